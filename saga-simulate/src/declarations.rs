@@ -1,5 +1,4 @@
-//! What a saga declares outside its definition, without its types: its `alone` key, its limits, and the signals that
-//! people give.
+//! Type-erased declarations that are not in a saga's definition: its `alone` key, limits and human-answered signals.
 
 use saga_engine::authoring::{Alone, Extras, InputReader, RunsOn, SignalShape, StepTable};
 use saga_engine::runtime::body::Body;
@@ -20,13 +19,13 @@ pub(crate) struct Declarations {
     /// The earlier versions whose runs it continues.
     pub(crate) continues: Vec<u32>,
     pub(crate) alone: Option<Alone>,
-    /// By step.
+    /// The limits, by step name.
     pub(crate) limits: BTreeMap<&'static str, Limit>,
-    /// The amounts up to which one person is enough, by step.
+    /// The largest amount that needs no second person, by step name.
     pub(crate) two_people_above: BTreeMap<&'static str, u64>,
-    /// The signals for which a review asks a person.
+    /// The signals that a person sends by answering a review.
     pub(crate) asked: Vec<&'static str>,
-    /// Builds its body, if that has parts or branches.
+    /// Builds the body. `None` unless the saga has parts or branches.
     pub(crate) body_with_compounds: Option<BuildBody>,
 }
 
@@ -62,12 +61,12 @@ impl Declarations {
         }
     }
 
-    /// Whether a worker with this saga takes the runs of that name and version.
+    /// Whether a worker with this saga can execute runs of that name and version.
     pub(crate) fn runs(&self, saga: &str, version: u32) -> bool {
         self.definition.name == saga && (self.definition.version == version || self.continues.contains(&version))
     }
 
-    /// The name and the value of the run's `alone` key.
+    /// Returns the name and value of the run's `alone` key.
     pub(crate) fn key_of(&self, run: &Run) -> Option<(&'static str, String)> {
         let (name, value) = self.alone?;
         let value = catch_panic(|| value(&InputReader::new(run.id, &run.inputs, &[])?))?.ok()?;

@@ -1,10 +1,8 @@
-//! Says, at every place that a simulated run comes to, what happens there; remembers what was asked.
-//!
-//! Decides by a schedule, and beyond it as on a good day. Knows no store and no engine.
+//! The director picks an option at each choice point, records the trace, and tracks which workers are dead or frozen.
 
+use super::choice::event::Kind;
 use super::choice::{Budget, Choice, Schedule};
-use super::event::Kind;
-use super::walk::{Known, Visited};
+use super::search::{ChoicePoint, ExploredStates};
 use saga_model::decide::Outcome;
 use saga_model::journal::Phase;
 use saga_model::run::{CallNumber, RunId};
@@ -14,66 +12,66 @@ use std::time::Duration;
 use tokio::sync::Notify;
 use tokio::time::Instant;
 
-/// How a run is chosen beyond its schedule.
+/// How options are picked at the choice points that the schedule does not list.
 #[derive(Debug, Clone, Copy)]
-pub(crate) enum Beyond {
-    /// The first option everywhere.
-    GoodDay,
-    /// Any option; seldom a fault.
-    Chance(u64),
-    /// This message, whenever it can come.
+pub(crate) enum Strategy {
+    /// Always the first option.
+    HappyPath,
+    /// A random option, with faults made rare. Holds the generator's state.
+    Random(u64),
+    /// The message with this index whenever it can arrive, and otherwise the first option.
     Always(usize),
 }
 
 #[derive(Debug)]
-struct Script {
+struct DirectorState {
     schedule: HashMap<usize, Choice>,
-    beyond: Beyond,
-    visited: Vec<Visited>,
+    strategy: Strategy,
+    visited: Vec<ChoicePoint>,
     fault: Option<String>,
     dead: Vec<u32>,
-    /// Until when a worker stands still, and a digest of what it will do then.
+    /// When each frozen worker resumes, and a hash of its pending work.
     frozen: HashMap<u32, (Instant, u64)>,
-    /// The workers that stand still and are not replaced, each with the time at which it goes on.
+    /// The frozen workers that are not replaced, and when each resumes.
     disconnected: Vec<(u32, Instant)>,
     cancelled: bool,
-    /// The state from which everything was walked already.
-    cut: Option<u64>,
-    /// The states of this very run: whoever comes back to one goes round.
+    /// The explored state at which this execution was pruned.
+    pruned_at: Option<u64>,
+    /// The states of this execution, to detect cycles.
     states: HashSet<u64>,
     /// How often each message has arrived.
     arrived: HashMap<usize, usize>,
-    /// The calls with whose attempts, in that phase, something went wrong that their own code had no part in.
+    /// The calls and phases that had a fault injected.
     disturbed: HashSet<(RunId, CallNumber, Phase)>,
-    /// What attempts came to, in the order of their ends, and who knows it: until it is written, the journal does not say.
+    /// Attempt outcomes that may not be in the journal yet, each with its worker, in order of completion.
     ended: Vec<(u32, RunId, CallNumber, Outcome)>,
     /// The steps that were attempted.
     tried: BTreeSet<&'static str>,
 }
 
-/// Shared by all that takes part in one run.
+/// A shared handle to the choices of one execution.
 #[derive(Debug, Clone)]
 pub(crate) struct Director {
-    script: Arc<Mutex<Script>>,
-    /// Something happened that the driver must look at.
+    inner: Arc<Mutex<DirectorState>>,
+    /// Wakes the driver.
     pub(crate) happened: Arc<Notify>,
-    known: Option<(Known, Budget)>,
+    known: Option<(ExploredStates, Budget)>,
     first_new: usize,
 }
 
 impl Director {
-    /// `known`, with the faults that are left beyond the schedule, ends a run that comes to a state from which all was walked.
-    pub(crate) fn new(schedule: &Schedule, beyond: Beyond, known: Option<(Known, Budget)>) -> Director {
-        let script = Script {
+    /// `known` holds the explored states and the budget left after the schedule. It enables pruning.
+    pub(crate) fn new(schedule: &Schedule, strategy: Strategy, known: Option<(ExploredStates, Budget)>) -> Director {
+        let inner = DirectorState {
             schedule: schedule.0.iter().copied().collect(),
-            beyond,
+            strategy,
             visited: Vec::new(),
             fault: None,
             dead: Vec::new(),
             frozen: HashMap::new(),
             disconnected: Vec::new(),
             cancelled: false,
-            cut: None,
+            pruned_at: None,
             states: HashSet::new(),
             arrived: HashMap::new(),
             disturbed: HashSet::new(),
@@ -81,230 +79,235 @@ impl Director {
             tried: BTreeSet::new(),
         };
         let first_new = schedule.first_new();
-        Director { script: Arc::new(Mutex::new(script)), happened: Arc::default(), known, first_new }
+        Director { inner: Arc::new(Mutex::new(inner)), happened: Arc::default(), known, first_new }
     }
 
-    fn script(&self) -> MutexGuard<'_, Script> {
-        self.script.lock().unwrap_or_else(PoisonError::into_inner)
+    fn inner(&self) -> MutexGuard<'_, DirectorState> {
+        self.inner.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Whether the next place is beyond the schedule: what comes before it was played before, and was in order.
-    pub(crate) fn is_new_ground(&self) -> bool {
-        self.script().visited.len() >= self.first_new
+    /// Whether the schedule is exhausted. An earlier execution has already checked everything before that point.
+    pub(crate) fn is_past_schedule(&self) -> bool {
+        self.inner().visited.len() >= self.first_new
     }
 
-    /// Whether somebody has to know in which state the next place is.
+    /// Whether the next choice point needs a state hash.
     pub(crate) fn asks_for_the_state(&self) -> bool {
-        self.known.is_some() && self.is_new_ground()
+        self.known.is_some() && self.is_past_schedule()
     }
 
-    /// Whether an event that counts against the bound can be chosen at the next place. Finding the possible ones takes
-    /// time.
-    pub(crate) fn may_play_an_event(&self) -> bool {
-        let script = self.script();
-        let number = script.visited.len();
-        match script.schedule.get(&number) {
+    /// Whether a counted event can be chosen at the next choice point. Listing the possible events is expensive.
+    pub(crate) fn allows_event(&self) -> bool {
+        let inner = self.inner();
+        let number = inner.visited.len();
+        match inner.schedule.get(&number) {
             Some(choice) => matches!(choice, Choice::Event(_)),
-            None if matches!(script.beyond, Beyond::Chance(_)) => true,
+            None if matches!(inner.strategy, Strategy::Random(_)) => true,
             None => number >= self.first_new && self.known.as_ref().is_some_and(|(_, left)| left.events > 0),
         }
     }
 
-    /// Whether the next place belongs to the exhaustive search.
+    /// Whether the next choice point belongs to the exhaustive search.
     pub(crate) fn is_searching(&self) -> bool {
-        let script = self.script();
-        !matches!(script.beyond, Beyond::Chance(_)) && !script.schedule.contains_key(&script.visited.len())
+        let inner = self.inner();
+        !matches!(inner.strategy, Strategy::Random(_)) && !inner.schedule.contains_key(&inner.visited.len())
     }
 
-    /// What happens at this place. Never answers where the run need not be followed any further.
-    pub(crate) async fn at(&self, place: String, options: Vec<Choice>, state: u64) -> Choice {
-        match self.choose(place, options, state) {
+    /// Like [`Director::choose`], but never completes if the execution is pruned.
+    pub(crate) async fn at(&self, label: String, options: Vec<Choice>, state: u64) -> Choice {
+        match self.choose(label, options, state) {
             Some(choice) => choice,
             None => std::future::pending().await,
         }
     }
 
-    /// The same, with `None` where the run need not be followed any further.
-    pub(crate) fn choose(&self, place: String, options: Vec<Choice>, state: u64) -> Option<Choice> {
-        let mut script = self.script();
-        let number = script.visited.len();
-        if script.cut.is_some() {
+    /// Picks one of `options`. Returns `None` if the execution is pruned.
+    pub(crate) fn choose(&self, label: String, options: Vec<Choice>, state: u64) -> Option<Choice> {
+        let mut inner = self.inner();
+        let number = inner.visited.len();
+        if inner.pruned_at.is_some() {
             return None;
         }
         if let Some((known, left)) = &self.known
             && number >= self.first_new
-            && !matches!(script.beyond, Beyond::Chance(_))
-            && (known.has(state, *left) || !script.states.insert(state))
+            && !matches!(inner.strategy, Strategy::Random(_))
+            && (known.has(state, *left) || !inner.states.insert(state))
         {
-            script.cut = Some(state);
+            inner.pruned_at = Some(state);
             self.happened.notify_one();
             return None;
         }
-        let good = options.first().copied().unwrap_or(Choice::Go);
-        let taken = match script.schedule.get(&number).copied() {
+        let default = options.first().copied().unwrap_or(Choice::Go);
+        let taken = match inner.schedule.get(&number).copied() {
             Some(choice) if options.contains(&choice) => choice,
             Some(choice) => {
                 let possible: Vec<String> = options.iter().map(Choice::to_string).collect();
-                let words =
-                    format!("`{number}={choice}` cannot happen at \"{place}\": possible are {}", possible.join(", "));
-                script.fault.get_or_insert(words);
+                let message = format!(
+                    "`{number}={choice}` cannot happen at \"{label}\": expected one of {}",
+                    possible.join(", ")
+                );
+                inner.fault.get_or_insert(message);
                 self.happened.notify_one();
-                good
+                default
             }
-            None => match &mut script.beyond {
-                Beyond::GoodDay => good,
-                Beyond::Always(message) => {
+            None => match &mut inner.strategy {
+                Strategy::HappyPath => default,
+                Strategy::Always(message) => {
                     let receive = Choice::Receive(*message);
-                    if options.contains(&receive) { receive } else { good }
+                    if options.contains(&receive) { receive } else { default }
                 }
-                Beyond::Chance(state) => {
-                    let luck = next(state);
-                    let any = options[(next(state) % options.len().max(1) as u64) as usize];
-                    // Places without faults are few, so their events get a better chance.
-                    let odds = if options.iter().all(|option| option.price().faults == 0) { 3 } else { 8 };
-                    if any.is_free() || luck.is_multiple_of(odds) { any } else { good }
+                Strategy::Random(state) => {
+                    let roll = next_random(state);
+                    let candidate = options[(next_random(state) % options.len().max(1) as u64) as usize];
+                    // Choice points without faults are rare, so their events get higher odds.
+                    let odds = if options.iter().all(|option| option.cost().faults == 0) { 3 } else { 8 };
+                    if candidate.is_free() || roll.is_multiple_of(odds) { candidate } else { default }
                 }
             },
         };
-        script.cancelled |= taken == Choice::Cancel;
+        inner.cancelled |= taken == Choice::Cancel;
         let message = match taken {
             Choice::Post(message) | Choice::Receive(message) => Some(message),
             Choice::Event(event) if matches!(event.kind, Kind::Answer | Kind::AnswerLate) => Some(event.number()),
             _ => None,
         };
         if let Some(message) = message {
-            *script.arrived.entry(message).or_default() += 1;
+            *inner.arrived.entry(message).or_default() += 1;
         }
-        script.visited.push(Visited { place, options, taken, state });
+        inner.visited.push(ChoicePoint { label, options, taken, state });
         Some(taken)
     }
 
     pub(crate) fn has_frozen_a_worker(&self) -> bool {
-        self.script().visited.iter().any(|visited| matches!(visited.taken, Choice::Freeze | Choice::Disconnect))
+        self.inner().visited.iter().any(|visited| matches!(visited.taken, Choice::Freeze | Choice::Disconnect))
     }
 
-    /// Something goes wrong with an attempt that its own code has no part in.
-    pub(crate) fn disturbs(&self, call: (RunId, CallNumber, Phase)) {
-        self.script().disturbed.insert(call);
+    /// Records that a fault was injected into an attempt.
+    pub(crate) fn mark_disturbed(&self, call: (RunId, CallNumber, Phase)) {
+        self.inner().disturbed.insert(call);
     }
 
     pub(crate) fn has_disturbed(&self, call: (RunId, CallNumber, Phase)) -> bool {
-        self.script().disturbed.contains(&call)
+        self.inner().disturbed.contains(&call)
     }
 
-    /// An attempt of this call begins: what came of the one before is written.
-    pub(crate) fn begins(&self, step: &'static str, run: RunId, call: CallNumber) {
-        let mut script = self.script();
-        script.tried.insert(step);
-        script.ended.retain(|(_, known, other, _)| (*known, *other) != (run, call));
+    /// Records the start of an attempt, which implies that the previous outcome of the call is committed.
+    pub(crate) fn start_attempt(&self, step: &'static str, run: RunId, call: CallNumber) {
+        let mut inner = self.inner();
+        inner.tried.insert(step);
+        inner.ended.retain(|(_, known, other, _)| (*known, *other) != (run, call));
     }
 
-    pub(crate) fn ends(&self, worker: u32, run: RunId, call: CallNumber, outcome: &Outcome) {
-        self.script().ended.push((worker, run, call, outcome.clone()));
+    pub(crate) fn end_attempt(&self, worker: u32, run: RunId, call: CallNumber, outcome: &Outcome) {
+        self.inner().ended.push((worker, run, call, outcome.clone()));
     }
 
     pub(crate) fn tried(&self) -> BTreeSet<&'static str> {
-        self.script().tried.clone()
+        self.inner().tried.clone()
     }
 
-    /// What the last attempts of this run came to, as far as anybody still knows it.
+    /// Returns the latest attempt outcomes of the run that a living worker still has in memory.
     pub(crate) fn ended(&self, run: RunId) -> Vec<(CallNumber, Outcome)> {
-        let script = self.script();
-        let known = script.ended.iter().filter(|(worker, of, ..)| *of == run && !script.dead.contains(worker));
+        let inner = self.inner();
+        let known = inner.ended.iter().filter(|(worker, owner, ..)| *owner == run && !inner.dead.contains(worker));
         known.map(|(_, _, call, outcome)| (*call, outcome.clone())).collect()
     }
 
-    /// Whether nothing at all went wrong from outside.
-    pub(crate) fn is_good_day(&self) -> bool {
-        self.script().visited.iter().all(|visited| visited.taken.is_free())
+    /// Whether no fault and no counted event has occurred.
+    pub(crate) fn is_happy_path(&self) -> bool {
+        self.inner().visited.iter().all(|visited| visited.taken.is_free())
     }
 
-    /// Whether an event has happened that counts against the bound.
-    pub(crate) fn has_played_an_event(&self) -> bool {
-        self.script().visited.iter().any(|visited| visited.taken.price().events > 0)
+    /// Whether a counted event has occurred.
+    pub(crate) fn has_had_event(&self) -> bool {
+        self.inner().visited.iter().any(|visited| visited.taken.cost().events > 0)
     }
 
-    /// The worker has stopped cleanly.
+    /// Records that the worker has stopped cleanly.
     pub(crate) fn retire(&self, worker: u32) {
-        self.script().dead.push(worker);
+        self.inner().dead.push(worker);
     }
 
-    /// A rule was broken. The first is kept: what follows may be its consequence.
-    pub(crate) fn fault(&self, words: String) {
-        self.script().fault.get_or_insert(words);
+    /// Reports a violation. Only the first is kept, because later ones may be its consequences.
+    pub(crate) fn fault(&self, message: String) {
+        self.inner().fault.get_or_insert(message);
         self.happened.notify_one();
     }
 
-    pub(crate) fn found(&self) -> Option<String> {
-        self.script().fault.clone()
+    pub(crate) fn violation(&self) -> Option<String> {
+        self.inner().fault.clone()
     }
 
-    pub(crate) fn visited(&self) -> Vec<Visited> {
-        self.script().visited.clone()
+    pub(crate) fn visited(&self) -> Vec<ChoicePoint> {
+        self.inner().visited.clone()
     }
 
-    /// Whether the run came to a state from which all was walked.
-    pub(crate) fn is_cut(&self) -> bool {
-        self.cut_at().is_some()
+    /// Whether the execution has reached an explored state.
+    pub(crate) fn is_pruned(&self) -> bool {
+        self.pruned_at().is_some()
     }
 
-    pub(crate) fn cut_at(&self) -> Option<u64> {
-        self.script().cut
+    pub(crate) fn pruned_at(&self) -> Option<u64> {
+        self.inner().pruned_at
     }
 
-    /// How often a message has arrived.
-    pub(crate) fn times(&self, message: usize) -> usize {
-        self.script().arrived.get(&message).copied().unwrap_or(0)
+    /// Returns how often a message has arrived.
+    pub(crate) fn arrivals(&self, message: usize) -> usize {
+        self.inner().arrived.get(&message).copied().unwrap_or(0)
     }
 
     pub(crate) fn count(&self) -> usize {
-        self.script().visited.len()
+        self.inner().visited.len()
     }
 
-    /// Whether somebody has cancelled already: twice tells nothing new.
+    /// Whether a cancel was already injected. A second one would add nothing.
     pub(crate) fn was_cancelled(&self) -> bool {
-        self.script().cancelled
+        self.inner().cancelled
     }
 
-    /// The worker is gone, and whoever asks on its behalf never hears an answer.
+    /// Marks the worker as dead, and never completes. A task cannot be killed from outside, so its calls hang instead.
     pub(crate) async fn die<T>(&self, worker: u32) -> T {
-        self.script().dead.push(worker);
+        self.inner().dead.push(worker);
         self.happened.notify_one();
         std::future::pending().await
     }
 
-    /// The worker stands still, with something in its hands.
-    pub(crate) fn freeze(&self, worker: u32, length: Duration, holding: u64) {
-        self.script().frozen.insert(worker, (Instant::now() + length, holding));
+    /// Stalls the worker. `pending_work` is a hash of its pending work.
+    pub(crate) fn freeze(&self, worker: u32, duration: Duration, pending_work: u64) {
+        self.inner().frozen.insert(worker, (Instant::now() + duration, pending_work));
         self.happened.notify_one();
     }
 
-    /// Like [`Director::freeze`], but no other worker takes its place.
-    pub(crate) fn disconnect(&self, worker: u32, length: Duration) {
-        self.script().disconnected.push((worker, Instant::now() + length));
-        self.freeze(worker, length, 0);
+    /// Like [`Director::freeze`], but no other worker replaces it.
+    pub(crate) fn disconnect(&self, worker: u32, duration: Duration) {
+        self.inner().disconnected.push((worker, Instant::now() + duration));
+        self.freeze(worker, duration, 0);
     }
 
-    /// Returns a disconnected worker, and the time at which it goes on.
+    /// Returns a disconnected worker, and when it resumes.
     pub(crate) fn take_disconnected(&self) -> Option<(u32, Instant)> {
-        self.script().disconnected.pop()
+        self.inner().disconnected.pop()
     }
 
-    /// What those hold in their hands who stand still: they will go on with it, unlike the dead.
-    pub(crate) fn held(&self) -> Vec<u64> {
-        let script = self.script();
-        let mut held: Vec<u64> =
-            script.frozen.values().filter(|(until, _)| *until > Instant::now()).map(|(_, holding)| *holding).collect();
-        held.sort_unstable();
-        held
+    /// Returns the hashes of the work that frozen workers will resume.
+    pub(crate) fn frozen_work(&self) -> Vec<u64> {
+        let inner = self.inner();
+        let mut frozen_work: Vec<u64> = inner
+            .frozen
+            .values()
+            .filter(|(until, _)| *until > Instant::now())
+            .map(|(_, pending_work)| *pending_work)
+            .collect();
+        frozen_work.sort_unstable();
+        frozen_work
     }
 
-    /// Passes at once unless the worker is dead or stands still.
+    /// Waits while the worker is frozen. Never completes if it is dead.
     pub(crate) async fn gate(&self, worker: u32) {
         loop {
             let (dead, until) = {
-                let script = self.script();
-                (script.dead.contains(&worker), script.frozen.get(&worker).map(|(until, _)| *until))
+                let inner = self.inner();
+                (inner.dead.contains(&worker), inner.frozen.get(&worker).map(|(until, _)| *until))
             };
             if dead {
                 return std::future::pending().await;
@@ -316,15 +319,15 @@ impl Director {
         }
     }
 
-    /// Whether the worker could take a run up now.
-    pub(crate) fn is_well(&self, worker: u32) -> bool {
-        let script = self.script();
-        !script.dead.contains(&worker) && script.frozen.get(&worker).is_none_or(|(until, _)| *until <= Instant::now())
+    /// Whether the worker is neither dead nor frozen.
+    pub(crate) fn is_healthy(&self, worker: u32) -> bool {
+        let inner = self.inner();
+        !inner.dead.contains(&worker) && inner.frozen.get(&worker).is_none_or(|(until, _)| *until <= Instant::now())
     }
 }
 
-/// SplitMix64: small, and the same everywhere.
-fn next(state: &mut u64) -> u64 {
+/// SplitMix64, which is small and gives the same sequence on every platform.
+fn next_random(state: &mut u64) -> u64 {
     *state = state.wrapping_add(0x9e37_79b9_7f4a_7c15);
     let mut z = *state;
     z = (z ^ (z >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);

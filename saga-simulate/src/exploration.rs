@@ -1,18 +1,18 @@
-//! Plays a saga in all the ways in which things can go wrong: those with up to so many faults, then random ones.
+//! The top-level loop: an exhaustive search up to the fault bound, followed by random schedules.
 //!
-//! Decides what a walk answers. Knows the saga as a [`Cast`] only, so that it is compiled once and not again for each saga.
+//! Nothing here is generic over the saga, so it is compiled only once.
 
-use super::cast::Cast;
 use super::choice::{Budget, Choice, Schedule};
 use super::coverage;
-use super::director::{Beyond, Director};
-use super::drive::{MOST_PLACES, PlayResult, Played, Production, family};
+use super::director::{Director, Strategy};
+use super::driver::{Execution, MAX_CHOICE_POINTS, ScheduleEnd, Simulation, definitions_of};
 use super::events::adoption::Adoptable;
+use super::invariants::base::End;
 use super::report::{Counterexample, Summary};
 use super::runs::effect_key;
+use super::sagas::SagaSet;
+use super::search::Search;
 use super::setup::Setup;
-use super::verdict::End;
-use super::walk::Walk;
 use saga_model::definition::Definition;
 use std::collections::{BTreeSet, HashSet};
 use std::num::NonZero;
@@ -20,177 +20,179 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Instant;
 
-/// So many schedules are played before what they came to is looked at.
+/// How many schedules are executed in parallel before their results are merged.
 const BATCH: usize = 64;
 
-/// A saga that is to be explored.
-pub(crate) struct Exploration(Production);
+pub(crate) struct Exploration(Simulation);
 
 impl std::ops::Deref for Exploration {
-    type Target = Production;
-    fn deref(&self) -> &Production {
+    type Target = Simulation;
+    fn deref(&self) -> &Simulation {
         &self.0
     }
 }
 
 impl Exploration {
-    pub(crate) fn new(cast: Arc<dyn Cast>, setup: Setup) -> Exploration {
-        let mut production = Production { cast, setup, adoptable: Adoptable::default() };
-        // An adoption needs the outputs of the steps, and only a run can tell them.
-        if production.setup.events.is_some()
-            && production.setup.starter.is_a_program()
-            && let PlayResult::Rest(end) = production.play(&Schedule::default(), Beyond::GoodDay, None).end
+    pub(crate) fn new(sagas: Arc<dyn SagaSet>, setup: Setup) -> Exploration {
+        let mut simulation = Simulation { sagas, setup, adoptable: Adoptable::default() };
+        // Adoption needs step outputs, which only an execution can provide.
+        if simulation.setup.events.is_some()
+            && simulation.setup.starter.is_program()
+            && let ScheduleEnd::Idle(end) = simulation.execute(&Schedule::default(), Strategy::HappyPath, None).end
         {
-            production.adoptable = Adoptable::of(&end.run, production.cast.definition());
+            simulation.adoptable = Adoptable::of(&end.run, simulation.sagas.definition());
         }
-        Exploration(production)
+        Exploration(simulation)
     }
 
-    /// Runs the simulation.
-    ///
-    /// # Errors
-    /// The shortest schedule that breaks a condition.
+    /// Implements [`Explore::run`](crate::Explore::run).
     pub(crate) fn run(&self) -> Result<Summary, Box<Counterexample>> {
-        let began = Instant::now();
+        let started = Instant::now();
         let mut summary = Summary::default();
         if !self.setup.only_walks {
-            self.all_messages_end()?;
+            self.check_messages_are_bounded()?;
         }
-        let mut walk = Walk::new(Budget { faults: self.setup.faults, events: self.setup.events.unwrap_or(0) });
+        let mut search = Search::new(Budget { faults: self.setup.faults, events: self.setup.events.unwrap_or(0) });
         let mut tried: BTreeSet<&str> = BTreeSet::new();
-        // The first one by itself: where it fails, nothing else is of interest.
-        let mut most = usize::from(!self.setup.only_walks);
+        // Execute the happy path alone first. If it fails, the rest is irrelevant.
+        let mut batch_size = usize::from(!self.setup.only_walks);
         loop {
-            let batch = walk.next(most);
-            most = BATCH;
+            let batch = search.next(batch_size);
+            batch_size = BATCH;
             if batch.is_empty() {
                 break;
             }
-            let played = side_by_side(batch.len(), |number| {
-                let waiting = &batch[number];
-                let known = Some((walk.known.clone(), walk.left(waiting)));
-                self.play(&waiting.schedule, Beyond::GoodDay, known)
+            let executions = in_parallel(batch.len(), |number| {
+                let candidate = &batch[number];
+                let known = Some((search.known.clone(), search.left(candidate)));
+                self.execute(&candidate.schedule, Strategy::HappyPath, known)
             });
-            for (waiting, played) in batch.iter().zip(played) {
-                tried.extend(&played.tried);
-                count_events(&mut summary, &played);
-                let seen = walk.see(waiting, &played.visited, played.cut);
-                let end = if seen.is_whole() { self.judged(&waiting.schedule, played)? } else { None };
-                walk.leads(seen, end);
+            for (candidate, execution) in batch.iter().zip(executions) {
+                tried.extend(&execution.tried);
+                count_events(&mut summary, &execution);
+                let path = search.record(candidate, &execution.visited, execution.pruned_at);
+                let end = if path.is_complete() { self.evaluate(&candidate.schedule, execution)? } else { None };
+                search.add_edges(path, end);
                 summary.played += 1;
-                if summary.played > self.setup.most {
-                    let fault = format!("more than {} schedules: allow more, or fewer faults", self.setup.most);
-                    return Err(Counterexample::unplayable(fault));
+                if summary.played > self.setup.max_schedules {
+                    let violation = format!(
+                        "more than {} schedules: raise `.at_most(..)` or lower `.faults(..)`",
+                        self.setup.max_schedules
+                    );
+                    return Err(Counterexample::without_schedule(violation));
                 }
             }
         }
-        (summary.ends, summary.states) = walk.ends();
+        (summary.ends, summary.states) = search.ends();
         summary.schedules = summary.ends.values().fold(0, |all, times| all.saturating_add(*times));
         summary.pruned = summary.schedules.saturating_sub(summary.played);
-        let mut met = HashSet::new();
+        let mut new_states = HashSet::new();
         let random = usize::try_from(self.setup.walks).unwrap_or(usize::MAX);
-        for begin in (0..random).step_by(BATCH) {
-            let played = side_by_side(BATCH.min(random - begin), |number| {
-                let chance = Beyond::Chance(self.setup.seed.wrapping_add((begin + number) as u64));
-                // Never cut short; the states are counted.
+        for offset in (0..random).step_by(BATCH) {
+            let executions = in_parallel(BATCH.min(random - offset), |number| {
+                let strategy = Strategy::Random(self.setup.seed.wrapping_add((offset + number) as u64));
+                // Random schedules are never pruned. This only turns on state hashing, for the state count.
                 let known = (!self.setup.only_walks).then(Default::default);
-                self.compared(self.play(&Schedule::default(), chance, known))
+                self.compare_stores(self.execute(&Schedule::default(), strategy, known))
             });
-            for played in played {
-                tried.extend(&played.tried);
-                met.extend(
-                    played
+            for execution in executions {
+                tried.extend(&execution.tried);
+                new_states.extend(
+                    execution
                         .visited
                         .iter()
                         .map(|visited| visited.state)
-                        .filter(|state| !walk.known.has(*state, Budget::default())),
+                        .filter(|state| !search.known.has(*state, Budget::default())),
                 );
-                let schedule = differing(&played);
-                self.count(&mut summary, &schedule, played)?;
+                let schedule = schedule_of(&execution);
+                self.count(&mut summary, &schedule, execution)?;
             }
         }
-        summary.states += if self.setup.only_walks { 0 } else { met.len() };
-        let family = family(self.cast.definition());
+        summary.states += if self.setup.only_walks { 0 } else { new_states.len() };
+        let family = definitions_of(self.sagas.definition());
         let all = family.values().copied().flat_map(Definition::steps).map(|step| step.name);
         let is_missing = |step: &&str| !tried.contains(step) && !family.contains_key(step);
         summary.never_ran = all.filter(is_missing).collect::<BTreeSet<_>>().into_iter().collect();
-        summary.skipped = coverage::skipped(&*self.cast, &self.setup, &summary.events);
-        summary.took = began.elapsed();
+        summary.skipped = coverage::skipped(&*self.sagas, &self.setup, &summary.events);
+        summary.took = started.elapsed();
         Ok(summary)
     }
 
-    /// Runs one schedule, as a [`Counterexample`] gives it.
-    ///
-    /// # Errors
-    /// As [`Explore::run`]; also if a fault of the schedule cannot happen at its place, or the run never reaches that place.
+    /// Implements [`Explore::replay`](crate::Explore::replay).
     pub(crate) fn replay(&self, schedule: &str) -> Result<Summary, Box<Counterexample>> {
         let mut summary = Summary::default();
-        let schedule: Schedule = schedule.parse().map_err(Counterexample::unplayable)?;
-        let played = self.compared(self.play(&schedule, Beyond::GoodDay, None));
-        let places = played.visited.len();
-        self.count(&mut summary, &schedule, played)?;
-        summary.skipped = coverage::skipped(&*self.cast, &self.setup, &summary.events);
-        // What is never come to shows nothing: the saga changed, or the number is wrong.
-        match schedule.0.iter().find(|(place, _)| *place >= places) {
-            Some((place, choice)) => Err(Counterexample::unplayable(format!(
-                "`{place}={choice}` never happens: this schedule comes to {places} places, from 0 on"
+        let schedule: Schedule = schedule.parse().map_err(Counterexample::without_schedule)?;
+        let execution = self.compare_stores(self.execute(&schedule, Strategy::HappyPath, None));
+        let points = execution.visited.len();
+        self.count(&mut summary, &schedule, execution)?;
+        summary.skipped = coverage::skipped(&*self.sagas, &self.setup, &summary.events);
+        // An unreached choice tests nothing: the saga has changed, or the index is wrong.
+        match schedule.0.iter().find(|(point, _)| *point >= points) {
+            Some((point, choice)) => Err(Counterexample::without_schedule(format!(
+                "`{point}={choice}` never happens: this schedule comes to only {points} places, numbered from 0"
             ))),
             None => Ok(summary),
         }
     }
 
-    /// Plays the schedule once more on the test's other store, if it has one. A different end is a violation.
-    fn compared(&self, played: Played) -> Played {
-        let (Some(store), PlayResult::Rest(end)) = (&self.setup.other_store, &played.end) else { return played };
-        let other = self.play_on(Some(store), Director::new(&differing(&played), Beyond::GoodDay, None));
+    /// Repeats the execution on the test's other store, if any. A different end is a violation.
+    fn compare_stores(&self, execution: Execution) -> Execution {
+        let (Some(store), ScheduleEnd::Idle(end)) = (&self.setup.other_store, &execution.end) else { return execution };
+        let other = self.execute_on(Some(store), Director::new(&schedule_of(&execution), Strategy::HappyPath, None));
         let (expected, found) = (
-            words(end),
+            describe_end(end),
             match &other.end {
-                PlayResult::Rest(end) => words(end),
-                PlayResult::Violation(fault) => fault.clone(),
-                PlayResult::KnownState | PlayResult::Endless => "no end".to_owned(),
+                ScheduleEnd::Idle(end) => describe_end(end),
+                ScheduleEnd::Violation(violation) => violation.clone(),
+                ScheduleEnd::Pruned | ScheduleEnd::Endless => "no end".to_owned(),
             },
         );
         if expected == found {
-            return played;
+            return execution;
         }
-        let fault = format!("the stores differ:\n  in memory: {expected}\n  the other: {found}");
-        Played { end: PlayResult::Violation(fault), ..played }
+        let violation = format!("the stores differ:\n  in memory: {expected}\n  the other: {found}");
+        Execution { end: ScheduleEnd::Violation(violation), ..execution }
     }
 
-    /// Counts a schedule that was played to its end.
-    fn count(&self, summary: &mut Summary, schedule: &Schedule, played: Played) -> Result<(), Box<Counterexample>> {
+    /// Adds an execution to the summary.
+    fn count(
+        &self,
+        summary: &mut Summary,
+        schedule: &Schedule,
+        execution: Execution,
+    ) -> Result<(), Box<Counterexample>> {
         (summary.schedules, summary.played) = (summary.schedules.saturating_add(1), summary.played + 1);
-        count_events(summary, &played);
-        if let Some(end) = self.judged(schedule, played)? {
+        count_events(summary, &execution);
+        if let Some(end) = self.evaluate(schedule, execution)? {
             *summary.ends.entry(end).or_default() += 1;
         }
         Ok(())
     }
 
-    /// The end of a schedule in words, if it was played to its end.
-    fn judged(&self, schedule: &Schedule, played: Played) -> Result<Option<String>, Box<Counterexample>> {
-        let fault = match played.end {
-            PlayResult::Rest(end) => return Ok(Some(words(&end))),
-            PlayResult::KnownState => return Ok(None),
-            PlayResult::Violation(fault) => fault,
-            PlayResult::Endless => format!(
-                "the run does not come to rest within {MOST_PLACES} places: a loop has no end, or too many turns to be \
-                 walked; start it with fewer of them"
+    /// Describes the end of an execution, or returns `None` if it was pruned. Fails with a counterexample on a
+    /// violation.
+    fn evaluate(&self, schedule: &Schedule, execution: Execution) -> Result<Option<String>, Box<Counterexample>> {
+        let violation = match execution.end {
+            ScheduleEnd::Idle(end) => return Ok(Some(describe_end(&end))),
+            ScheduleEnd::Pruned => return Ok(None),
+            ScheduleEnd::Violation(violation) => violation,
+            ScheduleEnd::Endless => format!(
+                "the run is still busy after {MAX_CHOICE_POINTS} commits, attempts and waits: a loop has no end, \
+                 or too many iterations to explore; use an input that needs fewer"
             ),
         };
-        Err(Box::new(Counterexample::new(fault, schedule, played.visited)))
+        Err(Box::new(Counterexample::new(violation, schedule, execution.visited)))
     }
 
-    /// Looks for a message that the saga waits for again whenever it has come: there is no end to what would have to be walked.
-    fn all_messages_end(&self) -> Result<(), Box<Counterexample>> {
+    /// Fails if the saga waits again after every delivery of an unbounded message, because the search would never end.
+    fn check_messages_are_bounded(&self) -> Result<(), Box<Counterexample>> {
         for (number, message) in self.setup.messages.iter().enumerate().filter(|(_, message)| message.times.is_none()) {
-            let played = self.play(&Schedule::default(), Beyond::Always(number), None);
-            if matches!(played.end, PlayResult::Endless) {
+            let execution = self.execute(&Schedule::default(), Strategy::Always(number), None);
+            if matches!(execution.end, ScheduleEnd::Endless) {
                 let (name, number) = (message.name, number + 1);
-                return Err(Counterexample::unplayable(format!(
-                    "`{name}`, message {number}, may come any number of times, and the saga waits for it each time: say how often it comes at \
-                     most, with `.times(2)` behind that `.signal(..)`"
+                return Err(Counterexample::without_schedule(format!(
+                    "`{name}`, message {number}, may come any number of times, and the saga waits for it each time: \
+                     set a bound, such as `.times(2)`, after that `.signal(..)`"
                 )));
             }
         }
@@ -198,8 +200,8 @@ impl Exploration {
     }
 }
 
-fn count_events(summary: &mut Summary, played: &Played) {
-    let names = played.visited.iter().filter_map(|visited| match visited.taken {
+fn count_events(summary: &mut Summary, execution: &Execution) {
+    let names = execution.visited.iter().filter_map(|visited| match visited.taken {
         Choice::Event(event) => Some(event.name()),
         _ => None,
     });
@@ -208,54 +210,56 @@ fn count_events(summary: &mut Summary, played: &Played) {
     }
 }
 
-/// Plays so many schedules, as many at a time as there are processors; what became of them, in their order.
-fn side_by_side(count: usize, play: impl Fn(usize) -> Played + Sync) -> Vec<Played> {
+/// Calls `execute` for `0..count` on all processors, and returns the results in order.
+fn in_parallel(count: usize, execute: impl Fn(usize) -> Execution + Sync) -> Vec<Execution> {
     let next = AtomicUsize::new(0);
-    let play_some = || {
+    let work = || {
         let numbers =
             std::iter::repeat_with(|| next.fetch_add(1, Ordering::Relaxed)).take_while(|number| *number < count);
-        numbers.map(|number| (number, play(number))).collect::<Vec<_>>()
+        numbers.map(|number| (number, execute(number))).collect::<Vec<_>>()
     };
     let processors = std::thread::available_parallelism().map_or(1, NonZero::get);
-    let mut played = std::thread::scope(|scope| {
-        let others: Vec<_> = (1..processors.min(count)).map(|_| scope.spawn(play_some)).collect();
-        let mut played = play_some();
+    let mut results = std::thread::scope(|scope| {
+        let others: Vec<_> = (1..processors.min(count)).map(|_| scope.spawn(work)).collect();
+        let mut results = work();
         for other in others {
-            played.extend(other.join().unwrap_or_else(|panicked| std::panic::resume_unwind(panicked)));
+            results.extend(other.join().unwrap_or_else(|panicked| std::panic::resume_unwind(panicked)));
         }
-        played
+        results
     });
-    played.sort_by_key(|(number, _)| *number);
-    played.into_iter().map(|(_, played)| played).collect()
+    results.sort_by_key(|(number, _)| *number);
+    results.into_iter().map(|(_, execution)| execution).collect()
 }
 
-/// The schedule of a run that chance has chosen.
-fn differing(played: &Played) -> Schedule {
-    let places = played.visited.iter().enumerate();
-    let other = |(place, visited): (usize, &super::walk::Visited)| {
-        (visited.options.first() != Some(&visited.taken)).then_some((place, visited.taken))
+/// Returns the schedule that reproduces an execution.
+fn schedule_of(execution: &Execution) -> Schedule {
+    let points = execution.visited.iter().enumerate();
+    let other = |(point, visited): (usize, &super::search::ChoicePoint)| {
+        (visited.options.first() != Some(&visited.taken)).then_some((point, visited.taken))
     };
-    Schedule(places.filter_map(other).collect::<Vec<(usize, Choice)>>())
+    Schedule(points.filter_map(other).collect::<Vec<(usize, Choice)>>())
 }
 
-/// An end in words: the state, what is asked, and what is there; then the same of each child.
-fn words(end: &End) -> String {
-    let mut words = alone(end);
+/// Describes the state, open review and existing effects of the run and of each child.
+///
+/// Users compare these texts in their tests, so they must not change.
+fn describe_end(end: &End) -> String {
+    let mut text = describe_run(end);
     for child in &end.children {
-        words.push_str(&format!("; {} {}", child.run.saga, alone(child)));
+        text.push_str(&format!("; {} {}", child.run.saga, describe_run(child)));
     }
-    words
+    text
 }
 
-fn alone(end: &End) -> String {
-    let asked = end.review.as_ref().map(|review| format!(" ({})", review.reason.name())).unwrap_or_default();
-    let there: Vec<String> = end
+fn describe_run(end: &End) -> String {
+    let review = end.review.as_ref().map(|review| format!(" ({})", review.reason.name())).unwrap_or_default();
+    let effects: Vec<String> = end
         .run
         .steps()
         .filter(|(call, _)| end.world.has_effect(&end.world.sent_as(&effect_key(&end.run, *call))))
         .map(|(_, step)| step.step.clone())
         .collect();
-    let there = if there.is_empty() { "nothing".to_owned() } else { there.join(", ") };
+    let effects = if effects.is_empty() { "nothing".to_owned() } else { effects.join(", ") };
     let state = if end.run.next_turn.is_some() { "began again" } else { end.state.name() };
-    format!("{state}{asked}, there: {there}")
+    format!("{state}{review}, there: {effects}")
 }

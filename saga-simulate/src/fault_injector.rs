@@ -1,16 +1,15 @@
-//! The fault injector between the engine and a step: it lets attempts fail, get lost and come late, and holds each to its rules.
+//! A wrapper around each step that injects faults into its attempts and checks them against the step's contract.
 //!
-//! Decides what may happen around an attempt, by the step's declared class. The step itself is the user's own code, or its
+//! The contract determines which faults are possible. The wrapped step runs either the user's code or a model with a
 //! declared output.
 
 use super::choice::Choice;
 use super::events::{self, reports};
-use super::invariants::limits;
+use super::invariants::{base, limits};
 use super::record::Generation;
 use super::reduction;
 use super::stage::Stage;
 use super::store::SimulatedStore;
-use super::verdict;
 use saga_engine::authoring::step::Commit;
 use saga_engine::authoring::step_table::{AnyStep, AttemptFuture, AttemptInput, AttemptResult, UNRECORDABLE};
 use saga_engine::authoring::{AttemptCx, DecodeError, FailureReport, Found};
@@ -24,18 +23,18 @@ use saga_model::run::{CallNumber, RunId};
 use std::sync::Arc;
 use std::time::Duration;
 
-/// Longer than whatever goes on beside it on a good day.
+/// The delay of a slow attempt, which lets concurrent attempts finish first.
 const SLOW: Duration = Duration::from_millis(1);
 
-/// How late an effect comes where no settle window says what is possible.
+/// The delay of a late effect if the step has no check.
 const LATE: Duration = Duration::from_secs(1);
 
-/// How long an attempt keeps its place at a limit while other runs compete for it, so that they have to wait.
+/// How long an attempt occupies a limit while other runs compete for it, so that they have to wait.
 const CONGESTED: Duration = Duration::from_secs(10);
 
 const OTHER_FORM: &str = ": check that it does not use the key in another form than the step";
 
-/// What a step gives where the user's own code does not run.
+/// Produces the output of a modelled step.
 pub(crate) type Declared = Arc<dyn Fn() -> Result<Payload, PayloadError> + Send + Sync>;
 
 pub(crate) struct FaultInjector {
@@ -51,15 +50,15 @@ impl AnyStep for FaultInjector {
         self.step.contract()
     }
 
-    fn can_read(&self, run: RunId, material: &AttemptInput) -> Result<(), DecodeError> {
-        self.step.can_read(run, material)
+    fn can_read(&self, run: RunId, input: &AttemptInput) -> Result<(), DecodeError> {
+        self.step.can_read(run, input)
     }
 
     fn can_be_output(&self, output: &Payload) -> Result<(), PayloadError> {
         self.step.can_be_output(output)
     }
 
-    fn attempt(&self, phase: Phase, cx: AttemptCx, material: AttemptInput) -> AttemptFuture {
+    fn attempt(&self, phase: Phase, cx: AttemptCx, input: AttemptInput) -> AttemptFuture {
         let injector = FaultInjector {
             step: self.step.clone(),
             stage: self.stage.clone(),
@@ -69,42 +68,43 @@ impl AnyStep for FaultInjector {
         };
         Box::pin(async move {
             let (director, worker, run, call) = (injector.stage.director.clone(), injector.worker, cx.run, cx.call);
-            director.begins(injector.contract().name, run, call);
-            let attempted = injector.perform(phase, cx, material).await?;
-            director.ends(worker, run, call, &attempted.outcome);
+            director.start_attempt(injector.contract().name, run, call);
+            let attempted = injector.perform(phase, cx, input).await?;
+            director.end_attempt(worker, run, call, &attempted.outcome);
             Ok(attempted)
         })
     }
 }
 
 impl FaultInjector {
-    async fn perform(self, phase: Phase, cx: AttemptCx, material: AttemptInput) -> Result<AttemptResult, DecodeError> {
+    async fn perform(self, phase: Phase, cx: AttemptCx, input: AttemptInput) -> Result<AttemptResult, DecodeError> {
         let (stage, worker, contract) = (self.stage.clone(), self.worker, self.contract());
         stage.director.gate(worker).await;
-        let what = match phase {
+        let verb = match phase {
             Phase::Forward => "runs",
             Phase::Check => "checks",
             Phase::Undo => "undoes",
         };
-        let place = format!("worker {worker} {what} {} ({}), attempt {}", contract.name, cx.call, cx.attempt);
-        if stage.director.is_new_ground()
-            && let Some(fault) = verdict::before(&stage, contract, phase, &cx).await
+        let label = format!("worker {worker} {verb} {} ({}), attempt {}", contract.name, cx.call, cx.attempt);
+        if stage.director.is_past_schedule()
+            && let Some(violation) = base::check_attempt(&stage, contract, phase, &cx).await
         {
-            stage.director.fault(format!("{place}: {fault}"));
+            stage.director.fault(format!("{label}: {violation}"));
         }
-        let _at_its_limit = if stage.has_events { self.travel(phase, &cx).await } else { None };
+        let _limit_guard = if stage.has_events { self.send_request(phase, &cx).await } else { None };
         if !events::is_explored(&stage, cx.run) {
-            return self.act(phase, cx, material).await;
+            return self.deliver(phase, cx, input).await;
         }
         let state = match stage.director.asks_for_the_state() {
-            true => stage.state(cx.run, &format!("{what} {}", cx.call), &[]).await,
+            true => stage.state(cx.run, &format!("{verb} {}", cx.call), &[]).await,
             false => 0,
         };
-        let lost =
-            |class, words: &str| Ok(Outcome::Failed(FailureReport::internal(class, "simulated", words), None).into());
+        let failure = |class, message: &str| {
+            Ok(Outcome::Failed(FailureReport::internal(class, "simulated", message), None).into())
+        };
         let mut options = options(contract, phase);
         options.extend(self.may_lag(phase, &cx).await.then_some(Choice::Lags));
-        if stage.goes_on_beside(cx.run, cx.call).await {
+        if stage.has_concurrent_attempt(cx.run, cx.call).await {
             options.insert(1, Choice::Slow);
         }
         let must_not_repeat = phase == Phase::Forward && contract.idempotency == Idempotency::NotIdempotent;
@@ -114,10 +114,10 @@ impl FaultInjector {
         if stage.has_events && cx.blobs.is_some() && self.declared.is_none() {
             options.push(Choice::BlobStoreFails);
         }
-        reduction::faults_of_an_attempt(&stage, &mut options);
-        let choice = stage.director.at(place, options, state).await;
+        reduction::filter_attempt_faults(&stage, &mut options);
+        let choice = stage.director.at(label, options, state).await;
         if !choice.is_free() {
-            stage.director.disturbs((cx.run, cx.call, phase));
+            stage.director.mark_disturbed((cx.run, cx.call, phase));
         }
         if matches!(choice, Choice::DieBefore | Choice::DieAfter) {
             stage.lose_a_worker();
@@ -128,62 +128,62 @@ impl FaultInjector {
         match choice {
             Choice::Slow => {
                 tokio::time::sleep(SLOW).await;
-                self.act(phase, cx, material).await
+                self.deliver(phase, cx, input).await
             }
-            Choice::Transient => lost(Class::Transient, "try again"),
-            Choice::Refused => lost(Class::Refused, "refused"),
-            Choice::RequestLost => lost(Class::Unknown, "the request was lost"),
+            Choice::Transient => failure(Class::Transient, "try again"),
+            Choice::Refused => failure(Class::Refused, "refused"),
+            Choice::RequestLost => failure(Class::Unknown, "the request was lost"),
             Choice::Pending => Ok(Outcome::Found(Found::Pending).into()),
             Choice::Lags => Ok(Outcome::Found(Found::NotApplied).into()),
             Choice::CannotTell => Ok(Outcome::Found(Found::CannotTell).into()),
             Choice::DieBefore => stage.director.die(worker).await,
             Choice::DieAfter => {
-                let _ = self.act(phase, cx, material).await;
+                let _ = self.deliver(phase, cx, input).await;
                 stage.director.die(worker).await
             }
             Choice::Disconnect => {
-                let attempted = self.act(phase, cx, material).await;
+                let attempted = self.deliver(phase, cx, input).await;
                 // The worker drops the attempt when its lease ends.
                 stage.disconnect(worker).await;
                 attempted
             }
             Choice::BlobStoreFails => {
                 cx.blobs.iter().for_each(|blobs| blobs.simulate_outage());
-                self.act(phase, cx, material).await
+                self.deliver(phase, cx, input).await
             }
             Choice::ReplyLost => {
-                self.act(phase, cx, material).await?;
-                lost(Class::Unknown, "the reply was lost")
+                self.deliver(phase, cx, input).await?;
+                failure(Class::Unknown, "the reply was lost")
             }
             Choice::Late => {
                 let late = contract.verification.map_or(LATE, |verification| verification.settle / 2);
                 let key = stage.world.sent_as(&cx.effect_key);
-                stage.world.under_way(&key);
+                stage.world.mark_in_flight(&key);
                 tokio::spawn(async move {
                     tokio::time::sleep(late).await;
-                    self.stage.world.arrives(&key);
-                    let _ = self.act(phase, cx, material).await;
+                    self.stage.world.mark_arrived(&key);
+                    let _ = self.deliver(phase, cx, input).await;
                     if self.stage.has_events {
                         self.stage.change();
                         self.stage.director.happened.notify_one();
                     }
                 });
-                lost(Class::Unknown, "it takes its time")
+                failure(Class::Unknown, "the request is delayed")
             }
-            _ => self.act(phase, cx, material).await,
+            _ => self.deliver(phase, cx, input).await,
         }
     }
 
-    /// The request is on its way to the other side. Returns its place at the step's limit.
-    async fn travel(&self, phase: Phase, cx: &AttemptCx) -> Option<limits::UnderWay> {
+    /// Simulates the request's latency. Returns a guard that occupies the step's limit, if it has one.
+    async fn send_request(&self, phase: Phase, cx: &AttemptCx) -> Option<limits::InFlight> {
         let (stage, contract) = (&self.stage, self.contract());
         let limit = stage.with_run(cx.run, |run| stage.limit_of(run, contract.name)).await.ok().flatten();
         // Old workers may not know the limit.
         let limit = limit.filter(|_| self.generation == Generation::New);
-        let under_way = limit.map(|limit| limits::begin(stage, limit, self.worker));
+        let in_flight = limit.map(|limit| limits::begin(stage, limit, self.worker));
         let is_congested = limit.is_some() && phase == Phase::Forward && !stage.record().competitors.is_empty();
         tokio::time::sleep(if is_congested { CONGESTED.min(contract.timeout / 2) } else { reports::LATENCY }).await;
-        under_way
+        in_flight
     }
 
     fn note_request(&self, phase: Phase, call: (RunId, CallNumber), key: &str, outcome: Option<&Outcome>) {
@@ -194,49 +194,49 @@ impl FaultInjector {
         }
     }
 
-    /// Whether a lookup may not see an effect that is there: within the settle window; or at any time where a step that must not be sent twice says of
-    /// none.
+    /// Whether a check may miss an existing effect: within the settle window, or at any time for a non-idempotent step
+    /// that declares no window.
     async fn may_lag(&self, phase: Phase, cx: &AttemptCx) -> bool {
         let (contract, stage) = (self.contract(), &self.stage);
         let (Phase::Check, Some(verification)) = (phase, contract.verification) else { return false };
         let since = stage.with_run(cx.run, |run| run.step(cx.call).and_then(|step| step.doubt)).await.ok().flatten();
-        // A commit that follows a jump of the clock has the new time, but its request was sent long before.
+        // A commit after a clock jump has the new time, although its request was sent long before.
         let since = since.filter(|since| Some(*since) > stage.record().jumped_to);
         let in_time = || since.is_some_and(|since| stage.now() < since.plus(verification.settle));
-        let unsaid = !verification.declares_settle() && contract.idempotency == Idempotency::NotIdempotent;
-        stage.world.has_effect(&stage.world.sent_as(&cx.effect_key)) && (unsaid || in_time())
+        let is_unbounded = !verification.declares_settle() && contract.idempotency == Idempotency::NotIdempotent;
+        stage.world.has_effect(&stage.world.sent_as(&cx.effect_key)) && (is_unbounded || in_time())
     }
 
-    /// Something is wrong with the code of the step, of its undo or of its check: says so, and where the step is declared.
-    fn is_wrong(&self, words: String) {
-        let place = self.step.place().map_or_else(String::new, |place| format!("\n  --> {place}"));
-        self.stage.director.fault(words + &place);
+    /// Reports a bug in the step, its undo or its check, with the step's source location.
+    fn report_bug(&self, message: String) {
+        let location = self.step.place().map_or_else(String::new, |location| format!("\n  --> {location}"));
+        self.stage.director.fault(message + &location);
     }
 
-    /// Lets the request arrive, and has the provider remember it.
-    async fn act(&self, phase: Phase, cx: AttemptCx, material: AttemptInput) -> Result<AttemptResult, DecodeError> {
+    /// Executes the request, and records it for the provider.
+    async fn deliver(&self, phase: Phase, cx: AttemptCx, input: AttemptInput) -> Result<AttemptResult, DecodeError> {
         let (call, key) = ((cx.run, cx.call), cx.effect_key.clone());
-        let attempted = self.take_effect(phase, cx, material).await?;
+        let attempted = self.take_effect(phase, cx, input).await?;
         self.note_request(phase, call, &key, Some(&attempted.outcome));
         Ok(attempted)
     }
 
-    /// What really happens out there.
+    /// Runs the step's code or its model, and compares the outcome with the world.
     async fn take_effect(
         &self,
         phase: Phase,
         cx: AttemptCx,
-        material: AttemptInput,
+        input: AttemptInput,
     ) -> Result<AttemptResult, DecodeError> {
         let contract = self.contract();
         if contract.is_transactional() {
-            return self.act_in_a_transaction(phase, self.stage.world.sent_as(&cx.effect_key).into());
+            return self.model_transaction(phase, self.stage.world.sent_as(&cx.effect_key).into());
         }
         let world = &self.stage.world;
-        let (key, made) = (world.sent_as(&cx.effect_key), material.made.clone());
+        let (key, made) = (world.sent_as(&cx.effect_key), input.made.clone());
         if let Some(declared) = &self.declared {
             if phase == Phase::Forward {
-                took_place(world, contract, &key);
+                apply_modelled_effect(world, contract, &key);
             }
             let output = || declared().map_err(|source| DecodeError::Input { name: "the declared output", source });
             let outcome = match phase {
@@ -250,67 +250,65 @@ impl FaultInjector {
             };
             return Ok(outcome.into());
         }
-        let (there, own_key) = (world.has_effect(&key), world.sent_as(&cx.key));
+        let (existed, own_key) = (world.has_effect(&key), world.sent_as(&cx.key));
         world.announce(&cx.effect_key, cx.effect_target());
         world.announce(&cx.key, cx.target());
         let sent = world.sent(&key);
         let may_lag = self.may_lag(phase, &cx).await;
-        world.begins(&key);
-        let (place, blobs) = (format!("{} ({})", contract.name, cx.call), cx.blobs.clone());
-        let mut own = std::pin::pin!(catch_async_panic(self.step.attempt(phase, cx, material)));
-        // Counted only while its own code runs: others use the world whenever it waits.
-        let mut has_spoken = false;
-        let own = std::future::poll_fn(|context| {
-            let asked = world.asked();
-            let polled = own.as_mut().poll(context);
-            has_spoken |= world.asked() > asked;
+        world.start_attempt(&key);
+        let (label, blobs) = (format!("{} ({})", contract.name, cx.call), cx.blobs.clone());
+        let mut attempt = std::pin::pin!(catch_async_panic(self.step.attempt(phase, cx, input)));
+        // Count accesses only during a poll, because other tasks use the world while this one is pending.
+        let mut used_world = false;
+        let attempt = std::future::poll_fn(|context| {
+            let accesses = world.accesses();
+            let polled = attempt.as_mut().poll(context);
+            used_world |= world.accesses() > accesses;
             polled
         });
-        let wrong = match tokio::time::timeout(contract.timeout.min(LONGEST), own).await {
+        let result = match tokio::time::timeout(contract.timeout.min(LONGEST), attempt).await {
             Ok(Ok(attempted)) => Ok(attempted?.outcome),
-            Ok(Err(words)) => Err(format!("{} panics: {words}", of(phase, &place))),
+            Ok(Err(message)) => Err(format!("{} panics: {message}", describe_phase(phase, &label))),
             Err(_) => Err(format!(
-                "{} takes longer than its limit of {:?}, although nothing holds it up",
-                of(phase, &place),
+                "{} takes longer than its limit of {:?}, although no delay was injected",
+                describe_phase(phase, &label),
                 contract.timeout
             )),
         };
-        let was_alone = world.ends(&key);
-        let outcome = match wrong {
+        let had_no_overlap = world.end_attempt(&key);
+        let outcome = match result {
             Ok(outcome) => outcome,
-            Err(words) => {
-                let report = FailureReport::internal(Class::Unknown, "simulated", words.clone());
-                self.is_wrong(words);
+            Err(message) => {
+                let report = FailureReport::internal(Class::Unknown, "simulated", message.clone());
+                self.report_bug(message);
                 return Ok(Outcome::Failed(report, None).into());
             }
         };
-        if has_spoken || was_alone && world.sent(&key) > sent {
-            world.speaks(contract.name);
+        if used_world || had_no_overlap && world.sent(&key) > sent {
+            world.add_user(contract.name);
         }
-        if phase == Phase::Forward && was_alone && world.sent(&key) > sent + 1 {
-            self.is_wrong(
-                format!(
-                    "{place} sends {} requests in one attempt: if a later one fails, the earlier ones stay, and under one key the other side may drop \
-                     them; make each a step of its own",
-                    world.sent(&key) - sent
-                ),
-            );
+        if phase == Phase::Forward && had_no_overlap && world.sent(&key) > sent + 1 {
+            self.report_bug(format!(
+                "{label} sends {} requests in one attempt: if a later one fails, the earlier ones stay, and the \
+                     remote service may drop requests that share a key; make each a separate step",
+                world.sent(&key) - sent
+            ));
         }
-        let speaks = world.is_spoken_to_by(contract.name);
+        let uses_world = world.is_used_by(contract.name);
         match (&outcome, phase) {
             // The engine replaces the step's error.
             (Outcome::Failed(..), _) if blobs.is_some_and(|blobs| blobs.failure().is_some()) => {}
             (Outcome::Failed(report, None), Phase::Forward) if report.code.as_deref() != Some(UNRECORDABLE) => {
-                self.is_wrong(format!(
-                    "{place} fails with an error that cannot be read back from JSON ({}), so the saga would never see it: serde cannot tag a variant \
-                     that holds a plain text or number, so give it a named field",
+                self.report_bug(format!(
+                    "{label} fails with an error that cannot be read back from JSON ({}), so the saga would never see \
+                     it: serde cannot tag a variant that holds a plain string or number, so give it a named field",
                     report.message
                 ));
             }
-            (Outcome::Done(_), Phase::Forward) if !speaks => took_place(world, contract, &key),
-            (Outcome::Undone, Phase::Undo) if !speaks => world.revert_any_form(&key),
+            (Outcome::Done(_), Phase::Forward) if !uses_world => apply_modelled_effect(world, contract, &key),
+            (Outcome::Undone, Phase::Undo) if !uses_world => world.revert_any_form(&key),
             (Outcome::Undone, Phase::Undo) if world.has_effect(&key) => {
-                let why = if world.was_reverted(&own_key) {
+                let hint = if world.was_reverted(&own_key) {
                     ": it undoes what was sent under its own key; name the effect by `cx.effect_key()`"
                 } else if world.has_alias(&key) {
                     OTHER_FORM
@@ -319,50 +317,49 @@ impl FaultInjector {
                 } else {
                     ""
                 };
-                self.is_wrong(format!(
-                    "the undo of {place} says that it is undone, and the effect is still there{why}"
+                self.report_bug(format!(
+                    "the undo of {label} says that it is undone, and the effect is still there{hint}"
                 ));
             }
-            (Outcome::Failed(report, _), Phase::Undo) if report.class == Class::Refused && !there => {
-                self.is_wrong(
-                    format!(
-                        "the undo of {place} refuses although there is nothing to undo ({}): an undo may come twice, or where \
-                         nothing took place",
-                        report.message
-                    ),
-                );
-            }
-            (Outcome::Failed(report, _), Phase::Forward)
-                if report.class == Class::Refused && there && contract.idempotency != Idempotency::NotIdempotent =>
-            {
-                self.is_wrong(format!(
-                    "{place} refuses what it has done itself ({}): after a lost reply it is sent again, and then has to answer as it would have \
-                     the first time",
+            (Outcome::Failed(report, _), Phase::Undo) if report.class == Class::Refused && !existed => {
+                self.report_bug(format!(
+                    "the undo of {label} refuses although there is nothing to undo ({}): an undo may come twice, \
+                         or for a request that had no effect",
                     report.message
                 ));
             }
-            // It may lag, and says so.
-            (Outcome::Found(Found::NotApplied), Phase::Check) if there && !may_lag => {
-                let form = if world.has_alias(&key) { OTHER_FORM } else { "" };
-                self.is_wrong(format!(
-                    "the check of {place} says that it is not there, and it is{form}; if it sees effects later, say how much later: `settle = \"..\"`"
+            (Outcome::Failed(report, _), Phase::Forward)
+                if report.class == Class::Refused && existed && contract.idempotency != Idempotency::NotIdempotent =>
+            {
+                self.report_bug(format!(
+                    "{label} refuses what it has done itself ({}): it is retried after a lost reply, and must then \
+                     return the same result as the first time",
+                    report.message
                 ));
             }
-            (Outcome::Found(Found::Applied(_)), Phase::Check) if !there && !contract.is_read_only() => {
-                self.is_wrong(format!("the check of {place} says that it is there, and it is not"));
+            // A lag that the contract allows is not a bug.
+            (Outcome::Found(Found::NotApplied), Phase::Check) if existed && !may_lag => {
+                let form = if world.has_alias(&key) { OTHER_FORM } else { "" };
+                self.report_bug(format!(
+                    "the check of {label} says that it is not there, and it is{form}; if the check can lag, declare \
+                     for how long: `settle = \"..\"`"
+                ));
+            }
+            (Outcome::Found(Found::Applied(_)), Phase::Check) if !existed && !contract.is_read_only() => {
+                self.report_bug(format!("the check of {label} says that it is there, and it is not"));
             }
             _ => {}
         }
         Ok(outcome.into())
     }
 
-    /// An effect that takes place when its outcome is committed, or not at all. There is no database here in which the step's own code
-    /// could work.
-    fn act_in_a_transaction(&self, phase: Phase, key: Arc<str>) -> Result<AttemptResult, DecodeError> {
+    /// Models a transactional step, which takes effect exactly when its outcome is committed. Its own code cannot run,
+    /// because there is no database.
+    fn model_transaction(&self, phase: Phase, key: Arc<str>) -> Result<AttemptResult, DecodeError> {
         let Some(declared) = &self.declared else {
             let name = self.contract().name;
             self.stage.director.fault(format!(
-                "`{name}` is transactional, and here is no database: say what it makes, `.output::<{name}>(..)`"
+                "`{name}` is transactional, and the simulator has no database: add `.output::<{name}>(..)`"
             ));
             return Ok(Outcome::Interrupted.into());
         };
@@ -370,7 +367,7 @@ impl FaultInjector {
         let outcome = if phase == Phase::Undo { Outcome::Undone } else { Outcome::Done(output()?) };
         let store = SimulatedStore { stage: self.stage.clone(), worker: self.worker, generation: self.generation };
         let world = self.stage.world.clone();
-        // Not by its key: it takes place as often as it is committed.
+        // No deduplication by key: every commit takes effect.
         let effect = move || match phase {
             Phase::Undo => world.revert_any_form(&key),
             _ => world.add(&key),
@@ -380,17 +377,17 @@ impl FaultInjector {
     }
 }
 
-/// The code of a step, of its check or of its undo.
-fn of(phase: Phase, place: &str) -> String {
+/// Names the step, its check or its undo in a message.
+fn describe_phase(phase: Phase, label: &str) -> String {
     match phase {
-        Phase::Forward => place.to_owned(),
-        Phase::Check => format!("the check of {place}"),
-        Phase::Undo => format!("the undo of {place}"),
+        Phase::Forward => label.to_owned(),
+        Phase::Check => format!("the check of {label}"),
+        Phase::Undo => format!("the undo of {label}"),
     }
 }
 
-/// The effect, where the step itself does not speak to the simulated world: as its class declares it.
-fn took_place(world: &super::World, contract: &StepContract, key: &str) {
+/// Applies the effect as the contract declares it, for a step that does not use the world itself.
+fn apply_modelled_effect(world: &super::World, contract: &StepContract, key: &str) {
     world.accept_any_form(key);
     match (contract.reversibility, contract.idempotency) {
         (Reversibility::ReadOnly, _) => {}
@@ -401,7 +398,7 @@ fn took_place(world: &super::World, contract: &StepContract, key: &str) {
 
 fn options(contract: &StepContract, phase: Phase) -> Vec<Choice> {
     if contract.is_transactional() {
-        // What can go wrong behind it, goes wrong at its commit.
+        // Later faults are injected at its commit.
         let mut options = vec![Choice::Go, Choice::Transient, Choice::DieBefore];
         options.extend((phase == Phase::Undo || !contract.retriable).then_some(Choice::Refused));
         return options;
@@ -411,8 +408,8 @@ fn options(contract: &StepContract, phase: Phase) -> Vec<Choice> {
         Phase::Forward => {
             options.extend([Choice::RequestLost, Choice::ReplyLost]);
             options.extend((!contract.retriable).then_some(Choice::Refused));
-            // Where the other side cannot refuse what comes after its undo, and no window says how late an effect may come,
-            // nobody could be right.
+            // A late effect can only be handled if a settle window bounds the delay, or if the remote service rejects a
+            // request that arrives after its undo.
             let window = contract.verification.is_some_and(|verification| verification.declares_settle());
             let late = window || contract.undo_is_safe_when_absent();
             options.extend(late.then_some(Choice::Late));

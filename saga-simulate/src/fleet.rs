@@ -1,5 +1,4 @@
-//! The workers of one schedule. A worker that dies, stands still or stops is followed by another, and the newest one
-//! starts the run.
+//! The workers of one execution. A worker that dies, stalls or stops is replaced, and the newest one starts the run.
 
 use super::fault_injector::FaultInjector;
 use super::record::Generation;
@@ -16,10 +15,10 @@ use tokio::task::JoinHandle;
 pub(crate) struct Fleet<'a> {
     stage: Arc<Stage>,
     setup: &'a Setup,
-    /// The worker with the number 1 first.
+    /// Worker `n` is at index `n - 1`.
     workers: Vec<(Arc<Engine<()>>, Generation)>,
     starting: Option<JoinHandle<bool>>,
-    /// Whether the run has been in the store. It may be archived since.
+    /// Whether the run has ever been in the store. It may have been archived.
     has_started: bool,
 }
 
@@ -32,18 +31,18 @@ impl<'a> Fleet<'a> {
         self.has_started
     }
 
-    /// Has the workers look for due runs.
+    /// Makes the workers poll for due runs.
     pub(crate) fn poll_now(&self) {
         self.workers.iter().for_each(|(worker, _)| worker.poll_now());
     }
 
-    fn of(&self, generation: Generation) -> impl Iterator<Item = (u32, &Arc<Engine<()>>)> {
+    fn workers_of(&self, generation: Generation) -> impl Iterator<Item = (u32, &Arc<Engine<()>>)> {
         let numbered = (1..).zip(&self.workers).filter(move |(_, (_, known))| *known == generation);
         numbered.map(|(number, (worker, _))| (number, worker))
     }
 
-    /// Makes sure that a worker could take the run up, and that the run is being started.
-    pub(crate) async fn staff(&mut self) -> Result<(), String> {
+    /// Ensures that each active generation has a healthy worker, and that the run is being started.
+    pub(crate) async fn ensure_workers(&mut self) -> Result<(), String> {
         let stage = self.stage.clone();
         while let Some((number, until)) = stage.director.take_disconnected() {
             tokio::time::sleep_until(until).await;
@@ -53,15 +52,15 @@ impl<'a> Fleet<'a> {
             let mut record = stage.record();
             (record.stopping.take(), record.rollout.generations())
         };
-        for (number, worker) in stopping.into_iter().flat_map(|generation| self.of(generation)) {
-            if stage.director.is_well(number) {
+        for (number, worker) in stopping.into_iter().flat_map(|generation| self.workers_of(generation)) {
+            if stage.director.is_healthy(number) {
                 worker.stop(Duration::from_secs(1)).await;
                 stage.director.retire(number);
             }
         }
         for &generation in generations {
-            if self.of(generation).last().is_none_or(|(number, _)| !stage.director.is_well(number)) {
-                self.hire(generation).await?;
+            if self.workers_of(generation).last().is_none_or(|(number, _)| !stage.director.is_healthy(number)) {
+                self.start_worker(generation).await?;
                 self.starting = None;
             }
         }
@@ -69,7 +68,7 @@ impl<'a> Fleet<'a> {
         let Some((worker, generation)) = self.workers.last().cloned() else { return Ok(()) };
         #[cfg(feature = "schedules")]
         if stage.is_scheduled {
-            self.has_started = self.has_started || !stage.family().await.is_empty();
+            self.has_started = self.has_started || !stage.run_rows().await.is_empty();
             if !is_starting {
                 self.starting = Some(tokio::spawn(async move { worker.start_scheduled().await }));
             }
@@ -77,10 +76,10 @@ impl<'a> Fleet<'a> {
         }
         self.has_started = self.has_started || stage.store.find("", KEY).await.ok().flatten().is_some();
         if !self.has_started && !is_starting {
-            let beginning = stage.cast.beginning(generation, stage.now(), None);
-            let beginning = beginning.map_err(|error| format!("the saga cannot be started: {error}"))?;
+            let prepared = stage.sagas.prepare_run(generation, stage.now(), None);
+            let prepared = prepared.map_err(|error| format!("the saga cannot be started: {error}"))?;
             self.starting = Some(tokio::spawn(async move {
-                let started = worker.begin(beginning).await;
+                let started = worker.begin(prepared).await;
                 stage.director.happened.notify_one();
                 matches!(started, Ok(CreateResult::Created | CreateResult::Existing(_)))
             }));
@@ -88,7 +87,7 @@ impl<'a> Fleet<'a> {
         Ok(())
     }
 
-    async fn hire(&mut self, generation: Generation) -> Result<(), String> {
+    async fn start_worker(&mut self, generation: Generation) -> Result<(), String> {
         let (stage, worker) = (&self.stage, u32::try_from(self.workers.len() + 1).unwrap_or(u32::MAX));
         let store = Arc::new(SimulatedStore { stage: stage.clone(), worker, generation });
         let mut settings = Settings::default();
@@ -103,7 +102,7 @@ impl<'a> Fleet<'a> {
             let declared = self.setup.declared.get(step.contract().name).cloned();
             Arc::new(FaultInjector { step, stage: stage.clone(), worker, generation, declared })
         };
-        let builder = stage.cast.worker(worker, generation, store, &stage.world, &injector).settings(settings);
+        let builder = stage.sagas.worker(worker, generation, store, &stage.world, &injector).settings(settings);
         let builder = stage.encoding.blobs().cloned().into_iter().fold(builder, EngineBuilder::blobs);
         let engine = builder.simulating_events(stage.has_events).start().await;
         let engine = Arc::new(engine.map_err(|error| format!("the simulated worker cannot start: {error}"))?);

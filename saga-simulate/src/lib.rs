@@ -1,19 +1,25 @@
 //! The simulator of typed-sagas: runs a saga under every fault schedule up to a bound, and checks invariants.
 //!
 //! This crate is internal: its API can change in any release. Use `typed-sagas`, which re-exports the stable part.
+//!
+//! # How it works
+//!
+//! The real engine runs on the memory store, in virtual time. Each commit, step attempt and wait is a *choice point*
+//! (a "place" in messages) with several options. The first option is the happy path. A *schedule* lists the choice
+//! points at which an execution takes another option, so it reproduces that execution exactly.
+//!
+//! `exploration` searches the schedules, cheapest first, and prunes those that reach an explored state (`state_hash`).
+//! `driver` executes one schedule. `store` and `fault_injector` intercept commits and attempts, and ask the `director`
+//! which option to take. `invariants` compares the journals with the effects in the [`World`].
 
-mod alike;
-mod caller;
-mod cast;
+mod builder;
 mod choice;
 mod coverage;
 mod declarations;
 mod director;
-mod drive;
-mod event;
+mod driver;
 mod events;
 mod exploration;
-mod explore;
 mod fault_injector;
 mod fleet;
 mod invariants;
@@ -23,19 +29,21 @@ mod record;
 mod reduction;
 mod report;
 mod runs;
+mod sagas;
 #[cfg(feature = "schedules")]
-mod scheduled;
+mod scheduled_start;
+mod search;
 mod setup;
 mod stage;
+mod state_graph;
+mod state_hash;
 mod store;
-mod verdict;
-mod walk;
-mod ways;
+mod transactional_start;
 mod world;
 
+pub use builder::{Explore, explore};
 pub use choice::Choice;
-pub use event::Event;
-pub use explore::{Explore, explore};
+pub use choice::event::Event;
+pub use invariants::base::End;
 pub use report::{Counterexample, Summary};
-pub use verdict::End;
 pub use world::World;

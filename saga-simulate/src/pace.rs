@@ -1,30 +1,29 @@
-//! Thins out polling, so that days of virtual time pass in a few steps.
+//! Backoff for polling, so that days of virtual time pass in a few steps.
 //!
-//! A run that waits for an `alone` key, and a worker that waits at a limit, look again every few moments. While nothing
-//! changes they would find the same each time, so the simulator lets them look at growing intervals, and at once after
-//! any change.
+//! Runs that wait for an `alone` key and workers that wait at a limit poll frequently. The simulator spaces those polls
+//! out exponentially while nothing changes, and resets the interval after any change.
 
 use saga_model::run::{RunId, Timestamp};
 use saga_store::{Append, Due, LeaseAction};
 use std::collections::HashMap;
 use std::time::Duration;
 
-/// Longer than the period of any rate: a run that has found nothing for so long waits for another run.
+/// Longer than the period of any rate. A run that has polled this long without progress is blocked by another run.
 pub(crate) const HORIZON: Duration = Duration::from_secs(2 * 86_400);
 
-/// A worker reads a register at its own pace for this long after a change.
+/// Register reads are not throttled for this long after a change.
 const UNTHROTTLED: Duration = Duration::from_millis(50);
 
 #[derive(Debug)]
 pub(crate) struct Pace {
-    /// Counts the changes: commits with entries, and events.
+    /// The number of events and of commits with entries.
     pub(crate) changes: u64,
     changed: Timestamp,
     /// When a worker last claimed a run.
     claimed: Timestamp,
-    /// When each run that is not leased asked to be claimed again.
+    /// The due time of each released run.
     released: HashMap<RunId, Timestamp>,
-    /// When runs last looked in vain since the last change.
+    /// When each run last polled without progress. Cleared on every change.
     polled: HashMap<RunId, Timestamp>,
     /// When attempts stop counting against a rate.
     rates: Vec<Timestamp>,
@@ -46,11 +45,11 @@ impl Pace {
         self.claimed = now;
     }
 
-    pub(crate) fn rate_frees(&mut self, at: Timestamp) {
+    pub(crate) fn add_rate_expiry(&mut self, at: Timestamp) {
         self.rates.push(at);
     }
 
-    /// Whether the append only says that the run was due, and has found nothing to do.
+    /// Whether the append only releases a run that was due and had nothing to do.
     pub(crate) fn is_poll(&self, append: &Append) -> bool {
         append.entries.is_empty() && self.released.get(&append.run).is_some_and(|due| *due <= self.claimed)
     }
@@ -72,18 +71,17 @@ impl Pace {
         self.polled.contains_key(&run)
     }
 
-    /// How long nothing has changed.
+    /// Returns the time since the last change.
     fn quiet_for(&self, now: Timestamp) -> Duration {
         now.since(self.rates.iter().copied().filter(|at| *at <= now).fold(self.changed, Timestamp::max))
     }
 
-    /// How long nothing has changed, and no run was claimed.
+    /// Returns the time since the last change or claim.
     pub(crate) fn idle_for(&self, now: Timestamp) -> Duration {
         self.quiet_for(now).min(now.since(self.claimed))
     }
 
-    /// When the run is to be claimed, if its row says `due` and its journal has these timers; `None` if it would look
-    /// in vain for ever.
+    /// Returns when to claim a run with this stored due time and these timers, or `None` if it would poll forever.
     pub(crate) fn due(&self, run: RunId, due: Timestamp, timers: impl Iterator<Item = Timestamp>) -> Option<Timestamp> {
         let Some(&polled) = self.polled.get(&run).filter(|_| self.released.get(&run) == Some(&due)) else {
             return Some(due);
@@ -94,7 +92,7 @@ impl Pace {
         next.map(|next| next.max(due))
     }
 
-    /// How long a read of a register is held back, unless something changes.
+    /// Returns how long to delay a register read, unless something changes first.
     pub(crate) fn throttle(&self, now: Timestamp) -> Option<Duration> {
         let quiet = self.idle_for(now);
         let next_rate = self.rates.iter().filter(|at| **at > now).min().map(|at| at.since(now));

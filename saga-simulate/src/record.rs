@@ -1,8 +1,8 @@
-//! The simulator's own record of one schedule: what the provider saw, and what was accepted from operators and senders.
+//! The ground truth of one execution: the requests that the provider saw, and the accepted actions and messages.
 //!
-//! Truthful reports and decisions come from here, and the invariants compare the engine with it.
+//! Truthful reports and decisions are derived from it, and the invariants compare the engine's state with it.
 
-use super::runs::Stored;
+use super::runs::RunSnapshot;
 use saga_model::contract::Limit;
 use saga_model::payload::Payload;
 use saga_model::run::{CallNumber, RunId, Timestamp};
@@ -16,13 +16,13 @@ pub(crate) type Call = (RunId, CallNumber);
 #[derive(Debug, Default)]
 pub(crate) struct Record {
     pub(crate) provider: BTreeMap<Call, Requests>,
-    /// Effects that the provider does not have although it confirmed them. A report or a dispute has said so.
+    /// Confirmed effects that the provider has lost, as revealed by a report or a dispute.
     pub(crate) missing: BTreeSet<Call>,
-    /// Those of them that only a reconciliation has found. A person is asked, and the run goes on.
+    /// The subset of `missing` that only a reconciliation has found. These open a review without pausing the run.
     pub(crate) only_disputed: BTreeSet<Call>,
-    /// Calls about which a person must be asked, each with the reason.
+    /// Calls that must get a review, each with the reason.
     pub(crate) needs_review: Vec<(Call, &'static str)>,
-    /// Calls with a report that the engine cannot tell from a contradiction.
+    /// Calls with a report that the engine cannot distinguish from a contradiction.
     pub(crate) ambiguous: BTreeSet<Call>,
     /// The inbox items of accepted actions, each with the name of its event.
     pub(crate) accepted: Vec<(RunId, u64, &'static str)>,
@@ -31,11 +31,11 @@ pub(crate) struct Record {
     /// The previews of the accepted rewinds.
     pub(crate) rewinds: Vec<RewindPreview>,
     pub(crate) messages: Vec<Sent>,
-    /// Runs whose timer ran out before a person answered, and the length of their journal at that moment.
+    /// Runs whose timer expired before a person answered, each with its journal length at that time.
     pub(crate) late_answers: Vec<(RunId, u64)>,
-    /// The waits and reviews that somebody has responded to, or has left alone.
+    /// The waits and reviews for which a response, or no response, has been chosen.
     pub(crate) handled: BTreeSet<(RunId, Topic)>,
-    /// The competing runs, with all that they have started.
+    /// The competing runs, and all runs that they have started.
     pub(crate) competitors: BTreeSet<RunId>,
     pub(crate) limited: Vec<LimitedAttempt>,
     /// The runs that have made calls, and the generation of the worker that wrote their last one.
@@ -43,26 +43,26 @@ pub(crate) struct Record {
     pub(crate) rollout: Rollout,
     pub(crate) has_rolled_back: bool,
     pub(crate) old_definitions: Vec<DefinitionRow>,
-    /// The generation whose workers are to stop cleanly.
+    /// The generation whose workers must stop cleanly.
     pub(crate) stopping: Option<Generation>,
     pub(crate) restarts: u32,
-    pub(crate) archived: Vec<Stored>,
-    /// Until when a lost worker, a pause or an outage explains any delay.
+    pub(crate) archived: Vec<RunSnapshot>,
+    /// Delays until this time are explained by a lost worker, a pause or an outage.
     pub(crate) excused_until: Option<Timestamp>,
-    /// Where the clock stood after its last jump past a deadline.
+    /// The time after the clock's last jump past a deadline.
     pub(crate) jumped_to: Option<Timestamp>,
 }
 
 /// The requests of one call, as the provider saw them.
 #[derive(Debug, Default)]
 pub(crate) struct Requests {
-    /// When the effect took place, and its output.
+    /// When the request took effect, and its output.
     pub(crate) applied: Option<(Timestamp, Payload)>,
-    /// When attempts failed for good, while no other one could still take effect.
+    /// The times of attempts that definitely failed while no other attempt could take effect.
     pub(crate) failed: Vec<Timestamp>,
-    /// The reports that were passed on: the index of the failed attempt, or `None` for the effect.
+    /// The reports that were sent: the index of the failed attempt, or `None` for the effect.
     pub(crate) reported: BTreeSet<Option<usize>>,
-    /// Whether one of them went to the run's inbox.
+    /// Whether any report reached the run's inbox.
     pub(crate) has_settled: bool,
     /// How often the provider has lost the effect.
     pub(crate) losses: u64,
@@ -79,7 +79,7 @@ pub(crate) struct Pause {
     pub(crate) run: RunId,
     /// When it was accepted. The journal may record it much later.
     pub(crate) since: Timestamp,
-    /// Whether the workers have had time to take it up.
+    /// Whether the workers have had time to process it.
     pub(crate) is_effective: bool,
     /// Whether the operator has chosen how it ends.
     pub(crate) is_handled: bool,
@@ -102,7 +102,7 @@ pub(crate) struct Sent {
     pub(crate) message: usize,
     /// Its deduplication ID.
     pub(crate) id: String,
-    /// Whether a rewind has dropped it, so that its sender has to send it again.
+    /// Whether a rewind has dropped it, so that it must be resent.
     pub(crate) is_dropped: bool,
 }
 
@@ -114,7 +114,7 @@ pub(crate) struct LimitedAttempt {
     pub(crate) ended: Option<Timestamp>,
 }
 
-/// The code that a worker runs.
+/// The version of the code that a worker runs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub(crate) enum Generation {
     Old,
@@ -123,7 +123,7 @@ pub(crate) enum Generation {
 
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash)]
 pub(crate) enum Rollout {
-    /// There never were old workers.
+    /// The execution has no old workers.
     #[default]
     None,
     Before,
@@ -134,7 +134,7 @@ pub(crate) enum Rollout {
 }
 
 impl Rollout {
-    /// The generations that must have a worker. The first one starts runs.
+    /// Returns the generations that must have a worker. The first one starts runs.
     pub(crate) fn generations(self) -> &'static [Generation] {
         match self {
             Rollout::None | Rollout::Deployed => &[Generation::New],
@@ -149,8 +149,8 @@ impl Record {
         self.excused_until = self.excused_until.max(Some(until));
     }
 
-    /// Whether something from outside may hold runs up at the moment.
-    pub(crate) fn holds_runs_up(&self) -> bool {
+    /// Whether a pause, a discrepancy or a deploy may currently delay runs.
+    pub(crate) fn may_delay_runs(&self) -> bool {
         !self.pauses.is_empty()
             || self.saga_pause.is_some()
             || !self.missing.is_empty()
@@ -158,7 +158,7 @@ impl Record {
             || matches!(self.rollout, Rollout::Overlap | Rollout::RolledBack)
     }
 
-    /// Whether a worker of this generation gets runs of this definition at this point of a deploy.
+    /// Whether a worker of this generation may claim runs of this definition at the current stage of the deploy.
     pub(crate) fn is_served_by(&self, generation: Generation, definition: &DefinitionRow) -> bool {
         let is_known_to_old = self.old_definitions.contains(definition);
         self.rollout.generations().contains(&generation)
@@ -168,7 +168,7 @@ impl Record {
             }
     }
 
-    /// Whether a worker will get on with this run when it is due.
+    /// Whether a worker will claim this run when it is due.
     pub(crate) fn can_be_claimed(&self, row: &RunRow) -> bool {
         let is_paused = self.saga_pause.as_ref().is_some_and(|pause| pause.definition == row.definition);
         let is_left_to_new = row.quarantined.is_some() && self.rollout == Rollout::RolledBack;
@@ -176,8 +176,8 @@ impl Record {
         !is_paused && !is_left_to_new && self.rollout.generations().iter().any(is_served)
     }
 
-    /// A number for all of the record that can still change what happens. Runs count by their position, because their
-    /// IDs differ in each schedule.
+    /// Hashes the parts of the record that can affect the future. Runs are hashed by position, because their IDs differ
+    /// between schedules.
     pub(crate) fn digest(&self, runs: &[RunId], has_turns: bool) -> u64 {
         let position = |id: RunId| runs.iter().position(|run| *run == id);
         let mut parts: Vec<u64> = Vec::new();
@@ -190,7 +190,7 @@ impl Record {
         for ((run, call), requests) in self.provider.iter().filter(|(_, requests)| !requests.failed.is_empty()) {
             add(0, *run, &|hasher| (call, requests.failed.len()).hash(hasher));
         }
-        // The deduplication IDs of a turn's reports live on in later turns.
+        // The deduplication IDs of a turn's reports carry over to later turns.
         for ((run, call), requests) in self.provider.iter().filter(|(_, requests)| has_turns && requests.has_settled) {
             add(7, *run, &|hasher| (call, requests.failed.len()).hash(hasher));
         }
@@ -202,7 +202,7 @@ impl Record {
             add(3, pause.run, &|hasher| (pause.is_effective, pause.is_handled, pause.is_cancelled).hash(hasher));
         }
         for (run, topic) in &self.handled {
-            // Reviews are numbered by the run's history, which does not matter here.
+            // Review numbers depend on the run's history, which is irrelevant here.
             add(4, *run, &|hasher| {
                 if let Topic::Wait(call) = topic {
                     call.hash(hasher)

@@ -1,8 +1,9 @@
-//! Leaves choices out of the exhaustive search that would only repeat another one, so that pairs of a fault and an
-//! event stay affordable. Random schedules and replays have all choices, and so has the search until its first event.
+//! Search-space reduction: omits redundant choices, so that combinations of a fault and an event stay affordable.
+//!
+//! Random schedules and replays keep all choices, and the search keeps all faults until its first event.
 
 use super::choice::Choice;
-use super::event::{Event, Kind};
+use super::choice::event::{Event, Kind};
 use super::runs::Runs;
 use super::stage::Stage;
 use saga_model::decide::State;
@@ -10,17 +11,17 @@ use saga_model::journal::StepStatus;
 use saga_store::{Append, LeaseAction};
 
 fn is_after_an_event(stage: &Stage) -> bool {
-    stage.has_events && stage.director.is_searching() && stage.director.has_played_an_event()
+    stage.has_events && stage.director.is_searching() && stage.director.has_had_event()
 }
 
-/// Whether a worker may hold a share of a limit or a key, so that it matters how exactly it is lost.
+/// Whether a worker may hold a key or part of a limit, so that the exact way it is lost matters.
 fn is_contested(stage: &Stage) -> bool {
-    stage.cast.declarations().iter().any(|saga| saga.alone.is_some() || !saga.limits.is_empty())
+    stage.sagas.declarations().iter().any(|saga| saga.alone.is_some() || !saga.limits.is_empty())
 }
 
-/// A death around an attempt leaves the same journal and effects as one at the commit before or after it. A failure of
-/// the blob store differs from a lost reply only in how often the attempt is repeated.
-pub(crate) fn faults_of_an_attempt(stage: &Stage, options: &mut Vec<Choice>) {
+/// Removes redundant attempt faults. A death around an attempt leaves the same journal and effects as one at the
+/// adjacent commit. A blob store failure differs from a lost reply only in the number of retries.
+pub(crate) fn filter_attempt_faults(stage: &Stage, options: &mut Vec<Choice>) {
     if is_after_an_event(stage) {
         options.retain(|option| *option != Choice::BlobStoreFails);
     }
@@ -29,8 +30,8 @@ pub(crate) fn faults_of_an_attempt(stage: &Stage, options: &mut Vec<Choice>) {
     }
 }
 
-/// A disconnect differs from a death only in what the worker remembers, so the search plays it only during an attempt
-/// that must not be repeated.
+/// Whether to offer a disconnect. It differs from a death only in what the worker remembers, so the search injects it
+/// only during an attempt that must not be repeated.
 pub(crate) fn may_disconnect(stage: &Stage, must_not_repeat: bool) -> bool {
     stage.has_events && (must_not_repeat || !stage.director.is_searching())
 }
@@ -42,29 +43,30 @@ pub(crate) fn faults_of_a_commit(stage: &Stage, append: &Append, options: &mut V
     let is_undoing = matches!(append.head.state, State::Unwinding | State::Cancelled | State::Refused);
     let first_post = options.iter().copied().find(|option| matches!(option, Choice::Post(_)));
     options.retain(|option| match option {
-        // The worker repeats the same commit.
+        // The worker retries the same commit.
         Choice::StoreFails => false,
-        // The next worker finds what it would after a death.
+        // The next worker sees the same state as after a death.
         Choice::Freeze => is_contested(stage),
-        // An unwind reads no signal. Otherwise one is enough to come too early: the waits get each of them.
+        // An unwind reads no signals. Otherwise one early signal is enough, because each wait tries them all.
         Choice::Post(_) => !is_undoing && Some(*option) == first_post,
         _ => true,
     });
 }
 
-/// Whether the search skips the events before this commit, because the workers are idle after it and they come then.
+/// Whether the search skips the events before this commit, because the workers are idle after it and get them then.
 pub(crate) fn skips_events_before(stage: &Stage, append: &Append) -> bool {
-    let rests = append.then != LeaseAction::Keep && !append.head.state.is_terminal();
-    rests && append.relatives.is_empty() && stage.director.is_searching()
+    let becomes_idle = append.then != LeaseAction::Keep && !append.head.state.is_terminal();
+    becomes_idle && append.relatives.is_empty() && stage.director.is_searching()
 }
 
-/// Whether the search skips the events while a lost worker's lease runs out. They come at the next worker's commits.
+/// Whether the search skips events while a lost worker's lease expires. They occur at the next worker's commits.
 pub(crate) fn skips_events_when_idle(stage: &Stage, runs: &Runs) -> bool {
-    stage.director.is_searching() && runs.iter().any(|run| run.row.worker.is_some() && !stage.is_at_work(&run.row))
+    stage.director.is_searching()
+        && runs.iter().any(|run| run.row.worker.is_some() && !stage.has_healthy_worker(&run.row))
 }
 
-/// Keeps the events that can race with a commit. The others are played when the workers are next idle.
-pub(crate) fn events_of_a_commit(stage: &Stage, runs: &Runs, events: &mut Vec<Event>) {
+/// Keeps the events that can race with a commit. The others occur when the workers are next idle.
+pub(crate) fn filter_commit_events(stage: &Stage, runs: &Runs, events: &mut Vec<Event>) {
     if !stage.director.is_searching() {
         return;
     }
@@ -76,17 +78,17 @@ pub(crate) fn events_of_a_commit(stage: &Stage, runs: &Runs, events: &mut Vec<Ev
         match event.kind {
             Kind::ReportApplied | Kind::ReportFailed | Kind::ReportFailedUntimed => is_unsettled,
             Kind::Rewind => run.is_some_and(|run| !run.past_pivot() && run.open_review().is_none()),
-            // Without a limit, a worker goes on with the run that it has.
+            // Without a limit, a saga pause does not affect a leased run.
             Kind::PauseSaga => stage.limits().next().is_some(),
             _ => true,
         }
     });
 }
 
-/// Leaves out, after a fault, the events that do not depend on how the run came here. A missing effect still comes to
-/// light there, by a report.
-pub(crate) fn events_when_idle(stage: &Stage, events: &mut Vec<Event>) {
-    if stage.director.is_searching() && !stage.director.is_good_day() && !stage.director.has_played_an_event() {
+/// After a fault, removes the events that do not depend on the run's history. A report can still reveal a missing
+/// effect.
+pub(crate) fn filter_idle_events(stage: &Stage, events: &mut Vec<Event>) {
+    if stage.director.is_searching() && !stage.director.is_happy_path() && !stage.director.has_had_event() {
         events.retain(|event| match event.kind {
             Kind::Dispute | Kind::DisputeAndReport | Kind::ReportOtherOutput => false,
             Kind::PauseSaga => stage.limits().next().is_some(),

@@ -1,33 +1,33 @@
-//! What a walk found, for people: how much was walked, or the shortest way to something that must not be.
+//! The results of a simulation: a summary, or a counterexample.
 
 use super::choice::Schedule;
-use super::walk::Visited;
+use super::search::ChoicePoint;
 use std::collections::BTreeMap;
 use std::fmt;
 use std::time::Duration;
 
-/// What was walked. Assert that it was something.
+/// Statistics of a simulation that found no violation. Assert on them to make sure that it covered what you expect.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Summary {
-    /// All schedules with up to so many faults, and the random ones.
+    /// The number of schedules within the fault bound, plus the random ones.
     pub schedules: usize,
-    /// Those of them that were played.
+    /// The number of schedules that were executed.
     pub played: usize,
-    /// The others. Each comes to a state from which everything was played.
+    /// The number of schedules that were skipped because they lead to an explored state.
     pub pruned: usize,
-    /// Different states. One in which more can still go wrong counts once more.
+    /// The number of distinct states. A state counts once for each remaining fault budget that it is reached with.
     pub states: usize,
-    /// Different ends, and how often each was come to.
+    /// A description of each distinct end, and the number of schedules that reach it.
     pub ends: BTreeMap<String, usize>,
-    /// Steps that no schedule came to: an input, a message or an output that leads there is missing, or nothing can.
+    /// The steps that no schedule reached. They are unreachable, or the test lacks an input, a message or an output.
     pub never_ran: Vec<&'static str>,
-    /// What the saga uses, or can meet in production, and the exploration did not play.
-    /// [`Explore::everything`](super::Explore::everything) plays most of it.
+    /// The features that the saga uses or can meet in production, and that the simulation left out.
+    /// [`Explore::everything`](super::Explore::everything) covers most of them.
     pub skipped: Vec<&'static str>,
-    /// How many of the played schedules had each kind of event, by its name in a schedule.
+    /// The number of executed schedules with each kind of event, by the event's name.
     pub events: BTreeMap<&'static str, usize>,
-    /// How long it took.
+    /// The wall-clock duration of the simulation.
     pub took: Duration,
 }
 
@@ -59,24 +59,24 @@ impl fmt::Display for Summary {
     }
 }
 
-/// A schedule after which something is as it must not be.
+/// A schedule that violates an invariant, or an error in the simulation's configuration.
 #[derive(Debug)]
 #[non_exhaustive]
 pub struct Counterexample {
-    /// What is wrong.
+    /// A description of the violation.
     pub fault: String,
-    /// The schedule, for [`super::Explore::replay`]; empty for a good day, and where nothing could be played.
+    /// The schedule, for [`super::Explore::replay`]. Empty for the happy path and for a configuration error.
     pub schedule: String,
-    table: Vec<Visited>,
+    trace: Vec<ChoicePoint>,
 }
 
 impl Counterexample {
-    pub(crate) fn new(fault: String, schedule: &Schedule, table: Vec<Visited>) -> Counterexample {
-        Counterexample { fault, schedule: schedule.to_string(), table }
+    pub(crate) fn new(fault: String, schedule: &Schedule, trace: Vec<ChoicePoint>) -> Counterexample {
+        Counterexample { fault, schedule: schedule.to_string(), trace }
     }
 
-    /// What was asked for cannot be played.
-    pub(crate) fn unplayable(fault: String) -> Box<Counterexample> {
+    /// Creates an error that has no schedule.
+    pub(crate) fn without_schedule(fault: String) -> Box<Counterexample> {
         Box::new(Counterexample::new(fault, &Schedule::default(), Vec::new()))
     }
 }
@@ -84,14 +84,14 @@ impl Counterexample {
 impl fmt::Display for Counterexample {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}", self.fault)?;
-        if self.table.is_empty() {
+        if self.trace.is_empty() {
             return Ok(());
         }
         f.write_str("\n\n")?;
-        let width = self.table.iter().map(|visited| visited.place.chars().count()).max().unwrap_or(0);
-        for (number, visited) in self.table.iter().enumerate() {
+        let width = self.trace.iter().map(|visited| visited.label.chars().count()).max().unwrap_or(0);
+        for (number, visited) in self.trace.iter().enumerate() {
             let mark = if visited.options.first() == Some(&visited.taken) { ' ' } else { '>' };
-            writeln!(f, "{mark} {number:>3}  {:<width$}  {}", visited.place, visited.taken)?;
+            writeln!(f, "{mark} {number:>3}  {:<width$}  {}", visited.label, visited.taken)?;
         }
         write!(f, "\nto see it again: .replay(\"{}\")", self.schedule)
     }

@@ -1,4 +1,4 @@
-//! A snapshot of all runs of a schedule, and how they are related.
+//! A snapshot of all runs of an execution, and their relationships.
 
 use saga_engine::key_of;
 use saga_model::journal::{CallState, Phase, Run, RunPhase, StepState, ValueKind};
@@ -7,21 +7,21 @@ use saga_store::RunRow;
 use std::ops::Deref;
 use std::sync::Arc;
 
-/// One run: its journal, folded, and its row.
+/// A run's row and its folded journal.
 #[derive(Debug, Clone)]
-pub(crate) struct Stored {
+pub(crate) struct RunSnapshot {
     pub(crate) row: RunRow,
     pub(crate) run: Arc<Run>,
 }
 
-impl Deref for Stored {
+impl Deref for RunSnapshot {
     type Target = Run;
     fn deref(&self) -> &Run {
         &self.run
     }
 }
 
-impl Stored {
+impl RunSnapshot {
     pub(crate) fn is_open(&self) -> bool {
         self.ended().is_none()
     }
@@ -31,19 +31,19 @@ impl Stored {
     }
 }
 
-/// The explored run first, then the others in the order of their start. Archived runs are among them.
+/// The explored run, followed by the others in start order. Includes archived runs.
 #[derive(Debug)]
-pub(crate) struct Runs(pub(crate) Vec<Stored>);
+pub(crate) struct Runs(pub(crate) Vec<RunSnapshot>);
 
 impl Deref for Runs {
-    type Target = [Stored];
-    fn deref(&self) -> &[Stored] {
+    type Target = [RunSnapshot];
+    fn deref(&self) -> &[RunSnapshot] {
         &self.0
     }
 }
 
 impl Runs {
-    pub(crate) fn by_id(&self, id: RunId) -> Option<&Stored> {
+    pub(crate) fn by_id(&self, id: RunId) -> Option<&RunSnapshot> {
         self.iter().find(|run| run.id == id)
     }
 
@@ -51,13 +51,13 @@ impl Runs {
         self.iter().position(|run| run.id == id).unwrap_or(0)
     }
 
-    /// The run, its parent, and so on.
-    pub(crate) fn lineage(&self, id: RunId) -> impl Iterator<Item = &Stored> {
+    /// Iterates over the run and its ancestors.
+    pub(crate) fn lineage(&self, id: RunId) -> impl Iterator<Item = &RunSnapshot> {
         std::iter::successors(self.by_id(id), |run| self.by_id(run.parent?.run))
     }
 
-    /// The run, the turn before it, and so on.
-    pub(crate) fn turns_back_from(&self, id: RunId) -> impl Iterator<Item = &Stored> {
+    /// Iterates over the run and its earlier turns.
+    pub(crate) fn turns_back_from(&self, id: RunId) -> impl Iterator<Item = &RunSnapshot> {
         std::iter::successors(self.by_id(id), |turn| self.by_id(turn.previous_turn?))
     }
 
@@ -66,17 +66,17 @@ impl Runs {
         self.lineage(id).any(|run| run.id == ancestor)
     }
 
-    /// The first ancestor, which names the family.
+    /// Returns the topmost ancestor.
     pub(crate) fn root(&self, id: RunId) -> RunId {
         self.lineage(id).last().map_or(id, |run| run.id)
     }
 
-    /// The same across turns: the first turn of the first ancestor.
+    /// Returns the first turn of the topmost ancestor, which identifies the family across turns.
     pub(crate) fn family(&self, id: RunId) -> RunId {
         self.turns_back_from(self.root(id)).last().map_or(id, |first| first.id)
     }
 
-    /// Whether the family still builds on this call: neither the call nor one of the calls above it is being undone.
+    /// Whether the family still relies on this call: neither it nor a call above it is being undone.
     pub(crate) fn relies_on(&self, id: RunId, call: CallNumber) -> bool {
         let mut calls = std::iter::successors(Some((id, call)), |(id, _)| {
             self.by_id(*id)?.parent.map(|parent| (parent.run, parent.call))
@@ -91,8 +91,12 @@ impl Runs {
         })
     }
 
-    /// The chosen calls of a run, and all calls of the children among them and of their descendants.
-    pub(crate) fn calls_below(&self, id: RunId, is_chosen: &dyn Fn(CallNumber) -> bool) -> Vec<(&Stored, CallNumber)> {
+    /// Returns the chosen calls of a run, and recursively all calls of the children that they started.
+    pub(crate) fn calls_below(
+        &self,
+        id: RunId,
+        is_chosen: &dyn Fn(CallNumber) -> bool,
+    ) -> Vec<(&RunSnapshot, CallNumber)> {
         let Some(run) = self.by_id(id) else { return Vec::new() };
         let mut calls = Vec::new();
         for call in (0..).map(CallNumber).take(run.calls.len()).filter(|call| is_chosen(*call)) {
@@ -105,20 +109,20 @@ impl Runs {
     }
 }
 
-/// The key under which the engine sends the effect of a call.
+/// Returns the idempotency key of a call's effect.
 pub(crate) fn effect_key(run: &Run, call: CallNumber) -> String {
     let key = |step: &StepState| step.key.clone().unwrap_or_else(|| key_of(run.id, call, &step.step, Phase::Forward));
     run.step(call).map(key).unwrap_or_default()
 }
 
-/// The saga and the run that a call has started detached.
+/// Returns the saga and the ID of the detached run that a call has started.
 pub(crate) fn detached_by(run: &Run, call: CallNumber) -> Option<(&str, RunId)> {
     let CallState::Value(start) = run.calls.get(call.0 as usize)? else { return None };
     let ValueKind::DetachedStart(saga) = start.kind() else { return None };
     Some((saga, start.value.read().ok()?))
 }
 
-/// All instants at which the journal says that the run has something to do.
+/// Returns all times at which the journal makes the run due.
 pub(crate) fn timers(run: &Run) -> impl Iterator<Item = Timestamp> {
     let waits = run.open_waits().map(|(_, wait)| wait.until);
     let retries = run.unsettled_steps().flat_map(|(_, step)| [step.forward.again, step.check.again, step.undo.again]);

@@ -1,9 +1,9 @@
-//! What every schedule is played with, besides the saga.
+//! The configuration of a simulation.
 
 use super::fault_injector::Declared;
+use super::invariants::base::End;
 use super::other_store::OtherStore;
 use super::stage::Message;
-use super::verdict::End;
 use super::world::Form;
 use saga_store::DefinitionRow;
 use std::collections::HashMap;
@@ -12,47 +12,48 @@ use std::time::Duration;
 
 type Check = Box<dyn Fn(&End) -> bool + Send + Sync>;
 
-/// What every schedule is played with, besides the saga.
+/// The options that [`Explore`](crate::Explore) collects, apart from the sagas.
 pub(crate) struct Setup {
     pub(crate) declared: HashMap<&'static str, Declared>,
     pub(crate) messages: Vec<Message>,
     pub(crate) checks: Vec<(String, Check)>,
-    /// In which form the steps send their keys.
+    /// How the steps transform their keys.
     pub(crate) form: Option<Form>,
     pub(crate) starter: Starter,
     pub(crate) lease: Duration,
-    /// How many turns of an endless saga are played.
+    /// How many turns of an endless saga run.
     pub(crate) turns: u64,
-    /// With a blob store: the size above which payloads go there.
+    /// The size in bytes above which payloads go to the blob store. `None` if there is no blob store.
     pub(crate) blobs_above: Option<usize>,
     pub(crate) faults: usize,
     /// The most events in one schedule; `None` if events are off.
     pub(crate) events: Option<usize>,
     pub(crate) walks: u64,
     pub(crate) seed: u64,
-    pub(crate) most: usize,
-    /// Whether only the random schedules are played.
+    pub(crate) max_schedules: usize,
+    /// Whether to skip the exhaustive search.
     pub(crate) only_walks: bool,
     pub(crate) other_store: Option<OtherStore>,
-    /// The definitions of old and of new workers as text. Making it takes as long as a short schedule.
+    /// The serialized definitions of old and new workers. Cached, because serializing takes as long as a short
+    /// schedule.
     pub(crate) described: [OnceLock<Vec<(DefinitionRow, String)>>; 2],
 }
 
-/// Who starts the run.
+/// How the run is started.
 #[derive(Clone, Copy)]
 pub(crate) enum Starter {
-    /// A worker, which keeps it.
+    /// By a worker, which keeps the lease.
     Worker,
-    /// A program in its transaction, at once or with this delay.
+    /// By a program inside its transaction, with an optional delay.
     Caller(Option<Duration>),
-    /// A schedule with two times.
+    /// By a cron schedule with two times.
     #[cfg(feature = "schedules")]
     Schedule(saga_model::schedule::Overlap),
 }
 
 impl Starter {
-    /// Whether a program starts the run, and no schedule.
-    pub(crate) fn is_a_program(self) -> bool {
+    /// Whether a program starts the run, as opposed to a cron schedule.
+    pub(crate) fn is_program(self) -> bool {
         matches!(self, Starter::Worker | Starter::Caller(_))
     }
 }

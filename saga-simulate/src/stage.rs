@@ -1,13 +1,12 @@
-//! What all simulated workers, the events and the invariants of one schedule share: the store, the world, the director
-//! and the record.
+//! The state that the workers, events and invariants of one execution share.
 
-use super::cast::Cast;
 use super::choice::Choice;
 use super::declarations::Declarations;
 use super::director::Director;
 use super::pace::Pace;
 use super::record::Record;
-use super::runs::{Runs, Stored, effect_key};
+use super::runs::{RunSnapshot, Runs, effect_key};
+use super::sagas::SagaSet;
 use super::world::{KEY, World};
 use saga_engine::Engine;
 use saga_engine::storage::codec::{LoadError, decode, encode_command, load_remaining};
@@ -27,44 +26,44 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use std::time::Duration;
 use tokio::sync::Notify;
 
-/// A message that the test has at hand.
+/// A signal or request that the test supplies.
 #[derive(Debug, Clone)]
 pub(crate) struct Message {
     pub(crate) name: &'static str,
     pub(crate) payload: Payload,
     /// The body of its inbox item.
     pub(crate) body: Vec<u8>,
-    /// How often it comes at most.
+    /// How often it may arrive. `None` means no limit.
     pub(crate) times: Option<usize>,
 }
 
 pub(crate) struct Stage {
-    pub(crate) cast: Arc<dyn Cast>,
+    pub(crate) sagas: Arc<dyn SagaSet>,
     pub(crate) director: Director,
     pub(crate) store: Arc<dyn OperatorStore>,
     pub(crate) clock: VirtualClock,
     pub(crate) world: World,
     pub(crate) messages: Vec<Message>,
-    /// The runs as they were last read: what was read once is not read again.
+    /// A cache of folded journals, updated incrementally.
     pub(crate) folded: Mutex<HashMap<RunId, Arc<Run>>>,
-    /// That of the saga and those of its children, by name.
+    /// The definitions of the saga and its descendants, by name.
     pub(crate) definitions: HashMap<&'static str, &'static Definition>,
-    /// Whether one of them has branches.
+    /// Whether any of the definitions has branches.
     pub(crate) has_branches: bool,
     pub(crate) lease: Duration,
     pub(crate) turns: u64,
-    /// It has the blob store, if there is one.
+    /// Includes the blob store, if there is one.
     pub(crate) encoding: Encoding,
-    /// Whether events are played, and their invariants checked.
+    /// Whether events and their invariants are enabled.
     pub(crate) has_events: bool,
-    /// Whether a schedule starts the runs.
+    /// Whether a cron schedule starts the runs.
     pub(crate) is_scheduled: bool,
     /// The delay with which a program starts the run.
     pub(crate) delay: Option<Duration>,
     pub(crate) operators: OperatorClient,
     pub(crate) record: Mutex<Record>,
     pub(crate) pace: Mutex<Pace>,
-    /// Wakes the reads that [`Pace::throttle`] holds back.
+    /// Wakes the reads that [`Pace::throttle`] delays.
     pub(crate) changed: Notify,
     /// Weak, because the workers' stores hold the stage.
     pub(crate) workers: Mutex<Vec<Weak<Engine<()>>>>,
@@ -87,24 +86,24 @@ impl Stage {
         locked(&self.pace)
     }
 
-    /// Notes a change that is in no journal.
+    /// Records a change that is not in any journal.
     pub(crate) fn change(&self) {
         self.pace().change(self.now());
         self.changed.notify_waiters();
     }
 
-    /// Notes that runs may be late because a worker is lost or stands still: its lease has to end, and what it sent
-    /// still counts against rates.
+    /// Excuses the delays caused by a dead or frozen worker: its lease must expire, and its requests still count
+    /// against rate limits.
     pub(crate) fn lose_a_worker(&self) {
         let period = self.limits().filter_map(|limit| limit.rate).map(|(_, period)| period).max().unwrap_or_default();
         self.record().excuse_until(self.now().plus(self.lease * 4 + period * 2));
     }
 
-    /// Cuts the worker off until its leases have ended, and returns when it is connected again.
+    /// Disconnects the worker until its leases have expired, and returns when it reconnects.
     pub(crate) async fn disconnect(&self, worker: u32) {
         self.lose_a_worker();
         self.director.disconnect(worker, self.lease * 2);
-        // At once: a simulated lease is so long that the time limits of all steps would pass first.
+        // Drop the leases immediately. A simulated lease is so long that every step would time out first.
         self.workers().get(worker as usize - 1).into_iter().for_each(|engine| engine.lose_leases());
         self.director.gate(worker).await;
     }
@@ -118,13 +117,13 @@ impl Stage {
     }
 
     /// Whether the run is leased by a worker that is neither dead nor frozen.
-    pub(crate) fn is_at_work(&self, row: &RunRow) -> bool {
+    pub(crate) fn has_healthy_worker(&self, row: &RunRow) -> bool {
         let position = |id| self.workers().iter().position(|known| known.worker() == id);
         let number = row.worker.as_ref().and_then(position).and_then(|index| u32::try_from(index + 1).ok());
-        number.is_some_and(|number| self.director.is_well(number))
+        number.is_some_and(|number| self.director.is_healthy(number))
     }
 
-    /// An admin with this name.
+    /// Returns an operator with the admin role.
     pub(crate) fn operator(&self, name: &str, kind: ActorKind) -> Operator {
         let actor = Actor { id: name.to_owned(), name: name.to_owned(), kind };
         self.operators.operator(Principal { actor, role: Role::Admin, payloads: true, origin: "simulator".to_owned() })
@@ -138,8 +137,8 @@ impl Stage {
         self.operator("approver", ActorKind::Person)
     }
 
-    /// All runs, in the order in which they began: first that which is simulated, then its children and theirs.
-    pub(crate) async fn family(&self) -> Vec<RunRow> {
+    /// Returns the rows of all runs: the explored run, followed by the others in start order.
+    pub(crate) async fn run_rows(&self) -> Vec<RunRow> {
         let mut listed = self.store.list(RunFilter::default(), Page::first(LONGEST_BATCH)).await.unwrap_or_default();
         listed.extend(self.record().archived.iter().map(|run| run.row.clone()));
         let mut rows = Vec::new();
@@ -147,24 +146,24 @@ impl Stage {
             let is_endless =
                 self.definitions.get(&*row.definition.saga).is_some_and(|definition| definition.is_endless());
             let turn = if is_endless { self.with_run(row.run, |run| run.turn).await.unwrap_or(1) } else { 1 };
-            // Time may stand still between two beginnings.
+            // Two runs can start at the same virtual time.
             rows.push(((!row.key.starts_with(KEY), row.created, turn), row));
         }
         rows.sort_by(|(left, one), (right, other)| (left, &one.key).cmp(&(right, &other.key)));
         rows.into_iter().map(|(_, row)| row).collect()
     }
 
-    /// The same runs with their journals.
+    /// Returns all runs with their journals, in the same order.
     pub(crate) async fn runs(&self) -> Runs {
         let mut runs = Vec::new();
-        for row in self.family().await {
+        for row in self.run_rows().await {
             let known = locked(&self.folded).get(&row.run).filter(|run| run.length == row.length).cloned();
             let folded = match known {
                 Some(run) => Ok(run),
                 None => self.folded(row.run).await,
             };
             match folded {
-                Ok(run) => runs.push(Stored { row, run }),
+                Ok(run) => runs.push(RunSnapshot { row, run }),
                 Err(error) => self.director.fault(format!("the journal cannot be read: {error}")),
             }
         }
@@ -175,8 +174,8 @@ impl Stage {
         self.record().archived.iter().any(|run| run.id == id)
     }
 
-    /// Whether the run is the turn after the last one that is played. It is stored, and left waiting.
-    pub(crate) fn is_beyond_the_bound(&self, run: &Run) -> bool {
+    /// Whether the run is the extra turn that is stored but never executed.
+    pub(crate) fn is_past_last_turn(&self, run: &Run) -> bool {
         run.turn > self.turns.max(1)
     }
 
@@ -184,18 +183,18 @@ impl Stage {
         self.store.reviews(true, Page::first(LONGEST_BATCH)).await.unwrap_or_default()
     }
 
-    /// The number of the last item in the run's inbox.
+    /// Returns the number of the last item in the run's inbox.
     pub(crate) async fn inbox_last(&self, id: RunId) -> u64 {
         self.store.run(id).await.ok().flatten().map_or(0, |row| row.inbox_last)
     }
 
-    /// The entries of a journal after the first `after`.
+    /// Returns the journal entries after the first `after`.
     pub(crate) async fn entries(&self, id: RunId, after: u64) -> Vec<Entry> {
         let stored = self.encoding.read_journal(&*self.store, id, after, LONGEST_BATCH).await.unwrap_or_default();
         stored.iter().filter_map(|stored| decode(stored, &self.encoding).ok()).collect()
     }
 
-    /// When a worker has to look at the schedule next, if there is one.
+    /// Returns when a worker must next poll the cron schedule, if there is one.
     pub(crate) async fn schedule_due(&self) -> Option<Timestamp> {
         let (now, schedules) = (self.now(), self.store.schedules().filter(|_| self.is_scheduled)?);
         let row = schedules.schedules_from("", 1).await.ok()?.pop()?;
@@ -212,36 +211,35 @@ impl Stage {
         Ok(run)
     }
 
-    /// What is asked of a run, as its journal has it now.
-    pub(crate) async fn with_run<T>(&self, id: RunId, ask: impl FnOnce(&Run) -> T) -> Result<T, LoadError> {
-        Ok(ask(&*self.folded(id).await?))
+    /// Calls `read` with the run's current state.
+    pub(crate) async fn with_run<T>(&self, id: RunId, read: impl FnOnce(&Run) -> T) -> Result<T, LoadError> {
+        Ok(read(&*self.folded(id).await?))
     }
 
-    /// The machine that a run follows.
     pub(crate) async fn definition(&self, run: RunId) -> Option<&'static Definition> {
         self.with_run(run, |run| self.definitions.get(&*run.saga).copied()).await.ok().flatten()
     }
 
-    /// What the saga declares with which new workers run this run.
+    /// Returns the declarations of the saga version that new workers use for this run.
     pub(crate) fn declarations(&self, run: &Run) -> Option<&Declarations> {
-        self.cast.declarations().iter().find(|declared| declared.runs(&run.saga, run.version))
+        self.sagas.declarations().iter().find(|declared| declared.runs(&run.saga, run.version))
     }
 
     pub(crate) fn limits(&self) -> impl Iterator<Item = Limit> {
-        self.cast.declarations().iter().flat_map(|declared| declared.limits.values().copied())
+        self.sagas.declarations().iter().flat_map(|declared| declared.limits.values().copied())
     }
 
     pub(crate) fn limit_of(&self, run: &Run, step: &str) -> Option<Limit> {
         self.declarations(run)?.limits.get(step).copied()
     }
 
-    /// The contract of a call that is a step, and no child.
+    /// Returns the contract of a call, or `None` if it is a child or not a step.
     pub(crate) fn contract(&self, run: &Run, call: CallNumber) -> Option<&'static StepContract> {
         let step = run.step(call).filter(|step| step.child.is_none())?;
         self.declarations(run)?.definition.step(&step.step)
     }
 
-    /// The key under which the world has the effect of a call.
+    /// Returns the key under which the world records the effect of a call.
     pub(crate) fn world_key(&self, run: &Run, call: CallNumber) -> String {
         self.world.sent_as(&effect_key(run, call))
     }
@@ -250,22 +248,22 @@ impl Stage {
         self.world.has_effect(&self.world_key(run, call))
     }
 
-    /// Whether an attempt of another call is under way.
-    pub(crate) async fn goes_on_beside(&self, run: RunId, call: CallNumber) -> bool {
-        let beside = |run: &Run| run.running().any(|(other, _)| other != call);
-        self.has_branches && self.with_run(run, beside).await.unwrap_or(false)
+    /// Whether an attempt of another call of the run is in flight.
+    pub(crate) async fn has_concurrent_attempt(&self, run: RunId, call: CallNumber) -> bool {
+        let is_concurrent = |run: &Run| run.running().any(|(other, _)| other != call);
+        self.has_branches && self.with_run(run, is_concurrent).await.unwrap_or(false)
     }
 
-    /// The messages that may still come for somebody who waits for signals of these names.
+    /// Returns the indices of the matching messages that may still arrive.
     pub(crate) fn messages_for(&self, waits_for: impl Fn(&str) -> bool) -> Vec<usize> {
         let messages = self.messages.iter().enumerate();
         let left = |(number, message): &(usize, &Message)| {
-            waits_for(message.name) && message.times.is_none_or(|times| self.director.times(*number) < times)
+            waits_for(message.name) && message.times.is_none_or(|times| self.director.arrivals(*number) < times)
         };
         messages.filter(left).map(|(number, _)| number).collect()
     }
 
-    /// The cancel or the signal that a choice stands for.
+    /// Builds the inbox item for a choice that is a cancel or a signal.
     pub(crate) fn item(&self, run: RunId, choice: Choice) -> Option<InboxPost> {
         let (by, note) = ("the test".to_owned(), "simulated".to_owned());
         let (kind, body) = match choice {
@@ -284,7 +282,7 @@ impl Stage {
     }
 
     pub(crate) async fn post(&self, item: InboxPost) {
-        // Refused where it comes too late: that too is an ordinary day.
+        // The store refuses an item that arrives too late, which is normal.
         let _ = self.store.commit(vec![Write::Post(item)]).await;
         self.director.happened.notify_one();
     }
@@ -301,10 +299,10 @@ impl Stage {
         }
     }
 
-    /// What happens at a place outside of the workers; nothing if the play need not be followed further.
-    pub(crate) async fn choose(&self, run: Option<RunId>, place: String, options: Vec<Choice>) -> Option<Choice> {
+    /// Makes a choice outside the workers. Returns `None` if the execution is pruned.
+    pub(crate) async fn choose(&self, run: Option<RunId>, label: String, options: Vec<Choice>) -> Option<Choice> {
         let run = run.unwrap_or(RunId(uuid::Uuid::nil()));
-        let state = if self.director.asks_for_the_state() { self.state(run, &place, &[]).await } else { 0 };
-        self.director.choose(place, options, state)
+        let state = if self.director.asks_for_the_state() { self.state(run, &label, &[]).await } else { 0 };
+        self.director.choose(label, options, state)
     }
 }

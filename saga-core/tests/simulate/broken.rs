@@ -251,7 +251,7 @@ fn a_slow_step_passes() {
 #[test]
 fn a_rewritten_key_passes_once_the_test_declares_it() {
     let found = explorer(rewrites_its_key::order).run().expect_err("no such key was given to the step");
-    assert!(found.fault.contains("which must always be the same, tell the test, `.keys(..)`"), "{found}");
+    assert!(found.fault.contains("derive it deterministically and declare it with `.keys(..)`"), "{found}");
     let summary = explorer(rewrites_its_key::order).keys(|key| key.replace(':', "-")).prove();
     assert!(summary.ends.contains_key("completed, there: act"), "{summary}");
 }

@@ -1,7 +1,6 @@
-//! The run has begun in another system, and is adopted after any of its first steps, or while the last of them is in
-//! doubt.
+//! Adoption of a run that another system started, after any of its first steps or while the last one is in doubt.
 
-use crate::event::{Event, Kind};
+use crate::choice::event::{Event, Kind};
 use crate::stage::Stage;
 use crate::world::KEY;
 use saga_model::contract::StepContract;
@@ -15,10 +14,11 @@ use saga_model::run::CallNumber;
 pub(crate) struct Adoptable(Vec<(CallNumber, &'static StepContract, Payload)>);
 
 impl Adoptable {
-    /// Reads them from a run that has met no fault.
+    /// Collects the steps from a run that took the happy path.
     pub(crate) fn of(run: &Run, definition: &Definition) -> Adoptable {
-        let is_drawn = |call: &CallState| matches!(call, CallState::Value(value) if value.kind() == ValueKind::Now);
-        let calls = (0..).map(CallNumber).zip(&run.calls).filter(|(_, call)| !is_drawn(call));
+        let is_clock_read =
+            |call: &CallState| matches!(call, CallState::Value(value) if value.kind() == ValueKind::Now);
+        let calls = (0..).map(CallNumber).zip(&run.calls).filter(|(_, call)| !is_clock_read(call));
         let step = |(call, _)| {
             let step = run.step(call).filter(|step| step.child.is_none() && !run.has_lost(call))?;
             Some((call, definition.step(&step.step)?, step.output()?.clone()))
@@ -27,13 +27,13 @@ impl Adoptable {
     }
 
     pub(super) fn options(&self) -> Vec<Event> {
-        let of_step = |(call, contract, _): &(CallNumber, &StepContract, Payload)| {
+        let step_events = |(call, contract, _): &(CallNumber, &StepContract, Payload)| {
             let in_doubt = (!contract.is_transactional() && !contract.is_read_only()).then_some(Kind::AdoptInDoubt);
             [Kind::Adopt].into_iter().chain(in_doubt).map(|kind| kind.event().at(*call)).collect::<Vec<_>>()
         };
-        // A run that begins with a wait or a child is adopted with no evidence.
-        let at_its_start = self.0.is_empty().then(|| Kind::Adopt.event());
-        self.0.iter().flat_map(of_step).chain(at_its_start).collect()
+        // A run that starts with a wait or a child is adopted without evidence.
+        let without_evidence = self.0.is_empty().then(|| Kind::Adopt.event());
+        self.0.iter().flat_map(step_events).chain(without_evidence).collect()
     }
 
     /// Adopts the run. If the engine refuses the evidence, the run starts as usual.
@@ -43,7 +43,7 @@ impl Adoptable {
         let is_known = |call| event.kind == Kind::Adopt || call < event.call();
         let evidence =
             steps().map(|(call, step, output)| (step.name, key(*call), is_known(*call).then(|| output.clone())));
-        if !stage.cast.adopt(&stage.world, evidence.collect(), &stage.person()).await.unwrap_or(false) {
+        if !stage.sagas.adopt(&stage.world, evidence.collect(), &stage.person()).await.unwrap_or(false) {
             return;
         }
         let Ok(Some(row)) = stage.store.find("", KEY).await else { return };

@@ -1,17 +1,16 @@
-//! Deploys: a run starts on old workers, new ones take over, an old one claims once more, or the deploy is rolled back.
-//! Also a clean restart.
+//! Deploys, overlaps of old and new workers, rollbacks and clean restarts.
 //!
-//! This only says which generation gets claims. The driver starts and stops the workers.
+//! These events only select the generation that may claim runs. The driver starts and stops the workers.
 
-use crate::event::{Event, Kind};
+use crate::choice::event::{Event, Kind};
 use crate::record::{Generation, Rollout};
 use crate::runs::Runs;
 use crate::stage::Stage;
 use crate::world::KEY;
 use saga_engine::ClientError;
 
-pub(super) fn at_the_start(stage: &Stage) -> Option<Event> {
-    (!stage.cast.old_declarations().is_empty()).then(|| Kind::StartOld.event())
+pub(super) fn before_start(stage: &Stage) -> Option<Event> {
+    (!stage.sagas.old_declarations().is_empty()).then(|| Kind::StartOld.event())
 }
 
 pub(super) fn next_step(stage: &Stage, runs: &Runs) -> Option<Event> {
@@ -26,7 +25,7 @@ pub(super) fn options(stage: &Stage, runs: &Runs) -> Vec<Event> {
             kinds.push(Kind::Overlap);
             kinds.extend(can_stop.then_some(Kind::Rollback));
         }
-        // A rate is all that a worker which holds no run leaves behind.
+        // Restarting an idle worker can only affect rate limits.
         kinds.extend((can_stop && stage.limits().any(|limit| limit.rate.is_some())).then_some(Kind::Restart));
     }
     kinds.into_iter().map(Kind::event).collect()
@@ -50,26 +49,26 @@ pub(super) async fn perform(stage: &Stage, runs: &Runs, kind: Kind) -> Result<()
         }
     }
     if kind == Kind::Deploy {
-        repeat_the_start(stage, runs).await?;
+        retry_start(stage, runs).await?;
     }
     Ok(())
 }
 
-/// A caller that has missed the answer to its start repeats it with the new code, and has to get its run.
-async fn repeat_the_start(stage: &Stage, runs: &Runs) -> Result<(), ClientError> {
+/// Checks that a caller who retries its start with the new code gets the existing run.
+async fn retry_start(stage: &Stage, runs: &Runs) -> Result<(), ClientError> {
     let Some(first) = runs.first().filter(|first| !stage.is_archived(first.id)) else { return Ok(()) };
-    let inputs = stage.cast.beginning(Generation::New, stage.now(), None)?.run.inputs;
-    let is_continued = stage.cast.declarations().first().is_some_and(|new| new.runs(&first.saga, first.version));
+    let inputs = stage.sagas.prepare_run(Generation::New, stage.now(), None)?.run.inputs;
+    let is_continued = stage.sagas.declarations().first().is_some_and(|new| new.runs(&first.saga, first.version));
     if is_continued
         && inputs.same_value(&first.inputs)
-        && let Err(error) = stage.cast.start(&stage.operators.client, KEY, stage.delay).await
+        && let Err(error) = stage.sagas.start(&stage.operators.client, KEY, stage.delay).await
     {
-        stage.director.fault(format!("a start that is repeated after the deploy does not get its run: {error}"));
+        stage.director.fault(format!("a start that is retried after the deploy does not return its run: {error}"));
     }
     Ok(())
 }
 
-/// Notes that a worker has claimed runs: an overlap lasts for one claim of an old worker.
+/// Records that a worker has claimed runs. An overlap ends with the first claim of an old worker.
 pub(crate) fn claimed(stage: &Stage, generation: Generation) {
     let mut record = stage.record();
     if (generation, record.rollout) == (Generation::Old, Rollout::Overlap) {
@@ -77,7 +76,7 @@ pub(crate) fn claimed(stage: &Stage, generation: Generation) {
     }
 }
 
-/// Leaves the open runs to the new workers. Returns whether that changes anything.
+/// Hands the open runs to the new workers. Returns whether that changed anything.
 pub(super) fn finish(stage: &Stage, runs: &Runs) -> bool {
     let is_unfinished = matches!(stage.record().rollout, Rollout::Before | Rollout::Overlap | Rollout::RolledBack);
     if !is_unfinished || !runs.iter().any(|run| run.is_open()) {

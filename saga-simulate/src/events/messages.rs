@@ -1,10 +1,10 @@
-//! Programs send signals and requests with deduplication IDs, and people answer the reviews that ask for a signal.
+//! Signals and requests with deduplication IDs, and answers to the reviews that ask for a signal.
 
 use super::reviews::approve;
 use crate::choice::Choice;
-use crate::event::{Event, Kind};
+use crate::choice::event::{Event, Kind};
 use crate::record::{Sent, Topic};
-use crate::runs::{Runs, Stored};
+use crate::runs::{RunSnapshot, Runs};
 use crate::stage::Stage;
 use saga_engine::ClientError;
 use saga_model::journal::{Reason, WaitKind, WaitName};
@@ -12,22 +12,22 @@ use saga_model::run::{CallNumber, RunId, Timestamp};
 use saga_store::ReviewRow;
 use std::time::Duration;
 
-fn awaited(run: &Stored) -> impl Iterator<Item = (CallNumber, &str)> {
+fn awaited(run: &RunSnapshot) -> impl Iterator<Item = (CallNumber, &str)> {
     run.open_waits().filter(|_| run.is_forward()).filter_map(|(call, wait)| match &wait.kind {
         WaitKind::Signal { name, .. } => Some((call, name.as_str())),
         WaitKind::Sleep { .. } => None,
     })
 }
 
-fn asking(reviews: &[ReviewRow], run: RunId, call: CallNumber) -> Option<&ReviewRow> {
+fn answer_review(reviews: &[ReviewRow], run: RunId, call: CallNumber) -> Option<&ReviewRow> {
     reviews.iter().find(|review| (review.run, review.call, review.reason) == (run, Some(call), Reason::AnswerWanted))
 }
 
-fn first_timer(run: &Stored) -> Option<Timestamp> {
+fn first_timer(run: &RunSnapshot) -> Option<Timestamp> {
     run.open_waits().filter_map(|(_, wait)| wait.until).min()
 }
 
-/// The first wait for a signal that nobody has responded to, with the possible responses.
+/// Returns the first signal wait without a response, and the possible responses.
 pub(super) fn prompt(stage: &Stage, runs: &Runs, reviews: &[ReviewRow]) -> Option<(RunId, String, Vec<Choice>)> {
     let (position, run, call, name) = runs.iter().enumerate().find_map(|(position, run)| {
         let is_new = |(call, _): &(CallNumber, &str)| !stage.record().handled.contains(&(run.id, Topic::Wait(*call)));
@@ -36,22 +36,28 @@ pub(super) fn prompt(stage: &Stage, runs: &Runs, reviews: &[ReviewRow]) -> Optio
     stage.record().handled.insert((run.id, Topic::Wait(call)));
     let messages = stage.messages_for(|signal| WaitName(name).is_for(signal));
     let mut options: Vec<Choice> = messages.iter().copied().map(Choice::Receive).collect();
-    if asking(reviews, run.id, call).is_some() {
+    if answer_review(reviews, run.id, call).is_some() {
         options.extend(messages.iter().map(|message| Choice::Event(Kind::Answer.of(position).at(call).with(*message))));
     }
     options.push(Choice::Nothing);
     Some((run.id, format!("the run waits for {name}"), options))
 }
 
-pub(super) fn options(stage: &Stage, runs: &Runs, position: usize, run: &Stored, reviews: &[ReviewRow]) -> Vec<Event> {
+pub(super) fn options(
+    stage: &Stage,
+    runs: &Runs,
+    position: usize,
+    run: &RunSnapshot,
+    reviews: &[ReviewRow],
+) -> Vec<Event> {
     let mut events = Vec::new();
     if run.is_open() && stage.record().messages.iter().any(|sent| sent.run == run.id && !sent.is_dropped) {
         events.push(Kind::Resend.of(position));
     }
-    // All workers are down until the timer has run out, so none may be at work now.
+    // A late answer needs all workers to be down until the timer expires, so none may hold a run.
     let can_be_down = !stage.is_scheduled && runs.iter().all(|run| run.row.worker.is_none());
-    if can_be_down && first_timer(run).is_some() && !stage.record().holds_runs_up() {
-        for (call, name) in awaited(run).filter(|(call, _)| asking(reviews, run.id, *call).is_some()) {
+    if can_be_down && first_timer(run).is_some() && !stage.record().may_delay_runs() {
+        for (call, name) in awaited(run).filter(|(call, _)| answer_review(reviews, run.id, *call).is_some()) {
             let messages = stage.messages_for(|signal| WaitName(name).is_for(signal));
             events.extend(messages.into_iter().map(|message| Kind::AnswerLate.of(position).at(call).with(message)));
         }
@@ -59,7 +65,7 @@ pub(super) fn options(stage: &Stage, runs: &Runs, position: usize, run: &Stored,
     events
 }
 
-/// Sends a message under this ID. Returns whether it reached the inbox, or `None` if it was refused.
+/// Sends a message with this deduplication ID. Returns whether it reached the inbox, or `None` if it was refused.
 async fn deliver(stage: &Stage, run: RunId, message: usize, id: &str) -> Result<Option<bool>, ClientError> {
     let (before, known) = (stage.inbox_last(run).await, &stage.messages[message]);
     let saga = stage.with_run(run, |run| stage.declarations(run).map(|saga| saga.definition)).await?;
@@ -71,7 +77,7 @@ async fn deliver(stage: &Stage, run: RunId, message: usize, id: &str) -> Result<
         Err(ClientError::Refused(_)) => return Ok(None),
         Err(error) => return Err(error),
     }
-    // Relatives may have written to the inbox meanwhile.
+    // Related runs may have written to the inbox in the meantime.
     let stored = match stage.store.deduplication() {
         Some(ids) => ids.sent_once(run, id).await?.map(|(_, stored)| stored.number),
         None => None,
@@ -83,7 +89,7 @@ async fn deliver(stage: &Stage, run: RunId, message: usize, id: &str) -> Result<
     Ok(Some(item > before))
 }
 
-/// Sends the message that a run waits for. If a rewind has dropped it, its sender repeats it under the same ID.
+/// Sends the message that a run waits for. If a rewind has dropped it, it is resent with the same ID.
 pub(super) async fn send(stage: &Stage, run: RunId, message: usize) -> Result<(), ClientError> {
     let (fresh, repeated) = {
         let record = stage.record();
@@ -106,8 +112,8 @@ pub(super) async fn send(stage: &Stage, run: RunId, message: usize) -> Result<()
     Ok(())
 }
 
-/// A sender repeats its last message, and then uses the same ID for another one by mistake.
-pub(super) async fn resend(stage: &Stage, run: &Stored) -> Result<(), ClientError> {
+/// Resends the last message, and then reuses its ID for a different one, as a buggy sender would.
+pub(super) async fn resend(stage: &Stage, run: &RunSnapshot) -> Result<(), ClientError> {
     let last = stage.record().messages.iter().rfind(|sent| sent.run == run.id && !sent.is_dropped).cloned();
     let Some(Sent { message, id, .. }) = last else { return Ok(()) };
     let name = stage.messages[message].name;
@@ -129,16 +135,16 @@ pub(super) async fn resend(stage: &Stage, run: &Stored) -> Result<(), ClientErro
     Ok(())
 }
 
-pub(super) async fn answer(stage: &Stage, run: &Stored, event: Event) -> Result<(), ClientError> {
+pub(super) async fn answer(stage: &Stage, run: &RunSnapshot, event: Event) -> Result<(), ClientError> {
     if let Some(timer) = first_timer(run).filter(|_| event.kind == Kind::AnswerLate) {
-        // Workers claim only when the driver tells them to, and it waits here.
+        // No worker claims the run meanwhile, because only the driver triggers claims and it is blocked here.
         tokio::time::sleep(timer.since(stage.now()) + Duration::from_secs(1)).await;
         let mut record = stage.record();
         record.excuse_until(stage.now());
         record.late_answers.push((run.id, run.length));
     }
     let reviews = stage.open_reviews().await;
-    let Some(review) = asking(&reviews, run.id, event.call()) else { return Ok(()) };
+    let Some(review) = answer_review(&reviews, run.id, event.call()) else { return Ok(()) };
     let value = stage.messages[event.number()].payload.text();
     let answer = stage.person().answer(run.id, review.review, &value, "simulated").await?;
     approve(stage, review, answer).await

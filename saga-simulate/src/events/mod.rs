@@ -1,7 +1,7 @@
-//! The events of [`Explore::everything`](super::Explore::everything): where each can happen, and how it is performed.
+//! When each event of [`Explore::everything`](super::Explore::everything) can occur, and how it is performed.
 //!
-//! Events go through the functions that operators and programs call. One that is refused changes nothing, so its
-//! schedule ends in a known state.
+//! Events use the same functions as real operators and programs. A refused event changes nothing, so its schedule is
+//! pruned.
 
 pub(super) mod adoption;
 mod archive;
@@ -14,7 +14,7 @@ mod reviews;
 mod rewinds;
 
 use super::choice::Choice;
-use super::event::{Event, Kind};
+use super::choice::event::{Event, Kind};
 use super::record::Topic;
 use super::reduction;
 use super::runs::Runs;
@@ -23,36 +23,35 @@ use saga_engine::ClientError;
 use saga_model::run::RunId;
 use saga_store::Append;
 
-/// Whether the run takes part in the choice of faults and events. Competing runs meet none, or the schedules of two
-/// runs would multiply.
+/// Whether faults and events apply to the run. Competing runs are exempt, because their schedules would multiply.
 pub(super) fn is_explored(stage: &Stage, run: RunId) -> bool {
     !stage.record().competitors.contains(&run)
 }
 
-/// The events that can happen before the run exists.
-pub(super) fn before_the_start(stage: &Stage, adoptable: &adoption::Adoptable) -> Vec<Choice> {
-    let mut events = Vec::from_iter(deploys::at_the_start(stage));
-    if stage.director.may_play_an_event() {
+/// Returns the events that can occur before the run exists.
+pub(super) fn before_start(stage: &Stage, adoptable: &adoption::Adoptable) -> Vec<Choice> {
+    let mut events = Vec::from_iter(deploys::before_start(stage));
+    if stage.director.allows_event() {
         events.extend(competitors::options(stage).into_iter().chain(adoptable.options()));
     }
     events.into_iter().map(Choice::Event).collect()
 }
 
-/// The events that can happen just before a commit.
+/// Returns the events that can occur just before a commit.
 pub(super) async fn before_a_commit(stage: &Stage, append: &Append) -> Vec<Choice> {
-    if !stage.director.may_play_an_event() || reduction::skips_events_before(stage, append) {
+    if !stage.director.allows_event() || reduction::skips_events_before(stage, append) {
         return Vec::new();
     }
     let runs = stage.runs().await;
     let mut events = at_any_time(stage, &runs);
-    reduction::events_of_a_commit(stage, &runs, &mut events);
+    reduction::filter_commit_events(stage, &runs, &mut events);
     events.into_iter().map(Choice::Event).collect()
 }
 
 fn at_any_time(stage: &Stage, runs: &Runs) -> Vec<Event> {
     let mut events = Vec::from_iter(competitors::options(stage));
     for (position, run) in runs.iter().enumerate() {
-        if is_explored(stage, run.id) && !stage.is_beyond_the_bound(run) {
+        if is_explored(stage, run.id) && !stage.is_past_last_turn(run) {
             events.extend(reports::options(stage, runs, position, run));
             events.extend(pauses::options(stage, runs, position, run));
             events.extend(rewinds::options(position, run));
@@ -61,10 +60,10 @@ fn at_any_time(stage: &Stage, runs: &Runs) -> Vec<Event> {
     events
 }
 
-/// The events that can happen while the workers are idle.
+/// Returns the events that can occur while the workers are idle.
 pub(super) async fn when_idle(stage: &Stage, runs: &Runs) -> Vec<Choice> {
     let mut events = Vec::from_iter(deploys::next_step(stage, runs));
-    if stage.director.may_play_an_event() && !reduction::skips_events_when_idle(stage, runs) {
+    if stage.director.allows_event() && !reduction::skips_events_when_idle(stage, runs) {
         events.extend(at_any_time(stage, runs));
         events.extend(deploys::options(stage, runs));
         events.extend(archive::options(stage, runs));
@@ -73,20 +72,19 @@ pub(super) async fn when_idle(stage: &Stage, runs: &Runs) -> Vec<Choice> {
             events.extend(reports::discrepancies(stage, runs, position, run));
             events.extend(messages::options(stage, runs, position, run, &reviews));
         }
-        reduction::events_when_idle(stage, &mut events);
+        reduction::filter_idle_events(stage, &mut events);
     }
     events.into_iter().map(Choice::Event).collect()
 }
 
-/// Lets somebody respond to the first wait, review or pause that nobody has responded to. Returns whether there was
-/// one.
+/// Chooses a response to the first wait, review or pause that has none. Returns whether there was one.
 pub(super) async fn respond(stage: &Stage, runs: &Runs) -> bool {
     let reviews = stage.open_reviews().await;
     let prompt = messages::prompt(stage, runs, &reviews)
         .or_else(|| reviews::prompt(stage, runs, &reviews))
         .or_else(|| pauses::prompt(stage, runs));
-    let Some((run, place, options)) = prompt else { return false };
-    match stage.choose(Some(run), place, options).await {
+    let Some((run, label, options)) = prompt else { return false };
+    match stage.choose(Some(run), label, options).await {
         Some(Choice::Receive(message)) => {
             report_failure(stage, "a signal", messages::send(stage, run, message).await);
         }
@@ -96,7 +94,7 @@ pub(super) async fn respond(stage: &Stage, runs: &Runs) -> bool {
     true
 }
 
-/// Forgets the responses to waits and reviews that are over, so that they do not make states differ.
+/// Forgets the responses to closed waits and reviews, so that they do not affect the state hash.
 pub(super) async fn forget_closed_topics(stage: &Stage, runs: &Runs) {
     if stage.record().handled.is_empty() {
         return;
@@ -110,8 +108,7 @@ pub(super) async fn forget_closed_topics(stage: &Stage, runs: &Runs) {
     });
 }
 
-/// Ends what holds runs up when nothing else is left to happen: a pause, or a deploy that is not finished. Returns
-/// whether it did.
+/// Finishes a deploy or ends the pauses, once nothing else can happen. Returns whether that changed anything.
 pub(super) async fn release(stage: &Stage, runs: &Runs) -> bool {
     let released = match deploys::finish(stage, runs) {
         true => Ok(true),
@@ -158,7 +155,7 @@ async fn dispatch(stage: &Stage, runs: &Runs, event: Event) -> Result<(), Client
     }
 }
 
-/// The store never fails for an event, so an error means that the engine cannot read its own data.
-fn report_failure<T>(stage: &Stage, what: &str, result: Result<T, ClientError>) -> Option<T> {
-    result.map_err(|error| stage.director.fault(format!("`{what}` fails: {error}"))).ok()
+/// Reports an error as a violation. No store fault is injected into events, so the engine cannot read its own data.
+fn report_failure<T>(stage: &Stage, action: &str, result: Result<T, ClientError>) -> Option<T> {
+    result.map_err(|error| stage.director.fault(format!("`{action}` fails: {error}"))).ok()
 }

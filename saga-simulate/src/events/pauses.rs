@@ -1,33 +1,32 @@
-//! An operator pauses a run or a whole saga. The pause of a run ends by a resume, a cancel or the deadline; that of a
-//! saga after a fixed time.
+//! Pauses of a run, which a resume, a cancel or the deadline ends, and pauses of a saga, which last a fixed time.
 
 use crate::choice::Choice;
-use crate::event::{Event, Kind};
+use crate::choice::event::{Event, Kind};
 use crate::record::{Pause, SagaPause};
-use crate::runs::{Runs, Stored};
+use crate::runs::{RunSnapshot, Runs};
 use crate::stage::Stage;
 use saga_engine::ClientError;
 use saga_model::run::RunId;
 use std::time::Duration;
 
-/// Long enough for retries and most rates to come due meanwhile.
+/// Long enough for retries to become due and for most rate limits to reset.
 const SAGA_PAUSE: Duration = Duration::from_secs(2 * 3_600);
 
-pub(super) fn options(stage: &Stage, runs: &Runs, position: usize, run: &Stored) -> Vec<Event> {
+pub(super) fn options(stage: &Stage, runs: &Runs, position: usize, run: &RunSnapshot) -> Vec<Event> {
     let record = stage.record();
     let mut events = Vec::new();
     if run.is_open() && record.pauses.iter().all(|pause| pause.run != run.id) {
         events.push(Kind::Pause.of(position));
     }
     let first_of_its_saga = runs.iter().find(|other| other.is_open() && other.row.definition == run.row.definition);
-    // A schedule skips the times that it misses, which its own check would take for lost runs.
+    // A cron schedule skips the times that it misses, which its invariant would report as lost runs.
     if record.saga_pause.is_none() && !stage.is_scheduled && first_of_its_saga.is_some_and(|first| first.id == run.id) {
         events.push(Kind::PauseSaga.of(position));
     }
     events
 }
 
-/// The first pause whose end is not chosen yet.
+/// Returns the first pause whose end has not been chosen, and the possible ends.
 pub(super) fn prompt(stage: &Stage, runs: &Runs) -> Option<(RunId, String, Vec<Choice>)> {
     let mut record = stage.record();
     let pause = record.pauses.iter_mut().find(|pause| !pause.is_handled)?;
@@ -36,7 +35,7 @@ pub(super) fn prompt(stage: &Stage, runs: &Runs) -> Option<(RunId, String, Vec<C
     Some((pause.run, "the run is paused".to_owned(), vec![resume, cancel, Choice::Nothing]))
 }
 
-pub(super) async fn perform(stage: &Stage, run: &Stored, kind: Kind) -> Result<(), ClientError> {
+pub(super) async fn perform(stage: &Stage, run: &RunSnapshot, kind: Kind) -> Result<(), ClientError> {
     let (person, now) = (stage.person(), stage.now());
     match kind {
         Kind::Pause => {
@@ -48,7 +47,7 @@ pub(super) async fn perform(stage: &Stage, run: &Stored, kind: Kind) -> Result<(
         }
         Kind::Resume => drop(resume(stage, run.id).await?),
         Kind::Cancel => {
-            // A run that unwinds already has nothing left to cancel but its pause.
+            // If the run is already unwinding, the cancel only ends its pause.
             let ends_the_pause = person.cancel(run.id, "simulated").await?.is_accepted() || run.cause.is_some();
             let mut record = stage.record();
             let pauses = record.pauses.iter_mut().filter(|pause| pause.run == run.id);
@@ -58,7 +57,7 @@ pub(super) async fn perform(stage: &Stage, run: &Stored, kind: Kind) -> Result<(
             let definition = run.row.definition.clone();
             if person.pause(&definition.saga, definition.version, "simulated").await?.is_accepted() {
                 stage.record().saga_pause = Some(SagaPause { definition, since: now, until: now.plus(SAGA_PAUSE) });
-                tell_workers(stage).await;
+                notify_workers(stage).await;
             }
         }
     }
@@ -73,7 +72,7 @@ async fn resume(stage: &Stage, run: RunId) -> Result<bool, ClientError> {
     Ok(is_accepted)
 }
 
-/// Asks to resume each run that is paused, whatever paused it. Returns whether a request was accepted.
+/// Requests a resume of every paused run, regardless of the cause. Returns whether any request was accepted.
 pub(super) async fn resume_all(stage: &Stage, runs: &Runs) -> Result<bool, ClientError> {
     let mut is_accepted = false;
     for run in runs.iter().filter(|run| run.is_open()) {
@@ -85,7 +84,7 @@ pub(super) async fn resume_all(stage: &Stage, runs: &Runs) -> Result<bool, Clien
     Ok(is_accepted)
 }
 
-/// Resumes the paused saga if its time is over.
+/// Resumes the paused saga if its pause has expired.
 pub(crate) async fn resume_saga_when_due(stage: &Stage) {
     let now = stage.now();
     let Some(SagaPause { definition, .. }) = stage.record().saga_pause.take_if(|pause| pause.until <= now) else {
@@ -97,14 +96,14 @@ pub(crate) async fn resume_saga_when_due(stage: &Stage) {
     if !answer.as_ref().is_ok_and(|answer| answer.is_accepted()) {
         stage.director.fault(format!("the paused saga cannot be resumed: {answer:?}"));
     }
-    tell_workers(stage).await;
+    notify_workers(stage).await;
     stage.change();
 }
 
-/// Real workers hear of it with their next renewal, which comes only twice an hour here.
-async fn tell_workers(stage: &Stage) {
-    // The store never answers a worker that is lost.
-    for (_, worker) in (1..).zip(stage.workers()).filter(|(number, _)| stage.director.is_well(*number)) {
+/// Makes the workers reload the paused sagas. They would do so at their next renewal, but that is 30 minutes away here.
+async fn notify_workers(stage: &Stage) {
+    // The call would hang for a dead or frozen worker.
+    for (_, worker) in (1..).zip(stage.workers()).filter(|(number, _)| stage.director.is_healthy(*number)) {
         worker.read_paused_sagas().await;
     }
 }

@@ -1,9 +1,9 @@
-//! The provider: it remembers each request, and reports on it at any later time, any number of times and in any order.
-//! It can also lose an effect that it has confirmed, which a report or a reconciliation then brings to light.
+//! The simulated provider. It records each request and reports on it later, any number of times and in any order. It
+//! can also lose a confirmed effect, which a report or a reconciliation then reveals.
 
-use crate::event::{Event, Kind};
+use crate::choice::event::{Event, Kind};
 use crate::record::Call;
-use crate::runs::{Runs, Stored, effect_key};
+use crate::runs::{RunSnapshot, Runs, effect_key};
 use crate::stage::Stage;
 use saga_engine::ClientError;
 use saga_model::contract::StepContract;
@@ -17,37 +17,37 @@ use saga_store::audit::ActorKind;
 use serde_json::Value;
 use std::time::Duration;
 
-/// How long a request travels to the provider and back. It gives each attempt an instant of its own.
+/// The round-trip time of a request. It gives each attempt a distinct timestamp.
 pub(crate) const LATENCY: Duration = Duration::from_millis(1);
 
-/// Reports are offered for this many failed attempts of a call, the latest ones.
+/// How many of a call's latest failed attempts can be reported.
 const REPORTED_FAILURES: usize = 2;
 
-/// Notes what has become of a request that has just arrived, or was lost. `outcome` is what the provider answered.
+/// Records a request that has just arrived or was lost. `outcome` is the provider's response.
 pub(crate) fn note_request(stage: &Stage, call: Call, key: &str, outcome: Option<&Outcome>) {
     let at = stage.now().minus(LATENCY / 2);
-    let (is_there, is_under_way) = (stage.world.has_effect(key), stage.world.is_under_way(key));
+    let (exists, is_in_flight) = (stage.world.has_effect(key), stage.world.is_in_flight(key));
     let mut record = stage.record();
     let requests = record.provider.entry(call).or_default();
     match outcome {
         _ if requests.applied.is_some() => {}
-        Some(Outcome::Done(output)) if is_there => requests.applied = Some((at, output.clone())),
+        Some(Outcome::Done(output)) if exists => requests.applied = Some((at, output.clone())),
         Some(Outcome::Done(_)) => {}
-        _ if is_there || is_under_way => {}
+        _ if exists || is_in_flight => {}
         _ => requests.failed.push(at),
     }
 }
 
-/// The calls that a provider can report on: adopted ones have keys that the engine does not know.
-fn calls<'a>(stage: &'a Stage, run: &'a Stored) -> impl Iterator<Item = (CallNumber, &'a StepState)> {
+/// Returns the calls that a provider can report on. This excludes adopted calls, whose keys the engine did not make.
+fn calls<'a>(stage: &'a Stage, run: &'a RunSnapshot) -> impl Iterator<Item = (CallNumber, &'a StepState)> {
     let is_remote = |contract: &StepContract| !contract.is_read_only() && !contract.is_transactional();
     run.steps().filter(move |(call, step)| {
         step.key.is_none() && !stage.is_archived(run.id) && stage.contract(run, *call).is_some_and(is_remote)
     })
 }
 
-/// The true reports about one call, as events of these kinds.
-pub(super) fn true_reports(stage: &Stage, position: usize, call: Call, applied: Kind, failed: Kind) -> Vec<Event> {
+/// Returns the truthful reports about one call, as events of the given kinds.
+pub(super) fn truthful_reports(stage: &Stage, position: usize, call: Call, applied: Kind, failed: Kind) -> Vec<Event> {
     let record = stage.record();
     let Some(requests) = record.provider.get(&call).filter(|_| !record.missing.contains(&call)) else {
         return Vec::new();
@@ -57,18 +57,18 @@ pub(super) fn true_reports(stage: &Stage, position: usize, call: Call, applied: 
     requests.applied.iter().map(|_| applied.of(position).at(call.1)).chain(failures).collect()
 }
 
-/// Whether the effect is confirmed and there, and its family builds on it.
-fn can_go_missing(stage: &Stage, runs: &Runs, run: &Stored, call: CallNumber, step: &StepState) -> bool {
+/// Whether the effect is confirmed, exists, and is relied on by its family.
+fn can_go_missing(stage: &Stage, runs: &Runs, run: &RunSnapshot, call: CallNumber, step: &StepState) -> bool {
     step.output().is_some()
         && runs.relies_on(run.id, call)
         && stage.has_effect(run, call)
-        && !stage.world.is_under_way(&stage.world_key(run, call))
+        && !stage.world.is_in_flight(&stage.world_key(run, call))
 }
 
-pub(super) fn options(stage: &Stage, runs: &Runs, position: usize, run: &Stored) -> Vec<Event> {
+pub(super) fn options(stage: &Stage, runs: &Runs, position: usize, run: &RunSnapshot) -> Vec<Event> {
     let mut events = Vec::new();
     for (call, step) in calls(stage, run) {
-        let reports = true_reports(stage, position, (run.id, call), Kind::ReportApplied, Kind::ReportFailed);
+        let reports = truthful_reports(stage, position, (run.id, call), Kind::ReportApplied, Kind::ReportFailed);
         if reports.iter().any(|report| report.kind == Kind::ReportFailed) {
             events.push(Kind::ReportFailedUntimed.of(position).at(call));
         }
@@ -80,12 +80,12 @@ pub(super) fn options(stage: &Stage, runs: &Runs, position: usize, run: &Stored)
     events
 }
 
-/// The events that need no worker to notice them, so that it is enough to play them between commits.
-pub(super) fn discrepancies(stage: &Stage, runs: &Runs, position: usize, run: &Stored) -> Vec<Event> {
+/// Returns the events that involve no worker, and therefore need not race with commits.
+pub(super) fn discrepancies(stage: &Stage, runs: &Runs, position: usize, run: &RunSnapshot) -> Vec<Event> {
     let mut events = Vec::new();
     for (call, step) in calls(stage, run).filter(|(call, step)| can_go_missing(stage, runs, run, *call, step)) {
-        let other = step.output().and_then(another).map(|_| Kind::ReportOtherOutput);
-        // A second dispute counts as a repetition of the first, so only a report can bring a second loss to light.
+        let other = step.output().and_then(altered_output).map(|_| Kind::ReportOtherOutput);
+        // A second dispute counts as a duplicate of the first, so only a report can reveal a second loss.
         let was_lost = stage.record().provider.get(&(run.id, call)).is_some_and(|requests| requests.losses > 0);
         let kinds = (!was_lost).then_some(Kind::Dispute).into_iter().chain([Kind::DisputeAndReport]).chain(other);
         events.extend(kinds.map(|kind| kind.of(position).at(call)));
@@ -93,13 +93,13 @@ pub(super) fn discrepancies(stage: &Stage, runs: &Runs, position: usize, run: &S
     events
 }
 
-/// An output of the same type with one value changed, as a second effect under the same key would have it.
-fn another(output: &Payload) -> Option<Payload> {
+/// Returns an output of the same type with one value changed, as a duplicate effect would produce.
+fn altered_output(output: &Payload) -> Option<Payload> {
     fn change(value: &mut Value) -> bool {
         match value {
             Value::Number(number) => number.as_u64().map(|whole| *number = (whole ^ 1).into()).is_some(),
             Value::String(text) => {
-                // Digits only: any other text may be the name of a variant.
+                // Change only digits, because other text may be the name of a variant.
                 let digit = text.rfind(|character: char| character.is_ascii_digit());
                 let other = |at: usize| if &text[at..=at] == "1" { "2" } else { "1" };
                 digit.map(|at| (at, other(at))).map(|(at, other)| text.replace_range(at..=at, other)).is_some()
@@ -113,50 +113,50 @@ fn another(output: &Payload) -> Option<Payload> {
     change(&mut value).then(|| Payload::written(&value).ok())?
 }
 
-pub(super) async fn perform(stage: &Stage, run: &Stored, event: Event) -> Result<(), ClientError> {
+pub(super) async fn perform(stage: &Stage, run: &RunSnapshot, event: Event) -> Result<(), ClientError> {
     let call = (run.id, event.call());
     let confirmed = run.step(call.1).and_then(StepState::output);
     match event.kind {
         Kind::ReportApplied | Kind::SettleApplied => {
             let applied = stage.record().provider.get(&call).and_then(|requests| requests.applied.clone());
             let Some((at, output)) = applied else { return Ok(()) };
-            // The step's own code may give another output each time, where a provider would repeat the first.
+            // The step's code may return a different output each time, whereas a provider repeats the first.
             let output = confirmed.cloned().unwrap_or(output);
-            report_once_more(stage, run, call.1, None, Some(output), at).await
+            report_and_check(stage, run, call.1, None, Some(output), at).await
         }
         Kind::ReportFailed | Kind::SettleFailed => {
             let failed = stage.record().provider.get(&call).and_then(|known| known.failed.get(event.number()).copied());
             let Some(at) = failed else { return Ok(()) };
-            report_once_more(stage, run, call.1, Some(event.number()), None, at).await
+            report_and_check(stage, run, call.1, Some(event.number()), None, at).await
         }
         Kind::ReportFailedUntimed => {
             stage.record().ambiguous.insert(call);
             report(stage, run, call.1, None, None).await.map(drop)
         }
         Kind::ReportOtherOutput => {
-            report(stage, run, call.1, confirmed.and_then(another), Some(stage.now())).await?;
+            report(stage, run, call.1, confirmed.and_then(altered_output), Some(stage.now())).await?;
             let mut record = stage.record();
             record.ambiguous.insert(call);
-            record.needs_review.push((call, "the provider reported it with another output than the journal's"));
+            record.needs_review.push((call, "the provider reported an output that differs from the journal's"));
             Ok(())
         }
         _ => lose(stage, run, call.1, event.kind).await,
     }
 }
 
-/// A provider knows a key only in the form in which the step sent it.
-fn key_as_sent(stage: &Stage, run: &Stored, call: CallNumber) -> String {
+/// Returns the key in the form that the step sent, the only form that the provider knows.
+fn key_as_sent(stage: &Stage, run: &RunSnapshot, call: CallNumber) -> String {
     let form = stage.world.form_of(&stage.world_key(run, call));
     KeyTarget::effect(run.id, call).key_in(&effect_key(run, call), form)
 }
 
-async fn lose(stage: &Stage, run: &Stored, call: CallNumber, kind: Kind) -> Result<(), ClientError> {
+async fn lose(stage: &Stage, run: &RunSnapshot, call: CallNumber, kind: Kind) -> Result<(), ClientError> {
     stage.world.lose(&stage.world_key(run, call));
     let at = {
         let mut record = stage.record();
         let losses = &mut record.provider.entry((run.id, call)).or_default().losses;
         *losses += 1;
-        // A further loss comes after the last review was settled, even if virtual time has not moved since.
+        // A later loss must be dated after the last review was settled, even if virtual time has not advanced.
         stage.now().plus(Duration::from_micros(*losses - 1))
     };
     let person = stage.person();
@@ -179,10 +179,10 @@ async fn lose(stage: &Stage, run: &Stored, call: CallNumber, kind: Kind) -> Resu
     Ok(())
 }
 
-/// Passes on a true report, and checks that one which is new and said to settle a doubt reaches the run.
-async fn report_once_more(
+/// Sends a truthful report. Checks that it reaches the inbox if it is new and the engine says that it settles the call.
+async fn report_and_check(
     stage: &Stage,
-    run: &Stored,
+    run: &RunSnapshot,
     call: CallNumber,
     failure: Option<usize>,
     output: Option<Payload>,
@@ -202,13 +202,13 @@ async fn report_once_more(
 
 async fn report(
     stage: &Stage,
-    run: &Stored,
+    run: &RunSnapshot,
     call: CallNumber,
     output: Option<Payload>,
     at: Option<Timestamp>,
 ) -> Result<Reported, ClientError> {
     let step = stage.contract(run, call).map_or("", |contract| contract.name);
-    // Each event of a provider has an ID of its own, and a repetition has the same.
+    // Each provider event has its own ID, which a redelivery repeats.
     let id = format!("event {}", at.map_or(0, |at| at.0));
     let report = Report::of(step, key_as_sent(stage, run, call), output).evidence(id);
     let report = match at {
@@ -223,8 +223,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn another_output_keeps_the_type_or_does_not_exist() {
-        let other = |json: &str| another(&Payload::from_bytes(json.as_bytes())).map(|output| output.text());
+    fn an_altered_output_keeps_its_type() {
+        let other = |json: &str| altered_output(&Payload::from_bytes(json.as_bytes())).map(|output| output.text());
         assert_eq!(other("255").as_deref(), Some("254"));
         assert_eq!(other(r#"{"id":"ch_1","state":"Paid"}"#).as_deref(), Some(r#"{"id":"ch_2","state":"Paid"}"#));
         assert_eq!([other("null"), other(r#""Paid""#)], [None, None]);

@@ -1,12 +1,11 @@
-//! A truthful person decides reviews: marks say what the world has, and every other decision that the review offers is
-//! tried.
+//! Review decisions. Marks always match the world, and every other offered decision is tried.
 
 use super::{pauses, reports};
 use crate::choice::Choice;
-use crate::event::Kind;
+use crate::choice::event::Kind;
 use crate::invariants::approvals;
 use crate::record::Topic;
-use crate::runs::{Runs, Stored};
+use crate::runs::{RunSnapshot, Runs};
 use crate::stage::Stage;
 use saga_engine::ClientError;
 use saga_model::journal::{Action, Decision, Discrepancy, QUARANTINE_REVIEW, Reason};
@@ -14,14 +13,14 @@ use saga_model::run::{CallNumber, RunId};
 use saga_operator::Answer;
 use saga_store::ReviewRow;
 
-/// The first review that nobody has responded to, with the possible responses.
+/// Returns the first review without a response, and the possible responses.
 pub(super) fn prompt(stage: &Stage, runs: &Runs, reviews: &[ReviewRow]) -> Option<(RunId, String, Vec<Choice>)> {
     let (position, run, review) = runs.iter().enumerate().find_map(|(position, run)| {
         let is_ready = |review: &&ReviewRow| {
-            // Nobody can know the truth about a request that has not arrived.
-            let is_under_way = review.call.is_some_and(|call| stage.world.is_under_way(&stage.world_key(run, call)));
+            // No truthful decision is possible while a request is in flight.
+            let is_in_flight = review.call.is_some_and(|call| stage.world.is_in_flight(&stage.world_key(run, call)));
             (review.run == run.id && review.reason != Reason::AnswerWanted && review.review != QUARANTINE_REVIEW)
-                && (review.requested.is_none() && !is_under_way)
+                && (review.requested.is_none() && !is_in_flight)
                 && !stage.record().handled.contains(&(run.id, Topic::Review(review.review)))
         };
         Some((position, run, reviews.iter().filter(is_ready).min_by_key(|review| review.review)?))
@@ -38,11 +37,11 @@ pub(super) fn prompt(stage: &Stage, runs: &Runs, reviews: &[ReviewRow]) -> Optio
         events.extend(kinds.into_iter().filter(is_possible).map(|kind| kind.of(position)));
         if let Some(call) = review.call.filter(|call| run.step(*call).is_some_and(|step| step.key.is_none())) {
             let call = (run.id, call);
-            events.extend(reports::true_reports(stage, position, call, Kind::SettleApplied, Kind::SettleFailed));
+            events.extend(reports::truthful_reports(stage, position, call, Kind::SettleApplied, Kind::SettleFailed));
         }
     }
     let mut options: Vec<Choice> = [Choice::Nothing].into_iter().chain(events.into_iter().map(Choice::Event)).collect();
-    // This review holds nothing up, so left open it would only double all states that follow.
+    // This review blocks nothing, so leaving it open would only double the number of later states.
     if review.last.code.as_deref() == Some(Discrepancy::AmountDiffers.name()) {
         options.rotate_left(1);
         options.truncate(if stage.director.is_searching() { 1 } else { options.len() });
@@ -51,15 +50,15 @@ pub(super) fn prompt(stage: &Stage, runs: &Runs, reviews: &[ReviewRow]) -> Optio
     Some((run.id, format!("a review is open: {}{about}", review.reason.name()), options))
 }
 
-/// The decision of this kind, if the review offers it.
-fn decision(stage: &Stage, run: &Stored, review: &ReviewRow, kind: Kind) -> Option<Decision> {
+/// Returns the decision of this kind, if the review offers it.
+fn decision(stage: &Stage, run: &RunSnapshot, review: &ReviewRow, kind: Kind) -> Option<Decision> {
     let decision = match kind {
         Kind::Retry => Decision::Retry,
         Kind::Verify => Decision::Verify,
         Kind::Compensate => Decision::Compensate,
         Kind::Abandon => Decision::Abandon,
         _ => {
-            // No single mark is true of an abandoned child.
+            // No single mark is true for an abandoned child.
             let call = review.call.filter(|call| stage.contract(run, *call).is_some())?;
             if review.actions.contains(&Action::MarkUndone) {
                 Decision::MarkUndone
@@ -74,8 +73,8 @@ fn decision(stage: &Stage, run: &Stored, review: &ReviewRow, kind: Kind) -> Opti
     review.actions.contains(&decision.action()).then_some(decision)
 }
 
-/// Decides the review that stops the run.
-pub(super) async fn decide(stage: &Stage, runs: &Runs, run: &Stored, kind: Kind) -> Result<(), ClientError> {
+/// Decides the review that blocks the run.
+pub(super) async fn decide(stage: &Stage, runs: &Runs, run: &RunSnapshot, kind: Kind) -> Result<(), ClientError> {
     let number = run.open_review().map(|review| review.number);
     let reviews = stage.open_reviews().await;
     let Some(review) = reviews.iter().find(|review| review.run == run.id && Some(review.review) == number) else {
@@ -87,12 +86,12 @@ pub(super) async fn decide(stage: &Stage, runs: &Runs, run: &Stored, kind: Kind)
     }
     let answer = stage.person().decide(run.id, review.review, decision, "simulated", None).await?;
     if kind == Kind::Abandon && matches!(answer, Answer::Done { .. }) {
-        approvals::done_by_one_person(stage, runs, run, &|_| true, "abandoned");
+        approvals::check_single_actor(stage, runs, run, &|_| true, "abandoned");
     }
     approve(stage, review, answer).await
 }
 
-/// Has a second person agree, if the answer asks for one.
+/// Approves the decision as a second person, if it needs approval.
 pub(super) async fn approve(stage: &Stage, review: &ReviewRow, answer: Answer) -> Result<(), ClientError> {
     if let Answer::Proposed { at } = answer {
         stage.second_person().approve(review.run, review.review, at, "simulated", None).await?;
@@ -100,8 +99,13 @@ pub(super) async fn approve(stage: &Stage, review: &ReviewRow, answer: Answer) -
     Ok(())
 }
 
-/// Has the provider restore a missing effect, settles the discrepancies of the call, and resumes what they have paused.
-pub(super) async fn correct(stage: &Stage, runs: &Runs, run: &Stored, call: CallNumber) -> Result<(), ClientError> {
+/// Restores a missing effect, settles the call's discrepancies, and resumes the runs that they paused.
+pub(super) async fn correct(
+    stage: &Stage,
+    runs: &Runs,
+    run: &RunSnapshot,
+    call: CallNumber,
+) -> Result<(), ClientError> {
     if stage.record().missing.remove(&(run.id, call)) {
         stage.world.restore(&stage.world_key(run, call));
     }

@@ -1,20 +1,20 @@
-//! An operator rewinds a run to one of its steps, together with a second person if the preview asks for one.
+//! Rewinds of a run to one of its steps, with a second person's approval if required.
 
-use crate::event::{Event, Kind};
+use crate::choice::event::{Event, Kind};
 use crate::invariants::approvals;
-use crate::runs::{Runs, Stored};
+use crate::runs::{RunSnapshot, Runs};
 use crate::stage::Stage;
 use saga_engine::ClientError;
 use saga_model::run::CallNumber;
 use saga_operator::Answer;
 
-/// Every step that still counts: the engine has to refuse those that it cannot go back to.
-pub(super) fn options(position: usize, run: &Stored) -> impl Iterator<Item = Event> {
+/// Offers a rewind to every step that still counts. The engine must refuse the invalid ones.
+pub(super) fn options(position: usize, run: &RunSnapshot) -> impl Iterator<Item = Event> {
     let steps = run.steps().filter(|(call, _)| run.is_forward() && !run.has_lost(*call));
     steps.map(move |(call, _)| Kind::Rewind.of(position).at(call))
 }
 
-pub(super) async fn perform(stage: &Stage, runs: &Runs, run: &Stored, to: CallNumber) -> Result<(), ClientError> {
+pub(super) async fn perform(stage: &Stage, runs: &Runs, run: &RunSnapshot, to: CallNumber) -> Result<(), ClientError> {
     let person = stage.person();
     let preview = person.way_back(run.id, to).await?;
     if preview.refused.is_some() {
@@ -24,7 +24,7 @@ pub(super) async fn perform(stage: &Stage, runs: &Runs, run: &Stored, to: CallNu
         Answer::Proposed { .. } => stage.second_person().go_back(&preview, "simulated").await?,
         answer => {
             if answer.is_accepted() {
-                approvals::done_by_one_person(stage, runs, run, &|call| call >= to, "rewound");
+                approvals::check_single_actor(stage, runs, run, &|call| call >= to, "rewound");
             }
             answer
         }

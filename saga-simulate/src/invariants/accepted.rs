@@ -1,7 +1,6 @@
-//! Nothing that was accepted is dropped without a trace: each action is taken up, and each request gets its answer or
-//! `Unanswered`.
+//! Accepted input is never dropped silently: each action is consumed, and each request gets its answer or `Unanswered`.
 
-use crate::runs::{Runs, Stored};
+use crate::runs::{RunSnapshot, Runs};
 use crate::stage::Stage;
 use saga_engine::storage::codec;
 use saga_model::decide::{Command, State};
@@ -10,8 +9,8 @@ use saga_model::journal::Entry;
 use saga_model::run::CallNumber;
 use std::time::Duration;
 
-/// The inbox items that the run's waits have received, each with its wait.
-async fn received(stage: &Stage, run: &Stored) -> Vec<(u64, CallNumber)> {
+/// Returns the inbox items that the run has received, each with its wait.
+async fn received(stage: &Stage, run: &RunSnapshot) -> Vec<(u64, CallNumber)> {
     let received = |entry| match entry {
         Entry::SignalReceived { call, signal, .. } => Some((signal, call)),
         _ => None,
@@ -20,7 +19,7 @@ async fn received(stage: &Stage, run: &Stored) -> Vec<(u64, CallNumber)> {
 }
 
 /// Marks the messages whose waits a rewind has undone.
-pub(super) async fn note_dropped_messages(stage: &Stage, run: &Stored) {
+pub(super) async fn note_dropped_messages(stage: &Stage, run: &RunSnapshot) {
     let received = received(stage, run).await;
     for sent in stage.record().messages.iter_mut().filter(|sent| sent.run == run.id) {
         sent.is_dropped |= received.iter().any(|(item, call)| *item == sent.item && run.is_rewound(*call));
@@ -28,7 +27,7 @@ pub(super) async fn note_dropped_messages(stage: &Stage, run: &Stored) {
 }
 
 pub(super) async fn check_requests(stage: &Stage, runs: &Runs) -> Option<String> {
-    let answers = |run: &&Stored| {
+    let answers = |run: &&RunSnapshot| {
         let nodes = stage.declarations(run).map_or(&[][..], |declared| declared.definition.nodes);
         !stage.is_archived(run.id) && nodes.iter().any(|node| node.kind == NodeKind::Value(ANSWERS))
     };
@@ -54,7 +53,7 @@ pub(super) async fn check_inboxes(stage: &Stage, runs: &Runs) -> Option<String> 
     for (id, item, event) in accepted {
         let run = runs.by_id(id)?;
         let may_wait = run.open_review().is_some() || run.row.state == State::Abandoned;
-        // A message that arrived during the action is not part of it, and may never be awaited.
+        // A message that arrived during the action is not part of it, and may never be consumed.
         let is_action = |stored| {
             codec::decode_item(stored, &stage.encoding)
                 .is_ok_and(|item| item.signal().is_none() && !matches!(item.command, Command::ChildReported { .. }))
@@ -62,7 +61,7 @@ pub(super) async fn check_inboxes(stage: &Stage, runs: &Runs) -> Option<String> 
         let unread = stage.store.inbox(id, item - 1, 1).await.ok()?;
         let is_unread = unread.first().is_some_and(|first| first.number == item && is_action(first));
         if is_unread && !may_wait {
-            return Some(format!("`{event}` was accepted, and `{}` never took it up", run.saga));
+            return Some(format!("`{event}` was accepted, but `{}` never processed it", run.saga));
         }
     }
     None

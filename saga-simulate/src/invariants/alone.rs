@@ -1,14 +1,13 @@
-//! An `alone` key has one holder, also among siblings and from turn to turn, and the oldest run gets it first.
+//! An `alone` key has one holder, even among siblings and across turns, and the oldest run gets it first.
 
 use super::commit::Commit;
 use crate::record::Generation;
-use crate::runs::{Runs, Stored};
+use crate::runs::{RunSnapshot, Runs};
 use crate::stage::Stage;
 
-/// The other open runs with the same key. A run shares its key with its ancestors and descendants, or it would wait for
-/// itself.
-fn rivals<'a>(stage: &'a Stage, runs: &'a Runs, run: &'a Stored) -> impl Iterator<Item = &'a Stored> {
-    let key = |run: &Stored| stage.declarations(run)?.key_of(run);
+/// Returns the other open runs with the same key. Ancestors and descendants share the key, or they would deadlock.
+fn rivals<'a>(stage: &'a Stage, runs: &'a Runs, run: &'a RunSnapshot) -> impl Iterator<Item = &'a RunSnapshot> {
+    let key = |run: &RunSnapshot| stage.declarations(run)?.key_of(run);
     let own = key(run);
     runs.iter().filter(move |other| {
         let is_related = runs.is_within(run.id, other.id) || runs.is_within(other.id, run.id);
@@ -17,43 +16,49 @@ fn rivals<'a>(stage: &'a Stage, runs: &'a Runs, run: &'a Stored) -> impl Iterato
     })
 }
 
-/// Whether `holder` keeps `run` from the key, given which runs have made calls.
-fn excludes(stage: &Stage, runs: &Runs, holder: &Stored, run: &Stored, has_calls: &dyn Fn(&Stored) -> bool) -> bool {
+/// Whether `holder` blocks `run` from taking the key, given which runs have made calls.
+fn excludes(
+    stage: &Stage,
+    runs: &Runs,
+    holder: &RunSnapshot,
+    run: &RunSnapshot,
+    has_calls: &dyn Fn(&RunSnapshot) -> bool,
+) -> bool {
     let root = runs.root(holder.id);
     if holder.held.is_some() {
-        // A completed child can be undone until its family ends. Only that family may go on meanwhile.
-        return root != runs.root(run.id) && runs.lineage(holder.id).all(Stored::is_open);
+        // A completed child can be undone until its family ends. Until then, only that family may use the key.
+        return root != runs.root(run.id) && runs.lineage(holder.id).all(RunSnapshot::is_open);
     }
-    let key = |run: &Stored| stage.declarations(run)?.key_of(run);
+    let key = |run: &RunSnapshot| stage.declarations(run)?.key_of(run);
     runs.turns_back_from(holder.id).take_while(|turn| key(turn) == key(holder)).any(has_calls)
 }
 
-/// Whether the run has to wait because another one has its key.
-pub(crate) fn waits_for_key(stage: &Stage, runs: &Runs, run: &Stored) -> bool {
-    // A paused run keeps the key, or its place in the queue, also before its first call.
-    let is_ahead = |run: &Stored| !run.calls.is_empty() || run.paused().is_some();
+/// Whether another run holds this run's key.
+pub(crate) fn waits_for_key(stage: &Stage, runs: &Runs, run: &RunSnapshot) -> bool {
+    // A paused run keeps the key or its queue position, even before its first call.
+    let is_ahead = |run: &RunSnapshot| !run.calls.is_empty() || run.paused().is_some();
     rivals(stage, runs, run).any(|other| excludes(stage, runs, other, run, &is_ahead))
 }
 
-pub(super) fn check(stage: &Stage, runs: &Runs, run: &Stored, commit: &Commit) -> Option<String> {
-    // Old workers may not know the key, and nothing can hold them to it.
+pub(super) fn check(stage: &Stage, runs: &Runs, run: &RunSnapshot, commit: &Commit) -> Option<String> {
+    // Old workers may not know the key, so they cannot be expected to respect it.
     if !commit.makes_a_call() || commit.generation == Generation::Old || stage.record().has_rolled_back {
         return None;
     }
-    // A run that is cancelled in the queue starts the saga of its `after_undo` without the key.
+    // A run that is cancelled in the queue starts its `after_undo` saga without the key.
     if run.cause.is_some() {
         return None;
     }
     let (name, value) = stage.declarations(run)?.key_of(run)?;
-    let is_active = |run: &Stored| stage.record().active.contains_key(&run.id);
-    let began_on_old = |run: &Stored| stage.record().active.get(&run.id) == Some(&Generation::Old);
-    let knew_the_key = |run: &Stored| {
-        stage.cast.old_declarations().iter().all(|old| old.definition.name != run.saga || old.alone.is_some())
+    let is_active = |run: &RunSnapshot| stage.record().active.contains_key(&run.id);
+    let began_on_old = |run: &RunSnapshot| stage.record().active.get(&run.id) == Some(&Generation::Old);
+    let knew_the_key = |run: &RunSnapshot| {
+        stage.sagas.old_declarations().iter().all(|old| old.definition.name != run.saga || old.alone.is_some())
     };
-    // Runs that were open side by side before the key was introduced have to go on.
-    // So does a run that may have taken the key before the other's saga had one.
-    let is_older_than_key = |other: &Stored| {
-        // A turn without calls stands where the turn before it stood.
+    // Runs that were already concurrent when the key was introduced must be allowed to continue. So must a run that may
+    // have taken the key before the other's saga had one.
+    let is_older_than_key = |other: &RunSnapshot| {
+        // A turn without calls inherits the status of the previous turn.
         let last_active = runs.turns_back_from(other.id).find(|turn| is_active(turn));
         (began_on_old(run) || knew_the_key(run) && !knew_the_key(other)) && last_active.is_some_and(began_on_old)
     };
@@ -63,20 +68,20 @@ pub(super) fn check(stage: &Stage, runs: &Runs, run: &Stored, commit: &Commit) -
     }
     let is_excused = {
         let record = stage.record();
-        record.holds_runs_up() || record.excused_until.is_some()
+        record.may_delay_runs() || record.excused_until.is_some()
     };
-    let is_its_familys = runs.iter().any(|other| {
+    let is_held_by_family = runs.iter().any(|other| {
         let has_the_key = stage.declarations(other).and_then(|saga| saga.key_of(other)) == Some((name, value.clone()));
         other.id != run.id && runs.root(other.id) == runs.root(run.id) && has_the_key && is_active(other)
     });
-    if is_excused || is_active(run) || run.turn > 1 || is_its_familys || !commit.creates_the_first_call() {
+    if is_excused || is_active(run) || run.turn > 1 || is_held_by_family || !commit.creates_the_first_call() {
         return None;
     }
-    let waits = |other: &&Stored| {
+    let waits = |other: &&RunSnapshot| {
         other.calls.is_empty() && other.is_forward() && !other.row.cancel_requested && other.delayed_until.is_none()
     };
     rivals(stage, runs, run)
         .filter(waits)
-        .any(|other| other.row.created < run.row.created && !stage.is_beyond_the_bound(other))
+        .any(|other| other.row.created < run.row.created && !stage.is_past_last_turn(other))
         .then(|| format!("`{}` gets the key `{name}` = {value} before an older run that waits for it", run.saga))
 }

@@ -1,14 +1,14 @@
-//! One person alone never takes back or gives up an effect that needs two, wherever in the family its step is.
+//! One person cannot undo or abandon an effect that needs two, anywhere in the family.
 
-use crate::runs::{Runs, Stored};
+use crate::runs::{RunSnapshot, Runs};
 use crate::stage::Stage;
 use saga_model::run::CallNumber;
 
-/// Checks an action that one person has carried out on the chosen calls of a run.
-pub(crate) fn done_by_one_person(
+/// Checks an action that one person has performed on the chosen calls of a run.
+pub(crate) fn check_single_actor(
     stage: &Stage,
     runs: &Runs,
-    run: &Stored,
+    run: &RunSnapshot,
     is_chosen: &dyn Fn(CallNumber) -> bool,
     action: &str,
 ) {
@@ -16,8 +16,8 @@ pub(crate) fn done_by_one_person(
         let contract = stage.contract(owner, call).filter(|contract| contract.two_people)?;
         let threshold = stage.declarations(owner)?.two_people_above.get(contract.name).copied();
         let is_small = owner.amount(call).zip(threshold).is_some_and(|(amount, above)| amount.units <= above);
-        let stands = owner.step(call).is_some_and(|step| step.output().is_some() && step.is_unsettled());
-        (stands && !is_small && stage.has_effect(owner, call)).then_some(contract.name)
+        let is_outstanding = owner.step(call).is_some_and(|step| step.output().is_some() && step.is_unsettled());
+        (is_outstanding && !is_small && stage.has_effect(owner, call)).then_some(contract.name)
     });
     if let Some(step) = needs_two {
         stage.director.fault(format!("one person has {action} `{}`, although `{step}` needs two", run.saga));

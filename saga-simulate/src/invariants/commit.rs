@@ -1,14 +1,14 @@
-//! One accepted write, as the invariants see it.
+//! A description of an accepted write, for the invariants.
 
 use crate::record::Generation;
 use saga_model::journal::{Phase, Run, StepState};
 use saga_model::run::{CallNumber, RunId, Timestamp};
 use std::time::Duration;
 
-/// A delay up to this long is not late: it covers the retry of a commit, and a worker's next look at a register.
+/// The longest delay that does not count as late. It covers a retried commit and a worker's next poll of a register.
 pub(super) const TOLERANCE: Duration = Duration::from_millis(2_500);
 
-/// The entries with which a body begins a call.
+/// The kinds of entries that start a call.
 const CALLS: &[&str] = &[
     "step_intended",
     "wait_started",
@@ -19,7 +19,7 @@ const CALLS: &[&str] = &[
     "request_answered",
 ];
 
-/// The entries that tell the body nothing new, besides those.
+/// The other kinds of entries that give the body no new result.
 const NEUTRAL: &[&str] = &["valued", "labelled", "traced", "step_queued", "attempt_started"];
 
 #[derive(Debug)]
@@ -49,7 +49,7 @@ impl Commit {
         self.entries.iter().any(|(kind, call)| CALLS.contains(kind) && *call == Some(CallNumber(0)))
     }
 
-    /// The steps that are sent because of this commit.
+    /// Returns the steps that this commit causes to be sent.
     pub(super) fn sends<'a>(&'a self, run: &'a Run) -> impl Iterator<Item = (CallNumber, &'a StepState)> {
         let calls = self.calls_of("step_intended").chain(self.calls_of("attempt_started"));
         calls
@@ -57,13 +57,13 @@ impl Commit {
             .filter(|(_, step)| step.running() == Some(Phase::Forward))
     }
 
-    /// Whether the step is sent with no outcome before it in the commit: it has waited for something else.
+    /// Whether the step is sent with no outcome before it in the commit, so that something else must have delayed it.
     pub(super) fn was_ready_to_send(&self, call: CallNumber) -> bool {
         self.was_ready_for("step_intended", call) || self.was_ready_for("attempt_started", call)
     }
 
-    /// Whether the commit has this entry with no outcome before it. The run has then been able to write it since its
-    /// previous commit.
+    /// Whether the commit has this entry with no outcome before it. If so, the run could have written it at any time
+    /// after its previous commit.
     pub(super) fn was_ready_for(&self, kind: &str, call: CallNumber) -> bool {
         let mut entries = self.entries.iter();
         let first = entries

@@ -1,5 +1,5 @@
-//! A run that completes keeps no compensable effect of a part, or of branches, that failed. Unlike the other invariants,
-//! this one is checked in every exploration.
+//! A completed run keeps no compensable effect of a failed part or of failed branches. Every exploration checks this,
+//! even without events.
 
 use crate::runs::Runs;
 use crate::stage::Stage;
@@ -10,27 +10,29 @@ use saga_model::run::CallNumber;
 pub(crate) fn check(stage: &Stage, runs: &Runs) -> Option<String> {
     runs.iter().filter(|run| matches!(run.ended(), Some(End::Completed { .. }))).find_map(|run| {
         let definition = stage.declarations(run)?.definition;
-        let is_there = |call: CallNumber| {
+        let remaining_step = |call: CallNumber| {
             let step = run.step(call).filter(|step| step.output().is_some())?;
             (step.undone.is_none() && step.consumed_by.is_none() && !run.has_lost(call)).then_some(step)
         };
-        let mut left = take_failed_calls(stage, run).into_iter().filter_map(|call| Some((call, is_there(call)?)));
-        let (call, step) = left.find(|(_, step)| definition.step(&step.step).is_some_and(|step| step.is_compensable()))?;
-        let mut later = run.steps().filter(|(other, _)| *other > call && is_there(*other).is_some());
+        let mut left = take_failed_calls(stage, run).into_iter().filter_map(|call| Some((call, remaining_step(call)?)));
+        let (call, step) =
+            left.find(|(_, step)| definition.step(&step.step).is_some_and(|step| step.is_compensable()))?;
+        let mut later = run.steps().filter(|(other, _)| *other > call && remaining_step(*other).is_some());
         let again = later.find(|(_, other)| other.step == step.step && other.inputs.same_value(&step.inputs));
-        let harm = match again {
+        let consequence = match again {
             Some((again, _)) => format!("it took effect again as call {again}"),
             None => "the run completed and kept it".to_owned(),
         };
         Some(format!(
-            "`{}` ({call}) completed in a part or in branches that then failed, and {harm}: wrap them in `undo_on_error!`; \
-             if the effect is meant to stay, add `allow(half_done)` to the saga or part",
+            "`{}` ({call}) completed in a part or in branches that then failed, and {consequence}: \
+             wrap them in `undo_on_error!`; if the effect is meant to stay, add `allow(half_done)` to the saga \
+             or part",
             step.step
         ))
     })
 }
 
-/// The journal does not say where a part begins, so the body is replayed.
+/// Replays the body to find the calls of failed parts and branches, because the journal does not delimit them.
 fn take_failed_calls(stage: &Stage, run: &Run) -> Vec<CallNumber> {
     let Some(build) = stage.declarations(run).and_then(|saga| saga.body_with_compounds) else { return Vec::new() };
     let mut body = build(run.id, run.inputs.clone());

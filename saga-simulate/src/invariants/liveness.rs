@@ -1,32 +1,31 @@
-//! Every open run has something that can move it: a due time, an awaited signal or a review, its own or that of a run
-//! which it waits for.
+//! Every open run can make progress: it has a due time, an awaited signal or a review, or waits for a run that does.
 
 use super::alone::waits_for_key;
-use crate::runs::{Runs, Stored};
+use crate::runs::{RunSnapshot, Runs};
 use crate::stage::Stage;
 use saga_model::journal::{Reason, WaitKind};
 use saga_store::ReviewRow;
 
-/// Whether the run rests for a reason that its own journal does not show: another run has its key, or its family has an
-/// open discrepancy.
-pub(crate) fn is_held_by_others(stage: &Stage, runs: &Runs, run: &Stored, reviews: &[ReviewRow]) -> bool {
+/// Whether the run is blocked for a reason outside its journal: another run holds its key, or its family has an open
+/// discrepancy.
+pub(crate) fn is_held_by_others(stage: &Stage, runs: &Runs, run: &RunSnapshot, reviews: &[ReviewRow]) -> bool {
     let is_of_family = |review: &ReviewRow| runs.family(review.run) == runs.family(run.id);
     let has_a_discrepancy = reviews.iter().any(|review| review.reason == Reason::Discrepancy && is_of_family(review));
     waits_for_key(stage, runs, run) || has_a_discrepancy && stage.has_events
 }
 
-/// Called when no run is due any more.
+/// Finds a stuck run. Must be called only when no run is due.
 pub(super) fn check(stage: &Stage, runs: &Runs, reviews: &[ReviewRow]) -> Option<String> {
-    let can_move_itself = |run: &Stored| {
+    let can_progress = |run: &RunSnapshot| {
         let awaits_a_signal = run.open_waits().any(|(_, wait)| matches!(wait.kind, WaitKind::Signal { .. }));
         let has_a_review = reviews.iter().any(|review| review.run == run.id && review.reason != Reason::Discrepancy);
-        run.is_forward() && run.paused().is_none() && awaits_a_signal || has_a_review || stage.is_beyond_the_bound(run)
+        run.is_forward() && run.paused().is_none() && awaits_a_signal || has_a_review || stage.is_past_last_turn(run)
     };
     let open = || runs.iter().filter(|run| run.is_open());
-    let mut alive: Vec<&Stored> = open().filter(|run| can_move_itself(run)).collect();
+    let mut alive: Vec<&RunSnapshot> = open().filter(|run| can_progress(run)).collect();
     loop {
         let is_alive = |id| alive.iter().any(|run| run.id == id);
-        let waits_for_one = |run: &&Stored| {
+        let waits_for_live_run = |run: &&RunSnapshot| {
             let children = run.unsettled_steps().filter_map(|(_, step)| step.child);
             let for_parent = run.waits_for_parent().is_some_and(|parent| is_alive(parent.run));
             let for_child = children.into_iter().any(|child| {
@@ -34,12 +33,12 @@ pub(super) fn check(stage: &Stage, runs: &Runs, reviews: &[ReviewRow]) -> Option
             });
             for_parent || for_child || is_held_by_others(stage, runs, run, reviews)
         };
-        match open().filter(|run| !is_alive(run.id)).find(waits_for_one) {
+        match open().filter(|run| !is_alive(run.id)).find(waits_for_live_run) {
             Some(run) => alive.push(run),
             None => break,
         }
     }
     let stuck = open().find(|run| alive.iter().all(|other| other.id != run.id))?;
-    let why = stuck.row.why.as_deref().unwrap_or(stuck.row.state.name());
-    Some(format!("`{}` is open, and has no due time, no awaited signal and no review: {why}", stuck.saga))
+    let reason = stuck.row.why.as_deref().unwrap_or(stuck.row.state.name());
+    Some(format!("`{}` is open, and has no due time, no awaited signal and no review: {reason}", stuck.saga))
 }

@@ -1,16 +1,16 @@
-//! A paused run and its descendants send no step, a paused saga starts nothing that had to wait, and a cancel or the
-//! deadline ends a pause.
+//! A paused run and its descendants send no step, a paused saga resumes no waiting run, and a cancel or the deadline
+//! ends a pause.
 
 use super::commit::{Commit, TOLERANCE};
 use crate::record::Pause;
-use crate::runs::{Runs, Stored};
+use crate::runs::{RunSnapshot, Runs};
 use crate::stage::Stage;
 use saga_model::journal::PauseCause;
 
-pub(super) fn check(stage: &Stage, runs: &Runs, run: &Stored, commit: &Commit) -> Option<String> {
+pub(super) fn check(stage: &Stage, runs: &Runs, run: &RunSnapshot, commit: &Commit) -> Option<String> {
     let (call, step) = commit.sends(run).next()?;
     let (record, now) = (stage.record(), stage.now());
-    let is_ending = |run: &Stored| {
+    let is_ending = |run: &RunSnapshot| {
         run.row.cancel_requested || run.cause.is_some() || run.deadline.is_some_and(|deadline| deadline <= now)
     };
     let holds = |pause: &&Pause| {
@@ -18,26 +18,26 @@ pub(super) fn check(stage: &Stage, runs: &Runs, run: &Stored, commit: &Commit) -
         is_known && runs.is_within(run.id, pause.run) && !runs.lineage(run.id).any(is_ending)
     };
     if let Some(pause) = record.pauses.iter().find(holds) {
-        let who = if pause.run == run.id { "its run" } else { "an ancestor of its run" };
-        return Some(format!("`{}` ({call}) is sent while {who} is paused", step.step));
+        let subject = if pause.run == run.id { "its run" } else { "an ancestor of its run" };
+        return Some(format!("`{}` ({call}) is sent while {subject} is paused", step.step));
     }
     let pause = record.saga_pause.as_ref().filter(|pause| pause.definition == run.row.definition)?;
-    // A worker that stood still when the pause began has not heard of it.
+    // A worker that was frozen when the pause started does not know about it.
     if record.excused_until > Some(pause.since) && stage.director.has_frozen_a_worker() {
         return None;
     }
-    // A run that a worker has already goes on until it waits.
+    // A run that is already leased continues until its next wait.
     let since = [commit.previous, Some(pause.since), record.excused_until].into_iter().flatten().max()?;
     (commit.was_ready_to_send(call) && now.since(since) > TOLERANCE)
         .then(|| format!("`{}` ({call}) has waited, and is sent while its saga is paused", step.step))
 }
 
-/// Notes that the workers have taken up all pauses, and forgets those that are over.
+/// Marks all pauses as effective, and removes those that have ended.
 pub(super) fn note_settled(stage: &Stage, runs: &Runs) {
     let mut record = stage.record();
     let before = record.pauses.len();
-    // An unwind that begins ends the pause: a cancel, the parent or the deadline has asked for it.
-    let is_over = |run: &Stored| !run.is_open() || run.cause.is_some() && run.paused().is_none();
+    // The start of an unwind ends the pause, whether a cancel, the parent or the deadline caused it.
+    let is_over = |run: &RunSnapshot| !run.is_open() || run.cause.is_some() && run.paused().is_none();
     record.pauses.retain(|pause| !runs.by_id(pause.run).is_some_and(is_over));
     record.pauses.iter_mut().for_each(|pause| pause.is_effective = true);
     if record.pauses.len() < before {
@@ -47,9 +47,9 @@ pub(super) fn note_settled(stage: &Stage, runs: &Runs) {
 
 pub(super) fn check_ends(stage: &Stage, runs: &Runs) -> Option<String> {
     stage.record().pauses.iter().find_map(|pause| {
-        // A run that is still due waits for a worker that has its version.
+        // A run that is still due is waiting for a worker with its version.
         let run = runs.by_id(pause.run).filter(|run| run.open_review().is_none() && run.row.due.is_none())?;
-        // Its own pause may be over, and a later one of a relative hold it.
+        // This pause may have ended while a later pause of a related run still applies.
         let is_own = |cause| matches!(cause, PauseCause::Operator { run, .. } if run == pause.run);
         run.active_pauses().find(|active| is_own(active.cause))?;
         let has_a_deadline = !run.past_pivot() && run.held.is_none() && run.deadline.is_some_and(|at| at > pause.since);

@@ -1,12 +1,11 @@
-//! No step is sent on evidence that is undone, and no pivot while an effect that its family relies on is reported
-//! missing.
+//! No step is sent on undone evidence, and no pivot while its family relies on an effect that is reported missing.
 
 use super::commit::Commit;
 use crate::record::Call;
-use crate::runs::{Runs, Stored};
+use crate::runs::{RunSnapshot, Runs};
 use crate::stage::Stage;
 
-pub(super) fn check(stage: &Stage, runs: &Runs, run: &Stored, commit: &Commit) -> Option<String> {
+pub(super) fn check(stage: &Stage, runs: &Runs, run: &RunSnapshot, commit: &Commit) -> Option<String> {
     commit.sends(run).find_map(|(call, step)| {
         let mut evidence = step.needs.iter().chain(&step.consumes).filter_map(|call| run.step(*call));
         if let Some(undone) = evidence.find(|evidence| evidence.undone.is_some()) {

@@ -1,8 +1,7 @@
-//! A person is asked exactly when there is something to decide: about each discrepancy, and for each answer that a run
-//! waits for.
+//! Every discrepancy and every awaited answer has a review, and no such review is spurious.
 
 use crate::record::Rollout;
-use crate::runs::{Runs, Stored};
+use crate::runs::{RunSnapshot, Runs};
 use crate::stage::Stage;
 use saga_model::journal::{Discrepancy, Reason, WaitKind, WaitName};
 use saga_store::limits::LONGEST_BATCH;
@@ -12,23 +11,23 @@ pub(super) async fn check(stage: &Stage, runs: &Runs) -> Option<String> {
     let all = stage.store.reviews(false, Page::first(LONGEST_BATCH)).await.ok()?;
     let open = || all.iter().filter(|review| review.settled.is_none());
     let needed = std::mem::take(&mut stage.record().needs_review);
-    for ((id, call), why) in needed {
-        let is_asked =
+    for ((id, call), reason) in needed {
+        let has_review =
             all.iter().any(|review| (review.run, review.call, review.reason) == (id, Some(call), Reason::Discrepancy));
-        if !is_asked && runs.relies_on(id, call) && !stage.is_archived(id) {
+        if !has_review && runs.relies_on(id, call) && !stage.is_archived(id) {
             return Some(format!(
-                "no review asks about `{}` ({call}), although {why}",
+                "no review asks about `{}` ({call}), although {reason}",
                 runs.by_id(id)?.step(call)?.step
             ));
         }
     }
-    open().find_map(|review| needless(stage, runs.by_id(review.run)?, review)).or_else(|| {
+    open().find_map(|review| check_spurious(stage, runs.by_id(review.run)?, review)).or_else(|| {
         let reviews: Vec<&ReviewRow> = open().collect();
-        runs.iter().find_map(|run| unasked(stage, run, &reviews))
+        runs.iter().find_map(|run| check_missing(stage, run, &reviews))
     })
 }
 
-fn needless(stage: &Stage, run: &Stored, review: &ReviewRow) -> Option<String> {
+fn check_spurious(stage: &Stage, run: &RunSnapshot, review: &ReviewRow) -> Option<String> {
     let (call, step) = (review.call?, review.step.as_deref()?);
     if review.reason == Reason::AnswerWanted {
         let is_awaited = run.is_forward() && run.open_waits().any(|(open, _)| open == call);
@@ -38,16 +37,16 @@ fn needless(stage: &Stage, run: &Stored, review: &ReviewRow) -> Option<String> {
     let is_explained = record.missing.contains(&(run.id, call)) || record.ambiguous.contains(&(run.id, call));
     let says_missing = review.last.code.as_deref() == Some(Discrepancy::OnlyHere.name());
     (says_missing && !is_explained && stage.has_effect(run, call))
-        .then(|| format!("`{step}` ({call}) is taken for missing because of a true report about an earlier attempt"))
+        .then(|| format!("`{step}` ({call}) is marked as missing because of a true report about an earlier attempt"))
 }
 
-fn unasked(stage: &Stage, run: &Stored, open: &[&ReviewRow]) -> Option<String> {
-    // A run that began to wait under another version is asked about when a new worker first loads it.
+fn check_missing(stage: &Stage, run: &RunSnapshot, open: &[&ReviewRow]) -> Option<String> {
+    // A wait that started under another version gets its review only when a new worker loads the run.
     let declared = stage.declarations(run).filter(|_| run.is_forward() && stage.record().rollout == Rollout::None)?;
     run.open_waits().find_map(|(call, wait)| {
         let WaitKind::Signal { name, .. } = &wait.kind else { return None };
-        let is_asked = open.iter().any(|review| (review.run, review.call) == (run.id, Some(call)));
-        (!is_asked && declared.asked.iter().any(|signal| WaitName(name).is_for(signal)))
+        let has_review = open.iter().any(|review| (review.run, review.call) == (run.id, Some(call)));
+        (!has_review && declared.asked.iter().any(|signal| WaitName(name).is_for(signal)))
             .then(|| format!("`{}` waits for a person to give `{name}`, and no review asks for it", run.saga))
     })
 }

@@ -1,19 +1,19 @@
-//! No effect repeats unless the operator's preview said so, the shown state follows a rewind, and a branch that loses a
-//! race leaves no detached run.
+//! A rewind repeats only the effects in its preview and restores the shown state. A branch that loses a race leaves no
+//! detached run.
 
 use super::commit::Commit;
-use crate::runs::{Runs, Stored, detached_by};
+use crate::runs::{RunSnapshot, Runs, detached_by};
 use crate::stage::Stage;
 use saga_model::journal::Entry;
 use saga_model::run::CallNumber;
 use saga_operator::RewindPreview;
 
-/// The saga of a detached run that one of these calls has started, itself or through a child.
-fn detached<'a>(runs: &'a Runs, run: &Stored, is_chosen: &dyn Fn(CallNumber) -> bool) -> Option<&'a str> {
+/// Returns the saga of a detached run that one of these calls has started, directly or through a child.
+fn detached<'a>(runs: &'a Runs, run: &RunSnapshot, is_chosen: &dyn Fn(CallNumber) -> bool) -> Option<&'a str> {
     runs.calls_below(run.id, is_chosen).into_iter().find_map(|(run, call)| Some(detached_by(run, call)?.0))
 }
 
-pub(super) fn check_starts(runs: &Runs, run: &Stored, commit: &Commit) -> Option<String> {
+pub(super) fn check_starts(runs: &Runs, run: &RunSnapshot, commit: &Commit) -> Option<String> {
     let saga = commit.has("went_back").then(|| detached(runs, run, &|call| run.is_rewound(call)))??;
     Some(format!("a rewind passes over the detached start of `{saga}`, which would be started twice"))
 }
@@ -25,13 +25,13 @@ pub(super) fn check_races(runs: &Runs) -> Option<String> {
     })
 }
 
-/// Whether the preview names the step among the effects that it is about.
+/// Whether the preview lists the step.
 fn announces(preview: &RewindPreview, step: &str) -> bool {
     preview.plan.iter().any(|planned| planned.step == step)
 }
 
 pub(super) async fn check(stage: &Stage, runs: &Runs) -> Option<String> {
-    let has_rewound = |run: &&Stored| !run.withdrawn().is_empty() && !run.is_rewinding() && run.cause.is_none();
+    let has_rewound = |run: &&RunSnapshot| !run.withdrawn().is_empty() && !run.is_rewinding() && run.cause.is_none();
     for run in runs.iter().filter(has_rewound).filter(|run| !stage.is_archived(run.id)) {
         for (owner, call) in runs.calls_below(run.id, &|call| run.is_rewound(call)) {
             let Some(contract) = stage.contract(owner, call).filter(|_| stage.has_effect(owner, call)) else {
@@ -39,13 +39,12 @@ pub(super) async fn check(stage: &Stage, runs: &Runs) -> Option<String> {
             };
             let is_announced = stage.record().rewinds.iter().any(|preview| announces(preview, contract.name));
             let is_consumed = owner.step(call).is_some_and(|step| step.consumed_by.is_some());
-            // An effect that was sent between the preview and the rewind, or whose outcome is unknown, cannot be in the
-            // preview.
+            // The preview cannot list an effect that was sent after it, or whose outcome is unknown.
             let is_confirmed = owner.step(call).is_some_and(|step| step.output().is_some());
             let is_abandoned = runs.lineage(owner.id).any(|run| run.row.state == saga_model::decide::State::Abandoned);
             if is_confirmed && !is_announced && !is_consumed && !is_abandoned {
                 return Some(format!(
-                    "`{}` stays and is repeated by a rewind whose preview does not say so",
+                    "`{}` is not undone and will be repeated by a rewind, but the preview does not list it",
                     contract.name
                 ));
             }
@@ -54,7 +53,7 @@ pub(super) async fn check(stage: &Stage, runs: &Runs) -> Option<String> {
             Entry::StateShown { call, state } if !run.is_rewound(call) => Some(state),
             _ => None,
         });
-        // Without a state of its own, a later turn shows that of the turn before.
+        // A turn that has shown no state inherits that of the previous turn.
         let is_inherited = shown.is_none() && run.turn > 1;
         if !is_inherited && run.shown.as_deref().map(|state| state.bytes()) != shown.as_ref().map(|state| state.bytes())
         {

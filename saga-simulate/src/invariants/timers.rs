@@ -1,23 +1,23 @@
-//! Timers start and fire on time, and steps without a limit are sent on time, whatever another branch waits for. An
-//! answer that comes after a timer has run out does not overtake it.
+//! Timers start and fire on time, and steps without a limit are sent on time, regardless of other branches. A late
+//! answer never overtakes an expired timer.
 
 use super::commit::{Commit, TOLERANCE};
 use crate::record::Generation;
-use crate::runs::{Runs, Stored};
+use crate::runs::{RunSnapshot, Runs};
 use crate::stage::Stage;
 use saga_model::journal::{CallState, Entry};
 
-pub(super) fn check(stage: &Stage, run: &Stored, commit: &Commit) -> Option<String> {
+pub(super) fn check(stage: &Stage, run: &RunSnapshot, commit: &Commit) -> Option<String> {
     let (record, now) = (stage.record(), stage.now());
     let may_wait_for_key =
         stage.declarations(run)?.alone.is_some() && record.active.get(&run.id) != Some(&Generation::New);
-    if record.holds_runs_up() || may_wait_for_key {
+    if record.may_delay_runs() || may_wait_for_key {
         return None;
     }
     let ready = [Some(commit.previous?), run.delayed_until, record.excused_until].into_iter().flatten().max()?;
     commit.entries.iter().find_map(|&(kind, call)| {
         let call = call.filter(|call| commit.was_ready_for(kind, *call))?;
-        let (what, due) = match (kind, run.calls.get(call.0 as usize)?) {
+        let (action, due) = match (kind, run.calls.get(call.0 as usize)?) {
             ("wait_started" | "wait_started_until", _) => ("the wait begins".to_owned(), ready),
             ("wait_elapsed", CallState::Wait(wait)) => ("the timer fires".to_owned(), ready.max(wait.until?)),
             ("step_intended", CallState::Step(step)) if stage.limit_of(run, &step.step).is_none() => {
@@ -26,7 +26,7 @@ pub(super) fn check(stage: &Stage, run: &Stored, commit: &Commit) -> Option<Stri
             _ => return None,
         };
         let delay = now.since(due);
-        (delay > TOLERANCE).then(|| format!("call {call} of `{}` is held up: {what} {delay:?} late", run.saga))
+        (delay > TOLERANCE).then(|| format!("call {call} of `{}` is delayed: {action} {delay:?} late", run.saga))
     })
 }
 
@@ -41,7 +41,7 @@ pub(super) async fn check_late_answers(stage: &Stage, runs: &Runs) -> Option<Str
         let run = runs.by_id(id)?;
         let is_overtaken = matches!(first, Some(Entry::BranchesLost { .. })) || first.is_none() && !run.is_open();
         if is_received && is_overtaken && run.cause.is_none() {
-            return Some(format!("an answer that came after the timer of `{}` had run out has won", run.saga));
+            return Some(format!("a late answer has overtaken the expired timer of `{}`", run.saga));
         }
     }
     None

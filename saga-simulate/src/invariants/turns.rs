@@ -1,9 +1,9 @@
-//! An endless saga can be found by its labels at every moment, also between two turns.
+//! An endless saga can always be found by its labels, even between turns.
 
 use super::commit::Commit;
-use crate::runs::{Runs, Stored};
+use crate::runs::{RunSnapshot, Runs};
 
-pub(super) fn check(runs: &Runs, run: &Stored, commit: &Commit) -> Option<String> {
+pub(super) fn check(runs: &Runs, run: &RunSnapshot, commit: &Commit) -> Option<String> {
     let had_labels = !runs.by_id(run.previous_turn?)?.labels.is_empty();
     // A new version may add labels to a run that an old worker has stored.
     let has_only_these = run.labels.len() == commit.entries.iter().filter(|(kind, _)| *kind == "labelled").count();

@@ -1,18 +1,18 @@
-//! Across a deploy, a body that returns has made every call in its journal, and open runs keep to the deadline of the
-//! version that runs them.
+//! Across a deploy, a body that returns has made every call in its journal, and open runs get the deadline of the
+//! version that continues them.
 
 use super::commit::Commit;
 use crate::record::{Generation, Rollout};
-use crate::runs::{Runs, Stored};
+use crate::runs::{RunSnapshot, Runs};
 use crate::stage::Stage;
 use saga_model::decide::State;
 
-pub(super) fn check(stage: &Stage, run: &Stored, commit: &Commit) -> Option<String> {
+pub(super) fn check(stage: &Stage, run: &RunSnapshot, commit: &Commit) -> Option<String> {
     let has_returned = commit.has("held") || run.row.state == State::Completed && !commit.has("released");
     if commit.generation != Generation::Old || !has_returned {
         return None;
     }
-    let old = stage.cast.old_declarations().iter().find(|old| old.runs(&run.saga, run.version))?.definition;
+    let old = stage.sagas.old_declarations().iter().find(|old| old.runs(&run.saga, run.version))?.definition;
     let unknown = run.steps().find(|(call, step)| !run.has_lost(*call) && old.step(&step.step).is_none());
     let call = unknown.map(|(call, _)| call).or(run.open_waits().next().map(|(call, _)| call))?;
     Some(format!("an old worker completes `{}`, whose call {call} only the new version makes", run.saga))
@@ -20,19 +20,20 @@ pub(super) fn check(stage: &Stage, run: &Stored, commit: &Commit) -> Option<Stri
 
 pub(super) fn check_deadlines(stage: &Stage, runs: &Runs) -> Option<String> {
     let can_be_undone =
-        |run: &&Stored| run.is_forward() && !run.past_pivot() && run.held.is_none() && run.open_review().is_none();
-    // A parked run learns of the new version when a new worker first writes for it.
-    let is_continued = |run: &&Stored| {
+        |run: &&RunSnapshot| run.is_forward() && !run.past_pivot() && run.held.is_none() && run.open_review().is_none();
+    // A suspended run adopts the new version only when a new worker first commits for it.
+    let is_continued = |run: &&RunSnapshot| {
         let record = stage.record();
         record.rollout != Rollout::None && record.active.get(&run.id) == Some(&Generation::New)
     };
-    let has_a_deadline = |run: &&Stored| stage.declarations(run).is_some_and(|new| new.definition.deadline.is_some());
-    // A run that has its deadline may still wait for the undo of a child.
+    let has_a_deadline =
+        |run: &&RunSnapshot| stage.declarations(run).is_some_and(|new| new.definition.deadline.is_some());
+    // A run that has a deadline may still be waiting for the undo of a child.
     let run = runs
         .iter()
         .filter(|run| run.deadline.is_none())
         .filter(can_be_undone)
         .filter(is_continued)
         .find(has_a_deadline)?;
-    Some(format!("`{}` waits for ever, although the version that continues it has a deadline", run.saga))
+    Some(format!("`{}` waits forever, although the version that continues it has a deadline", run.saga))
 }

@@ -1,14 +1,12 @@
-//! What a test says before it explores a saga.
-//!
-//! Decides the words for it, and nothing about what is played.
+//! [`Explore`], the builder that configures a simulation.
 
-use super::cast::{MakeStart, Member, Others, Troupe, untyped};
 use super::exploration::Exploration;
+use super::invariants::base::End;
 use super::other_store::OtherStore;
 use super::report::{Counterexample, Summary};
+use super::sagas::{MakeStart, OtherSagas, Registration, TypedSagaSet, untyped};
 use super::setup::{Setup, Starter};
 use super::stage::Message;
-use super::verdict::End;
 use super::world::World;
 use saga_engine::authoring::{Awaits, RunsOn, SagaType, Signal, Start, Step};
 use saga_engine::storage::codec::encode_command;
@@ -22,15 +20,15 @@ use std::marker::PhantomData;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// A walk that is being prepared.
-#[must_use = "nothing is walked before `run`"]
+/// A builder for a simulation, created by [`explore`].
+#[must_use = "nothing is simulated until you call `run` or `prove`"]
 pub struct Explore<S, P = ()> {
     start: MakeStart,
     saga: PhantomData<fn() -> S>,
     environment: Box<dyn Fn(&World) -> P + Send + Sync>,
-    others: Others<P>,
+    others: OtherSagas<P>,
     setup: Setup,
-    wrong: Option<String>,
+    config_error: Option<String>,
 }
 
 impl<S, P> fmt::Debug for Explore<S, P> {
@@ -42,13 +40,15 @@ impl<S, P> fmt::Debug for Explore<S, P> {
     }
 }
 
-/// Prepares a simulation of everything that can go wrong in a saga: `explore(|| approval(submission()))`. Call [`Explore::run`] to run it.
+/// Creates a simulation of the saga that `start` starts: `explore(|| approval(submission()))`.
+///
+/// Call [`Explore::prove`] or [`Explore::run`] to run it.
 pub fn explore<S: SagaType>(start: impl Fn() -> Start<S> + Send + Sync + 'static) -> Explore<S> {
     Explore {
         start: untyped(start),
         saga: PhantomData,
         environment: Box::new(|_| ()),
-        others: Others::default(),
+        others: OtherSagas::default(),
         setup: Setup {
             declared: HashMap::new(),
             messages: Vec::new(),
@@ -62,67 +62,68 @@ pub fn explore<S: SagaType>(start: impl Fn() -> Start<S> + Send + Sync + 'static
             blobs_above: None,
             walks: 0,
             seed: 0,
-            most: 1_000_000,
+            max_schedules: 1_000_000,
             only_walks: false,
             other_store: None,
             described: Default::default(),
         },
-        wrong: None,
+        config_error: None,
     }
 }
 
 impl<S: SagaType> Explore<S> {
-    /// Runs the real code of the steps in this environment. The simulator makes a new environment for every worker of every schedule. Keep the effects
-    /// in the [`World`] that the function gets.
+    /// Sets the environment in which the steps' real code runs.
+    ///
+    /// The function is called for every worker of every schedule. Record the steps' effects in the [`World`] that it
+    /// receives.
     pub fn environment<P>(self, environment: impl Fn(&World) -> P + Send + Sync + 'static) -> Explore<S, P> {
-        let Explore { start, saga, others, setup, wrong, .. } = self;
-        let early = "say in which `.environment(..)` the steps run before `.child(..)`: that of its steps is the same";
-        let wrong = wrong.or_else(|| (!others.children.is_empty()).then(|| early.to_owned()));
-        let old =
-            "call `.environment(..)` before `.deploy_from(..)` and `.old_child(..)`: old workers have the same one";
-        let wrong = wrong.or_else(|| (!others.old.is_empty()).then(|| old.to_owned()));
-        Explore { start, saga, environment: Box::new(environment), others: Others::default(), setup, wrong }
+        let Explore { start, saga, others, setup, config_error, .. } = self;
+        let before_child = "call `.environment(..)` before `.child(..)`: children use the same environment";
+        let config_error = config_error.or_else(|| (!others.children.is_empty()).then(|| before_child.to_owned()));
+        let old = "call `.environment(..)` before `.deploy_from(..)` and `.old_child(..)`: old workers use it too";
+        let config_error = config_error.or_else(|| (!others.old.is_empty()).then(|| old.to_owned()));
+        Explore { start, saga, environment: Box::new(environment), others: OtherSagas::default(), setup, config_error }
     }
 }
 
 impl<S: SagaType, P> Explore<S, P> {
-    /// Replaces a step by what it declares: it returns this output, and its effect behaves as declared. The step's own code does not run.
+    /// Replaces a step's code with a model that returns this output and behaves as the step declares.
     pub fn output<T: Step>(mut self, output: impl Fn() -> T::Output + Send + Sync + 'static) -> Self {
         self.setup.declared.insert(T::CONTRACT.name, Arc::new(move || Payload::of(&output())));
         self
     }
 
-    /// Adds a signal that may arrive: in time, too early, too late, and twice.
+    /// Adds a signal that may arrive on time, early, late or repeatedly.
     pub fn signal<M: Signal>(mut self, message: M) -> Self
     where
         S: Awaits<M>,
     {
-        self.arrives(&message);
+        self.add_message(&message);
         self
     }
 
-    /// Adds a child that the saga or one of its children starts. It runs in the simulation too, on the same workers.
+    /// Registers a saga that the explored saga or one of its children starts. It runs on the same workers.
     pub fn child<C: RunsOn<P>>(mut self) -> Self
     where
         P: Send + Sync + 'static,
     {
-        self.others.children.push(Member::of::<C>());
+        self.others.children.push(Registration::of::<C>());
         self
     }
 
-    /// Also plays what operators, providers and other runs do: reports and disputes, pauses, rewinds, review decisions
-    /// and answers, competing runs, adoption and archiving. Turns limits on, and checks the invariants that go with all
-    /// this.
+    /// Also simulates operators, providers and other runs: reports, disputes, pauses, rewinds, review decisions,
+    /// answers, competing runs, adoption and archiving. Enables limits, and checks the related invariants.
     ///
-    /// A schedule has up to one such event besides its faults: see [`Explore::events`]. A deploy needs the old code:
-    /// see [`Explore::deploy_from`].
+    /// Each schedule has up to one such event in addition to its faults; see [`Explore::events`]. To simulate deploys,
+    /// use [`Explore::deploy_from`].
     pub fn everything(mut self) -> Self {
         self.setup.events.get_or_insert(1);
         self
     }
 
-    /// As [`Explore::everything`], with up to this many events in one schedule. A response that a run asks for, such as
-    /// the decision of a review, does not count. Random schedules have any number of events.
+    /// Like [`Explore::everything`], with up to this many events per schedule.
+    ///
+    /// Responses that a run asks for, such as review decisions, do not count. Random schedules have no bound.
     pub fn events(mut self, events: usize) -> Self {
         self.setup.events = Some(events);
         self
@@ -137,9 +138,11 @@ impl<S: SagaType, P> Explore<S, P> {
     {
         let (old, new) = (Old::DEFINITION.name, S::DEFINITION.name);
         if old != new {
-            self.wrong = Some(format!("`.deploy_from(..)` expects an earlier version of `{new}`, and got `{old}`"));
+            self.config_error =
+                Some(format!("`.deploy_from(..)` expects an earlier version of `{new}`, and got `{old}`"));
         } else if self.others.old_start.is_some() {
-            self.wrong = Some("`.deploy_from(..)` is called twice: an exploration has one old version".to_owned());
+            self.config_error =
+                Some("`.deploy_from(..)` is called twice: an exploration has one old version".to_owned());
         }
         self.others.old_start = Some(untyped(start));
         self.old_child::<Old>()
@@ -151,26 +154,26 @@ impl<S: SagaType, P> Explore<S, P> {
     where
         P: Send + Sync + 'static,
     {
-        self.others.old.push(Member::of::<Old>());
+        self.others.old.push(Registration::of::<Old>());
         self.everything()
     }
 
-    /// Adds a signal that may arrive at a child, likewise.
+    /// Like [`Explore::signal`], for a signal that the child `C` waits for.
     pub fn signal_of<C: Awaits<M>, M: Signal>(mut self, message: M) -> Self {
-        self.arrives(&message);
+        self.add_message(&message);
         self
     }
 
-    /// Sets how often the message that was added last may arrive. Without it, the message may arrive any number of times.
+    /// Limits how often the most recently added signal may arrive. The default is no limit.
     pub fn times(mut self, times: usize) -> Self {
         match self.setup.messages.last_mut() {
             Some(message) => message.times = Some(times),
-            None => self.wrong = Some("`.times(..)` belongs behind the `.signal(..)` that it is about".to_owned()),
+            None => self.config_error = Some("`.times(..)` must follow the `.signal(..)` that it limits".to_owned()),
         }
         self
     }
 
-    fn arrives<M: Signal>(&mut self, message: &M) {
+    fn add_message<M: Signal>(&mut self, message: &M) {
         let encoded = |payload: Payload| {
             let mut command = Command::Signal { name: M::NAME.to_owned(), payload: payload.clone() };
             Ok(Message {
@@ -182,12 +185,12 @@ impl<S: SagaType, P> Explore<S, P> {
         };
         match Payload::round_tripped(message).and_then(encoded) {
             Ok(message) => self.setup.messages.push(message),
-            Err(error) => self.wrong = Some(format!("signal `{}`: {error}", M::NAME)),
+            Err(error) => self.config_error = Some(format!("signal `{}`: {error}", M::NAME)),
         }
     }
 
     /// Starts the run as `StartRun::inside` does: alone, or in one commit with a signal or a cancel. The caller may die
-    /// before its commit, or miss the answer, and then repeats its transaction.
+    /// before its commit or miss the response, and then retries its transaction.
     pub fn in_a_transaction(mut self) -> Self {
         if !matches!(self.setup.starter, Starter::Caller(_)) {
             self.setup.starter = Starter::Caller(None);
@@ -195,40 +198,44 @@ impl<S: SagaType, P> Explore<S, P> {
         self
     }
 
-    /// As [`Explore::in_a_transaction`], with the delay of `StartRun::after`. The signal or the cancel comes before the body begins.
+    /// Like [`Explore::in_a_transaction`], with the delay of `StartRun::after`. The signal or cancel arrives before the
+    /// body starts.
     pub fn after(mut self, delay: Duration) -> Self {
         self.setup.starter = Starter::Caller(Some(delay));
         self
     }
 
-    /// Has a schedule start the saga at two times, a minute apart. Workers also die and stand still while they start its runs. The simulator checks that
-    /// each time gets its run as `overlap` says. Your own checks find the second run in [`End::children`].
+    /// Starts the saga from a cron schedule, at two times a minute apart.
+    ///
+    /// Workers may die or stall while they start the runs. The simulator checks that each time gets a run as `overlap`
+    /// requires. The second run is in [`End::children`].
     #[cfg(feature = "schedules")]
     pub fn on_a_schedule(mut self, overlap: saga_model::schedule::Overlap) -> Self {
         self.setup.starter = Starter::Schedule(overlap);
         self
     }
 
-    /// Sets the form in which the steps send their keys, for services that take no others: `.keys(|key| key.replace(':', "-"))`.
+    /// Declares how the steps transform their keys before sending them: `.keys(|key| key.replace(':', "-"))`.
     pub fn keys(mut self, form: impl Fn(&str) -> String + Send + Sync + 'static) -> Self {
         self.setup.form = Some(Arc::new(form));
         self
     }
 
-    /// Adds a condition that must hold whenever a run rests, besides the simulator's own. The name describes it, for people.
+    /// Adds an invariant that must hold at the end of every schedule. `name` appears in the failure message.
     pub fn check(mut self, name: &str, check: impl Fn(&End) -> bool + Send + Sync + 'static) -> Self {
         self.setup.checks.push((name.to_owned(), Box::new(check)));
         self
     }
 
-    /// Sets how many turns of an endless saga run. The default is 2. The next turn is stored and left waiting. Your own checks find the later turns in
-    /// [`End::children`].
+    /// Sets how many turns of an endless saga run. The default is 2.
+    ///
+    /// One more turn is stored and left waiting. The later turns are in [`End::children`].
     pub fn turns(mut self, turns: u64) -> Self {
         self.setup.turns = turns;
         self
     }
 
-    /// Gives the workers a blob store in memory, for the blobs of steps and for payloads of more than this many bytes.
+    /// Gives the workers an in-memory blob store, for the steps' blobs and for payloads larger than `above` bytes.
     pub fn blobs(mut self, above: usize) -> Self {
         self.setup.blobs_above = Some(above);
         self
@@ -246,18 +253,18 @@ impl<S: SagaType, P> Explore<S, P> {
         self
     }
 
-    /// Plays only the random schedules of [`Explore::walks`], and does not count states.
+    /// Runs only the random schedules of [`Explore::walks`], and does not count states.
     #[doc(hidden)]
     pub fn only_walks(mut self) -> Self {
         self.setup.only_walks = true;
         self
     }
 
-    /// Plays each random schedule, and that of [`Explore::replay`], once more on another store, and fails if a run ends
-    /// otherwise or leaves other effects than on the memory store. For the authors of stores.
+    /// Repeats each random or replayed schedule on another store, and fails if the final states or effects differ from
+    /// those on the memory store. Intended for store authors.
     ///
-    /// `open` makes an empty store that follows the given clock. The store's requests run on `runtime`, which needs
-    /// threads of its own.
+    /// `open` creates an empty store that uses the given clock. The store's requests run on `runtime`, which needs its
+    /// own threads.
     #[doc(hidden)]
     pub fn also_on(
         mut self,
@@ -268,15 +275,17 @@ impl<S: SagaType, P> Explore<S, P> {
         self
     }
 
-    /// Sets how long a worker's lease lasts. The default is an hour. When a worker dies, shorter time limits of steps pass before another one takes over.
+    /// Sets the duration of a worker's lease. The default is one hour.
+    ///
+    /// When a worker dies, any shorter time limit of a step expires before another worker takes over.
     pub fn lease(mut self, lease: Duration) -> Self {
         self.setup.lease = lease;
         self
     }
 
-    /// Sets the largest number of schedules. A simulation that needs more ends with an error. The default is a million.
+    /// Sets how many schedules may run before the simulation fails. The default is one million.
     pub fn at_most(mut self, schedules: usize) -> Self {
-        self.setup.most = schedules;
+        self.setup.max_schedules = schedules;
         self
     }
 }
@@ -285,55 +294,57 @@ impl<S: SagaType, P: Send + Sync + 'static> Explore<S, P> {
     /// Runs the simulation.
     ///
     /// # Errors
-    /// The shortest schedule that breaks a condition.
+    /// Returns the shortest schedule that violates an invariant. Also fails if the configuration is invalid.
     pub fn run(self) -> Result<Summary, Box<Counterexample>>
     where
         S: RunsOn<P>,
     {
-        self.prepared()?.run()
+        self.build()?.run()
     }
 
     /// Runs the simulation in a test: `explore(|| trip("Oslo")).prove();`.
     ///
     /// # Panics
-    /// With the shortest schedule that breaks a condition; also if the saga waits for a message that the test never sends.
+    /// Panics if [`Explore::run`] fails, or if the saga waits for a signal that the test never sends.
     #[track_caller]
     #[allow(clippy::panic, reason = "that is how a test fails")]
     pub fn prove(self) -> Summary
     where
         S: RunsOn<P>,
     {
-        if let Some(wrong) = &self.wrong {
-            panic!("{wrong}");
+        if let Some(config_error) = &self.config_error {
+            panic!("{config_error}");
         }
         let sent = |name: &&str| self.setup.messages.iter().any(|message| message.name == *name);
         if let Some(name) = S::DEFINITION.signals().iter().find(|name| !sent(name)) {
             panic!(
-                "the saga waits for `{name}`, and this test never sends one, so it proves nothing of what follows: add `.signal(..)`"
+                "the saga waits for `{name}`, and this test never sends one, so the code after that wait is not \
+                 tested: add `.signal(..)`"
             );
         }
-        self.run().unwrap_or_else(|found| panic!("{found}"))
+        self.run().unwrap_or_else(|counterexample| panic!("{counterexample}"))
     }
 
-    /// Runs one schedule, as a [`Counterexample`] gives it.
+    /// Runs a single schedule, such as [`Counterexample::schedule`].
     ///
     /// # Errors
-    /// As [`Explore::run`]; also if a fault of the schedule cannot happen at its place, or the run never reaches that place.
+    /// Fails like [`Explore::run`], and also if a choice in the schedule is impossible at its point or is never
+    /// reached.
     pub fn replay(self, schedule: &str) -> Result<Summary, Box<Counterexample>>
     where
         S: RunsOn<P>,
     {
-        self.prepared()?.replay(schedule)
+        self.build()?.replay(schedule)
     }
 
-    fn prepared(self) -> Result<Exploration, Box<Counterexample>>
+    fn build(self) -> Result<Exploration, Box<Counterexample>>
     where
         S: RunsOn<P>,
     {
-        let Explore { start, environment, others, setup, wrong, .. } = self;
-        match wrong {
-            Some(wrong) => Err(Counterexample::unplayable(wrong)),
-            None => Ok(Exploration::new(Arc::new(Troupe::of::<S>(start, environment, others)), setup)),
+        let Explore { start, environment, others, setup, config_error, .. } = self;
+        match config_error {
+            Some(config_error) => Err(Counterexample::without_schedule(config_error)),
+            None => Ok(Exploration::new(Arc::new(TypedSagaSet::of::<S>(start, environment, others)), setup)),
         }
     }
 }

@@ -1,4 +1,4 @@
-//! The saga, its children and their steps, with their types hidden: the simulator is compiled once, and not again for each saga.
+//! Type erasure for the explored saga and its children, so that the simulator is compiled once instead of per saga.
 
 use super::declarations::Declarations;
 use super::record::Generation;
@@ -22,18 +22,18 @@ use std::time::Duration;
 /// Wraps a step, for example in a fault injector.
 pub(crate) type Wrap<'a> = &'a dyn Fn(Arc<dyn AnyStep>) -> Arc<dyn AnyStep>;
 
-/// A step that another system has sent: its name, its key, and its output if that is known.
+/// A step that another system has executed: its name, its key, and its output if known.
 pub(crate) type Evidence = (&'static str, String, Option<Payload>);
 
-/// Whoever takes part in a play.
-pub(crate) trait Cast: Send + Sync {
-    /// The machine of the saga.
+/// The sagas of an exploration, with their types erased.
+pub(crate) trait SagaSet: Send + Sync {
+    /// Returns the definition of the explored saga.
     fn definition(&self) -> &'static Definition;
-    /// The sagas of new workers, the explored one first.
+    /// Returns the sagas of new workers, starting with the explored one.
     fn declarations(&self) -> &[Declarations];
-    /// The sagas of old workers; none if the test names no old version.
+    /// Returns the sagas of old workers. Empty if the test has no old version.
     fn old_declarations(&self) -> &[Declarations];
-    /// A worker that can run all of it.
+    /// Builds a worker that registers all sagas of its generation.
     fn worker(
         &self,
         number: u32,
@@ -42,7 +42,7 @@ pub(crate) trait Cast: Send + Sync {
         world: &World,
         wrap: Wrap<'_>,
     ) -> EngineBuilder<()>;
-    /// Declares a schedule of the saga.
+    /// Declares a cron schedule for the explored saga.
     #[cfg(feature = "schedules")]
     fn schedule(
         &self,
@@ -50,31 +50,30 @@ pub(crate) trait Cast: Send + Sync {
         cron: saga_model::schedule::Cron,
     ) -> saga_engine::client::schedules::NewSchedule;
 
-    /// The run, as a program of this generation creates it.
-    fn beginning(
+    /// Prepares the run as a program of this generation would.
+    fn prepare_run(
         &self,
         generation: Generation,
         now: Timestamp,
         delay: Option<Duration>,
     ) -> Result<PreparedRun, ClientError>;
-    /// Starts the new version under this key, as a program does.
+    /// Starts the new version under `key`, through the client.
     fn start<'a>(&self, client: &'a Client, key: &str, delay: Option<Duration>) -> ClientFuture<'a, RunId>;
-    /// What a program reads through the handle of the explored run: its shown state. Fails if the handle cannot be
-    /// awaited.
+    /// Reads the explored run's shown state through its handle. Fails if the handle cannot be awaited.
     fn read<'a>(&self, client: &'a Client) -> ClientFuture<'a, Option<serde_json::Value>>;
     /// Adopts the run with this evidence. Returns whether that was accepted.
     fn adopt<'a>(&'a self, world: &World, evidence: Vec<Evidence>, by: &'a Operator) -> ClientFuture<'a, bool>;
 }
 
 /// A saga that workers register.
-pub(crate) struct Member<P> {
+pub(crate) struct Registration<P> {
     register: fn(EngineBuilder<P>) -> EngineBuilder<P>,
     declarations: Declarations,
 }
 
-impl<P: Send + Sync + 'static> Member<P> {
-    pub(crate) fn of<S: RunsOn<P>>() -> Member<P> {
-        Member { register: EngineBuilder::saga::<S>, declarations: Declarations::of::<S, P>() }
+impl<P: Send + Sync + 'static> Registration<P> {
+    pub(crate) fn of<S: RunsOn<P>>() -> Registration<P> {
+        Registration { register: EngineBuilder::saga::<S>, declarations: Declarations::of::<S, P>() }
     }
 
     fn name(&self) -> &'static str {
@@ -82,7 +81,7 @@ impl<P: Send + Sync + 'static> Member<P> {
     }
 }
 
-/// Makes the start of a saga whose type is hidden.
+/// A factory for type-erased starts.
 pub(crate) type MakeStart = Box<dyn Fn() -> UntypedStart + Send + Sync>;
 
 pub(crate) fn untyped<S: SagaType>(start: impl Fn() -> Start<S> + Send + Sync + 'static) -> MakeStart {
@@ -94,72 +93,72 @@ fn options(key: &str, delay: Option<Duration>) -> StartOptions {
 }
 
 /// The sagas that a test names besides the explored one.
-pub(crate) struct Others<P> {
-    pub(crate) children: Vec<Member<P>>,
+pub(crate) struct OtherSagas<P> {
+    pub(crate) children: Vec<Registration<P>>,
     /// The old versions of the saga and of its children.
-    pub(crate) old: Vec<Member<P>>,
+    pub(crate) old: Vec<Registration<P>>,
     pub(crate) old_start: Option<MakeStart>,
 }
 
-impl<P> Default for Others<P> {
+impl<P> Default for OtherSagas<P> {
     fn default() -> Self {
-        Others { children: Vec::new(), old: Vec::new(), old_start: None }
+        OtherSagas { children: Vec::new(), old: Vec::new(), old_start: None }
     }
 }
 
 /// The sagas of one generation of workers.
-struct Roster<P> {
+struct Registry<P> {
     register: Vec<fn(EngineBuilder<P>) -> EngineBuilder<P>>,
     declarations: Vec<Declarations>,
 }
 
-impl<P> Roster<P> {
-    fn of<'a>(members: impl Iterator<Item = &'a Member<P>>) -> Roster<P>
+impl<P> Registry<P> {
+    fn of<'a>(members: impl Iterator<Item = &'a Registration<P>>) -> Registry<P>
     where
         P: 'a,
     {
         let (register, declarations) = members.map(|member| (member.register, member.declarations.clone())).unzip();
-        Roster { register, declarations }
+        Registry { register, declarations }
     }
 }
 
 /// A saga in its environment.
-pub(crate) struct Troupe<P> {
+pub(crate) struct TypedSagaSet<P> {
     start: MakeStart,
     /// Decodes the outcome of a run, as the saga's handle does.
     read_outcome: fn(Completion) -> Result<(), ClientError>,
     environment: Box<dyn Fn(&World) -> P + Send + Sync>,
-    new: Roster<P>,
-    old: Roster<P>,
+    new: Registry<P>,
+    old: Registry<P>,
     old_start: Option<MakeStart>,
 }
 
-impl<P: Send + Sync + 'static> Troupe<P> {
+impl<P: Send + Sync + 'static> TypedSagaSet<P> {
     pub(crate) fn of<S: RunsOn<P>>(
         start: MakeStart,
         environment: Box<dyn Fn(&World) -> P + Send + Sync>,
-        mut others: Others<P>,
-    ) -> Troupe<P> {
-        others.children.insert(0, Member::of::<S>());
-        Troupe::new(start, |completion| completion.read::<S::Output, S::Error>().map(drop), environment, others)
+        mut others: OtherSagas<P>,
+    ) -> TypedSagaSet<P> {
+        others.children.insert(0, Registration::of::<S>());
+        TypedSagaSet::new(start, |completion| completion.read::<S::Output, S::Error>().map(drop), environment, others)
     }
 
-    /// The first of the children is the explored saga itself.
+    /// `others.children[0]` must be the explored saga.
     fn new(
         start: MakeStart,
         read_outcome: fn(Completion) -> Result<(), ClientError>,
         environment: Box<dyn Fn(&World) -> P + Send + Sync>,
-        others: Others<P>,
-    ) -> Troupe<P> {
-        let Others { children: new, old, old_start } = others;
+        others: OtherSagas<P>,
+    ) -> TypedSagaSet<P> {
+        let OtherSagas { children: new, old, old_start } = others;
         // As in a real deploy, new workers keep the old versions that they do not continue.
-        let is_replaced = |old: &&Member<P>| {
+        let is_replaced = |old: &&Registration<P>| {
             new.iter().any(|new| new.declarations.runs(old.name(), old.declarations.definition.version))
         };
-        let is_unchanged = |new: &&Member<P>| !old.is_empty() && old.iter().all(|old| old.name() != new.name());
-        Troupe {
-            new: Roster::of(new.iter().chain(old.iter().filter(|old| !is_replaced(old)))),
-            old: Roster::of(old.iter().chain(new.iter().filter(is_unchanged))),
+        let is_unchanged = |new: &&Registration<P>| !old.is_empty() && old.iter().all(|old| old.name() != new.name());
+        TypedSagaSet {
+            new: Registry::of(new.iter().chain(old.iter().filter(|old| !is_replaced(old)))),
+            old: Registry::of(old.iter().chain(new.iter().filter(is_unchanged))),
             start,
             read_outcome,
             environment,
@@ -168,12 +167,12 @@ impl<P: Send + Sync + 'static> Troupe<P> {
     }
 
     fn builder(&self, generation: Generation, store: Arc<dyn Store>, world: &World) -> EngineBuilder<P> {
-        let roster = if generation == Generation::Old { &self.old } else { &self.new };
-        roster.register.iter().fold(Engine::builder(store, (self.environment)(world)), |builder, saga| saga(builder))
+        let registry = if generation == Generation::Old { &self.old } else { &self.new };
+        registry.register.iter().fold(Engine::builder(store, (self.environment)(world)), |builder, saga| saga(builder))
     }
 }
 
-impl<P: Send + Sync + 'static> Cast for Troupe<P> {
+impl<P: Send + Sync + 'static> SagaSet for TypedSagaSet<P> {
     fn definition(&self) -> &'static Definition {
         self.new.declarations[0].definition
     }
@@ -206,7 +205,7 @@ impl<P: Send + Sync + 'static> Cast for Troupe<P> {
         client.untyped_schedule(KEY.to_owned(), cron, (self.start)())
     }
 
-    fn beginning(
+    fn prepare_run(
         &self,
         generation: Generation,
         now: Timestamp,
@@ -226,7 +225,7 @@ impl<P: Send + Sync + 'static> Cast for Troupe<P> {
     }
 
     fn adopt<'a>(&'a self, world: &World, evidence: Vec<Evidence>, by: &'a Operator) -> ClientFuture<'a, bool> {
-        // An adoption needs an engine only for its sagas: the run goes to the operator's store.
+        // The engine only supplies the sagas. The adopted run is written to the operator's store.
         let builder = self.builder(Generation::New, Arc::new(MemoryStore::new()), world).simulated(0, &|step| step);
         adopt(builder, &self.start, evidence, by)
     }

@@ -1,18 +1,17 @@
-//! The events that [`Explore::everything`](super::Explore::everything) adds, their names in a schedule, and which of
-//! them count against the bound.
+//! The events that [`Explore::everything`](crate::Explore::everything) adds, with their names and costs.
 
 use saga_model::run::CallNumber;
 use std::fmt;
 use std::str::FromStr;
 
-/// Something that an operator, a provider, another run or a deploy does to a run.
+/// An action by an operator, a provider, another run or a deploy.
 ///
 /// A schedule writes it as its name and up to three numbers, such as `rewind-0.2`: the run, the call, and the attempt
 /// or message.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub struct Event {
     pub(crate) kind: Kind,
-    /// The position of the run among all runs, in the order of their start.
+    /// The index of the run among all runs, in start order.
     pub(crate) run: u16,
     call: u16,
     number: u16,
@@ -54,7 +53,7 @@ pub(crate) enum Kind {
     Archive,
 }
 
-/// Marks a response that the run asks for, such as the decision of a review. It is part of an ordinary day.
+/// Marks an event of normal operation, such as a review decision, which does not count against the bound.
 const FREE: bool = true;
 const COUNTED: bool = false;
 
@@ -95,14 +94,14 @@ const KINDS: &[(Kind, &str, usize, bool)] = &[
 ];
 
 impl Kind {
-    /// The event of this kind that is about no run.
+    /// Returns the event of this kind that concerns no particular run.
     pub(crate) fn event(self) -> Event {
         self.of(0)
     }
 
-    /// The event of this kind for the run at this position.
+    /// Returns the event of this kind for the run at this index.
     pub(crate) fn of(self, run: usize) -> Event {
-        Event { kind: self, run: small(run), call: 0, number: 0 }
+        Event { kind: self, run: saturating_u16(run), call: 0, number: 0 }
     }
 
     fn row(self) -> (&'static str, usize, bool) {
@@ -110,24 +109,24 @@ impl Kind {
     }
 }
 
-fn small(number: impl TryInto<u16>) -> u16 {
+fn saturating_u16(number: impl TryInto<u16>) -> u16 {
     number.try_into().unwrap_or(u16::MAX)
 }
 
 impl Event {
     pub(crate) fn at(self, call: CallNumber) -> Event {
-        Event { call: small(call.0), ..self }
+        Event { call: saturating_u16(call.0), ..self }
     }
 
     pub(crate) fn with(self, number: usize) -> Event {
-        Event { number: small(number), ..self }
+        Event { number: saturating_u16(number), ..self }
     }
 
     pub(crate) fn call(self) -> CallNumber {
         CallNumber(self.call.into())
     }
 
-    /// The index of the failed attempt or of the message, depending on the kind.
+    /// Returns the index of the failed attempt or of the message, depending on the kind.
     pub(crate) fn number(self) -> usize {
         self.number.into()
     }
@@ -168,15 +167,16 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_event_is_read_as_it_is_written() {
+    fn an_event_round_trips_through_text() {
         for &(kind, _, numbers, _) in KINDS {
-            let [run, call, number] = [1, 2, 3].map(|place| if usize::from(place) <= numbers { place } else { 0 });
+            let [run, call, number] =
+                [1, 2, 3].map(|position| if usize::from(position) <= numbers { position } else { 0 });
             let event = Event { kind, run, call, number };
             assert_eq!(event.to_string().parse(), Ok(event));
         }
         assert_eq!(Kind::Rewind.of(1).at(CallNumber(2)).to_string(), "rewind-1.2");
-        for wrong in ["rewind", "rewind-1", "rewind-1.x", "archive-1", "boom-1"] {
-            assert!(wrong.parse::<Event>().is_err(), "{wrong}");
+        for invalid in ["rewind", "rewind-1", "rewind-1.x", "archive-1", "boom-1"] {
+            assert!(invalid.parse::<Event>().is_err(), "{invalid}");
         }
     }
 }

@@ -1,7 +1,7 @@
-//! Which states are alike: whatever can follow from one of them can follow from the other.
+//! State hashing, which lets the search prune equivalent states.
 //!
-//! Decides what of a run still matters. How a settled step came about does not, nor which worker it was, nor at which time; what is left of an attempt
-//! that goes on does. A walk goes on from one of several states that are alike.
+//! The hash covers only what can affect a run's future. It includes the progress of open attempts, and omits worker
+//! IDs, absolute times and the history of settled steps.
 
 use super::stage::Stage;
 use super::world::World;
@@ -19,95 +19,96 @@ use std::hash::{DefaultHasher, Hash, Hasher};
 use std::mem::discriminant;
 
 impl Stage {
-    /// A number for the whole state in which `run` comes to a place. `pending`: what a worker has in memory and in no journal yet.
-    pub(crate) async fn state(&self, run: RunId, place: &str, pending: &[NewEntry]) -> u64 {
-        let rows = self.family().await;
+    /// Hashes the whole simulation as `run` reaches a choice point. `pending` holds the entries that its worker has not
+    /// committed yet.
+    pub(crate) async fn state(&self, run: RunId, label: &str, pending: &[NewEntry]) -> u64 {
+        let rows = self.run_rows().await;
         let now = self.now();
-        let names: Vec<String> = rows.iter().map(|row| row.run.to_string()).collect();
-        let mut alike = Alike { names: &names, now, stage: self, hasher: DefaultHasher::new() };
-        place.hash(&mut alike.hasher);
-        rows.iter().position(|row| row.run == run).hash(&mut alike.hasher);
-        alike.world(&self.world);
+        let run_ids: Vec<String> = rows.iter().map(|row| row.run.to_string()).collect();
+        let mut state = StateHasher { run_ids: &run_ids, now, stage: self, hasher: DefaultHasher::new() };
+        label.hash(&mut state.hasher);
+        rows.iter().position(|row| row.run == run).hash(&mut state.hasher);
+        state.world(&self.world);
         if let Some(schedules) = self.store.schedules().filter(|_| self.is_scheduled) {
             for schedule in schedules.schedules_from("", 1).await.unwrap_or_default() {
-                alike.until(schedule.due);
-                alike.is(schedule.waits_for.is_some());
+                state.until(schedule.due);
+                state.add(schedule.waits_for.is_some());
             }
         }
         if self.has_events {
             let ids: Vec<RunId> = rows.iter().map(|row| row.run).collect();
-            alike.is(self.record().digest(&ids, self.definitions.values().any(|definition| definition.is_endless())));
-            // Reviews that do not stop their run are in no journal.
-            let side =
+            state.add(self.record().digest(&ids, self.definitions.values().any(|definition| definition.is_endless())));
+            // Non-blocking reviews are not in any journal.
+            let non_blocking =
                 self.open_reviews().await.into_iter().filter(|review| ReviewKind::of(review.review).is_non_blocking());
-            let mut side: Vec<_> =
-                side.map(|review| (ids.iter().position(|id| *id == review.run), review.review)).collect();
-            side.sort_unstable();
-            alike.is(side);
+            let mut non_blocking: Vec<_> =
+                non_blocking.map(|review| (ids.iter().position(|id| *id == review.run), review.review)).collect();
+            non_blocking.sort_unstable();
+            state.add(non_blocking);
         }
-        self.director.held().hash(&mut alike.hasher);
-        self.director.was_cancelled().hash(&mut alike.hasher);
+        self.director.frozen_work().hash(&mut state.hasher);
+        self.director.was_cancelled().hash(&mut state.hasher);
         for (number, _) in self.messages.iter().enumerate().filter(|(_, message)| message.times.is_some()) {
-            self.director.times(number).hash(&mut alike.hasher);
+            self.director.arrivals(number).hash(&mut state.hasher);
         }
         for row in &rows {
-            let ahead = if row.run == run { pending } else { &[] };
-            alike.row(row, row.run == run);
+            let uncommitted = if row.run == run { pending } else { &[] };
+            state.row(row, row.run == run);
             let inbox = self.store.inbox(row.run, 0, u32::MAX).await.unwrap_or_default();
-            let _ = self.with_run(row.run, |folded| alike.run(folded, ahead, &inbox)).await;
+            let _ = self.with_run(row.run, |folded| state.run(folded, uncommitted, &inbox)).await;
         }
         if rows.is_empty() {
             // The run is being created.
-            pending.iter().for_each(|entry| entry.kind.hash(&mut alike.hasher));
+            pending.iter().for_each(|entry| entry.kind.hash(&mut state.hasher));
         }
-        alike.hasher.finish()
+        state.hasher.finish()
     }
 }
 
-struct Alike<'a> {
-    /// The runs of this family: they have other names in every schedule.
-    names: &'a [String],
+struct StateHasher<'a> {
+    /// The run IDs, which differ between schedules and are hashed by position.
+    run_ids: &'a [String],
     now: Timestamp,
     stage: &'a Stage,
     hasher: DefaultHasher,
 }
 
-impl Alike<'_> {
-    fn is(&mut self, value: impl Hash) {
+impl StateHasher<'_> {
+    fn add(&mut self, value: impl Hash) {
         value.hash(&mut self.hasher);
     }
 
     fn world(&mut self, world: &World) {
-        self.is(world.digest(self.names));
+        self.add(world.digest(self.run_ids));
     }
 
-    fn row(&mut self, row: &RunRow, acts: bool) {
-        // Who is lost for the first time is not lost again and again.
-        self.is((row.quarantined.is_some(), row.claims / 3));
-        if !acts {
+    fn row(&mut self, row: &RunRow, is_current: bool) {
+        // Only repeated crashes matter, so nearby claim counts hash the same.
+        self.add((row.quarantined.is_some(), row.claims / 3));
+        if !is_current {
             self.until(row.due);
         }
     }
 
-    /// How long it is until then, roughly: an hour more or less of a week changes nothing.
+    /// Hashes the remaining time on a logarithmic scale, because small differences in a long wait do not matter.
     fn until(&mut self, until: Option<Timestamp>) {
-        self.is(until.map(|until| until.since(self.now).as_secs().checked_ilog2()));
+        self.add(until.map(|until| until.since(self.now).as_secs().checked_ilog2()));
     }
 
-    /// How long ago that was, likewise.
+    /// Hashes the elapsed time on the same scale.
     fn since(&mut self, since: Option<Timestamp>) {
-        self.is(since.map(|since| self.now.since(since).as_secs().checked_ilog2()));
+        self.add(since.map(|since| self.now.since(since).as_secs().checked_ilog2()));
     }
 
     fn text(&mut self, bytes: &[u8]) {
         let text = std::str::from_utf8(bytes).unwrap_or_default();
-        match self.names.iter().any(|name| text.contains(name)) {
-            false => self.is(bytes),
+        match self.run_ids.iter().any(|name| text.contains(name)) {
+            false => self.add(bytes),
             true => {
-                let nameless =
+                let normalized =
                     |text: String, (number, name): (usize, &String)| text.replace(name, &format!("run {number}"));
-                let nameless = self.names.iter().enumerate().fold(text.to_owned(), nameless);
-                self.is(nameless);
+                let normalized = self.run_ids.iter().enumerate().fold(text.to_owned(), normalized);
+                self.add(normalized);
             }
         }
     }
@@ -118,89 +119,88 @@ impl Alike<'_> {
 
     fn run(&mut self, run: &Run, pending: &[NewEntry], inbox: &[InboxItem]) {
         if pending.is_empty() {
-            return self.folded(run, inbox);
+            return self.journal_state(run, inbox);
         }
         let mut run = run.clone();
         for entry in pending {
             match serde_json::from_slice::<Entry>(&entry.body) {
                 Ok(entry) if run.apply(&entry, self.now).is_ok() => {}
-                // It will be refused; then it counts as it is.
+                // The entry does not apply, so hash its raw bytes.
                 _ => self.text(&entry.body),
             }
         }
-        self.folded(&run, inbox);
+        self.journal_state(&run, inbox);
     }
 
-    fn folded(&mut self, run: &Run, inbox: &[InboxItem]) {
+    fn journal_state(&mut self, run: &Run, inbox: &[InboxItem]) {
         match &run.phase {
             RunPhase::Forward => self.forward(run),
             RunPhase::Unwinding(cause) => self.cause(cause),
             RunPhase::Ended(end) => {
-                self.is(discriminant(end));
+                self.add(discriminant(end));
                 if let End::Completed { output: payload } | End::Refused { error: payload } = end {
                     self.payload(payload);
                 }
             }
         }
         let forward = run.phase == RunPhase::Forward;
-        // Nobody takes up a signal behind the body's end.
-        let waits = inbox.iter().filter(|item| forward || !item.body.starts_with(b"{\"signal\""));
-        waits.filter(|item| !run.inbox_taken.contains(&item.number)).for_each(|item| self.text(&item.body));
+        // Signals are not consumed after the body has ended.
+        let unread = inbox.iter().filter(|item| forward || !item.body.starts_with(b"{\"signal\""));
+        unread.filter(|item| !run.inbox_taken.contains(&item.number)).for_each(|item| self.text(&item.body));
         run.held.iter().for_each(|held| self.payload(held));
-        self.is((run.released, run.paused().is_some()));
+        self.add((run.released, run.paused().is_some()));
         if run.turn > 1 {
             self.payload(&run.inputs);
         }
         if let Some(review) = run.open_review() {
-            self.is((review.call, review.reason.name(), review.actions.len()));
+            self.add((review.call, review.reason.name(), review.actions.len()));
         }
         let definition = self.stage.definitions.get(&*run.saga);
         for (call, step) in run.steps() {
             let contract = definition.and_then(|definition| definition.step(&step.step));
             self.step(run, call, step, contract);
         }
-        // What the worker knows, and will write next.
+        // Outcomes that the worker has not committed yet.
         for (call, outcome) in self.stage.director.ended(run.id) {
             if run.step(call).is_some_and(|step| step.running().is_some()) {
-                self.is((call, discriminant(&outcome)));
+                self.add((call, discriminant(&outcome)));
                 self.outcome(&outcome);
             }
         }
-        // An unwind goes back in this order.
-        run.unsettled_steps().for_each(|(call, _)| self.is(call));
+        // The order of the undos depends on this order.
+        run.unsettled_steps().for_each(|(call, _)| self.add(call));
     }
 
-    /// What matters only to the body, and to a run that may still go forward.
+    /// Hashes the state that matters only while the body is running.
     fn forward(&mut self, run: &Run) {
-        self.is((run.cancel.is_some(), run.calls.len()));
+        self.add((run.cancel.is_some(), run.calls.len()));
         self.until(run.deadline);
-        // A replay answers in this order.
+        // Replay delivers results in this order.
         let mut settled: Vec<(u64, usize)> =
             run.calls.iter().enumerate().filter_map(|(number, call)| Some((call.settled()?, number))).collect();
         settled.sort_unstable();
-        settled.into_iter().for_each(|(_, number)| self.is(number));
+        settled.into_iter().for_each(|(_, number)| self.add(number));
         for call in &run.calls {
             match call {
                 CallState::Step(_) => {}
                 CallState::Wait(wait) => {
                     match &wait.kind {
-                        WaitKind::Signal { name, .. } => self.is(name),
-                        WaitKind::Sleep { .. } => self.is("sleep"),
+                        WaitKind::Signal { name, .. } => self.add(name),
+                        WaitKind::Sleep { .. } => self.add("sleep"),
                     }
                     match &wait.ended {
-                        Some(came) => {
-                            self.is(came.is_some());
-                            came.iter().for_each(|came| self.payload(came));
+                        Some(payload) => {
+                            self.add(payload.is_some());
+                            payload.iter().for_each(|payload| self.payload(payload));
                         }
                         None => self.until(wait.until),
                     }
                 }
-                // Which value was drawn is chance; when it was, matters to whoever compares times.
+                // Random values are ignored. A recorded time matters, because the body may compare it.
                 CallState::Value(value) => {
-                    self.is(value.kind());
-                    let drawn =
-                        if value.kind() == ValueKind::Now { value.value.read::<Timestamp>().ok() } else { None };
-                    self.is(drawn.map(|drawn| drawn.since(run.started).as_secs().checked_ilog2()));
+                    self.add(value.kind());
+                    let time = if value.kind() == ValueKind::Now { value.value.read::<Timestamp>().ok() } else { None };
+                    self.add(time.map(|time| time.since(run.started).as_secs().checked_ilog2()));
                 }
             }
         }
@@ -209,45 +209,45 @@ impl Alike<'_> {
     fn cause(&mut self, cause: &Cause) {
         match cause {
             Cause::Refused { error, .. } => self.payload(error),
-            Cause::Cancelled { .. } => self.is("cancelled"),
-            Cause::DeadlineExceeded => self.is("deadline"),
-            Cause::Decided { .. } => self.is("decided"),
+            Cause::Cancelled { .. } => self.add("cancelled"),
+            Cause::DeadlineExceeded => self.add("deadline"),
+            Cause::Decided { .. } => self.add("decided"),
         }
     }
 
     fn step(&mut self, run: &Run, call: CallNumber, step: &StepState, contract: Option<&StepContract>) {
-        let left_alone = step.undone.is_some() || step.consumed_by.is_some() || step.kept;
-        self.is((&step.step, step.consumed_by, step.undone.is_some(), step.kept, step.neutralise));
-        self.is(step.child.map(|child| (child.recalled, child.gone)));
-        self.is(run.has_lost(call));
+        let is_settled = step.undone.is_some() || step.consumed_by.is_some() || step.kept;
+        self.add((&step.step, step.consumed_by, step.undone.is_some(), step.kept, step.neutralise));
+        self.add(step.child.map(|child| (child.recalled, child.gone)));
+        self.add(run.has_lost(call));
         let forward = run.phase == RunPhase::Forward;
         match &step.status {
-            StepStatus::Done { .. } if left_alone && !forward => {}
+            StepStatus::Done { .. } if is_settled && !forward => {}
             StepStatus::Done { output, .. } => {
                 self.payload(output);
                 self.payload(&step.inputs);
             }
-            StepStatus::Failed { .. } if !forward => self.is("failed"),
+            StepStatus::Failed { .. } if !forward => self.add("failed"),
             StepStatus::Failed { error: StepErrorRecord::Failed(error) } => self.payload(error),
-            StepStatus::Failed { error: StepErrorRecord::Unanswered(message) } => self.is(message),
+            StepStatus::Failed { error: StepErrorRecord::Unanswered(message) } => self.add(message),
             StepStatus::Open => {
                 self.payload(&step.inputs);
                 self.attempts(&step.forward);
                 self.attempts(&step.check);
-                self.is((step.doubt.is_some(), step.first_unknown.is_some()));
+                self.add((step.doubt.is_some(), step.first_unknown.is_some()));
                 if contract.and_then(|contract| contract.verification).is_some_and(|known| known.declares_settle()) {
                     self.since(step.doubt);
                 }
                 if contract.is_some_and(|contract| contract.within.is_some()) {
                     self.since(Some(step.intended));
                 }
-                self.is(self.stage.director.has_disturbed((run.id, call, Phase::Forward)));
+                self.add(self.stage.director.has_disturbed((run.id, call, Phase::Forward)));
             }
         }
-        // Once it is settled for good, it does not matter how.
-        if !left_alone && !matches!(step.status, StepStatus::Failed { .. }) {
+        // The undo history of a fully settled step no longer matters.
+        if !is_settled && !matches!(step.status, StepStatus::Failed { .. }) {
             self.attempts(&step.undo);
-            self.is(self.stage.director.has_disturbed((run.id, call, Phase::Undo)));
+            self.add(self.stage.director.has_disturbed((run.id, call, Phase::Undo)));
         }
     }
 
@@ -255,7 +255,7 @@ impl Alike<'_> {
         match outcome {
             Outcome::Done(output) => self.payload(output),
             Outcome::Found(found) => {
-                self.is(discriminant(found));
+                self.add(discriminant(found));
                 if let Found::Applied(output) = found {
                     self.payload(output);
                 }
@@ -264,19 +264,19 @@ impl Alike<'_> {
                 self.failure(report, error.as_ref());
             }
             Outcome::Undone | Outcome::Interrupted => {}
-            // Comparing all of an unknown variant can only keep two states apart, never merge them.
-            other => self.is(format!("{other:?}")),
+            // Hashing all of an unknown variant can only keep two states apart, never merge them.
+            other => self.add(format!("{other:?}")),
         }
     }
 
     fn failure(&mut self, FailureReport { class, code, .. }: &FailureReport, error: Option<&Payload>) {
-        self.is((class, code));
+        self.add((class, code));
         error.into_iter().for_each(|error| self.payload(error));
     }
 
     fn attempts(&mut self, attempts: &Attempts) {
         let Attempts { started: _, failed, lost, running, again, last, look, urge } = attempts;
-        self.is((failed, lost, running, look.as_ref().map(discriminant), discriminant(urge)));
+        self.add((failed, lost, running, look.as_ref().map(discriminant), discriminant(urge)));
         self.until(*again);
         if let Some((report, error)) = last.as_deref() {
             self.failure(report, error.as_ref());

@@ -1,23 +1,21 @@
-//! Plays one schedule from the start of a run to where it comes to rest.
-//!
-//! Virtual time passes by itself when nobody has anything to do.
+//! The driver, which executes one schedule until all runs are idle. Virtual time advances whenever no task is ready.
 
-use super::caller::start_in_a_transaction;
-use super::cast::Cast;
+use super::choice::event::Kind;
 use super::choice::{Budget, Choice, Schedule};
-use super::director::{Beyond, Director};
-use super::event::Kind;
+use super::director::{Director, Strategy};
 use super::events::adoption::Adoptable;
 use super::events::{self, pauses};
 use super::fleet::Fleet;
 use super::invariants;
+use super::invariants::base::{self, End};
 use super::other_store::OtherStore;
 use super::pace::{HORIZON, Pace};
 use super::runs::{Runs, timers};
+use super::sagas::SagaSet;
+use super::search::{ChoicePoint, ExploredStates};
 use super::setup::{Setup, Starter};
 use super::stage::Stage;
-use super::verdict::{self, End};
-use super::walk::{Known, Visited};
+use super::transactional_start::start_in_a_transaction;
 use super::world::World;
 use saga_engine::storage::encoding::Encoding;
 use saga_model::decide::State;
@@ -32,18 +30,17 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 use tokio::runtime::Handle;
 
-/// No saga comes to more places on any of its ways, or it cannot be walked: what is played grows with the square of its places.
-pub(crate) const MOST_PLACES: usize = 1_000;
+/// The most choice points in one execution. The cost of the search grows with the square of their number.
+pub(crate) const MAX_CHOICE_POINTS: usize = 1_000;
 
-/// How long an effect may still be under way when a run has come to rest.
-const AFTERMATH: Duration = Duration::from_secs(3_600);
+/// How long to wait for late requests after all runs are idle.
+const DRAIN_TIME: Duration = Duration::from_secs(3_600);
 
-/// The workers are idle if they have committed nothing for this long. It is longer than an attempt that nothing holds
-/// up.
+/// The workers count as idle after this long without a commit. It is longer than an undisturbed attempt.
 const IDLE: Duration = Duration::from_millis(5);
 
-/// The machines of a saga and of all that can come of it, by name.
-pub(crate) fn family(definition: &'static Definition) -> HashMap<&'static str, &'static Definition> {
+/// Returns the definitions of a saga and all its descendants, by name.
+pub(crate) fn definitions_of(definition: &'static Definition) -> HashMap<&'static str, &'static Definition> {
     let mut known = HashMap::new();
     let mut new = vec![definition];
     while let Some(definition) = new.pop() {
@@ -54,107 +51,106 @@ pub(crate) fn family(definition: &'static Definition) -> HashMap<&'static str, &
     known
 }
 
-/// What became of one schedule.
-pub(crate) struct Played {
-    pub(crate) visited: Vec<Visited>,
-    /// The state that was known already.
-    pub(crate) cut: Option<u64>,
-    pub(crate) end: PlayResult,
+/// The result of executing one schedule.
+pub(crate) struct Execution {
+    pub(crate) visited: Vec<ChoicePoint>,
+    /// The explored state at which the execution was pruned.
+    pub(crate) pruned_at: Option<u64>,
+    pub(crate) end: ScheduleEnd,
     /// The steps that were attempted.
     pub(crate) tried: BTreeSet<&'static str>,
 }
 
-/// Where a schedule led.
-pub(crate) enum PlayResult {
-    /// To rest, with everything in order.
-    Rest(Box<End>),
-    /// To a state from which all was walked.
-    KnownState,
-    /// Nowhere: it has too many places.
+pub(crate) enum ScheduleEnd {
+    /// All runs are idle or have ended, and all invariants hold.
+    Idle(Box<End>),
+    /// The execution reached an explored state.
+    Pruned,
+    /// The execution exceeded [`MAX_CHOICE_POINTS`].
     Endless,
-    /// To something that must not be.
+    /// An invariant was violated.
     Violation(String),
 }
 
-/// A saga, and all that its schedules are played with.
-pub(crate) struct Production {
-    pub(crate) cast: Arc<dyn Cast>,
+/// The inputs that all executions share.
+pub(crate) struct Simulation {
+    pub(crate) sagas: Arc<dyn SagaSet>,
     pub(crate) setup: Setup,
     pub(crate) adoptable: Adoptable,
 }
 
-impl Production {
-    pub(crate) fn play(&self, schedule: &Schedule, beyond: Beyond, known: Option<(Known, Budget)>) -> Played {
-        self.play_on(None, Director::new(schedule, beyond, known))
+impl Simulation {
+    pub(crate) fn execute(
+        &self,
+        schedule: &Schedule,
+        strategy: Strategy,
+        known: Option<(ExploredStates, Budget)>,
+    ) -> Execution {
+        self.execute_on(None, Director::new(schedule, strategy, known))
     }
 
-    /// Without another store, it plays on the memory store.
-    pub(crate) fn play_on(&self, other: Option<&OtherStore>, director: Director) -> Played {
+    /// Executes a schedule on `other`, or on the memory store if that is `None`.
+    pub(crate) fn execute_on(&self, other: Option<&OtherStore>, director: Director) -> Execution {
         let drive = async || {
             let clock = VirtualClock::start();
             let store = match other.map(|other| other.open(clock.clone())) {
                 None => Arc::new(MemoryStore::with_clock(clock.clone())),
                 Some(Ok(store)) => store,
-                Some(Err(error)) => return PlayResult::Violation(format!("the store cannot be opened: {error}")),
+                Some(Err(error)) => return ScheduleEnd::Violation(format!("the store cannot be opened: {error}")),
             };
-            Play::begin(self, store, clock, director.clone()).drive().await
+            Driver::new(self, store, clock, director.clone()).drive().await
         };
-        let play = || {
+        let execute = || {
             let runtime = tokio::runtime::Builder::new_current_thread().enable_time().start_paused(true).build();
             let end = match runtime {
                 Ok(runtime) => runtime.block_on(drive()),
-                Err(error) => PlayResult::Violation(format!("the simulator cannot run: {error}")),
+                Err(error) => ScheduleEnd::Violation(format!("the simulator cannot run: {error}")),
             };
-            Played { visited: director.visited(), cut: director.cut_at(), end, tried: director.tried() }
+            Execution { visited: director.visited(), pruned_at: director.pruned_at(), end, tried: director.tried() }
         };
         if Handle::try_current().is_err() {
-            return play();
+            return execute();
         }
-        // A runtime cannot run within another one, such as that of an async test.
-        std::thread::scope(|scope| scope.spawn(play).join())
+        // Runtimes cannot be nested, and an async test already has one.
+        std::thread::scope(|scope| scope.spawn(execute).join())
             .unwrap_or_else(|panicked| std::panic::resume_unwind(panicked))
     }
 }
 
-struct Play<'a> {
-    production: &'a Production,
+struct Driver<'a> {
+    simulation: &'a Simulation,
     stage: Arc<Stage>,
     fleet: Fleet<'a>,
-    /// The waits that were decided about.
+    /// The waits for which a response has been chosen.
     decided: BTreeSet<(RunId, CallNumber)>,
-    /// How many changes there had been when the workers were last found idle.
+    /// The value of [`Pace::changes`] when the workers were last idle.
     seen: u64,
 }
 
 /// What the driver does next.
 enum Next {
-    /// Looks again at once.
+    /// Polls again immediately.
     Again,
-    /// Lets time pass until something happens, at most for this long.
+    /// Sleeps until something happens, at most for this long.
     Sleep(Duration),
-    /// Judges the end.
+    /// Checks the final state.
     End,
 }
 
-impl<'a> Play<'a> {
-    fn begin(
-        production: &'a Production,
-        store: Arc<dyn OperatorStore>,
-        clock: VirtualClock,
-        director: Director,
-    ) -> Self {
-        let Production { cast, setup, .. } = production;
-        let mut definitions = family(cast.definition());
+impl<'a> Driver<'a> {
+    fn new(simulation: &'a Simulation, store: Arc<dyn OperatorStore>, clock: VirtualClock, director: Director) -> Self {
+        let Simulation { sagas, setup, .. } = simulation;
+        let mut definitions = definitions_of(sagas.definition());
         if setup.events.is_some() {
             // A child runs the version that is registered, which may be a later one than its parent names.
-            definitions.extend(cast.declarations().iter().rev().map(|saga| (saga.definition.name, saga.definition)));
+            definitions.extend(sagas.declarations().iter().rev().map(|saga| (saga.definition.name, saga.definition)));
         }
         let blobs = |above| Encoding::default().with_blobs(Blobs::new(MemoryBlobs::default()).above(above));
         let encoding = setup.blobs_above.map_or_else(Encoding::default, blobs);
         let mut operators = OperatorClient::new(store.clone());
         operators.client.encoding = encoding.clone().lenient();
         let stage = Arc::new(Stage {
-            cast: cast.clone(),
+            sagas: sagas.clone(),
             director,
             store,
             pace: Mutex::new(Pace::new(clock.reading())),
@@ -168,39 +164,39 @@ impl<'a> Play<'a> {
             turns: setup.turns,
             encoding,
             has_events: setup.events.is_some(),
-            is_scheduled: !setup.starter.is_a_program(),
+            is_scheduled: !setup.starter.is_program(),
             delay: if let Starter::Caller(delay) = setup.starter { delay } else { None },
             operators,
             record: Mutex::default(),
             changed: Default::default(),
             workers: Mutex::default(),
         });
-        Play { production, fleet: Fleet::new(stage.clone(), setup), stage, decided: BTreeSet::new(), seen: 0 }
+        Driver { simulation, fleet: Fleet::new(stage.clone(), setup), stage, decided: BTreeSet::new(), seen: 0 }
     }
 
-    async fn drive(mut self) -> PlayResult {
-        if let Err(fault) = self.prepare().await {
-            return PlayResult::Violation(fault);
+    async fn drive(mut self) -> ScheduleEnd {
+        if let Err(violation) = self.prepare().await {
+            return ScheduleEnd::Violation(violation);
         }
         let director = self.stage.director.clone();
         loop {
-            if let Some(fault) = director.found() {
-                return PlayResult::Violation(fault);
+            if let Some(violation) = director.violation() {
+                return ScheduleEnd::Violation(violation);
             }
-            if director.is_cut() {
-                return PlayResult::KnownState;
+            if director.is_pruned() {
+                return ScheduleEnd::Pruned;
             }
-            if director.count() > MOST_PLACES {
-                return PlayResult::Endless;
+            if director.count() > MAX_CHOICE_POINTS {
+                return ScheduleEnd::Endless;
             }
-            if let Err(fault) = self.fleet.staff().await {
-                return PlayResult::Violation(fault);
+            if let Err(violation) = self.fleet.ensure_workers().await {
+                return ScheduleEnd::Violation(violation);
             }
             let next = if self.stage.has_events { self.next_with_events().await } else { Ok(self.next().await) };
             match next {
-                Err(fault) => return PlayResult::Violation(director.found().unwrap_or(fault)),
-                Ok(Next::End) => return self.judged().await,
-                Ok(Next::Sleep(at_most)) if !director.is_cut() => tokio::select! {
+                Err(violation) => return ScheduleEnd::Violation(director.violation().unwrap_or(violation)),
+                Ok(Next::End) => return self.check_end().await,
+                Ok(Next::Sleep(at_most)) if !director.is_pruned() => tokio::select! {
                     biased;
                     () = director.happened.notified() => {}
                     () = tokio::time::sleep(at_most) => self.fleet.poll_now(),
@@ -210,15 +206,15 @@ impl<'a> Play<'a> {
         }
     }
 
-    /// Plays what comes before the first worker.
+    /// Executes the choices that precede the first worker.
     async fn prepare(&self) -> Result<(), String> {
-        let (stage, Production { setup, adoptable, .. }) = (&*self.stage, self.production);
+        let (stage, Simulation { setup, adoptable, .. }) = (&*self.stage, self.simulation);
         if stage.has_events && !stage.is_scheduled {
-            let options = [Choice::Go].into_iter().chain(events::before_the_start(stage, adoptable)).collect();
+            let options = [Choice::Go].into_iter().chain(events::before_start(stage, adoptable)).collect();
             match stage.choose(None, "the run is about to start".to_owned(), options).await {
                 Some(Choice::Event(event)) if matches!(event.kind, Kind::Adopt | Kind::AdoptInDoubt) => {
                     adoptable.adopt(stage, event).await;
-                    if !stage.family().await.is_empty() {
+                    if !stage.run_rows().await.is_empty() {
                         return Ok(());
                     }
                 }
@@ -230,15 +226,15 @@ impl<'a> Play<'a> {
             Starter::Worker => Ok(()),
             Starter::Caller(delay) => start_in_a_transaction(stage, delay).await,
             #[cfg(feature = "schedules")]
-            Starter::Schedule(overlap) => super::scheduled::declare(stage, overlap).await,
+            Starter::Schedule(overlap) => super::scheduled_start::declare(stage, overlap).await,
         }
     }
 
-    /// When a worker has to claim the run; `None` if only something from outside can move it.
+    /// Returns when a worker must claim the run, or `None` if only an external input can advance it.
     async fn due(&self, row: &RunRow) -> Option<Timestamp> {
         let stage = &self.stage;
-        // A worker that is well renews what it has.
-        let due = row.due.filter(|_| !stage.is_at_work(row) && stage.record().can_be_claimed(row))?;
+        // A healthy worker renews its leases.
+        let due = row.due.filter(|_| !stage.has_healthy_worker(row) && stage.record().can_be_claimed(row))?;
         if !stage.pace().is_polling(row.run) {
             return Some(due);
         }
@@ -258,14 +254,14 @@ impl<'a> Play<'a> {
     }
 
     async fn next(&mut self) -> Next {
-        let rows = self.stage.family().await;
-        if !rows.is_empty() && self.rests(&rows).await && self.stage.schedule_due().await.is_none() {
+        let rows = self.stage.run_rows().await;
+        if !rows.is_empty() && self.all_idle(&rows).await && self.stage.schedule_due().await.is_none() {
             return Next::End;
         }
         self.sleep_until(self.first_due(rows.iter()).await)
     }
 
-    /// Waits until the workers are idle. Then plays an event, or a response to what a run waits for, or lets time pass.
+    /// Waits until the workers are idle. Then performs an event, responds to a waiting run, or lets time pass.
     async fn next_with_events(&mut self) -> Result<Next, String> {
         let stage = &*self.stage;
         if tokio::time::timeout(IDLE, stage.director.happened.notified()).await.is_ok() {
@@ -305,10 +301,10 @@ impl<'a> Play<'a> {
             return Ok(self.sleep_until(Some(next)));
         }
         let is_quiet = stage.pace().idle_for(stage.now()) > HORIZON + stage.lease * 4;
-        match runs.iter().find(|run| stage.is_at_work(&run.row)) {
+        match runs.iter().find(|run| stage.has_healthy_worker(&run.row)) {
             Some(run) if is_quiet && !run.is_attempting() => {
-                let why = run.row.why.as_deref().unwrap_or_default();
-                return Err(format!("a worker holds `{}` for days, and nothing moves it: {why}", run.saga));
+                let reason = run.row.why.as_deref().unwrap_or_default();
+                return Err(format!("a worker has held `{}` for days without progress: {reason}", run.saga));
             }
             Some(_) => return Ok(self.sleep_until(None)),
             None if stage.world.has_requests_under_way() => return Ok(self.sleep_until(None)),
@@ -318,46 +314,47 @@ impl<'a> Play<'a> {
         Ok(if events::release(stage, &runs).await { Next::Again } else { Next::End })
     }
 
-    /// Whether the workers have taken up all that has arrived: none holds a run, and none is kept from claiming one.
+    /// Whether the workers have consumed all input: no open run is leased, quarantined or unclaimable.
     fn is_settled(&self, runs: &Runs) -> bool {
         let record = self.stage.record();
         let is_settled = |row: &RunRow| row.worker.is_none() && row.quarantined.is_none() && record.can_be_claimed(row);
         runs.iter().filter(|run| run.is_open()).all(|run| is_settled(&run.row))
     }
 
-    /// Whether nothing happens any more in any of the runs. Decides about the waits that it comes upon.
-    async fn rests(&mut self, rows: &[RunRow]) -> bool {
+    /// Whether no run can make progress. Chooses a response to each new wait that it finds.
+    async fn all_idle(&mut self, rows: &[RunRow]) -> bool {
         let mut all = true;
         for row in rows {
-            let over = row.state.is_terminal() || row.state == State::Review;
-            let rests = if over {
+            let is_stopped = row.state.is_terminal() || row.state == State::Review;
+            let is_idle = if is_stopped {
                 true
             } else if self.stage.pace().is_polling(row.run) && row.worker.is_none() {
-                // It waits for a key, whose holder may wait for a message.
+                // It waits for an `alone` key, whose holder may be waiting for a message.
                 all &= self.due(row).await.is_none();
                 continue;
             } else if row.state == State::Waiting && row.worker.is_none() {
-                // Others may be waiting for somebody as well.
-                match self.waits(row).await {
-                    Some(for_ever) => {
-                        all &= for_ever;
+                // Keep going, because other runs may need a response too.
+                match self.respond_to_wait(row).await {
+                    Some(forever) => {
+                        all &= forever;
                         continue;
                     }
                     None => false,
                 }
             } else {
-                // One whose unwind waits for a child; a run that is set aside is due again.
+                // Matches a run whose unwind waits for a child. A quarantined run is due again.
                 row.worker.is_none() && row.due.is_none()
             };
-            if !rests {
+            if !is_idle {
                 return false;
             }
         }
         all
     }
 
-    /// Decides about a wait, once. Afterwards: whether the run waits for what will never come.
-    async fn waits(&mut self, row: &RunRow) -> Option<bool> {
+    /// Chooses a response to a new wait and returns `None`. If there is no new wait, returns whether the run waits
+    /// forever.
+    async fn respond_to_wait(&mut self, row: &RunRow) -> Option<bool> {
         let undecided = |run: &Run| {
             let mut open = run.open_waits().filter_map(|(call, wait)| match &wait.kind {
                 WaitKind::Signal { name, .. } => Some((call, name.clone())),
@@ -371,8 +368,8 @@ impl<'a> Play<'a> {
             let messages = self.stage.messages_for(|signal| WaitName(&name).is_for(signal));
             let mut options: Vec<Choice> = messages.into_iter().map(Choice::Receive).collect();
             options.push(Choice::Nothing);
-            let place = format!("the run waits for {name}");
-            if let Some(Choice::Receive(message)) = self.stage.choose(Some(row.run), place, options).await {
+            let label = format!("the run waits for {name}");
+            if let Some(Choice::Receive(message)) = self.stage.choose(Some(row.run), label, options).await {
                 self.stage.send(row.run, message).await;
                 self.fleet.poll_now();
             }
@@ -381,29 +378,30 @@ impl<'a> Play<'a> {
         Some(row.due.is_none())
     }
 
-    async fn judged(&self) -> PlayResult {
-        tokio::time::sleep(AFTERMATH).await;
-        let (stage, setup) = (&*self.stage, &self.production.setup);
+    async fn check_end(&self) -> ScheduleEnd {
+        tokio::time::sleep(DRAIN_TIME).await;
+        let (stage, setup) = (&*self.stage, &self.simulation.setup);
         let (runs, reviews) = (stage.runs().await, stage.open_reviews().await);
-        let end = match verdict::end(stage, &runs, &reviews) {
+        let end = match base::build_end(stage, &runs, &reviews) {
             Ok(end) => end,
-            Err(fault) => return PlayResult::Violation(stage.director.found().unwrap_or(fault)),
+            Err(violation) => return ScheduleEnd::Violation(stage.director.violation().unwrap_or(violation)),
         };
-        let mut wrong = verdict::after(stage, &end, &runs, &reviews)
-            .or_else(|| verdict::unprovoked(stage, &end))
+        let mut violation = base::check_end(stage, &end, &runs, &reviews)
+            .or_else(|| base::check_unprovoked_reviews(stage, &end))
             .or_else(|| invariants::compounds::check(stage, &runs));
-        if wrong.is_none() && stage.has_events {
-            wrong = invariants::at_the_end(stage, &runs).await;
+        if violation.is_none() && stage.has_events {
+            violation = invariants::at_end(stage, &runs).await;
         }
-        let end = verdict::without_competitors(stage, end);
+        let end = base::without_competitors(stage, end);
         #[cfg(feature = "schedules")]
         if let Starter::Schedule(overlap) = setup.starter {
-            wrong = wrong.or_else(|| super::scheduled::verdict(&end, overlap));
+            violation = violation.or_else(|| super::scheduled_start::check(&end, overlap));
         }
-        let own = || setup.checks.iter().find(|(_, check)| !check(&end)).map(|(name, _)| format!("not so: {name}"));
-        match stage.director.found().or(wrong).or_else(own) {
-            Some(fault) => PlayResult::Violation(fault),
-            None => PlayResult::Rest(Box::new(end)),
+        let user_checks =
+            || setup.checks.iter().find(|(_, check)| !check(&end)).map(|(name, _)| format!("not so: {name}"));
+        match stage.director.violation().or(violation).or_else(user_checks) {
+            Some(violation) => ScheduleEnd::Violation(violation),
+            None => ScheduleEnd::Idle(Box::new(end)),
         }
     }
 }

@@ -1,9 +1,9 @@
-//! A schedule in the simulator. Decides what can happen around its commits, and what must hold of its runs.
+//! Starting runs from a cron schedule: the faults around its commits, and the invariants of its runs.
 
 use super::choice::Choice;
+use super::invariants::base::End;
 use super::stage::Stage;
 use super::store::SimulatedStore;
-use super::verdict::End;
 use saga_engine::Client;
 use saga_model::run::Timestamp;
 use saga_model::schedule::{Cron, Overlap, Repeated, Skipped};
@@ -12,26 +12,26 @@ use std::time::Duration;
 
 pub(crate) async fn declare(stage: &Stage, overlap: Overlap) -> Result<(), String> {
     let each_minute = Cron::checked("* * * * *", "UTC", Skipped::Skip, Repeated::First);
-    let schedule = stage.cast.schedule(&Client::new(stage.store.clone()), each_minute).overlap(overlap);
+    let schedule = stage.sagas.schedule(&Client::new(stage.store.clone()), each_minute).overlap(overlap);
     let declared = schedule.not_after(stage.now().plus(Duration::from_secs(120))).await;
     declared.map(drop).map_err(|error| error.to_string())
 }
 
-/// What is wrong with the runs of the two times.
-pub(crate) fn verdict(first: &End, overlap: Overlap) -> Option<String> {
+/// Checks that the two scheduled times got the runs that `overlap` requires.
+pub(crate) fn check(first: &End, overlap: Overlap) -> Option<String> {
     let later: Vec<&End> =
         first.children.iter().filter(|end| end.run.saga == first.run.saga && end.run.turn == 1).collect();
     let is_open_at = |at: Timestamp| !first.state.is_terminal() || first.run.updated > at;
-    let words = match (later.as_slice(), overlap) {
+    let message = match (later.as_slice(), overlap) {
         ([_], Overlap::SideBySide) => return None,
         ([second], _) if !is_open_at(second.run.started) => return None,
         ([_], _) => "two runs of the schedule were open at once",
         ([], Overlap::Wait) if !first.state.is_terminal() || first.run.next_turn.is_some() => return None,
         ([], Overlap::Skip) if is_open_at(first.run.started) || first.run.next_turn.is_some() => return None,
-        ([], _) => "a time of the schedule got no run",
-        _ => "a time of the schedule got two runs",
+        ([], _) => "a scheduled time got no run",
+        _ => "a scheduled time got two runs",
     };
-    Some(words.to_owned())
+    Some(message.to_owned())
 }
 
 impl SimulatedStore {
@@ -59,7 +59,7 @@ impl ScheduleStore for SimulatedStore {
         Box::pin(async move {
             let (Stage { director, lease, .. }, store) = (&*self.stage, self.schedule_store()?);
             director.gate(self.worker).await;
-            let place = format!("worker {} commits the schedule and {} runs", self.worker, write.starts.len());
+            let label = format!("worker {} commits the schedule and {} runs", self.worker, write.starts.len());
             let options = vec![
                 Choice::Go,
                 Choice::DieBefore,
@@ -68,7 +68,7 @@ impl ScheduleStore for SimulatedStore {
                 Choice::ReplyLost,
                 Choice::Freeze,
             ];
-            let Some(choice) = self.stage.choose(None, place, options).await else {
+            let Some(choice) = self.stage.choose(None, label, options).await else {
                 return std::future::pending().await;
             };
             if matches!(choice, Choice::DieBefore | Choice::DieAfter | Choice::Freeze) {

@@ -1,60 +1,62 @@
-//! What can happen at one place of a schedule, its price, and its name in a replay.
+//! Choices, their cost, and the text form of a schedule.
 
-use super::event::Event;
+pub(crate) mod event;
+
+use self::event::Event;
 use std::fmt;
 use std::str::FromStr;
 
-/// What happens at one place.
+/// What happens at one point of a schedule, such as a commit or an attempt.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
 #[non_exhaustive]
 pub enum Choice {
-    /// All goes well.
+    /// The operation succeeds.
     Go,
-    /// All goes well, after what goes on beside it.
+    /// The attempt succeeds, but later than concurrent attempts.
     Slow,
-    /// The attempt fails and applies nothing; it may be tried again.
+    /// The attempt fails without an effect, and may be retried.
     Transient,
-    /// The attempt is refused and applies nothing.
+    /// The attempt is refused, without an effect.
     Refused,
-    /// The effect takes place, and the reply is lost.
+    /// The request takes effect, and the reply is lost.
     ReplyLost,
-    /// The request is lost: nothing takes place, and nobody knows.
+    /// The request is lost. It has no effect, but the outcome is unknown to the worker.
     RequestLost,
-    /// Nobody knows, and the effect takes place later.
+    /// The outcome is unknown, and the request takes effect later.
     Late,
-    /// The other side is still at it.
+    /// The check reports that the request is still being processed.
     Pending,
-    /// The other side cannot tell.
+    /// The check cannot tell whether the effect exists.
     CannotTell,
-    /// The other side does not see the effect yet, and says that it is not there.
+    /// The effect exists, but the check does not see it yet and reports it as absent.
     Lags,
     /// The worker dies before the effect, or before the commit.
     DieBefore,
-    /// The worker dies after the effect, or after the commit that it never hears of.
+    /// The worker dies after the effect or the commit, before it sees the result.
     DieAfter,
-    /// The store does not answer, and nothing was written.
+    /// The store is unavailable, and nothing is written.
     StoreFails,
-    /// The worker stands still for longer than its lease, and another takes over.
+    /// The worker stalls for longer than its lease, and another takes over.
     Freeze,
-    /// Somebody cancels the run.
+    /// The run is cancelled.
     Cancel,
     /// The saga's deadline passes.
     Deadline,
-    /// A message of that number arrives although nobody waits for it yet, or no longer.
+    /// The message with this index arrives while the run is not waiting for it.
     Post(usize),
-    /// The message of that number arrives while it is waited for.
+    /// The message with this index arrives while the run is waiting for it.
     Receive(usize),
-    /// Nothing arrives: time passes.
+    /// Nothing arrives, and time passes.
     Nothing,
-    /// An operator, a provider, another run or a deploy does something.
+    /// An operator, a provider, another run or a deploy acts on the run.
     Event(Event),
     /// The worker is cut off from the store for longer than its lease, and then claims the run again itself.
     Disconnect,
-    /// The blob store does not answer during the attempt.
+    /// The blob store is unavailable during the attempt.
     BlobStoreFails,
 }
 
-/// A number of faults and of events: what a choice or a schedule costs, or what is left to spend.
+/// A number of faults and events: the cost of a choice or schedule, or the remaining allowance.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash)]
 pub(crate) struct Budget {
     pub(crate) faults: usize,
@@ -62,12 +64,12 @@ pub(crate) struct Budget {
 }
 
 impl Budget {
-    pub(crate) fn covers(self, price: Budget) -> bool {
-        self.faults >= price.faults && self.events >= price.events
+    pub(crate) fn covers(self, cost: Budget) -> bool {
+        self.faults >= cost.faults && self.events >= cost.events
     }
 
-    pub(crate) fn minus(self, price: Budget) -> Budget {
-        Budget { faults: self.faults.saturating_sub(price.faults), events: self.events.saturating_sub(price.events) }
+    pub(crate) fn minus(self, cost: Budget) -> Budget {
+        Budget { faults: self.faults.saturating_sub(cost.faults), events: self.events.saturating_sub(cost.events) }
     }
 
     pub(crate) fn total(self) -> usize {
@@ -76,8 +78,8 @@ impl Budget {
 }
 
 impl Choice {
-    /// Faults and events are counted apart; what a run may meet on an ordinary day is free.
-    pub(crate) fn price(self) -> Budget {
+    /// Returns the cost of this choice. Choices that occur in normal operation are free.
+    pub(crate) fn cost(self) -> Budget {
         match self {
             Choice::Go | Choice::Slow | Choice::Receive(_) | Choice::Nothing => Budget::default(),
             Choice::Event(event) => Budget { faults: 0, events: usize::from(!event.is_free()) },
@@ -86,7 +88,7 @@ impl Choice {
     }
 
     pub(crate) fn is_free(self) -> bool {
-        self.price().total() == 0
+        self.cost().total() == 0
     }
 }
 
@@ -140,47 +142,47 @@ impl FromStr for Choice {
     }
 }
 
-/// What differs from a good day: the number of the place, and what happens there.
+/// The deviations from the happy path, each with the index of its choice point, in ascending order.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub(crate) struct Schedule(pub(crate) Vec<(usize, Choice)>);
 
 impl Schedule {
-    pub(crate) fn price(&self) -> Budget {
-        let prices = || self.0.iter().map(|(_, choice)| choice.price());
-        Budget { faults: prices().map(|price| price.faults).sum(), events: prices().map(|price| price.events).sum() }
+    pub(crate) fn cost(&self) -> Budget {
+        let costs = || self.0.iter().map(|(_, choice)| choice.cost());
+        Budget { faults: costs().map(|cost| cost.faults).sum(), events: costs().map(|cost| cost.events).sum() }
     }
 
-    /// The first place that it says nothing about, nor about any behind it.
+    /// Returns the index after the last deviation.
     pub(crate) fn first_new(&self) -> usize {
-        self.0.last().map_or(0, |(place, _)| place + 1)
+        self.0.last().map_or(0, |(point, _)| point + 1)
     }
 
-    pub(crate) fn with(&self, place: usize, choice: Choice) -> Schedule {
+    pub(crate) fn with(&self, point: usize, choice: Choice) -> Schedule {
         let mut choices = self.0.clone();
-        choices.push((place, choice));
+        choices.push((point, choice));
         Schedule(choices)
     }
 }
 
 impl fmt::Display for Schedule {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let words: Vec<String> = self.0.iter().map(|(place, choice)| format!("{place}={choice}")).collect();
-        f.write_str(&words.join(" "))
+        let items: Vec<String> = self.0.iter().map(|(point, choice)| format!("{point}={choice}")).collect();
+        f.write_str(&items.join(" "))
     }
 }
 
 impl FromStr for Schedule {
     type Err = String;
     fn from_str(text: &str) -> Result<Schedule, String> {
-        let one = |word: &str| {
-            let (place, choice) = word.split_once('=').ok_or_else(|| format!("`{word}` is not `place=choice`"))?;
-            let place = place.parse().map_err(|_| format!("`{place}` is not the number of a place"))?;
-            Ok((place, choice.parse()?))
+        let parse_item = |item: &str| {
+            let (point, choice) = item.split_once('=').ok_or_else(|| format!("`{item}` is not `place=choice`"))?;
+            let point = point.parse().map_err(|_| format!("`{point}` is not the number of a place"))?;
+            Ok((point, choice.parse()?))
         };
-        let choices: Vec<(usize, Choice)> = text.split_whitespace().map(one).collect::<Result<_, String>>()?;
-        match choices.windows(2).find(|two| two[0].0 >= two[1].0) {
-            Some(two) => {
-                Err(format!("place {} stands behind place {}: each once, in ascending order", two[1].0, two[0].0))
+        let choices: Vec<(usize, Choice)> = text.split_whitespace().map(parse_item).collect::<Result<_, String>>()?;
+        match choices.windows(2).find(|pair| pair[0].0 >= pair[1].0) {
+            Some(pair) => {
+                Err(format!("place {} stands behind place {}: each once, in ascending order", pair[1].0, pair[0].0))
             }
             None => Ok(Schedule(choices)),
         }
@@ -192,13 +194,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_schedule_is_read_as_it_is_written() {
+    fn a_schedule_round_trips_through_text() {
         let mut all: Vec<Choice> = NAMES.iter().map(|(choice, _)| *choice).collect();
         all.extend([Choice::Post(3), Choice::Receive(12)]);
         let schedule = Schedule(all.into_iter().enumerate().collect());
         assert_eq!(schedule.to_string().parse(), Ok(schedule));
-        for wrong in ["3", "3=boom", "x=go", "3=go 3=slow", "4=go 3=slow"] {
-            assert!(wrong.parse::<Schedule>().is_err(), "{wrong}");
+        for invalid in ["3", "3=boom", "x=go", "3=go 3=slow", "4=go 3=slow"] {
+            assert!(invalid.parse::<Schedule>().is_err(), "{invalid}");
         }
     }
 }

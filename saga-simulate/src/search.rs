@@ -1,0 +1,131 @@
+//! The queue of the exhaustive search, and the set of explored states.
+//!
+//! Schedules with the fewest faults come first. The set changes only between batches, in schedule order, so the result
+//! does not depend on the number of processors.
+
+use super::choice::{Budget, Choice, Schedule};
+use super::state_graph::{Next, StateGraph};
+use std::collections::{BTreeMap, HashMap, VecDeque};
+use std::sync::{Arc, PoisonError, RwLock};
+
+/// A choice point that an execution has passed.
+#[derive(Debug, Clone)]
+pub(crate) struct ChoicePoint {
+    /// A description for the counterexample's table.
+    pub(crate) label: String,
+    /// The possible choices. The first is the happy path.
+    pub(crate) options: Vec<Choice>,
+    pub(crate) taken: Choice,
+    /// The state hash, or 0 if none was needed.
+    pub(crate) state: u64,
+}
+
+/// The explored states, each with the remaining budgets that it was explored with.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct ExploredStates(Arc<RwLock<HashMap<u64, Vec<Budget>>>>);
+
+impl ExploredStates {
+    /// Whether this state was explored with at least this budget.
+    pub(crate) fn has(&self, state: u64, left: Budget) -> bool {
+        let known = self.0.read().unwrap_or_else(PoisonError::into_inner);
+        known.get(&state).is_some_and(|before| before.iter().any(|before| before.covers(left)))
+    }
+
+    fn add(&self, state: u64, left: Budget) {
+        self.0.write().unwrap_or_else(PoisonError::into_inner).entry(state).or_default().push(left);
+    }
+}
+
+/// A schedule that is queued for execution.
+#[derive(Debug, Default)]
+pub(crate) struct Candidate {
+    pub(crate) schedule: Schedule,
+    /// The schedule's last choice, and the state in which it is made.
+    new: Option<(u64, Choice)>,
+}
+
+/// The new choices that an execution made, each with its state.
+pub(crate) struct NewPath {
+    choices: Vec<(u64, Choice)>,
+    /// The explored state at which the path ends, if any.
+    known: Option<u64>,
+}
+
+impl NewPath {
+    /// Whether the path reached its end without meeting an explored state.
+    pub(crate) fn is_complete(&self) -> bool {
+        self.known.is_none()
+    }
+}
+
+#[derive(Debug, Default)]
+pub(crate) struct Search {
+    budget: Budget,
+    pub(crate) known: ExploredStates,
+    graph: StateGraph,
+    first: Option<u64>,
+    queue: BTreeMap<usize, VecDeque<Candidate>>,
+}
+
+impl Search {
+    pub(crate) fn new(budget: Budget) -> Search {
+        let queue = BTreeMap::from([(0, VecDeque::from([Candidate::default()]))]);
+        Search { budget, queue, ..Search::default() }
+    }
+
+    /// Dequeues up to `max` schedules of the same cost.
+    pub(crate) fn next(&mut self, max: usize) -> Vec<Candidate> {
+        while let Some(mut bucket) = self.queue.first_entry() {
+            if bucket.get().is_empty() {
+                bucket.remove();
+                continue;
+            }
+            let count = bucket.get().len().min(max);
+            return bucket.get_mut().drain(..count).collect();
+        }
+        Vec::new()
+    }
+
+    /// Returns the budget that remains after a schedule.
+    pub(crate) fn left(&self, candidate: &Candidate) -> Budget {
+        self.budget.minus(candidate.schedule.cost())
+    }
+
+    /// Records an execution up to its first explored state, and queues the alternatives at each new choice point.
+    /// `pruned_at` is the state at which the execution was pruned.
+    pub(crate) fn record(&mut self, candidate: &Candidate, visited: &[ChoicePoint], pruned_at: Option<u64>) -> NewPath {
+        let left = self.left(candidate);
+        let mut path = NewPath { choices: candidate.new.into_iter().collect(), known: pruned_at };
+        for (index, visited) in visited.iter().enumerate().skip(candidate.schedule.first_new()) {
+            if self.known.has(visited.state, left) {
+                path.known = Some(visited.state);
+                break;
+            }
+            self.known.add(visited.state, left);
+            path.choices.push((visited.state, visited.taken));
+            for option in
+                visited.options.iter().filter(|option| **option != visited.taken && left.covers(option.cost()))
+            {
+                let schedule = candidate.schedule.with(index, *option);
+                let next = Candidate { schedule, new: Some((visited.state, *option)) };
+                self.queue.entry(next.schedule.cost().total()).or_default().push_back(next);
+            }
+        }
+        self.first = self.first.or(path.choices.first().map(|(state, _)| *state));
+        path
+    }
+
+    /// Adds a path to the state graph.
+    pub(crate) fn add_edges(&mut self, path: NewPath, end: Option<String>) {
+        for (number, (state, choice)) in path.choices.iter().enumerate() {
+            let next = path.choices.get(number + 1).map(|(next, _)| *next).or(path.known);
+            let next = next.map_or_else(|| Next::End(end.clone().unwrap_or_default()), Next::State);
+            self.graph.add(*state, *choice, next);
+        }
+    }
+
+    /// Returns the number of schedules that reach each end, and the number of (state, budget) pairs.
+    pub(crate) fn ends(&self) -> (BTreeMap<String, usize>, usize) {
+        self.first.map(|first| self.graph.ends(first, self.budget)).unwrap_or_default()
+    }
+}

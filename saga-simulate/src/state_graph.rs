@@ -1,0 +1,90 @@
+//! The graph of explored states, which lets the summary count schedules without executing each one.
+
+use super::choice::{Budget, Choice};
+use std::collections::{BTreeMap, HashMap, HashSet};
+
+/// The target of an edge.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) enum Next {
+    /// A choice point with this state hash.
+    State(u64),
+    /// The description of an end.
+    End(String),
+}
+
+/// The outgoing edges of each state.
+#[derive(Debug, Default)]
+pub(crate) struct StateGraph(HashMap<u64, Vec<(Choice, Next)>>);
+
+/// The number of schedules that reach each end.
+type Ends = BTreeMap<String, usize>;
+
+impl StateGraph {
+    pub(crate) fn add(&mut self, state: u64, choice: Choice, next: Next) {
+        let known = self.0.entry(state).or_default();
+        if known.iter().all(|(other, _)| *other != choice) {
+            known.push((choice, next));
+        }
+    }
+
+    /// Counts the schedules from `state` that fit the budget, by end, and the states that they pass.
+    pub(crate) fn ends(&self, state: u64, budget: Budget) -> (Ends, usize) {
+        let mut counted: HashMap<(u64, Budget), Ends> = HashMap::new();
+        let mut entered = HashSet::new();
+        let mut stack = vec![(state, budget)];
+        // Iterative, because a path can be a thousand choice points deep.
+        while let Some(&(state, budget)) = stack.last() {
+            let affordable =
+                self.0.get(&state).into_iter().flatten().filter(|(choice, _)| budget.covers(choice.cost()));
+            let edges: Vec<(Budget, &Next)> =
+                affordable.map(|(choice, next)| (budget.minus(choice.cost()), next)).collect();
+            if entered.insert((state, budget)) {
+                let successors = edges.iter().filter_map(|(left, next)| match next {
+                    Next::State(next) => Some((*next, *left)),
+                    Next::End(_) => None,
+                });
+                let before = stack.len();
+                stack.extend(successors.filter(|node| !entered.contains(node)));
+                if stack.len() > before {
+                    continue;
+                }
+            }
+            stack.pop();
+            let mut ends = Ends::new();
+            for (left, next) in edges {
+                match next {
+                    Next::End(end) => *ends.entry(end.clone()).or_default() += 1,
+                    // A cycle is counted once.
+                    Next::State(next) => {
+                        for (end, times) in counted.get(&(*next, left)).into_iter().flatten() {
+                            let all = ends.entry(end.clone()).or_default();
+                            *all = all.saturating_add(*times);
+                        }
+                    }
+                }
+            }
+            counted.insert((state, budget), ends);
+        }
+        (counted.remove(&(state, budget)).unwrap_or_default(), entered.len())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn converging_schedules_are_counted_per_path() {
+        let mut graph = StateGraph::default();
+        let end = |text: &str| Next::End(text.to_owned());
+        graph.add(1, Choice::Go, Next::State(2));
+        graph.add(1, Choice::Slow, Next::State(2));
+        graph.add(1, Choice::Refused, end("refused"));
+        graph.add(1, Choice::StoreFails, Next::State(1));
+        graph.add(2, Choice::Go, end("completed"));
+        graph.add(2, Choice::DieAfter, end("completed"));
+        let faults = |faults| Budget { faults, events: 0 };
+        assert_eq!(graph.ends(1, faults(0)), (Ends::from([("completed".to_owned(), 2)]), 2));
+        assert_eq!(graph.ends(1, faults(1)).0, Ends::from([("completed".to_owned(), 6), ("refused".to_owned(), 1)]));
+    }
+}
