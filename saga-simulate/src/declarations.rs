@@ -66,7 +66,6 @@ impl Declarations {
         self.definition.name == saga && (self.definition.version == version || self.continues.contains(&version))
     }
 
-    /// Returns the name and value of the run's `alone` key.
     pub(crate) fn key_of(&self, run: &Run) -> Option<(&'static str, String)> {
         let (name, value) = self.alone?;
         let value = catch_panic(|| value(&InputReader::new(run.id, &run.inputs, &[])?))?.ok()?;

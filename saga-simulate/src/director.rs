@@ -15,7 +15,6 @@ use tokio::time::Instant;
 /// How options are picked at the choice points that the schedule does not list.
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum Strategy {
-    /// Always the first option.
     HappyPath,
     /// A random option, with faults made rare. Holds the generator's state.
     Random(u64),
@@ -91,7 +90,6 @@ impl Director {
         self.inner().visited.len() >= self.first_new
     }
 
-    /// Whether the next choice point needs a state hash.
     pub(crate) fn asks_for_the_state(&self) -> bool {
         self.known.is_some() && self.is_past_schedule()
     }
@@ -182,7 +180,6 @@ impl Director {
         self.inner().visited.iter().any(|visited| matches!(visited.taken, Choice::Freeze | Choice::Disconnect))
     }
 
-    /// Records that a fault was injected into an attempt.
     pub(crate) fn mark_disturbed(&self, call: (RunId, CallNumber, Phase)) {
         self.inner().disturbed.insert(call);
     }
@@ -218,7 +215,6 @@ impl Director {
         self.inner().visited.iter().all(|visited| visited.taken.is_free())
     }
 
-    /// Whether a counted event has occurred.
     pub(crate) fn has_had_event(&self) -> bool {
         self.inner().visited.iter().any(|visited| visited.taken.cost().events > 0)
     }
@@ -242,7 +238,6 @@ impl Director {
         self.inner().visited.clone()
     }
 
-    /// Whether the execution has reached an explored state.
     pub(crate) fn is_pruned(&self) -> bool {
         self.pruned_at().is_some()
     }
@@ -251,7 +246,6 @@ impl Director {
         self.inner().pruned_at
     }
 
-    /// Returns how often a message has arrived.
     pub(crate) fn arrivals(&self, message: usize) -> usize {
         self.inner().arrived.get(&message).copied().unwrap_or(0)
     }
@@ -284,7 +278,6 @@ impl Director {
         self.freeze(worker, duration, 0);
     }
 
-    /// Returns a disconnected worker, and when it resumes.
     pub(crate) fn take_disconnected(&self) -> Option<(u32, Instant)> {
         self.inner().disconnected.pop()
     }
@@ -319,7 +312,6 @@ impl Director {
         }
     }
 
-    /// Whether the worker is neither dead nor frozen.
     pub(crate) fn is_healthy(&self, worker: u32) -> bool {
         let inner = self.inner();
         !inner.dead.contains(&worker) && inner.frozen.get(&worker).is_none_or(|(until, _)| *until <= Instant::now())

@@ -51,13 +51,11 @@ pub(crate) fn definitions_of(definition: &'static Definition) -> HashMap<&'stati
     known
 }
 
-/// The result of executing one schedule.
 pub(crate) struct Execution {
     pub(crate) visited: Vec<ChoicePoint>,
     /// The explored state at which the execution was pruned.
     pub(crate) pruned_at: Option<u64>,
     pub(crate) end: ScheduleEnd,
-    /// The steps that were attempted.
     pub(crate) tried: BTreeSet<&'static str>,
 }
 
@@ -66,9 +64,7 @@ pub(crate) enum ScheduleEnd {
     Idle(Box<End>),
     /// The execution reached an explored state.
     Pruned,
-    /// The execution exceeded [`MAX_CHOICE_POINTS`].
     Endless,
-    /// An invariant was violated.
     Violation(String),
 }
 
@@ -127,13 +123,10 @@ struct Driver<'a> {
     seen: u64,
 }
 
-/// What the driver does next.
 enum Next {
-    /// Polls again immediately.
     Again,
     /// Sleeps until something happens, at most for this long.
     Sleep(Duration),
-    /// Checks the final state.
     End,
 }
 

@@ -45,7 +45,6 @@ impl Exploration {
         Exploration(simulation)
     }
 
-    /// Implements [`Explore::run`](crate::Explore::run).
     pub(crate) fn run(&self) -> Result<Summary, Box<Counterexample>> {
         let started = Instant::now();
         let mut summary = Summary::default();
@@ -118,7 +117,6 @@ impl Exploration {
         Ok(summary)
     }
 
-    /// Implements [`Explore::replay`](crate::Explore::replay).
     pub(crate) fn replay(&self, schedule: &str) -> Result<Summary, Box<Counterexample>> {
         let mut summary = Summary::default();
         let schedule: Schedule = schedule.parse().map_err(Counterexample::without_schedule)?;
@@ -154,7 +152,6 @@ impl Exploration {
         Execution { end: ScheduleEnd::Violation(violation), ..execution }
     }
 
-    /// Adds an execution to the summary.
     fn count(
         &self,
         summary: &mut Summary,

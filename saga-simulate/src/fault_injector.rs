@@ -377,7 +377,6 @@ impl FaultInjector {
     }
 }
 
-/// Names the step, its check or its undo in a message.
 fn describe_phase(phase: Phase, label: &str) -> String {
     match phase {
         Phase::Forward => label.to_owned(),

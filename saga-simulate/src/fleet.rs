@@ -31,7 +31,6 @@ impl<'a> Fleet<'a> {
         self.has_started
     }
 
-    /// Makes the workers poll for due runs.
     pub(crate) fn poll_now(&self) {
         self.workers.iter().for_each(|(worker, _)| worker.poll_now());
     }

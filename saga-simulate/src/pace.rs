@@ -19,7 +19,6 @@ pub(crate) struct Pace {
     /// The number of events and of commits with entries.
     pub(crate) changes: u64,
     changed: Timestamp,
-    /// When a worker last claimed a run.
     claimed: Timestamp,
     /// The due time of each released run.
     released: HashMap<RunId, Timestamp>,
@@ -71,7 +70,6 @@ impl Pace {
         self.polled.contains_key(&run)
     }
 
-    /// Returns the time since the last change.
     fn quiet_for(&self, now: Timestamp) -> Duration {
         now.since(self.rates.iter().copied().filter(|at| *at <= now).fold(self.changed, Timestamp::max))
     }

@@ -28,7 +28,6 @@ pub(crate) struct Record {
     pub(crate) accepted: Vec<(RunId, u64, &'static str)>,
     pub(crate) pauses: Vec<Pause>,
     pub(crate) saga_pause: Option<SagaPause>,
-    /// The previews of the accepted rewinds.
     pub(crate) rewinds: Vec<RewindPreview>,
     pub(crate) messages: Vec<Sent>,
     /// Runs whose timer expired before a person answered, each with its journal length at that time.
@@ -64,7 +63,6 @@ pub(crate) struct Requests {
     pub(crate) reported: BTreeSet<Option<usize>>,
     /// Whether any report reached the run's inbox.
     pub(crate) has_settled: bool,
-    /// How often the provider has lost the effect.
     pub(crate) losses: u64,
 }
 
@@ -168,7 +166,6 @@ impl Record {
             }
     }
 
-    /// Whether a worker will claim this run when it is due.
     pub(crate) fn can_be_claimed(&self, row: &RunRow) -> bool {
         let is_paused = self.saga_pause.as_ref().is_some_and(|pause| pause.definition == row.definition);
         let is_left_to_new = row.quarantined.is_some() && self.rollout == Rollout::RolledBack;

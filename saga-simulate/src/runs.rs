@@ -66,7 +66,6 @@ impl Runs {
         self.lineage(id).any(|run| run.id == ancestor)
     }
 
-    /// Returns the topmost ancestor.
     pub(crate) fn root(&self, id: RunId) -> RunId {
         self.lineage(id).last().map_or(id, |run| run.id)
     }
@@ -109,7 +108,6 @@ impl Runs {
     }
 }
 
-/// Returns the idempotency key of a call's effect.
 pub(crate) fn effect_key(run: &Run, call: CallNumber) -> String {
     let key = |step: &StepState| step.key.clone().unwrap_or_else(|| key_of(run.id, call, &step.step, Phase::Forward));
     run.step(call).map(key).unwrap_or_default()

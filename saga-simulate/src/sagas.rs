@@ -27,7 +27,6 @@ pub(crate) type Evidence = (&'static str, String, Option<Payload>);
 
 /// The sagas of an exploration, with their types erased.
 pub(crate) trait SagaSet: Send + Sync {
-    /// Returns the definition of the explored saga.
     fn definition(&self) -> &'static Definition;
     /// Returns the sagas of new workers, starting with the explored one.
     fn declarations(&self) -> &[Declarations];
@@ -42,7 +41,6 @@ pub(crate) trait SagaSet: Send + Sync {
         world: &World,
         wrap: Wrap<'_>,
     ) -> EngineBuilder<()>;
-    /// Declares a cron schedule for the explored saga.
     #[cfg(feature = "schedules")]
     fn schedule(
         &self,
@@ -65,7 +63,6 @@ pub(crate) trait SagaSet: Send + Sync {
     fn adopt<'a>(&'a self, world: &World, evidence: Vec<Evidence>, by: &'a Operator) -> ClientFuture<'a, bool>;
 }
 
-/// A saga that workers register.
 pub(crate) struct Registration<P> {
     register: fn(EngineBuilder<P>) -> EngineBuilder<P>,
     declarations: Declarations,
@@ -81,7 +78,6 @@ impl<P: Send + Sync + 'static> Registration<P> {
     }
 }
 
-/// A factory for type-erased starts.
 pub(crate) type MakeStart = Box<dyn Fn() -> UntypedStart + Send + Sync>;
 
 pub(crate) fn untyped<S: SagaType>(start: impl Fn() -> Start<S> + Send + Sync + 'static) -> MakeStart {

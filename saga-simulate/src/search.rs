@@ -36,7 +36,6 @@ impl ExploredStates {
     }
 }
 
-/// A schedule that is queued for execution.
 #[derive(Debug, Default)]
 pub(crate) struct Candidate {
     pub(crate) schedule: Schedule,
@@ -86,7 +85,6 @@ impl Search {
         Vec::new()
     }
 
-    /// Returns the budget that remains after a schedule.
     pub(crate) fn left(&self, candidate: &Candidate) -> Budget {
         self.budget.minus(candidate.schedule.cost())
     }
@@ -115,7 +113,6 @@ impl Search {
         path
     }
 
-    /// Adds a path to the state graph.
     pub(crate) fn add_edges(&mut self, path: NewPath, end: Option<String>) {
         for (number, (state, choice)) in path.choices.iter().enumerate() {
             let next = path.choices.get(number + 1).map(|(next, _)| *next).or(path.known);

@@ -17,11 +17,9 @@ pub(crate) struct Setup {
     pub(crate) declared: HashMap<&'static str, Declared>,
     pub(crate) messages: Vec<Message>,
     pub(crate) checks: Vec<(String, Check)>,
-    /// How the steps transform their keys.
     pub(crate) form: Option<Form>,
     pub(crate) starter: Starter,
     pub(crate) lease: Duration,
-    /// How many turns of an endless saga run.
     pub(crate) turns: u64,
     /// The size in bytes above which payloads go to the blob store. `None` if there is no blob store.
     pub(crate) blobs_above: Option<usize>,
@@ -39,7 +37,6 @@ pub(crate) struct Setup {
     pub(crate) described: [OnceLock<Vec<(DefinitionRow, String)>>; 2],
 }
 
-/// How the run is started.
 #[derive(Clone, Copy)]
 pub(crate) enum Starter {
     /// By a worker, which keeps the lease.
@@ -52,7 +49,6 @@ pub(crate) enum Starter {
 }
 
 impl Starter {
-    /// Whether a program starts the run, as opposed to a cron schedule.
     pub(crate) fn is_program(self) -> bool {
         matches!(self, Starter::Worker | Starter::Caller(_))
     }

@@ -48,7 +48,6 @@ pub(crate) struct Stage {
     pub(crate) folded: Mutex<HashMap<RunId, Arc<Run>>>,
     /// The definitions of the saga and its descendants, by name.
     pub(crate) definitions: HashMap<&'static str, &'static Definition>,
-    /// Whether any of the definitions has branches.
     pub(crate) has_branches: bool,
     pub(crate) lease: Duration,
     pub(crate) turns: u64,
@@ -116,14 +115,12 @@ impl Stage {
         locked(&self.workers).push(Arc::downgrade(worker));
     }
 
-    /// Whether the run is leased by a worker that is neither dead nor frozen.
     pub(crate) fn has_healthy_worker(&self, row: &RunRow) -> bool {
         let position = |id| self.workers().iter().position(|known| known.worker() == id);
         let number = row.worker.as_ref().and_then(position).and_then(|index| u32::try_from(index + 1).ok());
         number.is_some_and(|number| self.director.is_healthy(number))
     }
 
-    /// Returns an operator with the admin role.
     pub(crate) fn operator(&self, name: &str, kind: ActorKind) -> Operator {
         let actor = Actor { id: name.to_owned(), name: name.to_owned(), kind };
         self.operators.operator(Principal { actor, role: Role::Admin, payloads: true, origin: "simulator".to_owned() })
@@ -183,12 +180,10 @@ impl Stage {
         self.store.reviews(true, Page::first(LONGEST_BATCH)).await.unwrap_or_default()
     }
 
-    /// Returns the number of the last item in the run's inbox.
     pub(crate) async fn inbox_last(&self, id: RunId) -> u64 {
         self.store.run(id).await.ok().flatten().map_or(0, |row| row.inbox_last)
     }
 
-    /// Returns the journal entries after the first `after`.
     pub(crate) async fn entries(&self, id: RunId, after: u64) -> Vec<Entry> {
         let stored = self.encoding.read_journal(&*self.store, id, after, LONGEST_BATCH).await.unwrap_or_default();
         stored.iter().filter_map(|stored| decode(stored, &self.encoding).ok()).collect()
@@ -211,7 +206,6 @@ impl Stage {
         Ok(run)
     }
 
-    /// Calls `read` with the run's current state.
     pub(crate) async fn with_run<T>(&self, id: RunId, read: impl FnOnce(&Run) -> T) -> Result<T, LoadError> {
         Ok(read(&*self.folded(id).await?))
     }
@@ -248,7 +242,6 @@ impl Stage {
         self.world.has_effect(&self.world_key(run, call))
     }
 
-    /// Whether an attempt of another call of the run is in flight.
     pub(crate) async fn has_concurrent_attempt(&self, run: RunId, call: CallNumber) -> bool {
         let is_concurrent = |run: &Run| run.running().any(|(other, _)| other != call);
         self.has_branches && self.with_run(run, is_concurrent).await.unwrap_or(false)

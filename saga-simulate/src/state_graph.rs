@@ -3,7 +3,6 @@
 use super::choice::{Budget, Choice};
 use std::collections::{BTreeMap, HashMap, HashSet};
 
-/// The target of an edge.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Next {
     /// A choice point with this state hash.

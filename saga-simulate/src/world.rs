@@ -104,12 +104,10 @@ impl World {
         self.0.form.as_ref().map_or_else(|| key.to_owned(), |form| form(key))
     }
 
-    /// Whether the steps transform their keys.
     pub(crate) fn has_form(&self) -> bool {
         self.0.form.is_some()
     }
 
-    /// Records the start of an attempt under this key.
     pub(crate) fn start_attempt(&self, key: &str) {
         let mut ledger = self.0.locked();
         let (in_flight, overlapped) = ledger.attempts.entry(key.to_owned()).or_default();
@@ -223,7 +221,6 @@ impl World {
         self.0.locked().name_of(text).to_owned()
     }
 
-    /// Returns the form in which the key of a request was first sent.
     pub(crate) fn form_of(&self, name: &str) -> KeyForm {
         let ledger = self.0.locked();
         ledger.aliases.get(ledger.first_sent(name)).map_or(KeyForm::Long, |(_, form)| *form)
@@ -249,7 +246,6 @@ impl World {
         self.0.locked().effects.get(key).is_some_and(|effect| effect.in_flight > 0)
     }
 
-    /// Whether any request is still in flight.
     pub(crate) fn has_requests_under_way(&self) -> bool {
         self.0.locked().effects.values().any(|effect| effect.in_flight > 0)
     }
@@ -267,7 +263,6 @@ impl World {
         effect.count = u32::from(!effect.reverted);
     }
 
-    /// Returns a copy without the effects under these keys.
     pub(crate) fn without(&self, keys: &[String]) -> World {
         let all = self.0.locked();
         let mut effects = all.effects.clone();
@@ -277,7 +272,6 @@ impl World {
         World(Arc::new(Shared { ledger, form: self.0.form.clone() }))
     }
 
-    /// Counts the requests whose key starts with `key`.
     pub(crate) fn sent(&self, key: &str) -> u32 {
         let ledger = self.0.locked();
         ledger.sent.iter().filter(|sent| ledger.name_of(sent).starts_with(key)).count().try_into().unwrap_or(u32::MAX)

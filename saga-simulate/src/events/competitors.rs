@@ -26,7 +26,6 @@ fn count(limits: impl Iterator<Item = Limit>) -> u32 {
     limits.filter_map(width).min().unwrap_or(1).min(MAX_COMPETITORS)
 }
 
-/// Whether any of these limits has capacity left when all competitors use it.
 pub(crate) fn has_spare_capacity(mut limits: impl Iterator<Item = Limit> + Clone) -> bool {
     let competitors = count(limits.clone());
     limits.any(|limit| width(limit) > Some(competitors))

@@ -28,7 +28,6 @@ pub(super) fn is_explored(stage: &Stage, run: RunId) -> bool {
     !stage.record().competitors.contains(&run)
 }
 
-/// Returns the events that can occur before the run exists.
 pub(super) fn before_start(stage: &Stage, adoptable: &adoption::Adoptable) -> Vec<Choice> {
     let mut events = Vec::from_iter(deploys::before_start(stage));
     if stage.director.allows_event() {
@@ -37,7 +36,6 @@ pub(super) fn before_start(stage: &Stage, adoptable: &adoption::Adoptable) -> Ve
     events.into_iter().map(Choice::Event).collect()
 }
 
-/// Returns the events that can occur just before a commit.
 pub(super) async fn before_a_commit(stage: &Stage, append: &Append) -> Vec<Choice> {
     if !stage.director.allows_event() || reduction::skips_events_before(stage, append) {
         return Vec::new();
@@ -60,7 +58,6 @@ fn at_any_time(stage: &Stage, runs: &Runs) -> Vec<Event> {
     events
 }
 
-/// Returns the events that can occur while the workers are idle.
 pub(super) async fn when_idle(stage: &Stage, runs: &Runs) -> Vec<Choice> {
     let mut events = Vec::from_iter(deploys::next_step(stage, runs));
     if stage.director.allows_event() && !reduction::skips_events_when_idle(stage, runs) {

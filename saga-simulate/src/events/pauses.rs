@@ -84,7 +84,6 @@ pub(super) async fn resume_all(stage: &Stage, runs: &Runs) -> Result<bool, Clien
     Ok(is_accepted)
 }
 
-/// Resumes the paused saga if its pause has expired.
 pub(crate) async fn resume_saga_when_due(stage: &Stage) {
     let now = stage.now();
     let Some(SagaPause { definition, .. }) = stage.record().saga_pause.take_if(|pause| pause.until <= now) else {

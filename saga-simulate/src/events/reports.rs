@@ -46,7 +46,6 @@ fn calls<'a>(stage: &'a Stage, run: &'a RunSnapshot) -> impl Iterator<Item = (Ca
     })
 }
 
-/// Returns the truthful reports about one call, as events of the given kinds.
 pub(super) fn truthful_reports(stage: &Stage, position: usize, call: Call, applied: Kind, failed: Kind) -> Vec<Event> {
     let record = stage.record();
     let Some(requests) = record.provider.get(&call).filter(|_| !record.missing.contains(&call)) else {

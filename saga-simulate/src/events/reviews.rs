@@ -50,7 +50,6 @@ pub(super) fn prompt(stage: &Stage, runs: &Runs, reviews: &[ReviewRow]) -> Optio
     Some((run.id, format!("a review is open: {}{about}", review.reason.name()), options))
 }
 
-/// Returns the decision of this kind, if the review offers it.
 fn decision(stage: &Stage, run: &RunSnapshot, review: &ReviewRow, kind: Kind) -> Option<Decision> {
     let decision = match kind {
         Kind::Retry => Decision::Retry,
@@ -91,7 +90,6 @@ pub(super) async fn decide(stage: &Stage, runs: &Runs, run: &RunSnapshot, kind: 
     approve(stage, review, answer).await
 }
 
-/// Approves the decision as a second person, if it needs approval.
 pub(super) async fn approve(stage: &Stage, review: &ReviewRow, answer: Answer) -> Result<(), ClientError> {
     if let Answer::Proposed { at } = answer {
         stage.second_person().approve(review.run, review.review, at, "simulated", None).await?;

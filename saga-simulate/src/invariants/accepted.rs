@@ -18,7 +18,6 @@ async fn received(stage: &Stage, run: &RunSnapshot) -> Vec<(u64, CallNumber)> {
     stage.entries(run.id, 0).await.into_iter().filter_map(received).collect()
 }
 
-/// Marks the messages whose waits a rewind has undone.
 pub(super) async fn note_dropped_messages(stage: &Stage, run: &RunSnapshot) {
     let received = received(stage, run).await;
     for sent in stage.record().messages.iter_mut().filter(|sent| sent.run == run.id) {

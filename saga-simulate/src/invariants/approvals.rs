@@ -4,7 +4,6 @@ use crate::runs::{RunSnapshot, Runs};
 use crate::stage::Stage;
 use saga_model::run::CallNumber;
 
-/// Checks an action that one person has performed on the chosen calls of a run.
 pub(crate) fn check_single_actor(
     stage: &Stage,
     runs: &Runs,

@@ -31,7 +31,6 @@ pub struct End {
     pub children: Vec<End>,
 }
 
-/// Checks an attempt that is about to be made.
 pub(crate) async fn check_attempt(
     stage: &Stage,
     contract: &StepContract,
@@ -202,7 +201,6 @@ fn check_children(end: &End, children: &[End], is_held: &dyn Fn(&End) -> bool) -
     })
 }
 
-/// Whether `end` is `ancestor` or one of its descendants.
 fn is_descendant(end: &End, ancestor: &End, all: &[End]) -> bool {
     let parent = |end: &&End| all.iter().find(|other| Some(other.run.id) == end.run.parent.map(|parent| parent.run));
     std::iter::successors(Some(end), parent).any(|end| end.run.id == ancestor.run.id)

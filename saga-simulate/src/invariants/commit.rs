@@ -25,7 +25,6 @@ const NEUTRAL: &[&str] = &["valued", "labelled", "traced", "step_queued", "attem
 #[derive(Debug)]
 pub(crate) struct Commit {
     pub(crate) run: RunId,
-    /// The kind and the call of each entry.
     pub(crate) entries: Vec<(&'static str, Option<CallNumber>)>,
     /// When the run's previous entry was written; `None` if the commit creates the run.
     pub(crate) previous: Option<Timestamp>,

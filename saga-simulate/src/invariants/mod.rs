@@ -78,7 +78,6 @@ pub(super) fn before_release(stage: &Stage, runs: &Runs) -> Option<String> {
     pauses::check_ends(stage, runs)
 }
 
-/// Checks the end of a schedule.
 pub(super) async fn at_end(stage: &Stage, runs: &Runs) -> Option<String> {
     let reviews = stage.open_reviews().await;
     let violation = liveness::check(stage, runs, &reviews)

@@ -25,7 +25,6 @@ pub(super) fn check_races(runs: &Runs) -> Option<String> {
     })
 }
 
-/// Whether the preview lists the step.
 fn announces(preview: &RewindPreview, step: &str) -> bool {
     preview.plan.iter().any(|planned| planned.step == step)
 }
