@@ -1,22 +1,24 @@
-//! How runs are stored, as a contract. A store keeps journals, heads, inboxes and leases; it decides nothing about sagas.
+//! The storage interface. A store keeps journals, run summaries, inboxes and leases; it decides nothing about sagas.
+//!
+//! To support another database, implement a [`backend`]. The traits of this module are what engines and operators call.
 //!
 //! # The contract
 //!
 //! 1. **Durable before acknowledged.** When [`Store::commit`] returns, everything it accepted survives a power failure.
-//! 2. **One commit, many runs.** All writes of one call are made durable together; each is accepted or refused on its own.
-//!    A refused write leaves no trace and does not disturb its neighbours.
-//! 3. **Fenced.** A claim raises the run's fence; every append names the fence it was claimed under and the length of the
-//!    journal it was computed from, and is refused if either is stale. Exactly one row changes, or none.
-//! 4. **The store's clock decides.** Due and expired are judged by the store's own clock; spans, never instants, come in.
-//!    All entries of a write have one time, never before the run's last entry, even if the clock steps back.
-//! 5. **Exact.** Bytes and texts come back as they were written, NUL and look-alike escapes included.
-//! 6. **Row by row.** A row that cannot be read never hides another: it is reported in its place.
-//! 7. **History is cheap.** Claims look at runnable runs only; their cost does not grow with the number of ended runs.
-//! 8. **Each in turn.** Claims serve one tenant after the other, and give none more than it may have, however many ask at once.
+//! 2. **One commit, many runs.** The writes of one call become durable together, and each is accepted or refused on its
+//!    own. A refused write leaves no trace and does not affect the others.
+//! 3. **Fenced.** A claim increments the run's fence. Every append names its fence and the journal length that it was
+//!    computed from, and is refused if either is stale. Exactly one row changes, or none.
+//! 4. **The store's clock decides** what is due and what has expired. Callers pass durations, never their own time. All
+//!    entries of a write have one timestamp, which is never before the run's last entry, even if the clock steps back.
+//! 5. **Exact.** Bytes and text come back as they were written, including NUL and text that looks like an escape.
+//! 6. **Row by row.** A row that cannot be decoded never hides another one; it is reported instead.
+//! 7. **History is cheap.** Claims read only runnable runs, so their cost does not grow with the number of ended runs.
+//! 8. **Fair.** Claims serve tenants round-robin, and respect their limits however many workers claim at once.
 //!
-//! What is refused, in which order, and when a run is due follows from [`rules`], which stores ask within their transaction.
-//!
-//! The conformance suite (feature `conformance`) checks all of this; a third-party store runs it in a ten-line test.
+//! The conformance suite (feature `conformance`) checks all of this.
+
+pub mod backend;
 
 #[doc(hidden)]
 pub use crate::legacy::{AsideDecision, Relative};
@@ -31,6 +33,7 @@ pub use saga_store::{
     RunUpdates, ScheduleRow, ScheduleStore, ScheduleWrite, Store, StoreError, StoreFuture, StoredEntry, SystemClock,
     TenantLimits, TransactionalStore, UndeliveredRow, VirtualClock, WorkerId, WorkerRow, Write, Written, in_turn,
 };
+pub use saga_store::{Capability, OperatorState, OperatorStateStore, RunQuery, StateChange, StoredState};
 
 /// The audit records: who did what, when, why, from where, and with which result.
 ///
@@ -94,6 +97,8 @@ pub mod working {
 /// `Fresh::with_clock` out: then spans really pass, and the cases that turn the clock back are left out.
 #[cfg(feature = "conformance")]
 pub mod conformance {
+    #[doc(hidden)]
+    pub use saga_store_suite::MinimalStore;
     pub use saga_store_suite::{Bench, Case, Fresh, answers, run, run_part, suite};
 
     /// The usual requests, with as few words as possible: for the cases of the suite, and for what a store tests by itself.

@@ -1,7 +1,7 @@
 //! What a case works with: a store, its clock, and the usual requests with as few words as possible.
 
 pub(crate) use super::requests::{append, definition, entry, head_in, new_run, post, signal};
-use super::{Fresh, words};
+use super::{Fresh, format};
 use saga_model::decide::State;
 use saga_model::run::{RunId, Timestamp};
 use saga_store::{
@@ -56,7 +56,7 @@ impl Bench {
     }
 
     pub(crate) async fn commit(&self, writes: Vec<Write>) -> Answer<Vec<String>> {
-        Ok(self.store.commit(writes).await?.iter().map(words::written).collect())
+        Ok(self.store.commit(writes).await?.iter().map(format::written).collect())
     }
 
     /// One write, and what became of it.
@@ -125,7 +125,7 @@ impl Bench {
     /// A run's head in words.
     pub(crate) async fn head(&self, run: RunId) -> Answer<String> {
         let now = self.store.now().await?;
-        Ok(self.store.run(run).await?.map_or_else(|| "no run".to_owned(), |row| words::head(&row, now)))
+        Ok(self.store.run(run).await?.map_or_else(|| "no run".to_owned(), |row| format::head(&row, now)))
     }
 }
 

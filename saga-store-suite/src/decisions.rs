@@ -1,8 +1,8 @@
 //! Questions to people: opened, requested once, settled.
 
 use super::bench::{Bench, append, head_in, post};
+use super::format;
 use super::requests::question;
-use super::words;
 use saga_model::decide::State;
 use saga_model::run::RunId;
 use saga_store::{Append, InboxKind, InboxPost, Page, ReviewChange, ReviewRow, StoreError, Write};
@@ -59,7 +59,7 @@ async fn decide(bench: &Bench, run: RunId, review: u32) -> Result<String, StoreE
 
 async fn questions(bench: &Bench) -> Result<String, StoreError> {
     let rows = bench.store.reviews(false, Page::first(9)).await?;
-    Ok(rows.iter().map(words::review).collect::<Vec<_>>().join("; "))
+    Ok(rows.iter().map(format::review).collect::<Vec<_>>().join("; "))
 }
 
 async fn as_opened(bench: &Bench) -> Lines {

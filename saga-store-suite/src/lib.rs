@@ -2,7 +2,6 @@
 //!
 //! This crate is internal: its API can change in any release. Use `typed-sagas`, which re-exports the stable part.
 
-mod aside;
 mod batches;
 mod bench;
 pub mod blobs;
@@ -11,26 +10,31 @@ mod claims;
 mod creation;
 mod decisions;
 mod due;
-mod exact;
 mod fencing;
+mod format;
 mod inbox;
 mod leases;
 mod limits;
 mod lists;
+mod minimal_store;
 mod notices;
+mod operator_state;
 mod operators;
 pub mod outbox;
+mod pagination;
+mod quarantine;
 mod registers;
-mod relatives;
+mod related_writes;
 pub mod requests;
 mod retention;
+mod round_trips;
 mod schedules;
 mod tenants;
 mod time;
-mod words;
 mod workers;
 
 pub use bench::Bench;
+pub use minimal_store::MinimalStore;
 
 use saga_model::run::Timestamp;
 use saga_store::{ManualClock, OperatorStore, Store, StoreError};
@@ -89,7 +93,7 @@ pub struct Case {
     /// Whether it is about operators.
     pub asks_operators: bool,
     /// Whether a store has the optional part that the case is about.
-    applies: fn(&dyn Store) -> bool,
+    applies: fn(&Fresh) -> bool,
     play: for<'a> fn(&'a Bench) -> CaseFuture<'a>,
 }
 
@@ -136,28 +140,33 @@ pub fn suite() -> Vec<Case> {
         due::cases(),
         cancels::cases(),
         decisions::cases(),
-        aside::cases(),
+        quarantine::cases(),
         notices::cases(),
-        relatives::cases(),
+        related_writes::cases(),
         workers::cases(),
-        exact::cases(),
+        round_trips::cases(),
         limits::cases(),
         time::cases(),
         lists::cases(),
         batches::cases(),
         schedules::cases()
             .into_iter()
-            .map(|case| Case { applies: |store| store.schedules().is_some(), ..case })
+            .map(|case| Case { applies: |fresh| fresh.store.schedules().is_some(), ..case })
             .collect(),
         registers::cases()
             .into_iter()
-            .map(|case| Case { asks_operators: true, applies: |store| store.registers().is_some(), ..case })
+            .map(|case| Case { asks_operators: true, applies: |fresh| fresh.store.registers().is_some(), ..case })
             .collect(),
         retention::cases()
             .into_iter()
-            .map(|case| Case { asks_operators: true, applies: |store| store.deduplication().is_some(), ..case })
+            .map(|case| Case { asks_operators: true, applies: |fresh| fresh.store.deduplication().is_some(), ..case })
             .collect(),
         operators::cases().into_iter().map(|case| Case { asks_operators: true, ..case }).collect(),
+        pagination::cases(),
+        operator_state::cases()
+            .into_iter()
+            .map(|case| Case { asks_operators: true, applies: operator_state::applies, ..case })
+            .collect(),
     ]
     .concat()
 }
@@ -175,7 +184,7 @@ async fn answers_to<F: Future<Output = Fresh>>(
     for case in cases {
         let fresh = fresh().await;
         let has_operators = fresh.operators.is_some() || !case.asks_operators;
-        if has_operators && (case.applies)(&*fresh.store) && (fresh.clock.is_some() || !case.moves_clock) {
+        if has_operators && (case.applies)(&fresh) && (fresh.clock.is_some() || !case.moves_clock) {
             answers.push((case.name, case.answer(fresh).await));
         }
     }

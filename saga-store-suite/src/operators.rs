@@ -1,8 +1,8 @@
 //! Operators: what they do is written down in the same commit, and what they arrange does not get in the way of runs.
 
 use super::bench::{Bench, append, definition, head_in, new_run, post, worker_id};
+use super::format;
 use super::requests::question;
-use super::words;
 use saga_model::decide::State;
 use saga_model::journal::{Action, Reason};
 use saga_model::run::{RunId, Timestamp};
@@ -85,7 +85,7 @@ pub(crate) async fn act(bench: &Bench, change: Change, deed: AuditRecord) -> Res
     Ok(match bench.desk()?.act(change, deed).await? {
         Ok(Changed::Done { .. }) => "done".to_owned(),
         Ok(Changed::Purged(runs)) => format!("{} removed", runs.len()),
-        Err(refused) => words::refusal(&refused),
+        Err(refused) => format::refusal(&refused),
     })
 }
 

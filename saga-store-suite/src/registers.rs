@@ -1,9 +1,9 @@
 //! Registers, reminders, and reviews of runs that have ended. A store that has registers is asked about all three.
 
 use super::bench::Bench;
+use super::format;
 use super::operators::{act, deed};
 use super::requests::question;
-use super::words;
 use saga_model::journal::{Discrepancy, Reason};
 use saga_model::run::{CallNumber, RunId};
 use saga_store::{Change, Changed, ReviewChange, ReviewRow, StoreError};
@@ -57,7 +57,7 @@ async fn remove(bench: &Bench, runs: Vec<RunId>) -> Result<String, StoreError> {
     Ok(match bench.desk()?.remove(runs, deed("archive", None)).await? {
         Ok(Changed::Purged(runs)) => format!("removed {}", runs.len()),
         Ok(Changed::Done { .. }) => "done".to_owned(),
-        Err(refused) => words::refusal(&refused),
+        Err(refused) => format::refusal(&refused),
     })
 }
 

@@ -1,7 +1,7 @@
 //! Workers: who lives, what they can run, and what nobody can run.
 
 use super::bench::{Bench, append, definition, head_in, new_run, worker_id};
-use super::words;
+use super::format;
 use saga_model::decide::State;
 use saga_model::definition::Fingerprint;
 use saga_model::journal::Reason;
@@ -148,7 +148,7 @@ async fn missing(bench: &Bench) -> Lines {
     bench.pass(2).await;
     lines.extend([swept(bench, 9).await?, bench.head(run).await?]);
     let row = bench.store.reviews(true, Page::first(9)).await?.pop();
-    lines.extend(row.as_ref().map(words::review));
+    lines.extend(row.as_ref().map(format::review));
     lines.extend(row.as_ref().map(|row| row.last.message.clone()));
     lines.extend(row.map(|row| {
         let actions: Vec<&str> = row.actions.iter().map(|action| action.name()).collect();
@@ -201,7 +201,7 @@ async fn taken(bench: &Bench) -> Lines {
     lines.push(bench.claimed("w1").await?);
     lines.push(bench.write(Write::Append(append(run, 1))).await?);
     let rows = bench.store.reviews(false, Page::first(9)).await?;
-    lines.extend(rows.iter().map(words::review));
+    lines.extend(rows.iter().map(format::review));
     lines.push(swept(bench, 9).await?);
     Ok(lines)
 }

@@ -3,7 +3,7 @@
 //! Each record has a hash over its text and the hash of the record before it, so that a later change or removal is found. Knows no store: each
 //! store keeps the text exactly as it is made here.
 
-use super::error::Refused;
+use super::error::{Refused, StoreError};
 use saga_model::run::{RunId, Timestamp};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
@@ -138,6 +138,24 @@ impl AuditEntry {
     /// When the text is not an audit record.
     pub fn kept(text: String, hash: String) -> Result<AuditEntry, serde_json::Error> {
         Ok(AuditEntry { recorded: serde_json::from_str(&text)?, text, hash })
+    }
+
+    /// Decodes a row of the audit log, and checks its indexed columns against its text. They are the number, actor ID,
+    /// action, run and batch.
+    ///
+    /// # Errors
+    /// Returns [`StoreError::NotAStore`] if the row is damaged.
+    pub fn from_row(
+        text: String,
+        hash: String,
+        columns: (u64, &str, &str, Option<RunId>, Option<Uuid>),
+    ) -> Result<AuditEntry, StoreError> {
+        let cause = match AuditEntry::kept(text, hash) {
+            Ok(entry) if entry.is_found_by(columns) => return Ok(entry),
+            Ok(entry) => format!("what stands beside entry {} is not what it says", entry.recorded.number),
+            Err(error) => error.to_string(),
+        };
+        Err(StoreError::NotAStore(format!("the audit records are damaged: {cause}")))
     }
 
     /// The answer that was given then, for a repeated request.

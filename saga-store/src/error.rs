@@ -175,6 +175,9 @@ pub enum Refused {
         /// The limit in bytes.
         limit: usize,
     },
+    /// The stored state of an operator action is not the one that the caller had read.
+    #[error("another operator has changed this in the meantime: reload it and try again")]
+    StateChanged,
     /// The store refuses this write for another reason. Repeating the same write does not help.
     #[error("the store refuses the write: {0}")]
     Rejected(String),

@@ -1,23 +1,15 @@
 //! Conditions on labels, as ranges of terms in a store's index.
-//!
-//! They travel in [`RunFilter::reference`], because a new field would break programs that write out a whole filter. A store that does not know them finds
-//! no run, and never too many.
 
-use super::rows::RunFilter;
 use saga_model::journal::LabelValue;
 use saga_model::run::Timestamp;
 use std::ops::Bound;
 use std::str::FromStr;
 
-/// Stands before each condition, and between the terms of one. No term has a control character.
-const CONDITION: char = '\u{1e}';
-const TERM: char = '\u{1f}';
-
 /// A condition on one label. A saga's labels make them, as in `order::customer().is("C-17")`. People write them as `customer=C-17` or `cents>=1000`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct LabelFilter {
     /// The first and the last term of each range that fits.
-    ranges: Vec<(String, String)>,
+    pub(crate) ranges: Vec<(String, String)>,
 }
 
 /// A text that is no condition on a label.
@@ -52,7 +44,7 @@ impl LabelFilter {
     }
 }
 
-/// An instant as the value of a label.
+/// Converts microseconds since the Unix epoch to a label value.
 pub fn time(micros: i128) -> LabelValue {
     LabelValue::Time(Timestamp(i64::try_from(micros.max(0)).unwrap_or(i64::MAX)))
 }
@@ -88,29 +80,4 @@ fn instant(text: &str) -> Option<Timestamp> {
     let time = time.strip_suffix('Z')?;
     let (seconds, fraction) = time.split_once('.').unwrap_or((time, ""));
     format!("{day}T{seconds}.{fraction:0<6}Z").parse().ok()
-}
-
-impl RunFilter {
-    /// The same filter, with one more condition on a label.
-    #[must_use]
-    pub fn label(mut self, label: LabelFilter) -> RunFilter {
-        let terms: Vec<String> = label.ranges.into_iter().flat_map(<[String; 2]>::from).collect();
-        self.reference.get_or_insert_default().extend([CONDITION.to_string(), terms.join(&TERM.to_string())]);
-        self
-    }
-
-    /// For stores: the filter without its conditions on labels, and those. A run has to fit all of them.
-    pub fn labels_apart(&self) -> (RunFilter, Vec<LabelFilter>) {
-        let Some((reference, labels)) = self.reference.as_deref().and_then(|text| text.split_once(CONDITION)) else {
-            return (self.clone(), Vec::new());
-        };
-        let read = |condition: &str| {
-            let terms: Vec<&str> = condition.split(TERM).collect();
-            LabelFilter {
-                ranges: terms.as_chunks().0.iter().map(|&[first, last]| (first.to_owned(), last.to_owned())).collect(),
-            }
-        };
-        let reference = (!reference.is_empty()).then(|| reference.to_owned());
-        (RunFilter { reference, ..self.clone() }, labels.split(CONDITION).map(read).collect())
-    }
 }

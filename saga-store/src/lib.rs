@@ -1,58 +1,62 @@
 //! The storage layer of typed-sagas: the store traits, the storage rules and the memory store.
 //!
 //! This crate is internal: its API can change in any release. Use `typed-sagas`, which re-exports the stable part.
-#![allow(missing_docs, reason = "items that only other internal crates use")]
 
-mod after;
 pub mod audit;
+pub mod backend;
+pub mod blobs;
+mod capability;
 mod clock;
+mod clock_jumps;
 mod deduplication;
 mod error;
-mod exported;
+mod export;
 mod fairness;
 #[doc(hidden)]
 pub mod group_commit;
-mod kinds;
+mod item_kind;
 pub mod labels;
+mod legacy;
 pub mod limits;
 mod memory;
-mod news;
+mod operator_state;
 mod operators;
-mod pace;
+pub mod outbox;
+mod pagination;
 mod registers;
 mod rows;
 pub mod rules;
+mod run_query;
 mod schedules;
-mod walk;
+mod updates;
 pub mod working;
 mod writes;
 
-pub mod blobs;
-pub mod outbox;
-
-pub use after::after;
 pub use audit::Changed;
+pub use capability::Capability;
 pub use clock::{Clock, ManualClock, SystemClock, VirtualClock};
+pub use clock_jumps::Pace;
 pub use deduplication::DeduplicationStore;
 pub use error::{Refused, StoreError};
-pub use exported::ExportedRun;
+pub use export::ExportedRun;
 pub use fairness::{TenantLimits, in_turn};
 pub use labels::{BadLabelFilter, LabelFilter};
-pub use memory::MemoryStore;
-pub use news::{Heard, Listener, RunUpdates};
+pub use memory::{MemoryBackend, MemoryStore};
+pub use operator_state::{OperatorState, StateChange, StoredState};
 pub use operators::{
-    BatchRow, Change, DescriptionRow, ListedReview, MessageAction, NewBatch, OperatorStore, PausedRow, ReviewFilter,
-    UndeliveredRow,
+    BatchRow, Change, DescriptionRow, ListedReview, MessageAction, NewBatch, OperatorStateStore, OperatorStore,
+    PausedRow, ReviewFilter, UndeliveredRow,
 };
-pub use pace::Pace;
+pub use pagination::after;
 pub use registers::RegisterStore;
 pub use rows::{
     ClaimFigures, Claimed, DefinitionRow, Health, InboxItem, Lease, Notice, Page, Proposal, Quarantined, ReviewRow,
     RunFilter, RunRow, StoredEntry, WorkerId, WorkerRow,
 };
+pub use run_query::{RunQuery, RunWalk};
 pub use saga_model::key::RunIdPattern;
 pub use schedules::{ScheduleRow, ScheduleStore, ScheduleWrite};
-pub use walk::RunWalk;
+pub use updates::{Heard, Listener, RunUpdates};
 pub use writes::{
     Append, Claim, Due, InboxKind, InboxPost, LeaseAction, NewEntry, NewRun, QuarantineDecision, QuarantineRequest,
     RelatedWrite, ReviewChange, Write, Written,
@@ -132,8 +136,7 @@ pub trait Store: Any + Send + Sync {
     /// - [`InboxPost::once`] holds over all turns that are in the store.
     fn begin_again(&self, append: Append, next: NewRun) -> StoreFuture<'_, Result<Written, Refused>> {
         drop((append, next));
-        let words = "this store cannot run endless sagas: it has to implement `Store::begin_again`";
-        Box::pin(std::future::ready(Ok(Err(Refused::Rejected(words.to_owned())))))
+        Box::pin(std::future::ready(Ok(Err(legacy::endless_sagas_unsupported()))))
     }
 
     /// Takes runs that are due and whose definition the worker has; raises their fences. Each tenant gets one in turn, its oldest due
@@ -211,6 +214,13 @@ pub trait Store: Any + Send + Sync {
 
     /// Runs, newest first, a page at a time. Rows that cannot be read are left out here and listed by [`Store::quarantined`].
     fn list(&self, filter: RunFilter, page: Page) -> StoreFuture<'_, Vec<RunRow>>;
+
+    /// Returns up to `limit` matching runs, newest first, starting after [`RunQuery::after`].
+    ///
+    /// The default finds that position by bisection over the pages of [`Store::list`].
+    fn query_runs(&self, query: RunQuery, limit: u32) -> StoreFuture<'_, Vec<RunRow>> {
+        Box::pin(legacy::query_runs(self, query, limit))
+    }
 
     /// Reviews, oldest first, a page at a time; only open ones if asked.
     fn reviews(&self, only_open: bool, page: Page) -> StoreFuture<'_, Vec<ReviewRow>>;
@@ -325,6 +335,20 @@ pub trait Store: Any + Send + Sync {
     /// cannot tell a different message under a used ID from a duplicate.
     fn deduplication(&self) -> Option<&dyn DeduplicationStore> {
         None
+    }
+
+    /// Returns whether the store has an optional capability. An engine asks for those that its sagas need when it starts.
+    ///
+    /// The default inspects the other methods, so it is correct for any store and any wrapper. To detect
+    /// [`Store::begin_again`], it calls that method for a run that does not exist.
+    fn supports(&self, capability: Capability) -> StoreFuture<'_, bool> {
+        Box::pin(legacy::supports(self, capability))
+    }
+
+    /// Returns the stores that this one combines, if it is a view of several shards.
+    #[doc(hidden)]
+    fn shards(&self) -> Vec<&dyn Store> {
+        Vec::new()
     }
 
     /// The live workers and what they can run.

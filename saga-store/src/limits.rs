@@ -64,6 +64,10 @@ pub fn check(write: &Write) -> Result<(), Refused> {
     }
 }
 
+/// Checks the names and sizes of a new run.
+///
+/// # Errors
+/// Returns [`Refused::TooLarge`] or [`Refused::BadText`].
 pub fn new(run: &NewRun) -> Result<(), Refused> {
     tenant(&run.tenant)?;
     name("a key", &run.key)?;
@@ -73,6 +77,10 @@ pub fn new(run: &NewRun) -> Result<(), Refused> {
     entries(&run.entries)
 }
 
+/// Checks the names and sizes of an inbox item.
+///
+/// # Errors
+/// Returns [`Refused::TooLarge`] or [`Refused::BadText`].
 pub fn post(post: &InboxPost) -> Result<(), Refused> {
     name("the sender", &post.by)?;
     size("the note", post.note.len(), LONGEST_NOTE)?;

@@ -3,9 +3,11 @@
 //! Decides that nothing is done without its entry in the record: both are one transaction. A store that only runs sagas need not have it.
 
 use super::audit::{AuditEntry, AuditFilter, AuditRecord, Changed};
+use super::limits::LONGEST_BATCH;
+use super::operator_state::{self, OperatorState, StateChange, StoredState};
 use super::rows::{Page, Proposal, ReviewRow, RunFilter};
 use super::writes::{InboxPost, NewRun, ReviewChange};
-use super::{DefinitionRow, Refused, Store, StoreFuture, rules};
+use super::{DefinitionRow, Refused, Store, StoreError, StoreFuture, rules};
 use saga_model::decide::State;
 use saga_model::journal::Reason;
 use saga_model::run::{RunId, Timestamp};
@@ -103,6 +105,60 @@ pub trait OperatorStore: Store {
     fn remove(&self, runs: Vec<RunId>, deed: AuditRecord) -> StoreFuture<'_, Result<Changed, Refused>> {
         drop(runs);
         refuse(self, Refused::Rejected("this store has to implement `OperatorStore::remove`".to_owned()), deed)
+    }
+
+    /// Returns the part of the store that keeps the state of operator actions, if it has one.
+    fn operator_state(&self) -> Option<&dyn OperatorStateStore> {
+        None
+    }
+}
+
+/// Stored state for operator actions, changed atomically with an audit record: see [`OperatorStore::operator_state`].
+///
+/// A new action needs no new table and no change to any backend. It declares an [`OperatorState`], reads it with `get`
+/// or `list`, and passes a [`StateChange`] to [`OperatorStateStore::act_with_state`].
+pub trait OperatorStateStore: Send + Sync {
+    /// Returns up to `limit` raw names and values, ordered by name and starting at `from`. Prefer `get` and `list`.
+    fn states_from(&self, from: &str, limit: u32) -> StoreFuture<'_, Vec<(String, String)>>;
+
+    /// Like [`OperatorStore::act`], and applies `state` in the same transaction. Either both take effect or neither
+    /// does. Refuses with [`Refused::StateChanged`] if the stored state is not the expected one.
+    fn act_with_state(
+        &self,
+        change: Change,
+        state: StateChange,
+        record: AuditRecord,
+    ) -> StoreFuture<'_, Result<Changed, Refused>>;
+}
+
+impl dyn OperatorStateStore + '_ {
+    /// Returns the state of type `T` with this ID.
+    ///
+    /// # Errors
+    /// Fails if the store does not respond, or the state cannot be deserialized.
+    pub async fn get<T: OperatorState>(&self, id: &str) -> Result<Option<StoredState<T>>, StoreError> {
+        let name = operator_state::register_name::<T>(id);
+        let found = self.states_from(&name, 1).await?.pop().filter(|(found, _)| *found == name);
+        found.and_then(StoredState::decode).transpose()
+    }
+
+    /// Returns all states of type `T`, ordered by ID.
+    ///
+    /// # Errors
+    /// Fails if the store does not respond, or a state cannot be deserialized.
+    pub async fn list<T: OperatorState>(&self) -> Result<Vec<StoredState<T>>, StoreError> {
+        let (mut states, mut from) = (Vec::new(), operator_state::register_name::<T>(""));
+        loop {
+            let (page, before) = (self.states_from(&from, LONGEST_BATCH).await?, states.len());
+            // IDs have no control characters, so no name lies between the last one and this.
+            from = page.last().map(|(last, _)| format!("{last} ")).unwrap_or_default();
+            for state in page.into_iter().filter_map(StoredState::decode) {
+                states.push(state?);
+            }
+            if states.len() - before < LONGEST_BATCH as usize {
+                return Ok(states);
+            }
+        }
     }
 }
 

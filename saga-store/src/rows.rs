@@ -19,6 +19,13 @@ pub struct DefinitionRow {
     pub fingerprint: Fingerprint,
 }
 
+impl DefinitionRow {
+    /// Returns the key by which definitions are listed and locked.
+    pub(crate) fn sort_key(&self) -> (&str, u32, u64) {
+        (&self.saga, self.version, self.fingerprint.0)
+    }
+}
+
 /// The summary of a run.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct RunRow {
@@ -262,8 +269,8 @@ pub struct RunFilter {
     pub text: Option<String>,
     /// Only with an open review for this reason.
     pub reason: Option<Reason>,
-    /// Only with a review, open or settled, whose last error has this reference of the other side. [`RunFilter::label`] keeps its conditions behind this
-    /// text, so set it first.
+    /// Only with a review, open or settled, whose last error has this reference from the remote service. Set it before
+    /// calling [`RunFilter::label`], which appends to it. [`RunQuery`](crate::RunQuery) has no such restriction.
     pub reference: Option<String>,
     /// Only created at this instant or later.
     pub created_from: Option<Timestamp>,

@@ -36,6 +36,7 @@ impl<'a> Cleaner<'a> {
         Cleaner { place, runs, caller, records: BTreeMap::new() }
     }
 
+    /// Removes the pieces of this store's deleted runs, unless they are younger than `grace`.
     pub async fn clean(&mut self, grace: Duration) -> Result<(), StoreError> {
         let now = self.runs.now().await?;
         // Listed before the records are read: a record is written before its run's first piece.

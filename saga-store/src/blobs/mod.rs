@@ -88,10 +88,18 @@ impl Blobs {
     /// Releases up to 0.1.1 did not mark pieces with their store. This function removes such pieces if `runs` has the
     /// oldest run in the blob store, or a run whose pieces were unmarked too.
     ///
+    /// Pass the view of all shards to clean up after each of them.
+    ///
     /// # Errors
-    /// When one of the two stores does not answer.
+    /// Fails if one of the two stores does not respond.
     pub async fn clean(&self, runs: &dyn Store, grace: Duration) -> Result<(), StoreError> {
-        Cleaner::new(&*self.store, runs, Caller::Program).clean(grace).await
+        Cleaner::new(&*self.store, runs, Caller::Program).clean(grace).await?;
+        // Only a shard has the records that prove which marked pieces are its own. It needs a worker's stricter
+        // evidence, because it cannot see the runs of the other shards.
+        for shard in runs.shards() {
+            self.cleaner(shard).clean(grace).await?;
+        }
+        Ok(())
     }
 
     /// Removes the pieces of **all** runs that are not in `runs`, whichever store wrote them, unless they are younger

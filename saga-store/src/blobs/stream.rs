@@ -65,6 +65,7 @@ impl fmt::Debug for BlobAccess {
 }
 
 impl BlobAccess {
+    /// Creates the access for one run, which owns everything written through it.
     pub fn new(blobs: Blobs, codec: Option<Arc<dyn PayloadCodec>>, run: RunId) -> BlobAccess {
         let (marked, failure, outage) = Default::default();
         BlobAccess { blobs, codec, run, in_transaction: false, marked, failure, outage }
@@ -80,6 +81,7 @@ impl BlobAccess {
         self.outage.get().cloned().map_or(Ok(&*self.blobs.store), Err)
     }
 
+    /// Sets whether the caller is a transactional step, which must not write to its store on another connection.
     pub fn in_transaction(self, in_transaction: bool) -> BlobAccess {
         BlobAccess { in_transaction, ..self }
     }

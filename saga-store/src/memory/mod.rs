@@ -1,44 +1,30 @@
-//! The memory store: the same answers as every other store, for tests and simulations. It keeps nothing after the process.
-//!
-//! Decides how runs lie in memory. Everything that it answers follows from [`super::rules`], as in the stores with a database.
+//! The in-memory backend and store, for tests and simulations.
 
-mod deduplication;
-mod notices;
-mod operators;
-mod read;
-mod registers;
-mod retention;
-mod schedules;
-pub(super) mod state;
-mod turns;
-mod work;
-mod write;
+mod claims;
+mod mutations;
+mod queries;
 
-use super::audit::{AuditEntry, AuditFilter, AuditRecord, Changed};
-use super::clock::{Clock, SystemClock};
-use super::operators::{BatchRow, Change, DescriptionRow, ListedReview, OperatorStore, PausedRow, ReviewFilter};
-use super::rows::WorkerId;
-use super::rows::{
-    ClaimFigures, Claimed, DefinitionRow, Health, InboxItem, Lease, Notice, Page, Quarantined, ReviewRow, RunFilter,
-    RunRow, StoredEntry, WorkerRow,
+use crate::audit::AuditEntry;
+use crate::backend::{
+    Assignment, Backend, Job, JobOutput, Kernel, Load, Mutation, Operation, Outcome, Query, Rows, Transaction, execute,
+    run_blocking,
 };
-use super::writes::{Append, Claim, NewRun, QuarantineRequest, Write, Written};
-use super::{Pace, Refused, RunUpdates, ScheduleStore, Store, StoreError, StoreFuture};
-use saga_model::decide::State;
+use crate::working::Changes;
+use crate::working::table::RunTable;
+use crate::{
+    BatchRow, Claim, Claimed, Clock, DefinitionRow, Lease, Pace, PausedRow, Refused, RunUpdates, ScheduleRow,
+    StoreError, StoreFuture, SystemClock, WorkerId, WorkerRow,
+};
 use saga_model::run::{RunId, Timestamp};
-use state::Runs;
+use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
-use uuid::Uuid;
 
-/// A store in memory. Clones share what they hold.
+/// A store in memory. Clones share their data.
 #[derive(Debug, Clone)]
-pub struct MemoryStore {
-    runs: Arc<Mutex<Runs>>,
-    clock: Arc<dyn Clock>,
-    pace: Arc<Pace>,
-    news: RunUpdates,
-}
+pub struct MemoryStore(Kernel<MemoryBackend>);
+
+crate::impl_store!(MemoryStore, 0);
 
 impl Default for MemoryStore {
     fn default() -> Self {
@@ -47,223 +33,145 @@ impl Default for MemoryStore {
 }
 
 impl MemoryStore {
-    /// An empty store with the machine's clock.
+    /// Creates an empty store that uses the system clock.
     pub fn new() -> MemoryStore {
         MemoryStore::with_clock(SystemClock)
     }
 
-    /// An empty store with another clock.
+    /// Creates an empty store that uses this clock.
     pub fn with_clock(clock: impl Clock) -> MemoryStore {
-        MemoryStore { runs: Arc::default(), clock: Arc::new(clock), pace: Arc::default(), news: RunUpdates::default() }
+        MemoryStore(Kernel::new(MemoryBackend::new(clock)))
     }
 
-    /// A store that holds the same, shares nothing with this one, and has another clock: for whoever looks at every way in which
-    /// things can go on.
+    /// Returns an independent copy with another clock, for model checkers that explore every continuation.
     pub fn fork(&self, clock: impl Clock) -> MemoryStore {
-        let runs = self.runs.lock().unwrap_or_else(PoisonError::into_inner).clone();
-        MemoryStore {
-            runs: Arc::new(Mutex::new(runs)),
-            clock: Arc::new(clock),
-            pace: Arc::default(),
-            news: RunUpdates::default(),
-        }
-    }
-
-    /// Does `work` alone, at one instant; the answer is ready at once.
-    fn with<T: Send + 'static>(&self, work: impl FnOnce(&mut Runs, Timestamp) -> T) -> StoreFuture<'_, T> {
-        let mut runs = self.runs.lock().unwrap_or_else(PoisonError::into_inner);
-        let answer: Result<T, StoreError> = Ok(work(&mut runs, self.clock.reading()));
-        Box::pin(std::future::ready(answer))
+        let tables = self.0.backend().tables.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        MemoryStore(Kernel::new(MemoryBackend { tables: Arc::new(Mutex::new(tables)), ..MemoryBackend::new(clock) }))
     }
 }
 
-impl Store for MemoryStore {
+/// The backend of [`MemoryStore`], and the smallest example of a [`Backend`]. One mutex stands in for all locks.
+#[derive(Debug, Clone)]
+pub struct MemoryBackend {
+    tables: Arc<Mutex<Tables>>,
+    clock: Arc<dyn Clock>,
+    pace: Arc<Pace>,
+    updates: RunUpdates,
+}
+
+#[derive(Debug, Clone, Default)]
+struct Tables {
+    runs: RunTable,
+    /// Each worker, and whether it has left.
+    workers: BTreeMap<String, (WorkerRow, bool)>,
+    descriptions: BTreeMap<(String, u32, u64), (DefinitionRow, String)>,
+    assignments: BTreeMap<(RunId, u32), Assignment>,
+    audit: Vec<AuditEntry>,
+    pauses: BTreeMap<(String, u32), PausedRow>,
+    batches: Vec<BatchRow>,
+    schedules: BTreeMap<String, ScheduleRow>,
+    registers: BTreeMap<String, String>,
+}
+
+fn description_key(definition: &DefinitionRow) -> (String, u32, u64) {
+    (definition.saga.clone(), definition.version, definition.fingerprint.0)
+}
+
+/// Exclusive access to the tables at one instant. Writes cannot fail, so it needs no rollback.
+struct Tx<'a> {
+    tables: &'a mut Tables,
+    now: Timestamp,
+}
+
+impl MemoryBackend {
+    /// Creates an empty backend that uses this clock.
+    pub fn new(clock: impl Clock) -> MemoryBackend {
+        let (tables, pace, updates) = Default::default();
+        MemoryBackend { tables, clock: Arc::new(clock), pace, updates }
+    }
+
+    /// Runs `work` immediately, and returns a future that is ready.
+    fn with<T: Send + 'static>(&self, work: impl FnOnce(&mut Tx<'_>) -> Result<T, StoreError>) -> StoreFuture<'_, T> {
+        let tables = &mut self.tables.lock().unwrap_or_else(PoisonError::into_inner);
+        Box::pin(std::future::ready(work(&mut Tx { tables, now: self.clock.reading() })))
+    }
+}
+
+impl Backend for MemoryBackend {
     fn now(&self) -> StoreFuture<'_, Timestamp> {
-        self.with(|_, now| now)
+        self.with(|tx| Ok(tx.now))
     }
 
-    fn commit(&self, writes: Vec<Write>) -> StoreFuture<'_, Vec<Result<Written, Refused>>> {
-        let news = RunUpdates::among(&writes);
-        let written = self.with(|runs, now| writes.into_iter().map(|write| runs.write(write, now)).collect());
-        self.news.tell(&news);
-        written
-    }
-
-    fn news(&self) -> Option<RunUpdates> {
-        Some(self.news.clone())
-    }
-
-    fn begin_again(&self, append: Append, next: NewRun) -> StoreFuture<'_, Result<Written, Refused>> {
-        let ended = append.run;
-        let written = self.with(|runs, now| runs.begin_again(append, next, now));
-        self.news.tell(&[ended]);
-        written
-    }
-
-    fn claim(&self, claim: Claim) -> StoreFuture<'_, Vec<Claimed>> {
-        self.with(|runs, now| runs.claim(&claim, now, self.pace.judged(now, self.clock.steady(), claim.lease)))
-    }
-
-    fn renew(&self, worker: &WorkerId, lease: Duration) -> StoreFuture<'_, Vec<Lease>> {
-        self.with(|runs, now| runs.renew(worker, now.plus(lease)))
-    }
-
-    fn journal(&self, run: RunId, after: u64, limit: u32) -> StoreFuture<'_, Vec<StoredEntry>> {
-        self.with(|runs, _| runs.journal(run, after, limit))
-    }
-
-    fn journals(&self, runs: Vec<RunId>, limit: u32) -> StoreFuture<'_, Vec<Vec<StoredEntry>>> {
-        self.with(|held, _| runs.into_iter().map(|run| held.journal(run, 0, limit)).collect())
-    }
-
-    fn inbox(&self, run: RunId, after: u64, limit: u32) -> StoreFuture<'_, Vec<InboxItem>> {
-        self.with(|runs, _| runs.inbox(run, after, limit))
-    }
-
-    fn run(&self, run: RunId) -> StoreFuture<'_, Option<RunRow>> {
-        self.with(|runs, _| runs.row(run))
-    }
-
-    fn runs_matching(&self, pattern: super::RunIdPattern) -> StoreFuture<'_, Vec<RunId>> {
-        self.with(|runs, _| runs.ids.range(pattern.range()).copied().filter(|run| pattern.matches(*run)).collect())
-    }
-
-    fn find(&self, tenant: &str, key: &str) -> StoreFuture<'_, Option<RunRow>> {
-        self.with(|runs, _| runs.find(tenant, key))
-    }
-
-    fn list(&self, filter: RunFilter, page: Page) -> StoreFuture<'_, Vec<RunRow>> {
-        self.with(|runs, _| runs.list(&filter, page))
-    }
-
-    fn reviews(&self, only_open: bool, page: Page) -> StoreFuture<'_, Vec<ReviewRow>> {
-        self.with(|runs, _| runs.reviews(only_open, page))
-    }
-
-    fn ended_reviews(&self, reviews: Vec<(RunId, u32, Timestamp)>) -> StoreFuture<'_, Vec<(RunId, u32, Timestamp)>> {
-        self.with(|runs, _| {
-            let has_ended = |(run, review, opened): &(RunId, u32, Timestamp)| {
-                runs.open_review(*run, *review).is_none_or(|row| row.opened != *opened)
+    fn query(&self, query: Query) -> StoreFuture<'_, Rows> {
+        self.with(|tx| {
+            let now = match query {
+                Query::Orphans { grace, .. } => self.pace.judged(tx.now, self.clock.steady(), grace),
+                _ => tx.now,
             };
-            reviews.into_iter().filter(has_ended).collect()
+            Ok(tx.tables.query(&query, now))
         })
     }
 
-    fn notices(&self, wait: Duration, limit: u32) -> StoreFuture<'_, Vec<Notice>> {
-        self.with(|runs, now| runs.notices(wait, limit, now))
+    fn apply(&self, mutation: Mutation) -> StoreFuture<'_, bool> {
+        self.with(|tx| Ok(tx.tables.apply(mutation, tx.now)))
     }
 
-    fn notified(&self, notice: &Notice) -> StoreFuture<'_, ()> {
-        self.with(|runs, _| runs.notified(notice, None))
+    fn transact(&self, job: Job) -> StoreFuture<'_, Result<JobOutput, Refused>> {
+        self.with(|tx| run_blocking(job.run(tx)).map(Ok))
     }
 
-    fn remind(&self, notice: &Notice, at: Timestamp) -> StoreFuture<'_, ()> {
-        self.with(|runs, _| runs.notified(notice, Some(at)))
+    fn claim(&self, claim: Claim) -> StoreFuture<'_, Vec<Claimed>> {
+        self.with(|tx| tx.tables.claim(&claim, tx.now, self.pace.judged(tx.now, self.clock.steady(), claim.lease)))
     }
 
-    fn registers(&self) -> Option<&dyn super::RegisterStore> {
-        Some(self)
+    fn renew(&self, worker: &WorkerId, lease: Duration) -> StoreFuture<'_, Vec<Lease>> {
+        self.with(|tx| Ok(tx.tables.renew(worker, tx.now.plus(lease))))
     }
 
-    fn deduplication(&self) -> Option<&dyn super::DeduplicationStore> {
-        Some(self)
+    fn commit(&self, operations: Vec<Operation>) -> StoreFuture<'_, Vec<Result<Outcome, Refused>>> {
+        self.with(|tx| {
+            let mut results = Vec::with_capacity(operations.len());
+            for operation in operations {
+                match operation.into_self_contained_write() {
+                    // The fast path: the table is a working set that is always fully loaded.
+                    Ok(write) => results.push(tx.tables.runs.write(write, tx.now).map(Outcome::Written)),
+                    Err(operation) => results.extend(run_blocking(execute(tx, &[operation]))?),
+                }
+            }
+            Ok(results)
+        })
     }
 
-    fn quarantine(&self, aside: QuarantineRequest, retry_in: Duration) -> StoreFuture<'_, Result<(), Refused>> {
-        self.with(|runs, now| runs.quarantine(&aside, retry_in, now))
+    fn updates(&self) -> Option<RunUpdates> {
+        Some(self.updates.clone())
     }
 
-    fn sweep(&self, grace: Duration, limit: u32) -> StoreFuture<'_, Vec<RunId>> {
-        self.with(|runs, now| runs.sweep(grace, limit, self.pace.judged(now, self.clock.steady(), grace)))
-    }
-
-    fn quarantined(&self, page: Page) -> StoreFuture<'_, Vec<Quarantined>> {
-        self.with(|runs, _| runs.quarantined(page))
-    }
-
-    fn enroll(&self, worker: &WorkerId, definitions: Vec<DefinitionRow>, lease: Duration) -> StoreFuture<'_, Vec<u64>> {
-        self.with(|runs, now| runs.enroll(worker, definitions, now.plus(lease), now))
-    }
-
-    fn report(&self, worker: &WorkerId, claims: ClaimFigures) -> StoreFuture<'_, ()> {
-        self.with(|runs, _| runs.report(worker, claims))
-    }
-
-    fn describe(&self, machines: Vec<(DefinitionRow, String)>) -> StoreFuture<'_, ()> {
-        self.with(|runs, _| runs.describe(machines))
-    }
-
-    fn described(&self, definition: &DefinitionRow) -> StoreFuture<'_, Option<String>> {
-        self.with(|runs, _| runs.described(definition))
-    }
-
-    fn paused(&self) -> StoreFuture<'_, Vec<PausedRow>> {
-        self.with(|runs, _| runs.paused())
-    }
-
-    fn leave(&self, worker: &WorkerId) -> StoreFuture<'_, ()> {
-        self.with(|runs, now| runs.leave(worker, now))
-    }
-
-    fn schedules(&self) -> Option<&dyn ScheduleStore> {
-        Some(self)
-    }
-
-    fn workers(&self) -> StoreFuture<'_, Vec<WorkerRow>> {
-        self.with(|runs, now| runs.live(now))
-    }
-
-    fn health(&self) -> StoreFuture<'_, Health> {
-        self.with(|runs, now| runs.health(now))
+    fn publish(&self, runs: &[RunId]) {
+        self.updates.tell(runs);
     }
 }
 
-impl OperatorStore for MemoryStore {
-    fn change_review(
-        &self,
-        run: RunId,
-        change: super::ReviewChange,
-        deed: AuditRecord,
-    ) -> StoreFuture<'_, Result<Changed, Refused>> {
-        let changed = self.with(|runs, now| runs.act_on_review(run, change, deed, now));
-        Box::pin(async { changed.await? })
+impl Transaction for Tx<'_> {
+    type Error = StoreError;
+
+    async fn now(&mut self) -> Result<Timestamp, StoreError> {
+        Ok(self.now)
     }
 
-    fn removable(&self, named: Vec<RunId>) -> StoreFuture<'_, Vec<RunId>> {
-        self.with(|runs, _| runs.removable(named))
+    async fn load(&mut self, load: &Load) -> Result<Rows, StoreError> {
+        Ok(self.tables.load(load, self.now))
     }
 
-    fn remove(&self, named: Vec<RunId>, deed: AuditRecord) -> StoreFuture<'_, Result<Changed, Refused>> {
-        let removed = self.with(|runs, now| runs.recorded(deed, None, now, |runs, _| Ok(runs.remove(named, u32::MAX))));
-        Box::pin(async { removed.await? })
+    async fn query(&mut self, query: &Query) -> Result<Rows, StoreError> {
+        Ok(self.tables.query(query, self.now))
     }
 
-    fn act(&self, change: Change, deed: AuditRecord) -> StoreFuture<'_, Result<Changed, Refused>> {
-        let acted = self.with(|runs, now| runs.act(change, deed, now));
-        Box::pin(async move { acted.await? })
+    async fn store(&mut self, changes: Changes) -> Result<(), StoreError> {
+        self.tables.store(changes);
+        Ok(())
     }
 
-    fn audit(&self, filter: AuditFilter, after: u64, limit: u32) -> StoreFuture<'_, Vec<AuditEntry>> {
-        self.with(|runs, _| runs.audit(&filter, after, limit))
-    }
-
-    fn count(&self, filter: RunFilter) -> StoreFuture<'_, Vec<(State, u64)>> {
-        self.with(|runs, _| runs.count(&filter))
-    }
-
-    fn questions(&self, filter: ReviewFilter, page: Page) -> StoreFuture<'_, Vec<ListedReview>> {
-        self.with(|runs, _| runs.questions(&filter, page))
-    }
-
-    fn machines(&self) -> StoreFuture<'_, Vec<DescriptionRow>> {
-        self.with(|runs, _| runs.machines())
-    }
-
-    fn batches(&self, page: Page) -> StoreFuture<'_, Vec<BatchRow>> {
-        self.with(|runs, _| runs.batches(page))
-    }
-
-    fn batch(&self, batch: Uuid) -> StoreFuture<'_, Option<BatchRow>> {
-        self.with(|runs, _| runs.batch(batch))
+    async fn apply(&mut self, mutation: &Mutation) -> Result<bool, StoreError> {
+        Ok(self.tables.apply(mutation.clone(), self.now))
     }
 }

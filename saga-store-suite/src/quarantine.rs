@@ -1,7 +1,7 @@
 //! Runs that are set aside: they are seen, they stop nobody, and they come back.
 
 use super::bench::{Bench, append, entry, head_in, post, signal};
-use super::words;
+use super::format;
 use saga_model::decide::State;
 use saga_model::journal::Reason;
 use saga_model::run::{RunId, Timestamp};
@@ -69,7 +69,7 @@ async fn set_aside(
 ) -> Result<String, StoreError> {
     let aside = QuarantineRequest { run, fence, reason, cause: cause.to_owned() };
     let outcome = bench.store.quarantine(aside, bench.ticks(10)).await?;
-    Ok(outcome.map_or_else(|refused| words::refusal(&refused), |()| "set aside".to_owned()))
+    Ok(outcome.map_or_else(|refused| format::refusal(&refused), |()| "set aside".to_owned()))
 }
 
 async fn broken(bench: &Bench, run: RunId) -> Result<String, StoreError> {
@@ -78,7 +78,7 @@ async fn broken(bench: &Bench, run: RunId) -> Result<String, StoreError> {
 
 async fn questions(bench: &Bench) -> Result<String, StoreError> {
     let rows = bench.store.reviews(false, Page::first(9)).await?;
-    Ok(rows.iter().map(words::review).collect::<Vec<_>>().join("; "))
+    Ok(rows.iter().map(format::review).collect::<Vec<_>>().join("; "))
 }
 
 async fn comes_back(bench: &Bench) -> Lines {

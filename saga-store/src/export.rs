@@ -2,7 +2,8 @@
 //!
 //! Decides that format, whose version is the field `format`. Entries stand as the store has them, so encoded payloads stay encoded.
 
-use super::{DefinitionRow, InboxItem, ReviewRow, RunRow, StoredEntry};
+use super::working::{Changes, LoadedRun};
+use super::{DefinitionRow, InboxItem, ReviewRow, RunRow, StoredEntry, rules};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
 use saga_model::decide::State;
@@ -139,6 +140,31 @@ impl ExportedRun {
         machine: Option<String>,
     ) -> ExportedRun {
         ExportedRun { row, journal, reviews, unread, machine }
+    }
+
+    /// Returns whether this is a later copy of a run than one with this journal length and these numbers of opened and
+    /// settled reviews. Reviews can change after the journal has ended.
+    #[doc(hidden)]
+    pub fn is_newer_than(&self, length: u64, opened: u64, settled: u64) -> bool {
+        let reviews: u64 = self.reviews.iter().map(|review| 1 + u64::from(review.settled.is_some())).sum();
+        (self.row.length, reviews) > (length, opened + settled)
+    }
+
+    /// Returns the rows, apart from the inbox, that show this run in a store for viewing only. No worker can claim the
+    /// run, and its open reviews offer no action. Archives can repeat a key, because purging a run frees its key.
+    #[doc(hidden)]
+    pub fn for_viewing(&self, input_digest: &str, is_key_taken: bool) -> Changes {
+        let RunRow { run, key, .. } = &self.row;
+        let key = if is_key_taken { rules::retired_key(key, *run) } else { key.clone() };
+        let row = RunRow { key, fence: 0, worker: None, due: None, claims: 0, quarantined: None, ..self.row.clone() };
+        let mut reviews = self.reviews.clone();
+        reviews.iter_mut().filter(|review| review.settled.is_none()).for_each(|review| review.actions.clear());
+        Changes {
+            created: vec![LoadedRun { row, input_digest: input_digest.to_owned(), cancel: None, aside: None }],
+            entries: self.journal.iter().map(|entry| (*run, entry.clone())).collect(),
+            reviews: reviews.into_iter().map(|review| (review, None)).collect(),
+            ..Changes::default()
+        }
     }
 
     /// Whether the journal names data of this run in a blob store, which an export does not have. A `Blob` within an encoded payload is not seen:

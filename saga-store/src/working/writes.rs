@@ -1,17 +1,19 @@
-//! Decides what a write changes, for the memory store and for the working sets of the databases. Each write is accepted whole, or refused without a trace.
+//! The effect of each write on a table of runs. A write is accepted as a whole, or refused without any change.
 
-use super::super::kinds::ItemKind;
-use super::super::rules::{self, Ownership};
-use super::super::writes::{
-    Append, InboxKind, InboxPost, LeaseAction, NewRun, QuarantineDecision, RelatedWrite, ReviewChange, Write, Written,
+use super::LoadedRun;
+use super::table::{Item, RunRecord, RunTable};
+use crate::item_kind::ItemKind;
+use crate::rules::{self, Ownership};
+use crate::{
+    Append, Due, InboxItem, InboxKind, InboxPost, LeaseAction, NewRun, QuarantineDecision, QuarantineRequest, Refused,
+    RelatedWrite, ReviewChange, ReviewRow, RunRow, Write, Written, limits,
 };
-use super::super::{Due, InboxItem, Refused, ReviewRow, RunRow, limits};
-use super::state::{Held, Item, Runs};
 use saga_model::decide::RunSummary;
-use saga_model::journal::side;
+use saga_model::journal::{Reason, side};
 use saga_model::run::{RunId, Timestamp};
+use std::time::Duration;
 
-impl Runs {
+impl RunTable {
     pub(crate) fn write(&mut self, write: Write, now: Timestamp) -> Result<Written, Refused> {
         limits::check(&write)?;
         match write {
@@ -22,16 +24,16 @@ impl Runs {
     }
 
     fn create(&mut self, new: NewRun, now: Timestamp) -> Result<Written, Refused> {
-        let which = (new.tenant.clone(), new.key.clone());
-        if let Some(there) = self.keys.get(&which).and_then(|run| self.runs.get(run)) {
-            let theirs = &there.row.definition;
+        if let Some(existing) = self.keys.get(&(new.tenant.clone(), new.key.clone())).and_then(|run| self.runs.get(run))
+        {
+            let definition = &existing.row.definition;
             rules::same_run(
                 &new.key,
-                there.row.run,
-                (&theirs.saga, theirs.version, &there.input_digest),
+                existing.row.run,
+                (&definition.saga, definition.version, &existing.input_digest),
                 (&new.definition.saga, new.definition.version, &new.input_digest),
             )?;
-            return Ok(Written::Existing(Box::new(there.read())));
+            return Ok(Written::Existing(Box::new(existing.summary())));
         }
         if self.runs.contains_key(&new.run) {
             return Err(rules::identity_taken(new.run));
@@ -60,36 +62,24 @@ impl Runs {
             inbox_last: 0,
             unconsumed_signals: 0,
             fence,
-            worker: None,
-            due: None,
+            worker,
+            due,
             claims: u32::try_from(fence).unwrap_or(1),
             quarantined: None,
             created: at,
             updated: at,
         };
-        let mut held = Held {
-            row,
-            input_digest: new.input_digest,
-            journal: Vec::new(),
-            inbox: Vec::new(),
-            cancel: None,
-            aside: None,
-            reach: 0,
-        };
-        held.set_summary(new.head);
-        held.push(new.entries, at);
-        self.keys.insert(which, run);
-        self.created.insert((at, run));
-        self.ids.insert(run);
-        self.runs.insert(run, held);
-        self.hand(run, worker, due);
+        let mut record = RunRecord::new(LoadedRun { row, input_digest: new.input_digest, cancel: None, aside: None });
+        record.set_summary(new.head);
+        record.push(new.entries, at);
+        self.insert(record);
         Ok(Written::Created { at })
     }
 
     fn append(&mut self, append: Append, now: Timestamp) -> Result<Written, Refused> {
         let run = append.run;
-        let held = self.runs.get(&run).ok_or(Refused::NoSuchRun(run))?;
-        held.standing().append(&append)?;
+        let record = self.runs.get(&run).ok_or(Refused::NoSuchRun(run))?;
+        record.standing().append(&append)?;
         for change in &append.reviews {
             if let ReviewChange::Open(review) = change {
                 rules::open_review(run, review.review, self.reviews.contains_key(&(run, review.review)))?;
@@ -103,31 +93,31 @@ impl Runs {
                 return Err(rules::child_taken(child.run, &child.key));
             }
         }
-        let held = self.runs.get_mut(&run).ok_or(Refused::NoSuchRun(run))?;
-        let at = rules::stamp(now, held.row.updated);
+        let record = self.runs.get_mut(&run).ok_or(Refused::NoSuchRun(run))?;
+        let at = rules::stamp(now, record.row.updated);
         if !append.entries.is_empty() {
-            held.row.updated = at;
+            record.row.updated = at;
         }
-        held.row.claims = 0;
+        record.row.claims = 0;
         let progress = rules::is_progress(&append);
-        held.push(append.entries, at);
-        for item in &mut held.inbox {
+        record.push(append.entries, at);
+        for item in &mut record.inbox {
             if item.taken.is_none() && append.inbox_taken.contains(&item.stored.number) {
                 item.taken = Some(at);
             }
         }
-        let wanted = held.inbox.iter().any(|item| {
+        let wanted = record.inbox.iter().any(|item| {
             item.taken.is_none() && rules::wants(item.kind.is_message(), item.stored.number, append.inbox_seen)
         });
         let ownership = rules::ownership(append.head.state, append.then, now, wanted);
-        held.set_summary(append.head);
-        let saga = held.row.definition.saga.clone();
-        let repaired = progress && held.row.quarantined.take().is_some();
+        record.set_summary(append.head);
+        let saga = record.row.definition.saga.clone();
+        let repaired = progress && record.row.quarantined.take().is_some();
         if repaired {
-            held.aside = None;
+            record.quarantine = None;
         }
         if let Ownership::Free(due) = ownership {
-            self.hand(run, None, due);
+            self.set_lease(run, None, due);
         }
         if repaired {
             let (decision, by) = rules::REPAIRED;
@@ -136,12 +126,12 @@ impl Runs {
         for change in append.reviews {
             self.change_review(run, &saga, change, at);
         }
-        let told = self.write_to(append.relatives, now)?;
+        let told = self.write_related(append.relatives, now)?;
         Ok(Written::Appended { at, told })
     }
 
-    /// What an append writes to others. Nothing in it can be refused any more but a word to who cannot hear it.
-    fn write_to(&mut self, relatives: Vec<RelatedWrite>, now: Timestamp) -> Result<Vec<(RunId, u64)>, Refused> {
+    /// Applies an append's writes to other runs. A message to a run that has ended or is missing is dropped.
+    fn write_related(&mut self, relatives: Vec<RelatedWrite>, now: Timestamp) -> Result<Vec<(RunId, u64)>, Refused> {
         let mut told = Vec::new();
         for relative in relatives {
             match relative {
@@ -157,8 +147,8 @@ impl Runs {
         Ok(told)
     }
 
-    /// See [`OperatorStore::change_review`](crate::OperatorStore::change_review).
-    pub(crate) fn change_side_review(
+    /// Changes a non-blocking review: see [`OperatorStore::change_review`](crate::OperatorStore::change_review).
+    pub(crate) fn change_non_blocking_review(
         &mut self,
         run: RunId,
         change: ReviewChange,
@@ -188,8 +178,7 @@ impl Runs {
             ReviewChange::Open(review) if self.reviews.contains_key(&(run, review.review)) => {}
             ReviewChange::Open(review) => {
                 let review = ReviewRow { run, saga: saga.to_owned(), opened: at, ..*review };
-                self.tell(run, review.review, at);
-                self.reviews.insert((run, review.review), review);
+                self.put_review(review, Some((at, 0)));
             }
             ReviewChange::Settle { review, decision, by } => self.settle(run, review, &decision, &by, at),
             ReviewChange::Escalate { review, owner } => {
@@ -197,7 +186,7 @@ impl Runs {
                     row.owner = owner;
                     row.level = row.level.saturating_add(1);
                     row.requested = None;
-                    self.tell(run, review, at);
+                    self.set_notice(run, review, Some((at, 0)));
                 }
             }
             ReviewChange::Refuse { review } => {
@@ -208,7 +197,7 @@ impl Runs {
         }
     }
 
-    pub(super) fn open_review(&mut self, run: RunId, review: u32) -> Option<&mut ReviewRow> {
+    fn open_review(&mut self, run: RunId, review: u32) -> Option<&mut ReviewRow> {
         self.reviews.get_mut(&(run, review)).filter(|row| row.settled.is_none())
     }
 
@@ -216,45 +205,45 @@ impl Runs {
         if let Some(row) = self.open_review(run, review) {
             row.settled = Some((decision.to_owned(), by.to_owned(), at));
             row.requested = None;
-            self.to_tell.remove(&(run, review));
+            self.set_notice(run, review, None);
         }
     }
 
     fn post(&mut self, post: InboxPost, now: Timestamp) -> Result<Written, Refused> {
         let run = post.run;
-        let held = self.runs.get(&run).ok_or(Refused::NoSuchRun(run))?;
+        let record = self.runs.get(&run).ok_or(Refused::NoSuchRun(run))?;
         if let Some((_, first)) = post.once.as_deref().and_then(|once| self.item_with_id(run, once)) {
             return Ok(Written::Posted { number: first.stored.number, at: first.stored.at });
         }
-        let standing = held.standing();
-        let at = rules::stamp(now, held.row.updated);
+        let standing = record.standing();
+        let at = rules::stamp(now, record.row.updated);
         match &post.kind {
             InboxKind::Signal { .. } | InboxKind::Child | InboxKind::Parent => standing.signal()?,
             InboxKind::Cancel => {
                 let number = standing.cancel()?;
-                if let Some(first) = held.inbox.iter().find(|item| Some(item.stored.number) == number) {
+                if let Some(first) = record.inbox.iter().find(|item| Some(item.stored.number) == number) {
                     return Ok(Written::Posted { number: first.stored.number, at: first.stored.at });
                 }
             }
             InboxKind::Decision { review } => {
-                let question = self.open_review(run, *review);
-                standing.decision(*review, question.as_ref().map(|row| row.requested.clone()))?;
-                if let Some(row) = question {
+                let open = self.open_review(run, *review);
+                standing.decision(*review, open.as_ref().map(|row| row.requested.clone()))?;
+                if let Some(row) = open {
                     row.requested = Some((post.by.clone(), at));
                 }
             }
             InboxKind::Aside(decision) => {
-                let question = self.open_review(run, rules::QUARANTINE_REVIEW);
-                standing.decide_aside(question.map(|row| row.reason), decision, &post.note)?;
+                let open = self.open_review(run, rules::QUARANTINE_REVIEW);
+                standing.decide_aside(open.map(|row| row.reason), decision, &post.note)?;
             }
         }
-        let held = self.runs.get_mut(&run).ok_or(Refused::NoSuchRun(run))?;
-        held.row.inbox_last += 1;
-        let number = held.row.inbox_last;
+        let record = self.runs.get_mut(&run).ok_or(Refused::NoSuchRun(run))?;
+        record.row.inbox_last += 1;
+        let number = record.row.inbox_last;
         if matches!(post.kind, InboxKind::Cancel) {
-            held.cancel = Some(number);
+            record.cancel = Some(number);
         }
-        held.inbox.push(Item {
+        record.inbox.push(Item {
             stored: InboxItem { number, at, body: post.body, by: post.by.clone(), note: post.note },
             kind: ItemKind::of(&post.kind),
             once: post.once,
@@ -262,14 +251,45 @@ impl Runs {
         });
         match post.kind {
             InboxKind::Aside(decision) => self.settle_quarantine(run, decision, &post.by, at, now),
-            _ if held.row.worker.is_none() => self.hand(run, None, Some(now)),
+            _ if record.row.worker.is_none() => self.set_lease(run, None, Some(now)),
             _ => {}
         }
         Ok(Written::Posted { number, at })
     }
 
+    pub(super) fn quarantine(
+        &mut self,
+        request: &QuarantineRequest,
+        retry_in: Duration,
+        now: Timestamp,
+    ) -> Result<(), Refused> {
+        let record = self.runs.get_mut(&request.run).ok_or(Refused::NoSuchRun(request.run))?;
+        record.standing().set_aside(request.fence)?;
+        if rules::is_no_crash(request.reason) {
+            record.row.claims = 0;
+        }
+        self.mark_quarantined(request.run, request.reason, &request.cause, now);
+        self.set_lease(request.run, None, Some(now.plus(retry_in)));
+        Ok(())
+    }
+
+    /// Marks a run as quarantined and opens its review. An open review keeps its age and its owner.
+    pub(super) fn mark_quarantined(&mut self, run: RunId, reason: Reason, cause: &str, now: Timestamp) {
+        let Some(record) = self.runs.get_mut(&run) else { return };
+        (record.row.quarantined, record.quarantine) = (Some(rules::cause(cause)), Some(reason));
+        let at = rules::stamp(now, record.row.updated);
+        let review = rules::set_aside_review(run, &record.row.definition.saga, &record.row.owner, reason, cause, at);
+        match self.open_review(run, rules::QUARANTINE_REVIEW) {
+            Some(open) => {
+                let owner = std::mem::take(&mut open.owner);
+                *open = ReviewRow { opened: open.opened, owner, level: open.level, ..review };
+            }
+            None => self.put_review(review, Some((at, 0))),
+        }
+    }
+
     fn settle_quarantine(&mut self, run: RunId, decision: QuarantineDecision, by: &str, at: Timestamp, now: Timestamp) {
-        let Some(held) = self.runs.get_mut(&run) else { return };
+        let Some(record) = self.runs.get_mut(&run) else { return };
         let action = decision.action().name();
         match decision {
             QuarantineDecision::Escalate { owner } => {
@@ -277,31 +297,30 @@ impl Runs {
                 self.change_review(run, "", escalated, at);
             }
             QuarantineDecision::Retry => {
-                (held.row.quarantined, held.aside, held.row.claims) = (None, None, 0);
-                if held.row.worker.is_none() {
-                    self.hand(run, None, Some(now));
+                (record.row.quarantined, record.quarantine, record.row.claims) = (None, None, 0);
+                if record.row.worker.is_none() {
+                    self.set_lease(run, None, Some(now));
                 }
                 self.settle(run, rules::QUARANTINE_REVIEW, action, by, at);
             }
             QuarantineDecision::Abandon { entries, head, relatives, .. } => {
-                (held.row.quarantined, held.aside, held.row.updated) = (None, None, at);
-                held.row.length = held.row.length.max(held.reach);
-                held.push(entries, at);
-                held.set_summary(head);
-                self.hand(run, None, None);
-                let open: Vec<u32> =
-                    self.reviews.range((run, 0)..=(run, u32::MAX)).map(|((_, number), _)| *number).collect();
+                (record.row.quarantined, record.quarantine, record.row.updated) = (None, None, at);
+                record.row.length = record.row.length.max(record.journal_end);
+                record.push(entries, at);
+                record.set_summary(head);
+                self.set_lease(run, None, None);
+                let open: Vec<u32> = self.reviews_of(run).map(|row| row.review).collect();
                 for review in open.into_iter().filter(|review| !side::is_discrepancy(*review)) {
                     self.settle(run, review, action, by, at);
                 }
-                // Nobody is begun by an end.
-                let _ = self.write_to(relatives, now);
+                // Abandoning a run starts no child, so nothing here can be refused.
+                let _ = self.write_related(relatives, now);
             }
         }
     }
 }
 
-impl Held {
+impl RunRecord {
     fn set_summary(&mut self, head: RunSummary) {
         self.row.state = head.state;
         self.row.step = head.step;

@@ -1,23 +1,22 @@
-//! Pages that go on behind a row, and not behind a number of rows: who settles reviews while they page misses none.
-//!
-//! Decides where such a page begins, with what every store can do. Rows may leave a list at any time, and the others keep their order.
+//! Keyset pagination on top of offset pagination, so that rows which leave a list never hide others.
 
 use super::{Page, StoreError, StoreFuture};
 
-/// How many rows are read to find one that can be read: a store leaves out those that cannot.
-const NEAR: u32 = 8;
+/// The number of rows read to find one that can be decoded. Stores leave out the others.
+const PROBE_SIZE: u32 = 8;
 
-/// The first `limit` rows behind one that was read before, in a list that ascends by `key`. `last` is the key of that row, which may have left the
-/// list.
+/// Returns the first `limit` rows after `last`, in a list that ascends by `key`. The row with that key may be gone.
+///
+/// # Errors
+/// Returns the first error of `read`.
 pub async fn after<'a, T, K: Ord>(
-    // No async closure: the future of one cannot move to another thread where it borrows a store.
+    // Not an async closure: its future would not be `Send` while it borrows a store.
     read: impl Fn(Page) -> StoreFuture<'a, Vec<T>>,
     key: impl Fn(&T) -> K,
     last: &K,
     limit: u32,
 ) -> Result<Vec<T>, StoreError> {
-    // Whether the row at this place was read before: it is the last one, or stands before it.
-    let at = |skip: u64| read(Page { skip, limit: NEAR });
+    let at = |skip: u64| read(Page { skip, limit: PROBE_SIZE });
     let is_passed = |rows: Vec<T>| rows.first().is_some_and(|row| key(row) <= *last);
     let mut end = u64::MAX;
     loop {
@@ -27,9 +26,11 @@ pub async fn after<'a, T, K: Ord>(
             if is_passed(at(middle).await?) { passed = middle + 1 } else { end = middle }
         }
         let rows = read(Page { skip: passed, limit }).await?;
-        // If rows left the list meanwhile, others moved up, past the place where this page begins.
+        // If rows left the list during the search, others have moved before this offset.
         match passed.checked_sub(1) {
             Some(before) if !is_passed(at(before).await?) => end = before,
+            // If rows joined it, the page may hold only rows that were already returned.
+            _ if rows.last().is_some_and(|row| key(row) <= *last) => end = u64::MAX,
             _ => return Ok(rows.into_iter().filter(|row| key(row) > *last).collect()),
         }
     }

@@ -1,0 +1,75 @@
+//! The interface for storing runs in a database of your choice.
+//!
+//! Implement [`Backend`] and [`Transaction`], and wrap the backend in a [`Kernel`]. The kernel implements
+//! [`Store`](super::Store), [`OperatorStore`](super::OperatorStore) and all their optional parts. It holds every
+//! storage rule, so a backend has only connections and SQL.
+//!
+//! # What to write
+//!
+//! 1. **Tables** for runs, journal entries, inbox items, reviews, assignments, workers and their definitions,
+//!    descriptions, pauses, batches, audit records, schedules and registers. `saga-sqlite/SCHEMA.md` is a good model.
+//! 2. **One `match` each on [`Query`], [`Load`] and [`Mutation`].** Almost every variant is one statement. Share the
+//!    functions between the backend and its transaction. The enums can grow, so return [`unsupported`] for other
+//!    variants.
+//! 3. **[`Transaction::store`]**, which inserts and updates runs, entries, items and reviews.
+//! 4. **[`Backend::transact`]**, which begins, calls [`Job::run`], commits, and retries after a conflict.
+//! 5. **[`Backend::claim`] and [`Backend::renew`].** [`select_due`] keeps claims fair among tenants.
+//! 6. **A test** that runs the conformance suite (feature `conformance`) with `Fresh::with_operators`.
+//!
+//! For speed, override [`Backend::commit`] with a [fast path](Operation::fast_path).
+//!
+//! Transactional steps ([`TransactionalStore`](super::TransactionalStore)), starts in the caller's transaction
+//! ([`JoinsTransactions`](crate::inside::JoinsTransactions)), the [outbox](crate::outbox::Outbox) and
+//! [blobs](crate::blobs::BlobStore) are separate, optional traits. Implement them on a type of your own, and let
+//! [`impl_store!`] forward the other traits to its kernel. The first two write to runs by calling [`execute`].
+//!
+//! # Example
+//!
+//! This backend delegates to [`MemoryBackend`], whose source is the shortest complete implementation.
+//!
+//! ```
+//! use saga_core::Timestamp;
+//! use saga_core::store::backend::{Backend, Job, JobOutput, Kernel, MemoryBackend, Mutation, Query, Rows, impl_store};
+//! use saga_core::store::{Claim, Claimed, Lease, OperatorStore, Refused, StoreFuture, SystemClock, WorkerId};
+//! use std::sync::Arc;
+//! use std::time::Duration;
+//!
+//! struct MyBackend(MemoryBackend);
+//!
+//! impl Backend for MyBackend {
+//!     fn now(&self) -> StoreFuture<'_, Timestamp> {
+//!         self.0.now()
+//!     }
+//!     fn query(&self, query: Query) -> StoreFuture<'_, Rows> {
+//!         self.0.query(query)
+//!     }
+//!     fn apply(&self, mutation: Mutation) -> StoreFuture<'_, bool> {
+//!         self.0.apply(mutation)
+//!     }
+//!     fn transact(&self, job: Job) -> StoreFuture<'_, Result<JobOutput, Refused>> {
+//!         self.0.transact(job)
+//!     }
+//!     fn claim(&self, claim: Claim) -> StoreFuture<'_, Vec<Claimed>> {
+//!         self.0.claim(claim)
+//!     }
+//!     fn renew(&self, worker: &WorkerId, lease: Duration) -> StoreFuture<'_, Vec<Lease>> {
+//!         self.0.renew(worker, lease)
+//!     }
+//! }
+//!
+//! struct MyStore {
+//!     kernel: Kernel<MyBackend>,
+//! }
+//!
+//! impl_store!(MyStore, kernel);
+//!
+//! let backend = MyBackend(MemoryBackend::new(SystemClock));
+//! let store: Arc<dyn OperatorStore> = Arc::new(MyStore { kernel: Kernel::new(backend) });
+//! # drop(store);
+//! ```
+
+pub use saga_store::backend::{
+    Assignment, Backend, DueRuns, Handover, Job, JobOutput, Kernel, Load, Mutation, NoticeSchedule, OpenReview,
+    Operation, Outcome, Query, Rows, Transaction, execute, fast_path_candidates, run_blocking, select_due, unsupported,
+};
+pub use saga_store::{MemoryBackend, impl_store};

@@ -1,0 +1,62 @@
+//! Fair selection of due runs, for backends that do not express it in one SQL statement.
+
+use crate::{Claim, in_turn};
+use std::collections::{BTreeMap, HashMap};
+
+/// The index lookups that [`select_due`] needs for one [`Claim`]. None of them should read ended runs.
+pub trait DueRuns {
+    /// Identifies a run to the backend, such as its ID or its row ID.
+    type Run;
+    /// The driver's error.
+    type Error;
+
+    /// Returns up to `limit` due runs with their tenants, in ascending order of due time and ID, of one tenant or of
+    /// all. Include only runs that have one of the claim's definitions and that the claiming worker does not hold.
+    fn oldest(
+        &mut self,
+        tenant: Option<&str>,
+        limit: usize,
+    ) -> impl Future<Output = Result<Vec<(String, Self::Run)>, Self::Error>>;
+
+    /// Returns the first tenant after `after`, or the first of all. Tenants without due runs may be skipped.
+    fn next_tenant(&mut self, after: Option<&str>) -> impl Future<Output = Result<Option<String>, Self::Error>>;
+
+    /// Returns the number of runs of each tenant that have an unexpired lease.
+    fn leased(&mut self) -> impl Future<Output = Result<HashMap<String, usize>, Self::Error>>;
+}
+
+/// Chooses up to `limit` runs for a claim: round-robin among tenants, and within their limits.
+///
+/// # Errors
+/// Returns the first error of `due`.
+pub async fn select_due<D: DueRuns>(due: &mut D, claim: &Claim, limit: usize) -> Result<Vec<D::Run>, D::Error> {
+    let leased = if claim.limits.is_none() { HashMap::new() } else { due.leased().await? };
+    let room = |tenant: &str| claim.limits.room(tenant, leased.get(tenant).copied().unwrap_or(0), limit);
+    let mut waiting: BTreeMap<String, Vec<D::Run>> = BTreeMap::new();
+    let oldest = due.oldest(None, limit + 1).await?;
+    // Usually the claim has room for all due runs, and one lookup is enough.
+    if oldest.len() <= limit {
+        for (tenant, run) in oldest {
+            let room = room(&tenant);
+            let runs = waiting.entry(tenant).or_default();
+            runs.extend((runs.len() < room).then_some(run));
+        }
+        return Ok(in_turn(waiting, &claim.after, limit));
+    }
+    let (mut next, mut wrapped) = (due.next_tenant(Some(&claim.after)).await?, false);
+    while waiting.len() < limit {
+        match next {
+            None if !wrapped => (next, wrapped) = (due.next_tenant(None).await?, true),
+            Some(tenant) if !wrapped || tenant <= claim.after => {
+                let runs = due.oldest(Some(&tenant), room(&tenant)).await?;
+                // A name that is not valid UTF-8 is decoded lossily, and would be returned forever.
+                next = due.next_tenant(Some(&tenant)).await?.filter(|next| *next > tenant);
+                if !runs.is_empty() {
+                    waiting.insert(tenant, runs.into_iter().map(|(_, run)| run).collect());
+                }
+            }
+            _ => break,
+        }
+    }
+    Ok(in_turn(waiting, &claim.after, limit))
+}

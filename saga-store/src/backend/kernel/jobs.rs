@@ -1,0 +1,138 @@
+//! The transactions that the kernel asks a backend to run.
+
+use super::actions::{self, Action};
+use super::load;
+use super::operations::{Operation, Outcome, execute, load_set, store_set};
+use crate::audit::AuditRecord;
+use crate::backend::{Backend, Load, Mutation, NoticeSchedule, OpenReview, Rows, Transaction};
+use crate::working::Touched;
+use crate::{Change, Notice, Refused, ScheduleWrite, StateChange, StoreError, Write, limits, rules};
+use saga_model::run::Timestamp;
+use std::sync::Arc;
+use std::time::Duration;
+
+/// The work of one transaction: see [`Backend::transact`]. Cheap to clone.
+#[derive(Debug, Clone)]
+pub struct Job(Arc<Work>);
+
+#[derive(Debug)]
+pub(super) enum Work {
+    Operations(Vec<Operation>),
+    Action(Action, Option<StateChange>, AuditRecord),
+    Schedule(ScheduleWrite),
+    TakeNotices { backoff: Duration, limit: u32 },
+    FinishNotice { notice: Notice, reminder: Option<Timestamp> },
+}
+
+/// The result of a [`Job`]. The backend returns it to the kernel after the commit.
+#[derive(Debug)]
+pub struct JobOutput(pub(super) Rows);
+
+impl Job {
+    pub(super) fn new(work: Work) -> Job {
+        Job(Arc::new(work))
+    }
+
+    /// Returns whether committing the job twice is harmless.
+    pub fn is_repeatable(&self) -> bool {
+        matches!(*self.0, Work::TakeNotices { .. } | Work::FinishNotice { .. })
+    }
+
+    /// Does the job's reads and writes. The caller commits.
+    ///
+    /// # Errors
+    /// Returns the transaction's first error. The caller must then roll back, and may run the job again.
+    pub async fn run<T: Transaction>(&self, tx: &mut T) -> Result<JobOutput, T::Error> {
+        Ok(JobOutput(match &*self.0 {
+            Work::Operations(operations) => execute(tx, operations).await?.into(),
+            Work::Action(action, state, record) => {
+                vec![actions::perform(tx, action, state.as_ref(), record).await?].into()
+            }
+            Work::Schedule(write) => vec![write_schedule(tx, write).await?].into(),
+            Work::TakeNotices { backoff, limit } => take_notices(tx, *backoff, *limit).await?.into(),
+            Work::FinishNotice { notice, reminder } => vec![finish_notice(tx, notice, *reminder).await?].into(),
+        }))
+    }
+}
+
+/// The default of [`Backend::commit`]. If the database rejects a transaction, bisection finds the operation at fault.
+pub(in crate::backend) async fn commit_in_transactions<B: Backend + ?Sized>(
+    backend: &B,
+    operations: Vec<Operation>,
+) -> Result<Vec<Result<Outcome, Refused>>, StoreError> {
+    let (mut results, mut remaining) = (Vec::new(), vec![&operations[..]]);
+    while let Some(part) = remaining.pop() {
+        match backend.transact(Job::new(Work::Operations(part.to_vec()))).await {
+            Ok(Ok(output)) => results.extend(output.0.into_vec::<Result<Outcome, Refused>>()?),
+            Ok(Err(refused)) if part.len() <= 1 => results.push(Err(refused)),
+            Ok(Err(_)) => remaining.extend([&part[part.len() / 2..], &part[..part.len() / 2]]),
+            Err(error) if results.is_empty() => return Err(error),
+            Err(_) => break,
+        }
+    }
+    Ok(results)
+}
+
+/// Changes a schedule and starts its runs. Returns `false` if its plan is not the expected one.
+async fn write_schedule<T: Transaction>(tx: &mut T, write: &ScheduleWrite) -> Result<bool, T::Error> {
+    if load::<_, String>(tx, Load::SchedulePlan(write.name.clone())).await?.pop() != write.expected {
+        return Ok(false);
+    }
+    let failed = |refused: Refused| StoreError::Unavailable(refused.to_string());
+    write.record.iter().try_for_each(limits::deed).map_err(failed)?;
+    let starts: Vec<Write> = write.starts.iter().cloned().map(Write::Create).collect();
+    let mut touched = Touched::default();
+    starts.iter().for_each(|start| touched.add(start));
+    let (mut set, now) = load_set(tx, touched).await?;
+    starts.into_iter().try_for_each(|start| ScheduleWrite::started(set.write(start, now))).map_err(failed)?;
+    let mutation = match write.row.clone() {
+        Some(row) if write.expected.is_some() => Mutation::UpdateSchedule(row),
+        Some(row) => Mutation::AddSchedule(row),
+        None => Mutation::DeleteSchedule(write.name.clone()),
+    };
+    tx.apply(&mutation).await?;
+    store_set(tx, set).await?;
+    if let Some(record) = &write.record {
+        actions::perform(tx, &Action::Change(Change::Record), None, record).await?.map_err(failed)?;
+    }
+    Ok(true)
+}
+
+/// Returns due notices, and schedules their next attempts in case the caller crashes before it has sent them.
+async fn take_notices<T: Transaction>(tx: &mut T, backoff: Duration, limit: u32) -> Result<Vec<Notice>, T::Error> {
+    let reviews: Vec<OpenReview> = load(tx, Load::DueNotices { limit }).await?;
+    let now = tx.now().await?;
+    let (mut notices, mut schedules) = (Vec::new(), Vec::new());
+    for OpenReview { run, review, attempts, row } in reviews {
+        let attempts = attempts.saturating_add(1);
+        schedules.push(NoticeSchedule {
+            run,
+            review,
+            due: Some(rules::notify_again(now, backoff, attempts)),
+            attempts,
+        });
+        match row {
+            Some(row) => notices.push(Notice::of(row, attempts)),
+            None => tracing::warn!(%run, review, "cannot read a review: its owner gets no notice"),
+        }
+    }
+    if !schedules.is_empty() {
+        tx.apply(&Mutation::ScheduleNotices(schedules)).await?;
+    }
+    Ok(notices)
+}
+
+/// Records that a notice was sent. Returns `false` if the review has since been settled, reopened or escalated.
+async fn finish_notice<T: Transaction>(tx: &mut T, notice: &Notice, due: Option<Timestamp>) -> Result<bool, T::Error> {
+    let (run, review) = (notice.run, notice.review);
+    let Some(OpenReview { row: Some(row), attempts, .. }) = load(tx, Load::OpenReview { run, review }).await?.pop()
+    else {
+        return Ok(false);
+    };
+    if (&row.owner, row.opened) != (&notice.owner, notice.opened) {
+        return Ok(false);
+    }
+    // A reminder starts a new backoff.
+    let attempts = if due.is_some() { 0 } else { attempts };
+    tx.apply(&Mutation::ScheduleNotices(vec![NoticeSchedule { run, review, due, attempts }])).await
+}

@@ -1,0 +1,303 @@
+//! Operations on runs: load a working set, apply the rules to it, and store the differences.
+
+use super::{Reader, load};
+use crate::backend::{Handover, Load, Mutation, Query, Transaction};
+use crate::working::{Changes, LoadedItem, LoadedRun, ToTell, Touched, WorkingSet};
+use crate::{
+    Append, LeaseAction, NewRun, QuarantineRequest, Refused, ReviewRow, StoredEntry, WorkerRow, Write, Written, limits,
+    rules,
+};
+use saga_model::run::{RunId, Timestamp};
+use std::borrow::Borrow;
+use std::collections::{BTreeMap, HashMap};
+use std::time::Duration;
+
+/// The kind of the journal entry that records a rewind.
+const REWIND: &str = "went_back";
+
+/// A change to a run that is accepted or refused as a whole. Pass it to [`execute`].
+#[derive(Debug, Clone)]
+pub struct Operation(pub(super) Kind);
+
+#[derive(Debug, Clone)]
+#[allow(clippy::large_enum_variant, reason = "almost every operation is a write, so a box would only add a cost")]
+pub(super) enum Kind {
+    Write(Write),
+    /// Ends a turn of an endless saga and starts the next one.
+    NextTurn(Box<(Append, NewRun)>),
+    Quarantine(QuarantineRequest, Duration),
+    /// Quarantines a run if no worker has had its definition for this long.
+    Orphan(RunId, Duration),
+}
+
+/// The result of an accepted [`Operation`].
+#[derive(Debug, Clone)]
+#[non_exhaustive]
+pub enum Outcome {
+    /// The result of a write.
+    Written(Written),
+    /// The operation has no further result.
+    Done,
+}
+
+impl Outcome {
+    /// Returns the result of an operation that was made from a [`Write`].
+    ///
+    /// # Errors
+    /// Fails if this is the outcome of another operation.
+    pub fn into_written(self) -> Result<Written, Refused> {
+        match self {
+            Outcome::Written(written) => Ok(written),
+            Outcome::Done => Err(Refused::Rejected("the storage backend returned no result for a write".to_owned())),
+        }
+    }
+}
+
+impl From<Write> for Operation {
+    fn from(write: Write) -> Operation {
+        Operation(Kind::Write(write))
+    }
+}
+
+impl Operation {
+    /// Returns the write, if the operation is one.
+    pub fn as_write(&self) -> Option<&Write> {
+        match &self.0 {
+            Kind::Write(write) => Some(write),
+            _ => None,
+        }
+    }
+
+    /// Returns the write if a backend may try it as one conditional statement, without loading its run.
+    ///
+    /// - A [`Write::Create`] inserts the run, leased under fence 1 with one claim, unless its ID or key exists.
+    /// - A [`Write::Append`] sets the run's summary, `length` and `updated`, and resets `claims`; a terminal state also
+    ///   clears `worker` and `due`. The run must be open, leased and not quarantined, have the append's fence and
+    ///   length, have no item above `inbox_seen`, and have been updated no later than now.
+    ///
+    /// Both also insert their entries. If the condition fails, write nothing and pass the operation to [`execute`].
+    pub fn fast_path(&self) -> Option<&Write> {
+        let is_simple = |write: &&Write| match write {
+            Write::Create(new) => new.claim.is_some() && !new.head.state.is_terminal() && !new.entries.is_empty(),
+            Write::Append(append) => {
+                append.reviews.is_empty()
+                    && append.relatives.is_empty()
+                    && append.inbox_taken.is_empty()
+                    && !append.entries.is_empty()
+                    && !is_rewind(write)
+                    // The due time of a released run depends on its inbox.
+                    && (append.then == LeaseAction::Keep || append.head.state.is_terminal())
+            }
+            Write::Post(_) => false,
+        };
+        self.as_write().filter(is_simple).filter(|write| limits::check(write).is_ok())
+    }
+
+    /// Returns the write if a working set alone is enough to apply it, and otherwise the operation.
+    #[allow(clippy::result_large_err, reason = "the error returns the argument to the caller")]
+    pub(crate) fn into_self_contained_write(self) -> Result<Write, Operation> {
+        match self.0 {
+            Kind::Write(write) if !is_rewind(&write) => Ok(write),
+            kind => Err(Operation(kind)),
+        }
+    }
+
+    fn touch(&self, touched: &mut Touched) {
+        match &self.0 {
+            Kind::Write(write) => touched.add(write),
+            Kind::NextTurn(turns) => {
+                touched.append(&turns.0);
+                touched.runs.insert(turns.1.run);
+            }
+            Kind::Quarantine(QuarantineRequest { run, .. }, _) | Kind::Orphan(run, _) => touched.add_aside(*run),
+        }
+    }
+}
+
+fn is_rewind(write: &Write) -> bool {
+    matches!(write, Write::Append(append) if append.entries.iter().any(|entry| entry.kind == REWIND))
+}
+
+/// Returns the indexes of the operations that have a [fast path](Operation::fast_path) and share no run or key with
+/// another operation. A backend may write these first, in any order.
+pub fn fast_path_candidates(operations: &[impl Borrow<Operation>]) -> Vec<usize> {
+    let (mut simple, mut others) = (Vec::with_capacity(operations.len()), Touched::default());
+    for (index, operation) in operations.iter().map(Borrow::borrow).enumerate() {
+        match operation.fast_path() {
+            Some(Write::Create(new)) => simple.push((index, new.run, Some((&new.tenant, &new.key)))),
+            Some(Write::Append(append)) => simple.push((index, append.run, None)),
+            _ => operation.touch(&mut others),
+        }
+    }
+    let runs = duplicates(simple.iter().map(|(_, run, _)| *run).chain(others.runs.iter().copied()));
+    let other_keys = others.keys.iter().map(|(tenant, key)| (tenant, key));
+    let keys = duplicates(simple.iter().filter_map(|(.., key)| *key).chain(other_keys));
+    simple.retain(|(_, run, key)| !runs.contains(run) && key.is_none_or(|key| !keys.contains(&key)));
+    simple.into_iter().map(|(index, ..)| index).collect()
+}
+
+fn duplicates<T: Ord + Copy>(values: impl Iterator<Item = T>) -> Vec<T> {
+    let mut values: Vec<T> = values.collect();
+    values.sort_unstable();
+    values.chunk_by(T::eq).filter_map(|equal| equal.get(1).copied()).collect()
+}
+
+/// Applies operations in a transaction, and returns their results in order. The number of statements hardly depends on
+/// the number of operations. The caller commits.
+///
+/// Use it also in the transaction of a transactional step, and in a user's own transaction.
+///
+/// # Errors
+/// Returns the transaction's first error. The caller must then roll back.
+pub async fn execute<T: Transaction>(
+    tx: &mut T,
+    operations: &[impl Borrow<Operation>],
+) -> Result<Vec<Result<Outcome, Refused>>, T::Error> {
+    let mut touched = Touched::default();
+    operations.iter().for_each(|operation| operation.borrow().touch(&mut touched));
+    let (mut set, now) = load_set(tx, touched).await?;
+    let (mut results, mut turns) = (Vec::with_capacity(operations.len()), NextTurns::default());
+    let mut workers: HashMap<Duration, Vec<WorkerRow>> = HashMap::new();
+    for operation in operations {
+        results.push(match &operation.borrow().0 {
+            Kind::Write(write) => set.write(write.clone(), now).map(Outcome::Written),
+            Kind::NextTurn(both) => turns.add(&mut set, &both.0, &both.1, now).map(Outcome::Written),
+            Kind::Quarantine(request, retry_in) => set.quarantine(request, *retry_in, now).map(|()| Outcome::Done),
+            Kind::Orphan(run, grace) => {
+                if !workers.contains_key(grace) {
+                    workers.insert(*grace, tx.rows(Query::Workers { grace: *grace }).await?);
+                }
+                quarantine_orphan(&mut set, *run, &workers[grace], *grace, now)
+            }
+        });
+    }
+    store_set(tx, set).await?;
+    turns.store(tx).await?;
+    Ok(results)
+}
+
+/// Checks again under the run's lock: a worker may have enrolled, or another sweep may have been faster.
+fn quarantine_orphan(
+    set: &mut WorkingSet,
+    run: RunId,
+    workers: &[WorkerRow],
+    grace: Duration,
+    now: Timestamp,
+) -> Result<Outcome, Refused> {
+    let definition = &set.get(run)?.row.definition;
+    if !workers.iter().any(|worker| worker.definitions.contains(definition)) && set.definition_missing(run, grace, now)
+    {
+        return Ok(Outcome::Done);
+    }
+    Err(Refused::Rejected(format!("run {run} no longer lacks a worker")))
+}
+
+/// The turns that start in one transaction. They are stored last, once their keys are free.
+#[derive(Default)]
+struct NextTurns {
+    handovers: Vec<Handover>,
+    changes: Changes,
+}
+
+impl NextTurns {
+    fn add(
+        &mut self,
+        set: &mut WorkingSet,
+        append: &Append,
+        next: &NewRun,
+        now: Timestamp,
+    ) -> Result<Written, Refused> {
+        let ended = &set.get(append.run)?.row;
+        let (tenant, key) = (ended.tenant.clone(), ended.key.clone());
+        // A repeated request finds its next turn, and must learn that this turn has ended.
+        if set.get(next.run).is_ok() && !ended.state.is_terminal() {
+            return Err(rules::identity_taken(next.run));
+        }
+        let (written, changes) = set.end_turn(append.clone(), next.clone(), now)?;
+        let retired_key = rules::retired_key(&key, append.run);
+        self.handovers.push(Handover { ended: append.run, next: next.run, tenant, key, retired_key });
+        self.changes.created.extend(changes.created);
+        self.changes.entries.extend(changes.entries);
+        Ok(written)
+    }
+
+    async fn store<T: Transaction>(self, tx: &mut T) -> Result<(), T::Error> {
+        if !self.handovers.is_empty() {
+            tx.apply(&Mutation::RetireKeys(self.handovers.clone())).await?;
+            tx.store(self.changes).await?;
+            tx.apply(&Mutation::HandOverInboxes(self.handovers)).await?;
+        }
+        Ok(())
+    }
+}
+
+/// Locks the touched runs, and loads as much of their inboxes and reviews as the rules need. Also returns the time.
+pub(super) async fn load_set<T: Transaction>(
+    tx: &mut T,
+    touched: Touched,
+) -> Result<(WorkingSet, Timestamp), T::Error> {
+    let Touched { runs, keys, mut inboxes, once, mut reviews } = touched;
+    let (mut set, mut quarantined) = (WorkingSet::default(), Vec::new());
+    for run in load::<_, LoadedRun>(tx, Load::Runs(Vec::from_iter(runs.clone()))).await? {
+        quarantined.extend(run.row.quarantined.is_some().then_some(run.row.run));
+        set.load(run);
+    }
+    let now = tx.now().await?;
+    if !keys.is_empty() {
+        for run in load::<_, LoadedRun>(tx, Load::RunsByKey(Vec::from_iter(keys))).await? {
+            // A repeated start reports the number of unconsumed signals.
+            inboxes.insert(run.row.run);
+            if !runs.contains(&run.row.run) {
+                set.load(run);
+            }
+        }
+    }
+    let has_inbox = |run: &RunId| set.get(*run).is_ok_and(|run| run.row.inbox_last > 0);
+    let pending: Vec<RunId> = inboxes.into_iter().filter(has_inbox).collect();
+    let ids: Vec<(RunId, String)> = once.into_iter().filter(|(run, _)| has_inbox(run)).collect();
+    if !pending.is_empty() || !ids.is_empty() {
+        let items: Vec<(RunId, LoadedItem)> = load(tx, Load::Items { pending, ids }).await?;
+        let distinct = BTreeMap::from_iter(items.into_iter().map(|(run, item)| ((run, item.number), item)));
+        distinct.into_iter().for_each(|((run, _), item)| set.load_item(run, item));
+    }
+    if !quarantined.is_empty() {
+        reviews.extend(&quarantined);
+        for (run, last) in load(tx, Load::JournalEnds(quarantined)).await? {
+            set.load_reach(run, last);
+        }
+    }
+    if !reviews.is_empty() {
+        for (review, notice) in
+            load::<_, (ReviewRow, Option<ToTell>)>(tx, Load::Reviews(Vec::from_iter(reviews))).await?
+        {
+            set.load_review(review, notice);
+        }
+    }
+    Ok((set, now))
+}
+
+/// Stores the changes of a working set. A rewind also frees the deduplication IDs of the signals that it discards.
+pub(super) async fn store_set<T: Transaction>(tx: &mut T, set: WorkingSet) -> Result<(), T::Error> {
+    let changes = set.changes();
+    let rewinds: Vec<_> = changes.entries.iter().filter(|(_, entry)| entry.kind == REWIND).cloned().collect();
+    tx.store(changes).await?;
+    for (run, rewind) in rewinds {
+        let Some(target) = number_in(&rewind, "/went_back/to") else { continue };
+        let received = Query::EntriesOfKind { runs: vec![run], kind: "signal_received" };
+        let mut numbers = Vec::new();
+        for (_, entry) in tx.rows::<(RunId, StoredEntry)>(received).await? {
+            if entry.sequence < rewind.sequence && entry.call.is_some_and(|call| u64::from(call.0) >= target) {
+                numbers.extend(number_in(&entry, "/signal_received/signal"));
+            }
+        }
+        if !numbers.is_empty() {
+            tx.apply(&Mutation::ClearDeduplicationIds { run, numbers }).await?;
+        }
+    }
+    Ok(())
+}
+
+/// Reads one field by its JSON pointer, so that an encoded or offloaded payload next to it does not matter.
+fn number_in(entry: &StoredEntry, pointer: &str) -> Option<u64> {
+    serde_json::from_slice::<serde_json::Value>(&entry.body).ok()?.pointer(pointer)?.as_u64()
+}

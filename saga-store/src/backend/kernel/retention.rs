@@ -1,0 +1,187 @@
+//! The rule for which ended runs may be deleted. [`OperatorStore::removable`](crate::OperatorStore::removable) states
+//! it.
+
+use super::{Reader, load};
+use crate::backend::{Load, Mutation, OpenReview, Query, Transaction};
+use crate::limits::LONGEST_BATCH;
+use crate::{RunRow, StoredEntry, rules};
+use saga_model::journal::Reason;
+use saga_model::run::{RunId, Timestamp};
+use std::collections::{HashMap, HashSet};
+
+/// A run that may be deleted, and the open turn that inherits its deduplication IDs.
+type Removable = (RunId, Option<RunId>);
+
+/// A run's ID, tenant and key.
+type RunKey = (RunId, String, String);
+
+/// Deletes up to `limit` removable runs that ended before `before`, oldest first.
+pub(super) async fn purge<T: Transaction>(tx: &mut T, before: Timestamp, limit: u32) -> Result<Vec<RunId>, T::Error> {
+    let (limit, mut locked) = (rules::page(limit), Vec::new());
+    let mut after = (Timestamp(0), RunId(uuid::Uuid::nil()));
+    while locked.len() < limit && before > Timestamp(0) {
+        let page: Vec<RunRow> = tx.rows(Query::OldRuns { before, after, limit: LONGEST_BATCH }).await?;
+        let mut candidates = ids(&removable(tx, &page).await?);
+        let room = limit - locked.len();
+        // Candidates beyond the limit stay ahead of the cursor, in case some of the others are locked.
+        let last_used = candidates.get(room - 1).and_then(|last| page.iter().find(|row| row.run == *last));
+        let Some(last) = last_used.or(page.last()) else { break };
+        after = (last.created, last.run);
+        candidates.truncate(room);
+        locked.extend(lock(tx, &candidates).await?);
+    }
+    delete(tx, locked).await
+}
+
+/// Deletes those of `runs` that are removable.
+pub(super) async fn remove<T: Transaction>(tx: &mut T, runs: &[RunId]) -> Result<Vec<RunId>, T::Error> {
+    let (candidates, mut locked) = (forecast(tx, runs).await?, Vec::new());
+    for chunk in candidates.chunks(LONGEST_BATCH as usize) {
+        locked.extend(lock(tx, chunk).await?);
+    }
+    delete(tx, locked).await
+}
+
+/// Returns those of `runs` that are removable at the moment, in the same order.
+pub(super) async fn forecast<R: Reader>(reader: &mut R, runs: &[RunId]) -> Result<Vec<RunId>, R::Error> {
+    let rows = in_order(reader.rows_for(runs, Query::RunsById).await?, runs);
+    Ok(ids(&removable(reader, &rows).await?))
+}
+
+/// Locks the candidates and checks them again, because a review may have opened before they were locked.
+async fn lock<T: Transaction>(tx: &mut T, candidates: &[RunId]) -> Result<Vec<Removable>, T::Error> {
+    if candidates.is_empty() {
+        return Ok(Vec::new());
+    }
+    let rows = in_order(load(tx, Load::UnlockedRuns(candidates.to_vec())).await?, candidates);
+    removable(tx, &rows).await
+}
+
+async fn delete<T: Transaction>(tx: &mut T, runs: Vec<Removable>) -> Result<Vec<RunId>, T::Error> {
+    let deleted = ids(&runs);
+    if !runs.is_empty() {
+        tx.apply(&Mutation::DeleteRuns(runs)).await?;
+    }
+    Ok(deleted)
+}
+
+fn ids(runs: &[Removable]) -> Vec<RunId> {
+    runs.iter().map(|(run, _)| *run).collect()
+}
+
+/// Sorts rows like `order`, and drops duplicates and open runs.
+fn in_order(rows: Vec<RunRow>, order: &[RunId]) -> Vec<RunRow> {
+    let mut rows: HashMap<RunId, RunRow> = rows.into_iter().map(|row| (row.run, row)).collect();
+    order.iter().filter_map(|run| rows.remove(run)).filter(|row| row.state.is_terminal()).collect()
+}
+
+/// Returns those of these ended runs that nothing needs.
+async fn removable<R: Reader>(reader: &mut R, ended: &[RunRow]) -> Result<Vec<Removable>, R::Error> {
+    let runs: Vec<RunId> = ended.iter().map(|row| row.run).collect();
+    let mut needed = HashSet::new();
+    for review in reader.rows_for::<_, OpenReview>(&runs, Query::OpenReviews).await? {
+        // A review that cannot be decoded may be a discrepancy.
+        needed.extend(review.row.is_none_or(|row| row.reason == Reason::Discrepancy).then_some(review.run));
+    }
+    for entry in reader.rows_for::<_, StoredEntry>(&runs, Query::BlobUses).await? {
+        needed.extend(String::from_utf8_lossy(&entry.body).split('"').filter_map(|text| text.parse::<RunId>().ok()));
+    }
+    needed.extend(in_open_families(reader, ended).await?);
+    let heirs = open_turns(reader, ended).await?;
+    needed.extend(holding_answers(reader, ended, &heirs).await?);
+    Ok(runs.into_iter().filter(|run| !needed.contains(run)).map(|run| (run, heirs.get(&run).copied())).collect())
+}
+
+/// Returns those of `runs` that are open. A run whose row cannot be decoded counts as open.
+async fn open_among<R: Reader>(reader: &mut R, runs: Vec<RunId>) -> Result<HashSet<RunId>, R::Error> {
+    let ended: HashSet<RunId> = HashSet::from_iter(reader.rows_for(&runs, Query::EndedRuns).await?);
+    Ok(runs.into_iter().filter(|run| !ended.contains(run)).collect())
+}
+
+/// Returns a set that includes those of `ended` that have an open ancestor or descendant.
+///
+/// The key of a child starts with its parent's ID and a colon. So does the key of a detached run, which is not family:
+/// only the first journal entry tells the two apart.
+async fn in_open_families<R: Reader>(reader: &mut R, ended: &[RunRow]) -> Result<HashSet<RunId>, R::Error> {
+    let mut parents: HashMap<RunId, RunId> = HashMap::new();
+    let may_be_child = |row: &&RunRow| row.key.split_once(':').is_some_and(|(id, _)| id.parse::<RunId>().is_ok());
+    let mut upwards: Vec<RunId> = ended.iter().filter(may_be_child).map(|row| row.run).collect();
+    while !upwards.is_empty() {
+        let found = read_parents(reader, &upwards).await?;
+        parents.extend(&found);
+        upwards = Vec::from_iter(found.into_values().filter(|run| !parents.contains_key(run)).collect::<HashSet<_>>());
+    }
+    let mut visited: HashSet<RunId> = ended.iter().map(|row| row.run).collect();
+    let mut downwards: Vec<(RunId, String)> = ended.iter().map(|row| (row.run, row.tenant.clone())).collect();
+    while !downwards.is_empty() {
+        let ranges: Vec<_> =
+            downwards.drain(..).map(|(run, tenant)| (tenant, format!("{run}:")..=format!("{run};"))).collect();
+        let mut started: Vec<RunKey> = reader.rows_for(&ranges, Query::RunKeys).await?;
+        started.retain(|(run, ..)| visited.insert(*run));
+        let runs: Vec<RunId> = started.iter().map(|(run, ..)| *run).collect();
+        parents.extend(read_parents(reader, &runs).await?);
+        downwards.extend(
+            started.into_iter().filter(|(run, ..)| parents.contains_key(run)).map(|(run, tenant, _)| (run, tenant)),
+        );
+    }
+    let family: HashSet<RunId> = parents.iter().flat_map(|(child, parent)| [*child, *parent]).collect();
+    let open = open_among(reader, Vec::from_iter(family)).await?;
+    // The bound matters only if damaged journals form a cycle.
+    let ancestors = |run: &RunId| std::iter::successors(parents.get(run), |run| parents.get(run)).take(parents.len());
+    let descendants_of_open = parents.keys().filter(|run| ancestors(run).any(|ancestor| open.contains(ancestor)));
+    Ok(open.iter().flat_map(ancestors).chain(descendants_of_open).copied().collect())
+}
+
+/// Maps those of `runs` that are children to their parents.
+async fn read_parents<R: Reader>(reader: &mut R, runs: &[RunId]) -> Result<HashMap<RunId, RunId>, R::Error> {
+    let mut parents = HashMap::new();
+    // Small chunks, because a first entry holds the run's input.
+    for chunk in runs.chunks(100) {
+        let journals: Vec<Vec<StoredEntry>> = reader.rows(Query::Journals { runs: chunk.to_vec(), limit: 1 }).await?;
+        parents
+            .extend(chunk.iter().zip(journals).filter_map(|(run, journal)| Some((*run, parent_in(journal.first()?)?))));
+    }
+    Ok(parents)
+}
+
+/// No payload can contain this text, because its quotes would be escaped.
+fn parent_in(first: &StoredEntry) -> Option<RunId> {
+    String::from_utf8_lossy(&first.body).split_once(r#""parent":{"run":""#)?.1.split('"').next()?.parse().ok()
+}
+
+/// Maps each ended turn of an endless saga to the open turn that has its key, if there is one.
+async fn open_turns<R: Reader>(reader: &mut R, ended: &[RunRow]) -> Result<HashMap<RunId, RunId>, R::Error> {
+    let mut turns: HashMap<(String, String), Vec<RunId>> = HashMap::new();
+    for row in ended {
+        let key = rules::original_key(&row.key, row.run);
+        if key != row.key {
+            turns.entry((row.tenant.clone(), key.to_owned())).or_default().push(row.run);
+        }
+    }
+    let ranges: Vec<_> = turns.keys().map(|(tenant, key)| (tenant.clone(), key.clone()..=key.clone())).collect();
+    let holders: Vec<RunKey> = reader.rows_for(&ranges, Query::RunKeys).await?;
+    let runs: Vec<RunId> = holders.iter().map(|(run, ..)| *run).collect();
+    let open = open_among(reader, runs).await?;
+    let mut heirs = HashMap::new();
+    for (holder, tenant, key) in holders.into_iter().filter(|(run, ..)| open.contains(run)) {
+        heirs.extend(turns.remove(&(tenant, key)).into_iter().flatten().map(|turn| (turn, holder)));
+    }
+    Ok(heirs)
+}
+
+/// Returns the ended turns from which `ask_once` may still read an answer.
+async fn holding_answers<R: Reader>(
+    reader: &mut R,
+    ended: &[RunRow],
+    heirs: &HashMap<RunId, RunId>,
+) -> Result<Vec<RunId>, R::Error> {
+    let created: HashMap<RunId, Timestamp> = ended.iter().map(|row| (row.run, row.created)).collect();
+    let turns: Vec<RunId> = heirs.keys().copied().collect();
+    let mut items: Vec<(RunId, Timestamp)> = reader.rows_for(&turns, Query::RememberedItems).await?;
+    // An item that was consumed before its turn was created is inherited.
+    items.retain(|(run, consumed)| created.get(run).is_some_and(|created| consumed >= created));
+    let receivers = Vec::from_iter(items.into_iter().map(|(run, _)| run).collect::<HashSet<_>>());
+    let answers: Vec<(RunId, StoredEntry)> =
+        reader.rows_for(&receivers, |runs| Query::EntriesOfKind { runs, kind: "request_answered" }).await?;
+    Ok(answers.into_iter().map(|(run, _)| run).collect())
+}

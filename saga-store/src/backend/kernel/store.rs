@@ -1,0 +1,398 @@
+//! The store traits, implemented as queries, mutations, operations and jobs of a backend.
+
+use super::actions::Action;
+use super::jobs::{Job, Work};
+use super::operations::{Kind, Operation, Outcome};
+use super::{Kernel, Reader, retention};
+use crate::audit::{AuditEntry, AuditFilter, AuditRecord};
+use crate::backend::{Backend, Mutation, OpenReview, Query};
+use crate::{
+    Append, BatchRow, Capability, Change, Changed, Claim, ClaimFigures, Claimed, DeduplicationStore, DefinitionRow,
+    DescriptionRow, Health, InboxItem, Lease, ListedReview, MessageAction, NewRun, Notice, OperatorStateStore,
+    OperatorStore, Page, PausedRow, QuarantineRequest, Quarantined, Refused, RegisterStore, ReviewChange, ReviewFilter,
+    ReviewRow, RunFilter, RunIdPattern, RunQuery, RunRow, RunUpdates, ScheduleRow, ScheduleStore, ScheduleWrite,
+    StateChange, Store, StoreError, StoreFuture, StoredEntry, UndeliveredRow, WorkerId, WorkerRow, Write, Written,
+    limits, rules,
+};
+use saga_model::decide::State;
+use saga_model::run::{RunId, Timestamp};
+use std::collections::HashMap;
+use std::future::ready;
+use std::pin::Pin;
+use std::time::Duration;
+use uuid::Uuid;
+
+type Acted<'a> = StoreFuture<'a, Result<Changed, Refused>>;
+
+/// Transforms a result. The backend is called before this, so one that answers synchronously needs no poll to act.
+fn then<'a, T: 'a, U>(
+    future: StoreFuture<'a, T>,
+    map: impl FnOnce(T) -> Result<U, StoreError> + Send + 'a,
+) -> StoreFuture<'a, U> {
+    Box::pin(async move { map(future.await?) })
+}
+
+fn only<T>(mut results: Vec<T>) -> Result<T, StoreError> {
+    results.pop().ok_or_else(|| StoreError::Unavailable("the storage backend returned no result".to_owned()))
+}
+
+fn capped(limit: u32) -> u32 {
+    limit.min(limits::LONGEST_BATCH)
+}
+
+fn capped_page(page: Page) -> Page {
+    Page { limit: capped(page.limit), ..page }
+}
+
+impl<B: Backend> Kernel<B> {
+    fn all<T: 'static>(&self, query: Query) -> StoreFuture<'_, Vec<T>> {
+        then(self.backend.query(query), |rows| rows.into_vec())
+    }
+
+    fn one<T: 'static>(&self, query: Query) -> StoreFuture<'_, Option<T>> {
+        then(self.backend.query(query), |rows| Ok(rows.into_vec()?.pop()))
+    }
+
+    fn apply(&self, mutation: Mutation) -> StoreFuture<'_, ()> {
+        then(self.backend.apply(mutation), |_| Ok(()))
+    }
+
+    /// Runs a job that has no way to report a refusal.
+    fn transact<T: 'static>(&self, work: Work) -> StoreFuture<'_, Vec<T>> {
+        then(self.backend.transact(Job::new(work)), |output| {
+            output.map_err(|refused| StoreError::Unavailable(refused.to_string()))?.0.into_vec()
+        })
+    }
+
+    fn finish_notice(&self, notice: &Notice, reminder: Option<Timestamp>) -> StoreFuture<'_, ()> {
+        then(self.transact::<bool>(Work::FinishNotice { notice: notice.clone(), reminder }), |_| Ok(()))
+    }
+
+    fn perform(&self, action: Action, state: Option<StateChange>, record: AuditRecord) -> Acted<'_> {
+        if let Err(refused) = limits::deed(&record) {
+            return Box::pin(ready(Ok(Err(refused))));
+        }
+        let performed = self.backend.transact(Job::new(Work::Action(action, state, record.clone())));
+        Box::pin(async move {
+            let refused = match performed.await? {
+                Ok(output) => return only(output.0.into_vec()?),
+                Err(refused) => refused,
+            };
+            // The database rejected the whole transaction, so the refusal is recorded in a new one.
+            let refusal = Work::Action(Action::Change(Change::Refuse(refused.to_string())), None, record);
+            self.transact::<Result<Changed, Refused>>(refusal).await.map(|_| Err(refused))
+        })
+    }
+}
+
+impl<B: Backend> Store for Kernel<B> {
+    fn now(&self) -> StoreFuture<'_, Timestamp> {
+        self.backend.now()
+    }
+
+    fn commit(&self, writes: Vec<Write>) -> StoreFuture<'_, Vec<Result<Written, Refused>>> {
+        if writes.is_empty() {
+            return Box::pin(ready(Ok(Vec::new())));
+        }
+        let updated = RunUpdates::among(&writes);
+        then(self.backend.commit(writes.into_iter().map(Operation::from).collect()), move |results| {
+            self.backend.publish(&updated);
+            Ok(results.into_iter().map(|result| result.and_then(Outcome::into_written)).collect())
+        })
+    }
+
+    fn begin_again(&self, append: Append, next: NewRun) -> StoreFuture<'_, Result<Written, Refused>> {
+        let ended = append.run;
+        then(self.backend.commit(vec![Operation(Kind::NextTurn(Box::new((append, next))))]), move |results| {
+            self.backend.publish(&[ended]);
+            Ok(only(results)?.and_then(Outcome::into_written))
+        })
+    }
+
+    fn claim(&self, claim: Claim) -> StoreFuture<'_, Vec<Claimed>> {
+        self.backend.claim(Claim { limit: capped(claim.limit), ..claim })
+    }
+
+    fn changed(&self) -> Pin<Box<dyn Future<Output = ()> + Send + '_>> {
+        self.backend.changed()
+    }
+
+    fn news(&self) -> Option<RunUpdates> {
+        self.backend.updates()
+    }
+
+    fn renew(&self, worker: &WorkerId, lease: Duration) -> StoreFuture<'_, Vec<Lease>> {
+        self.backend.renew(worker, lease)
+    }
+
+    fn journal(&self, run: RunId, after: u64, limit: u32) -> StoreFuture<'_, Vec<StoredEntry>> {
+        self.all(Query::Journal { run, after, limit: capped(limit) })
+    }
+
+    fn journals(&self, runs: Vec<RunId>, limit: u32) -> StoreFuture<'_, Vec<Vec<StoredEntry>>> {
+        self.all(Query::Journals { runs, limit: capped(limit) })
+    }
+
+    fn inbox(&self, run: RunId, after: u64, limit: u32) -> StoreFuture<'_, Vec<InboxItem>> {
+        self.all(Query::Inbox { run, after, limit: capped(limit) })
+    }
+
+    fn run(&self, run: RunId) -> StoreFuture<'_, Option<RunRow>> {
+        self.one(Query::RunsById(vec![run]))
+    }
+
+    fn ended(&self, runs: Vec<RunId>) -> StoreFuture<'_, Vec<RunId>> {
+        self.all(Query::EndedRuns(runs))
+    }
+
+    fn runs_matching(&self, pattern: RunIdPattern) -> StoreFuture<'_, Vec<RunId>> {
+        then(self.all(Query::RunIds(pattern.range())), move |runs| {
+            Ok(runs.into_iter().filter(|run| pattern.matches(*run)).collect())
+        })
+    }
+
+    fn find(&self, tenant: &str, key: &str) -> StoreFuture<'_, Option<RunRow>> {
+        self.one(Query::RunByKey { tenant: tenant.to_owned(), key: key.to_owned() })
+    }
+
+    fn list(&self, filter: RunFilter, page: Page) -> StoreFuture<'_, Vec<RunRow>> {
+        self.all(Query::Runs(Box::new(filter.into()), capped_page(page)))
+    }
+
+    fn query_runs(&self, query: RunQuery, limit: u32) -> StoreFuture<'_, Vec<RunRow>> {
+        self.all(Query::Runs(Box::new(query), Page::first(capped(limit))))
+    }
+
+    fn reviews(&self, only_open: bool, page: Page) -> StoreFuture<'_, Vec<ReviewRow>> {
+        self.all(Query::Reviews { only_open, page: capped_page(page) })
+    }
+
+    fn ended_reviews(
+        &self,
+        mut reviews: Vec<(RunId, u32, Timestamp)>,
+    ) -> StoreFuture<'_, Vec<(RunId, u32, Timestamp)>> {
+        let (mut reader, runs) = (self, Vec::from_iter(reviews.iter().map(|(run, ..)| *run)));
+        Box::pin(async move {
+            let open: Vec<OpenReview> = reader.rows_for(&runs, Query::OpenReviews).await?;
+            let open: HashMap<_, _> = open.into_iter().map(|open| ((open.run, open.review), open.row)).collect();
+            reviews.retain(|(run, review, opened)| {
+                open.get(&(*run, *review)).is_none_or(|row| row.as_ref().is_some_and(|row| row.opened != *opened))
+            });
+            Ok(reviews)
+        })
+    }
+
+    fn notices(&self, backoff: Duration, limit: u32) -> StoreFuture<'_, Vec<Notice>> {
+        // Workers poll this, and usually nothing is due. A read is cheaper than a transaction.
+        let has_due = self.one(Query::HasDueNotices);
+        Box::pin(async move {
+            match has_due.await? {
+                Some(true) => self.transact(Work::TakeNotices { backoff, limit: capped(limit) }).await,
+                _ => Ok(Vec::new()),
+            }
+        })
+    }
+
+    fn notified(&self, notice: &Notice) -> StoreFuture<'_, ()> {
+        self.finish_notice(notice, None)
+    }
+
+    fn remind(&self, notice: &Notice, at: Timestamp) -> StoreFuture<'_, ()> {
+        self.finish_notice(notice, Some(at))
+    }
+
+    fn quarantine(&self, request: QuarantineRequest, retry_in: Duration) -> StoreFuture<'_, Result<(), Refused>> {
+        let operation = Operation(Kind::Quarantine(request, retry_in));
+        then(self.backend.commit(vec![operation]), |results| Ok(only(results)?.map(drop)))
+    }
+
+    fn sweep(&self, grace: Duration, limit: u32) -> StoreFuture<'_, Vec<RunId>> {
+        let candidates = self.all::<RunId>(Query::Orphans { grace, limit: capped(limit) });
+        Box::pin(async move {
+            let runs = candidates.await?;
+            if runs.is_empty() {
+                return Ok(runs);
+            }
+            let operations = runs.iter().map(|run| Operation(Kind::Orphan(*run, grace))).collect();
+            let results = self.backend.commit(operations).await?;
+            Ok(runs.into_iter().zip(results).filter_map(|(run, result)| result.is_ok().then_some(run)).collect())
+        })
+    }
+
+    fn quarantined(&self, page: Page) -> StoreFuture<'_, Vec<Quarantined>> {
+        self.all(Query::Quarantined(capped_page(page)))
+    }
+
+    fn enroll(&self, worker: &WorkerId, definitions: Vec<DefinitionRow>, lease: Duration) -> StoreFuture<'_, Vec<u64>> {
+        let mut distinct = definitions.clone();
+        distinct.sort_by(|left, right| left.sort_key().cmp(&right.sort_key()));
+        distinct.dedup();
+        let (worker, retention) = (worker.clone(), rules::FORGET_WORKERS);
+        let enrolled = self.apply(Mutation::EnrollWorker { worker, definitions: distinct, lease, retention });
+        Box::pin(async move {
+            enrolled.await?;
+            self.all(Query::OtherFingerprints(definitions)).await
+        })
+    }
+
+    fn leave(&self, worker: &WorkerId) -> StoreFuture<'_, ()> {
+        self.apply(Mutation::ReleaseWorker(worker.clone()))
+    }
+
+    fn report(&self, worker: &WorkerId, claims: ClaimFigures) -> StoreFuture<'_, ()> {
+        self.apply(Mutation::SetClaimFigures(worker.clone(), claims))
+    }
+
+    fn describe(&self, mut descriptions: Vec<(DefinitionRow, String)>) -> StoreFuture<'_, ()> {
+        descriptions.sort_by(|(left, _), (right, _)| left.sort_key().cmp(&right.sort_key()));
+        self.apply(Mutation::PutDescriptions(descriptions))
+    }
+
+    fn described(&self, definition: &DefinitionRow) -> StoreFuture<'_, Option<String>> {
+        self.one(Query::Description(definition.clone()))
+    }
+
+    fn paused(&self) -> StoreFuture<'_, Vec<PausedRow>> {
+        self.all(Query::Pauses)
+    }
+
+    fn schedules(&self) -> Option<&dyn ScheduleStore> {
+        Some(self)
+    }
+
+    fn has_one_writer(&self) -> bool {
+        self.backend.has_one_writer()
+    }
+
+    fn registers(&self) -> Option<&dyn RegisterStore> {
+        Some(self)
+    }
+
+    fn deduplication(&self) -> Option<&dyn DeduplicationStore> {
+        Some(self)
+    }
+
+    fn supports(&self, _: Capability) -> StoreFuture<'_, bool> {
+        Box::pin(ready(Ok(true)))
+    }
+
+    fn workers(&self) -> StoreFuture<'_, Vec<WorkerRow>> {
+        self.all(Query::Workers { grace: Duration::ZERO })
+    }
+
+    fn trouble(&self) -> StoreFuture<'_, Option<String>> {
+        self.one(Query::Trouble)
+    }
+
+    fn health(&self) -> StoreFuture<'_, Health> {
+        then(self.all(Query::Health), only)
+    }
+}
+
+impl<B: Backend> OperatorStore for Kernel<B> {
+    fn act(&self, change: Change, record: AuditRecord) -> Acted<'_> {
+        self.perform(Action::Change(change), None, record)
+    }
+
+    fn audit(&self, filter: AuditFilter, after: u64, limit: u32) -> StoreFuture<'_, Vec<AuditEntry>> {
+        let after = if filter.newest_first && after == 0 { i64::MAX.unsigned_abs() } else { after };
+        self.all(Query::Audit { filter, after, limit: capped(limit) })
+    }
+
+    fn count(&self, filter: RunFilter) -> StoreFuture<'_, Vec<(State, u64)>> {
+        then(self.all::<(State, u64)>(Query::RunCounts(Box::new(filter.into()))), |mut counts| {
+            counts.sort_by_key(|(state, _)| State::ALL.iter().position(|known| known == state));
+            Ok(counts)
+        })
+    }
+
+    fn questions(&self, filter: ReviewFilter, page: Page) -> StoreFuture<'_, Vec<ListedReview>> {
+        self.all(Query::ListedReviews(filter, capped_page(page)))
+    }
+
+    fn machines(&self) -> StoreFuture<'_, Vec<DescriptionRow>> {
+        self.all(Query::Descriptions)
+    }
+
+    fn batches(&self, page: Page) -> StoreFuture<'_, Vec<BatchRow>> {
+        self.all(Query::Batches { id: None, page: capped_page(page) })
+    }
+
+    fn batch(&self, batch: Uuid) -> StoreFuture<'_, Option<BatchRow>> {
+        self.one(Query::Batches { id: Some(batch), page: Page::first(1) })
+    }
+
+    fn warnings(&self) -> StoreFuture<'_, Vec<String>> {
+        self.all(Query::Warnings)
+    }
+
+    fn undelivered_messages(&self, page: Page) -> StoreFuture<'_, Vec<UndeliveredRow>> {
+        self.all(Query::UndeliveredMessages(capped_page(page)))
+    }
+
+    fn settle_message(&self, message: Uuid, action: MessageAction, record: AuditRecord) -> Acted<'_> {
+        self.perform(Action::Message(message, action), None, record)
+    }
+
+    fn change_review(&self, run: RunId, change: ReviewChange, record: AuditRecord) -> Acted<'_> {
+        self.perform(Action::Review(run, change), None, record)
+    }
+
+    fn removable(&self, runs: Vec<RunId>) -> StoreFuture<'_, Vec<RunId>> {
+        let mut reader = self;
+        Box::pin(async move { retention::forecast(&mut reader, &runs).await })
+    }
+
+    fn remove(&self, runs: Vec<RunId>, record: AuditRecord) -> Acted<'_> {
+        self.perform(Action::Remove(runs), None, record)
+    }
+
+    fn operator_state(&self) -> Option<&dyn OperatorStateStore> {
+        Some(self)
+    }
+}
+
+impl<B: Backend> OperatorStateStore for Kernel<B> {
+    fn states_from(&self, from: &str, limit: u32) -> StoreFuture<'_, Vec<(String, String)>> {
+        self.registers_from(from, limit)
+    }
+
+    fn act_with_state(&self, change: Change, state: StateChange, record: AuditRecord) -> Acted<'_> {
+        self.perform(Action::Change(change), Some(state), record)
+    }
+}
+
+impl<B: Backend> ScheduleStore for Kernel<B> {
+    fn schedules_from(&self, from: &str, limit: u32) -> StoreFuture<'_, Vec<ScheduleRow>> {
+        self.all(Query::Schedules { from: from.to_owned(), limit: capped(limit) })
+    }
+
+    fn due_schedules(
+        &self,
+        sagas: Option<Vec<String>>,
+        at: Timestamp,
+        limit: u32,
+    ) -> StoreFuture<'_, Vec<ScheduleRow>> {
+        self.all(Query::DueSchedules { sagas, at, limit: capped(limit) })
+    }
+
+    fn write_schedule(&self, write: ScheduleWrite) -> StoreFuture<'_, bool> {
+        then(self.transact(Work::Schedule(write)), only)
+    }
+}
+
+impl<B: Backend> RegisterStore for Kernel<B> {
+    fn registers_from(&self, from: &str, limit: u32) -> StoreFuture<'_, Vec<(String, String)>> {
+        self.all(Query::Registers { from: from.to_owned(), limit: capped(limit) })
+    }
+
+    fn swap_register(&self, name: &str, expected: Option<String>, value: Option<String>) -> StoreFuture<'_, bool> {
+        self.backend.apply(Mutation::SwapRegister { name: name.to_owned(), expected, value })
+    }
+}
+
+impl<B: Backend> DeduplicationStore for Kernel<B> {
+    fn sent_once(&self, run: RunId, once: &str) -> StoreFuture<'_, Option<(RunId, InboxItem)>> {
+        self.one(Query::DeduplicatedItem { run, id: once.to_owned() })
+    }
+}

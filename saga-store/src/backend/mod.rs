@@ -1,0 +1,134 @@
+//! The interface for storing runs in a database of your choice.
+//!
+//! A [`Backend`] holds connections and SQL. The [`Kernel`] holds every storage rule: which writes are refused, what an
+//! operator action changes, when an owner is notified and which runs may be purged. It implements the store traits for
+//! any backend.
+
+mod claims;
+mod kernel;
+mod macros;
+mod mutation;
+mod query;
+
+pub use claims::{DueRuns, select_due};
+pub use kernel::{Job, JobOutput, Kernel, Operation, Outcome, execute, fast_path_candidates};
+#[doc(hidden)]
+pub use macros::signatures;
+pub use mutation::{Assignment, Handover, Mutation, NoticeSchedule};
+pub use query::{Load, OpenReview, Query, Rows};
+
+use crate::working::Changes;
+use crate::{Claim, Claimed, Lease, Refused, RunUpdates, StoreError, StoreFuture, WorkerId};
+use saga_model::run::{RunId, Timestamp};
+use std::fmt;
+use std::pin::{Pin, pin};
+use std::task::{Context, Poll, Waker};
+use std::time::Duration;
+
+/// A database, as the [`Kernel`] uses it. Six methods are required; the others make a store faster.
+///
+/// Every write must be durable before it is acknowledged. Text and bytes must come back exactly as they were written,
+/// and text is compared and sorted byte by byte.
+pub trait Backend: Send + Sync + 'static {
+    /// Returns the time on the database's clock. All workers must see the same clock.
+    fn now(&self) -> StoreFuture<'_, Timestamp>;
+
+    /// Reads committed data, without taking locks.
+    fn query(&self, query: Query) -> StoreFuture<'_, Rows>;
+
+    /// Applies one mutation atomically and commits it. Returns `false` where the [`Mutation`] says so, otherwise
+    /// `true`.
+    fn apply(&self, mutation: Mutation) -> StoreFuture<'_, bool>;
+
+    /// Begins a [`Transaction`], passes it to [`Job::run`], and commits it.
+    ///
+    /// After a deadlock, or a conflict on a unique key, roll back and run the job again. If the database rejects the
+    /// data itself (a constraint or a trigger), roll back and return [`Refused::Rejected`]. If the connection is lost
+    /// during the commit, run the job again only if it [is repeatable](Job::is_repeatable) or is known not to have
+    /// committed.
+    fn transact(&self, job: Job) -> StoreFuture<'_, Result<JobOutput, Refused>>;
+
+    /// Leases due runs to a worker, as [`Store::claim`](crate::Store::claim) describes. [`select_due`] chooses them.
+    ///
+    /// For each run, increment `fence` and `claims`, set `worker`, and set `due` to the end of the lease. Concurrent
+    /// claims must get different runs, and claims with [limits](Claim::limits) must be serialized.
+    fn claim(&self, claim: Claim) -> StoreFuture<'_, Vec<Claimed>>;
+
+    /// Sets `due` of the worker's runs to `lease` from now, and likewise `until` of the worker unless it has left.
+    /// Returns the leases, ordered by run ID. This must not queue behind other writes for long.
+    fn renew(&self, worker: &WorkerId, lease: Duration) -> StoreFuture<'_, Vec<Lease>>;
+
+    /// Commits operations on runs, and returns their results in order. This is the hot path.
+    ///
+    /// The default uses one transaction. Override it to group concurrent calls into one commit, or to write the
+    /// [`fast_path_candidates`] without loading their runs; pass all other operations to [`execute`]. If the database
+    /// fails part-way, return the results up to that point: the caller retries the rest.
+    fn commit(&self, operations: Vec<Operation>) -> StoreFuture<'_, Vec<Result<Outcome, Refused>>> {
+        Box::pin(kernel::commit_in_transactions(self, operations))
+    }
+
+    /// Returns the channel that receives what any process passes to [`Backend::publish`]. Without one, clients poll.
+    fn updates(&self) -> Option<RunUpdates> {
+        None
+    }
+
+    /// Announces that a commit has changed these runs. Delivery is best effort.
+    fn publish(&self, runs: &[RunId]) {
+        let _ = runs;
+    }
+
+    /// Completes when another process may have made runs due. The default never completes, so idle workers poll.
+    fn changed(&self) -> Pin<Box<dyn Future<Output = ()> + Send + '_>> {
+        Box::pin(std::future::pending())
+    }
+
+    /// Returns whether an open transaction blocks all other writes, as in SQLite.
+    fn has_one_writer(&self) -> bool {
+        false
+    }
+}
+
+/// An open transaction, in which the kernel loads rows, decides, and writes the result.
+///
+/// It sees its own writes, and each read sees everything committed before that read (`READ COMMITTED`). Locks last
+/// until the transaction ends. The futures need to be `Send` only if your backend moves them between threads; a
+/// blocking driver can do its work inline and use [`run_blocking`].
+pub trait Transaction {
+    /// The driver's error. The kernel returns it unchanged, so the backend can decide whether to retry.
+    type Error: From<StoreError>;
+
+    /// Returns the time on the database's clock. It may be a reading from the latest [`Load::Runs`].
+    fn now(&mut self) -> impl Future<Output = Result<Timestamp, Self::Error>>;
+
+    /// Reads rows that the kernel is about to change, and locks them where the [`Load`] says so.
+    fn load(&mut self, load: &Load) -> impl Future<Output = Result<Rows, Self::Error>>;
+
+    /// Reads without taking locks, like [`Backend::query`].
+    fn query(&mut self, query: &Query) -> impl Future<Output = Result<Rows, Self::Error>>;
+
+    /// Writes runs, journal entries, inbox items and reviews. A review replaces the one with the same run and number.
+    ///
+    /// Run IDs must be unique, and so must pairs of tenant and key: that detects concurrent starts.
+    fn store(&mut self, changes: Changes) -> impl Future<Output = Result<(), Self::Error>>;
+
+    /// Applies one mutation, like [`Backend::apply`].
+    fn apply(&mut self, mutation: &Mutation) -> impl Future<Output = Result<bool, Self::Error>>;
+}
+
+/// Returns the error for a [`Query`], [`Load`] or [`Mutation`] that was added after your backend was written.
+pub fn unsupported(request: &dyn fmt::Debug) -> StoreError {
+    // Only the variant's name: its fields may hold payloads.
+    let name: String = format!("{request:?}").chars().take_while(char::is_ascii_alphanumeric).collect();
+    StoreError::Unavailable(format!("the storage backend does not support `{name}`: upgrade the backend"))
+}
+
+/// Runs kernel code to completion on the current thread, for a [`Transaction`] whose methods block instead of awaiting.
+///
+/// # Errors
+/// Returns the future's own error, or an error if the future is not ready when first polled.
+pub fn run_blocking<T, E: From<StoreError>>(future: impl Future<Output = Result<T, E>>) -> Result<T, E> {
+    match pin!(future).poll(&mut Context::from_waker(Waker::noop())) {
+        Poll::Ready(result) => result,
+        Poll::Pending => Err(StoreError::Unavailable("a blocking transaction tried to await".to_owned()).into()),
+    }
+}

@@ -1,0 +1,114 @@
+//! The writes that the kernel asks of a backend, other than [`Changes`](crate::working::Changes) to runs.
+
+use crate::audit::AuditEntry;
+use crate::{BatchRow, ClaimFigures, DefinitionRow, PausedRow, Proposal, ScheduleRow, WorkerId};
+use saga_model::run::{RunId, Timestamp};
+use std::time::Duration;
+use uuid::Uuid;
+
+/// A write that the kernel has already validated. The backend returns `true` unless the variant says otherwise.
+#[derive(Debug, Clone)]
+#[non_exhaustive]
+#[allow(missing_docs, reason = "the documentation of each variant describes its fields")]
+pub enum Mutation {
+    /// Deletes the workers whose `until` is more than `retention` ago. Then inserts or updates this worker: it has not
+    /// left, its `until` is `lease` from now, and it has exactly these definitions, which are sorted and distinct.
+    EnrollWorker { worker: WorkerId, definitions: Vec<DefinitionRow>, lease: Duration, retention: Duration },
+    /// Marks the worker as having left, and lowers its `until` to now. Its runs lose their worker and become due now.
+    ReleaseWorker(WorkerId),
+    /// Replaces the worker's claim statistics, if the worker exists.
+    SetClaimFigures(WorkerId, ClaimFigures),
+    /// Inserts or replaces the descriptions of these definitions. They are sorted, which prevents deadlocks.
+    PutDescriptions(Vec<(DefinitionRow, String)>),
+    /// Sets a register if its current value is `expected`; `None` stands for an absent register. Returns whether the
+    /// value matched.
+    SwapRegister { name: String, expected: Option<String>, value: Option<String> },
+
+    /// Gives each ended turn of an endless saga its [retired key](Handover::retired_key).
+    RetireKeys(Vec<Handover>),
+    /// Moves the unconsumed signals of each ended turn to the next turn. The items that stay and have a deduplication
+    /// ID are *remembered* under the tenant and key, where later turns find them.
+    HandOverInboxes(Vec<Handover>),
+    /// Clears the deduplication IDs of these inbox items.
+    ClearDeduplicationIds { run: RunId, numbers: Vec<u64> },
+    /// Deletes each run with its journal, inbox, reviews, assignments and blobs. Items remembered under its tenant and
+    /// key stop being remembered. If a second run is given, the first one's remembered items move to it beforehand.
+    DeleteRuns(Vec<(RunId, Option<RunId>)>),
+
+    /// Sets when the notices of these reviews are next due.
+    ScheduleNotices(Vec<NoticeSchedule>),
+    /// Inserts or replaces the assignment with this run and review number.
+    PutAssignment(Assignment),
+    /// Appends a record to the audit log. Store its text and hash exactly.
+    AppendAudit(Box<AuditEntry>),
+    /// Inserts a pause, unless the saga and version already have one.
+    AddPause(PausedRow),
+    /// Deletes a pause, if it exists.
+    DeletePause { saga: String, version: u32 },
+    /// Inserts a batch. Its counts are zero, and it is not stopped.
+    AddBatch(BatchRow),
+    /// Records who stopped a batch and when, unless it is already stopped. Returns whether the batch exists.
+    StopBatch { batch: Uuid, by: String, at: Timestamp },
+
+    /// Inserts a schedule. Names must be unique: that detects concurrent declarations.
+    AddSchedule(ScheduleRow),
+    /// Replaces the schedule with this name.
+    UpdateSchedule(ScheduleRow),
+    /// Deletes the schedule with this name.
+    DeleteSchedule(String),
+
+    /// Moves a dead letter back into the outbox, with its old number or as the last message of its key.
+    RequeueDeadLetter { message: Uuid, keep_number: bool },
+    /// Deletes a dead letter.
+    DeleteDeadLetter(Uuid),
+    /// Ends the backoff of a message in the outbox.
+    RetryMessage(Uuid),
+    /// Deletes a message from the outbox, as if this attempt had delivered it.
+    DeleteMessage { message: Uuid, attempt: u32 },
+}
+
+/// The change from one turn of an endless saga to the next.
+#[derive(Debug, Clone)]
+#[non_exhaustive]
+pub struct Handover {
+    /// The turn that ends.
+    pub ended: RunId,
+    /// The turn that starts.
+    pub next: RunId,
+    /// The tenant of both turns.
+    pub tenant: String,
+    /// The key that passes to the next turn.
+    pub key: String,
+    /// The new key of the ended turn. It is 37 bytes longer than `key`.
+    pub retired_key: String,
+}
+
+/// The next attempt to notify the owner of a review.
+#[derive(Debug, Clone, Copy)]
+#[non_exhaustive]
+pub struct NoticeSchedule {
+    /// The ID of the review's run.
+    pub run: RunId,
+    /// The review's number within the run.
+    pub review: u32,
+    /// The due time, or `None` if no further notice is needed.
+    pub due: Option<Timestamp>,
+    /// The number of attempts made so far.
+    pub attempts: u32,
+}
+
+/// The assignee and the pending proposal of a review.
+#[derive(Debug, Clone)]
+#[non_exhaustive]
+pub struct Assignment {
+    /// The ID of the review's run.
+    pub run: RunId,
+    /// The review's number within the run.
+    pub review: u32,
+    /// The review's opening time. It tells apart the quarantine reviews of a run, which share one number.
+    pub opened: Timestamp,
+    /// The person that the review is assigned to.
+    pub assignee: Option<String>,
+    /// The decision that awaits a second person's approval.
+    pub proposal: Option<Proposal>,
+}

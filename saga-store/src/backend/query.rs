@@ -1,0 +1,192 @@
+//! The reads that the kernel asks of a backend.
+
+use crate::audit::AuditFilter;
+use crate::{DefinitionRow, Page, ReviewFilter, ReviewRow, RunQuery, StoreError};
+use saga_model::run::{RunId, Timestamp};
+use std::any::{Any, type_name};
+use std::ops::RangeInclusive;
+use std::time::Duration;
+use uuid::Uuid;
+
+/// A read that takes no locks. Each variant names the type of its [`Rows`].
+///
+/// Rows may come in any order unless one is given. Leave out a row that cannot be decoded, and log it. "Now" is the
+/// time on the backend's clock, and an open run is one whose state is not terminal.
+#[derive(Debug, Clone)]
+#[non_exhaustive]
+#[allow(missing_docs, reason = "the documentation of each variant describes its fields")]
+pub enum Query {
+    /// [`RunRow`](crate::RunRow): the runs with these IDs.
+    RunsById(Vec<RunId>),
+    /// [`RunRow`](crate::RunRow): the run with this tenant and key.
+    RunByKey { tenant: String, key: String },
+    /// [`RunRow`](crate::RunRow): a page of the matching runs, in descending order of creation time and ID.
+    Runs(Box<RunQuery>, Page),
+    /// `(State, u64)`: the number of matching runs in each state that has any.
+    RunCounts(Box<RunQuery>),
+    /// [`RunId`]: those of these runs that have ended or do not exist.
+    EndedRuns(Vec<RunId>),
+    /// [`RunId`]: the stored IDs in this range.
+    RunIds(RangeInclusive<RunId>),
+    /// `(RunId, String, String)`: the ID, tenant and key of each run whose key is in one of these ranges of a tenant.
+    RunKeys(Vec<(String, RangeInclusive<String>)>),
+    /// [`RunRow`](crate::RunRow): ended runs that were created and last updated before `before`, in ascending order of
+    /// creation time and ID, starting after the position `after`.
+    OldRuns { before: Timestamp, after: (Timestamp, RunId), limit: u32 },
+    /// [`Quarantined`](crate::Quarantined): a page of the quarantined runs, ordered by ID.
+    Quarantined(Page),
+    /// [`RunId`]: runs that are not quarantined, have been due for `grace`, and whose definition is not among those of
+    /// [`Query::Workers`] with the same `grace`. The longest due come first.
+    Orphans { grace: Duration, limit: u32 },
+    /// `u64`: for each definition in order, the number of open runs with its saga and version but another fingerprint.
+    OtherFingerprints(Vec<DefinitionRow>),
+
+    /// [`StoredEntry`](crate::StoredEntry): a run's entries with a sequence number above `after`, in order.
+    Journal { run: RunId, after: u64, limit: u32 },
+    /// `Vec<StoredEntry>`: for each run in order, its first `limit` entries.
+    Journals { runs: Vec<RunId>, limit: u32 },
+    /// `(RunId, StoredEntry)`: the entries of these runs that have this kind.
+    EntriesOfKind { runs: Vec<RunId>, kind: &'static str },
+    /// [`StoredEntry`](crate::StoredEntry): the entries of kind `uses_blobs` of all open runs. Entries whose body
+    /// contains none of these IDs may be left out.
+    BlobUses(Vec<RunId>),
+
+    /// [`InboxItem`](crate::InboxItem): a run's unconsumed items with a number above `after`, in order.
+    Inbox { run: RunId, after: u64, limit: u32 },
+    /// `(RunId, InboxItem)`: the item with this deduplication ID, and the run that holds it. It is in the run's own
+    /// inbox, or is [remembered](super::Mutation::HandOverInboxes) under the run's tenant and key.
+    DeduplicatedItem { run: RunId, id: String },
+    /// `(RunId, Timestamp)`: for each remembered item in the inboxes of these runs, the time it was consumed.
+    RememberedItems(Vec<RunId>),
+
+    /// [`ReviewRow`]: a page of reviews, in ascending order of opening time, run and number.
+    Reviews { only_open: bool, page: Page },
+    /// [`ListedReview`](crate::ListedReview): a page of the matching reviews in the same order, each joined with its
+    /// run and with the [`Assignment`](super::Assignment) that has the same run, number and opening time.
+    ListedReviews(ReviewFilter, Page),
+    /// [`OpenReview`]: the unsettled reviews of these runs.
+    OpenReviews(Vec<RunId>),
+    /// `bool`: one row that says whether [`Load::DueNotices`] would find anything.
+    HasDueNotices,
+
+    /// [`WorkerRow`](crate::WorkerRow): the workers whose `until` is later than `grace` ago, ordered by ID.
+    Workers { grace: Duration },
+    /// `String`: the stored description of this definition.
+    Description(DefinitionRow),
+    /// [`DescriptionRow`](crate::DescriptionRow): all descriptions, ordered by saga, version and fingerprint.
+    Descriptions,
+    /// [`PausedRow`](crate::PausedRow): all pauses, ordered by saga and version. Workers read this before each renewal.
+    Pauses,
+    /// [`BatchRow`](crate::BatchRow): a page of batches, newest first, or only the batch `id`. `done` and `refused`
+    /// count the audit records that have the batch's ID and a run.
+    Batches { id: Option<Uuid>, page: Page },
+    /// [`AuditEntry`](crate::audit::AuditEntry): the matching records with a number above `after` in ascending order,
+    /// or, if the filter asks for the newest first, below `after` in descending order. Decode each one with
+    /// [`AuditEntry::from_row`](crate::audit::AuditEntry::from_row), and fail instead of leaving one out.
+    Audit { filter: AuditFilter, after: u64, limit: u32 },
+    /// [`UndeliveredRow`](crate::UndeliveredRow): a page of the outbox's dead letters, followed by its messages with a
+    /// failed attempt, oldest first. A backend without an outbox returns no rows.
+    UndeliveredMessages(Page),
+
+    /// [`ScheduleRow`](crate::ScheduleRow): the schedules whose name is `from` or later, ordered by name.
+    Schedules { from: String, limit: u32 },
+    /// [`ScheduleRow`](crate::ScheduleRow): the schedules of these sagas (or of all) that are due at `at` or wait for a
+    /// run that is not open, ordered by due time with nulls first.
+    DueSchedules { sagas: Option<Vec<String>>, at: Timestamp, limit: u32 },
+    /// `(String, String)`: the names and values of the registers whose name is `from` or later, ordered by name.
+    Registers { from: String, limit: u32 },
+
+    /// [`Health`](crate::Health): one row of counts.
+    Health,
+    /// `String`: the reason, if any, why workers cannot write until an administrator acts, such as a missing privilege.
+    Trouble,
+    /// `String`: warnings about the database for operators, if any.
+    Warnings,
+}
+
+/// A read that precedes a write in the same transaction. Each variant names the type of its [`Rows`].
+///
+/// A backend with a single writer needs no locks.
+#[derive(Debug, Clone)]
+#[non_exhaustive]
+#[allow(missing_docs, reason = "the documentation of each variant describes its fields")]
+pub enum Load {
+    /// [`LoadedRun`](crate::working::LoadedRun): the runs with these IDs. Lock them in the order of their IDs; that
+    /// also protects their journals, inboxes and reviews. Fail if a row cannot be decoded.
+    Runs(Vec<RunId>),
+    /// [`LoadedRun`](crate::working::LoadedRun): the runs with these tenants and keys, without locking them.
+    RunsByKey(Vec<(String, String)>),
+    /// `(RunId, LoadedItem)`: the unconsumed items and the accepted cancel of each run in `pending`, and the item that
+    /// [`Query::DeduplicatedItem`] finds for each pair in `ids`. Each row has the run that was asked for, and may
+    /// repeat.
+    Items { pending: Vec<RunId>, ids: Vec<(RunId, String)> },
+    /// `(RunId, u64)`: the highest sequence number in each of these journals.
+    JournalEnds(Vec<RunId>),
+    /// `(ReviewRow, Option<ToTell>)`: all reviews of these runs, with the due time and attempt count of their notices.
+    Reviews(Vec<RunId>),
+    /// [`RunRow`](crate::RunRow): the runs with these IDs. Lock them, and skip those that are already locked.
+    UnlockedRuns(Vec<RunId>),
+    /// [`OpenReview`]: this review, if it is unsettled. Lock it.
+    OpenReview { run: RunId, review: u32 },
+    /// [`OpenReview`]: reviews whose notice is due now, ordered by that due time, run and number. Lock them, and skip
+    /// those that are already locked.
+    DueNotices { limit: u32 },
+    /// `(u64, String)`: the number and hash of the newest audit record, if any. Lock the end of the audit log even if
+    /// it is empty, so that the records form one chain.
+    AuditEnd,
+    /// `String`: the plan of the schedule with this name. Lock it.
+    SchedulePlan(String),
+    /// `(UndeliveredRow, bool)`: this message, if [`Query::UndeliveredMessages`] lists it, and whether a relay has
+    /// taken it again since its last failure. Lock it.
+    UndeliveredMessage(Uuid),
+}
+
+/// The result of a [`Query`] or a [`Load`]. Convert a `Vec` of the documented row type into it. The default is empty.
+#[derive(Debug, Default)]
+pub struct Rows(Option<Box<dyn Any + Send>>);
+
+impl<T: Send + 'static> From<Vec<T>> for Rows {
+    fn from(rows: Vec<T>) -> Rows {
+        Rows((!rows.is_empty()).then(|| Box::new(rows) as _))
+    }
+}
+
+impl<T: Send + 'static> FromIterator<T> for Rows {
+    fn from_iter<I: IntoIterator<Item = T>>(rows: I) -> Rows {
+        Vec::from_iter(rows).into()
+    }
+}
+
+impl Rows {
+    /// Returns the rows.
+    ///
+    /// # Errors
+    /// Fails if they have another type than `T`.
+    pub fn into_vec<T: 'static>(self) -> Result<Vec<T>, StoreError> {
+        let Some(rows) = self.0 else { return Ok(Vec::new()) };
+        rows.downcast().map(|rows| *rows).map_err(|_| {
+            StoreError::Unavailable(format!("expected rows of type `{}` from the storage backend", type_name::<T>()))
+        })
+    }
+}
+
+/// An unsettled review and the state of its notice.
+#[derive(Debug, Clone)]
+#[non_exhaustive]
+pub struct OpenReview {
+    /// The ID of its run.
+    pub run: RunId,
+    /// Its number within the run.
+    pub review: u32,
+    /// The number of attempts made to notify its owner.
+    pub attempts: u32,
+    /// The review, or `None` if the rest of the row cannot be decoded. It still counts as open.
+    pub row: Option<ReviewRow>,
+}
+
+impl OpenReview {
+    /// Creates a value from its fields.
+    pub fn new(run: RunId, review: u32, attempts: u32, row: Option<ReviewRow>) -> OpenReview {
+        OpenReview { run, review, attempts, row }
+    }
+}

@@ -1,0 +1,119 @@
+//! Support for released forms: label conditions inside a [`RunFilter`], and stores that implement [`Store`] directly.
+
+use crate::pagination::after;
+use crate::{
+    Append, Capability, DefinitionRow, LabelFilter, LeaseAction, NewRun, Page, Refused, RunFilter, RunQuery, RunRow,
+    Store, StoreError,
+};
+use saga_model::decide::{RunSummary, State};
+use saga_model::definition::Fingerprint;
+use saga_model::run::{RunId, Timestamp};
+use std::cmp::Reverse;
+use std::time::Duration;
+use uuid::Uuid;
+
+// `RunFilter` cannot get a field, so label conditions are appended to its `reference`. A store that does not decode
+// them finds no run, and never too many. No term contains a control character.
+
+/// Precedes each condition.
+const CONDITION: char = '\u{1e}';
+/// Separates the terms of one condition.
+const TERM: char = '\u{1f}';
+
+impl RunFilter {
+    /// Adds a condition on a label.
+    #[must_use]
+    pub fn label(mut self, label: LabelFilter) -> RunFilter {
+        let terms: Vec<String> = label.ranges.into_iter().flat_map(<[String; 2]>::from).collect();
+        self.reference.get_or_insert_default().extend([CONDITION.to_string(), terms.join(&TERM.to_string())]);
+        self
+    }
+
+    /// Splits the filter into one without label conditions, and those conditions. A run must match all of them.
+    pub fn labels_apart(&self) -> (RunFilter, Vec<LabelFilter>) {
+        let RunQuery { filter, labels, .. } = self.clone().into();
+        (filter, labels)
+    }
+}
+
+impl From<RunFilter> for RunQuery {
+    fn from(mut filter: RunFilter) -> RunQuery {
+        let Some((reference, conditions)) = filter.reference.as_deref().and_then(|text| text.split_once(CONDITION))
+        else {
+            return RunQuery { filter, ..RunQuery::default() };
+        };
+        let decode = |condition: &str| {
+            let terms: Vec<&str> = condition.split(TERM).collect();
+            let ranges = terms.as_chunks().0.iter().map(|&[first, last]| (first.to_owned(), last.to_owned()));
+            LabelFilter { ranges: ranges.collect() }
+        };
+        let labels = conditions.split(CONDITION).map(decode).collect();
+        filter.reference = (!reference.is_empty()).then(|| reference.to_owned());
+        RunQuery { filter, labels, after: None }
+    }
+}
+
+/// Emulates keyset pagination with [`Store::list`], which only has offsets.
+pub(crate) async fn query_runs<S: Store + ?Sized>(
+    store: &S,
+    query: RunQuery,
+    limit: u32,
+) -> Result<Vec<RunRow>, StoreError> {
+    let mut filter = query.labels.into_iter().fold(query.filter, RunFilter::label);
+    let Some(last) = query.after else { return store.list(filter, Page::first(limit)).await };
+    // This leaves only the runs that share the last one's creation time to be skipped.
+    let before = last.0.plus(Duration::from_micros(1));
+    filter.created_before = Some(before.min(filter.created_before.unwrap_or(Timestamp::LATEST)));
+    let position = |row: &RunRow| Reverse((row.created, row.run));
+    after(|page| store.list(filter.clone(), page), position, &Reverse(last), limit).await
+}
+
+/// The result of the default [`Store::begin_again`].
+pub(crate) fn endless_sagas_unsupported() -> Refused {
+    Refused::Rejected("this store cannot run endless sagas: it has to implement `Store::begin_again`".to_owned())
+}
+
+/// Detects a capability of a store that does not declare any.
+pub(crate) async fn supports<S: Store + ?Sized>(store: &S, capability: Capability) -> Result<bool, StoreError> {
+    Ok(match capability {
+        Capability::Registers => store.registers().is_some(),
+        Capability::Schedules => store.schedules().is_some(),
+        Capability::Deduplication => store.deduplication().is_some(),
+        Capability::EndlessSagas => {
+            let (append, next) = probe();
+            store.begin_again(append, next).await?.err() != Some(endless_sagas_unsupported())
+        }
+    })
+}
+
+/// Returns a turn change that every store refuses, because no run has the nil ID.
+fn probe() -> (Append, NewRun) {
+    let (run, then, name) = (RunId(Uuid::nil()), LeaseAction::Keep, || "probe".to_owned());
+    let head = RunSummary { state: State::Running, step: None, why: None, error: None, past_pivot: false, until: None };
+    let append = Append {
+        run,
+        fence: 0,
+        length: 0,
+        entries: Vec::new(),
+        head: head.clone(),
+        inbox_seen: None,
+        inbox_taken: Vec::new(),
+        reviews: Vec::new(),
+        relatives: Vec::new(),
+        then,
+    };
+    let next = NewRun {
+        run,
+        tenant: String::new(),
+        key: name(),
+        definition: DefinitionRow { saga: name(), version: 0, fingerprint: Fingerprint(0) },
+        owner: name(),
+        input_digest: String::new(),
+        input_size: 0,
+        entries: Vec::new(),
+        head,
+        claim: None,
+        then,
+    };
+    (append, next)
+}

@@ -1,0 +1,330 @@
+//! Reads of the memory backend.
+
+use super::{Tables, description_key};
+use crate::audit::{AuditEntry, AuditFilter};
+use crate::backend::{Load, OpenReview, Query, Rows};
+use crate::working::table::{Item, RunRecord};
+use crate::working::{LoadedItem, LoadedRun};
+use crate::{
+    BatchRow, DefinitionRow, DescriptionRow, Health, ListedReview, Page, Quarantined, ReviewFilter, ReviewRow,
+    RunQuery, RunRow, StoredEntry, WorkerRow, rules,
+};
+use saga_model::decide::State;
+use saga_model::run::{RunId, Timestamp};
+use std::collections::BTreeMap;
+use std::ops::Bound;
+
+fn page_of<T>(rows: impl IntoIterator<Item = T>, page: Page) -> impl Iterator<Item = T> {
+    rows.into_iter().skip(usize::try_from(page.skip).unwrap_or(usize::MAX)).take(page.limit as usize)
+}
+
+/// Returns whether an optional condition is absent or equal to the value.
+fn allows<T: PartialEq>(condition: &Option<T>, value: &T) -> bool {
+    condition.as_ref().is_none_or(|condition| condition == value)
+}
+
+impl Tables {
+    pub(super) fn query(&self, query: &Query, now: Timestamp) -> Rows {
+        let table = &self.runs;
+        match query {
+            Query::RunsById(runs) => self.records(runs).map(RunRecord::summary).collect(),
+            Query::RunByKey { tenant, key } => {
+                self.records(table.keys.get(&(tenant.clone(), key.clone()))).map(RunRecord::summary).collect()
+            }
+            Query::Runs(query, page) => page_of(self.matching(query), *page).map(RunRecord::summary).collect(),
+            Query::RunCounts(query) => {
+                let states: Vec<State> = self.matching(query).map(|record| record.row.state).collect();
+                let count = |state| (state, states.iter().filter(|other| **other == state).count() as u64);
+                State::ALL.into_iter().map(count).filter(|(_, count)| *count > 0).collect()
+            }
+            Query::EndedRuns(runs) => runs.iter().copied().filter(|run| !self.is_open(*run)).collect(),
+            Query::RunIds(range) => table.ids.range(range.clone()).copied().collect(),
+            Query::RunKeys(ranges) => {
+                // Sorted on demand: only purges ask this, and every start would pay for an ordered index.
+                let sorted: BTreeMap<&(String, String), &RunId> = table.keys.iter().collect();
+                let found = ranges.iter().flat_map(|(tenant, keys)| {
+                    sorted.range::<(String, String), _>(
+                        (tenant.clone(), keys.start().clone())..=(tenant.clone(), keys.end().clone()),
+                    )
+                });
+                found.map(|((tenant, key), run)| (**run, tenant.clone(), key.clone())).collect()
+            }
+            Query::OldRuns { before, after, limit } => {
+                let later = table.created.range((Bound::Excluded(*after), Bound::Unbounded)).map(|(_, run)| run);
+                let old = self.records(later).filter(|run| run.row.state.is_terminal() && run.row.updated < *before);
+                old.take(*limit as usize).map(RunRecord::summary).collect()
+            }
+            Query::Quarantined(page) => {
+                page_of(self.records(&table.ids).filter_map(|record| self.quarantined(record)), *page).collect()
+            }
+            Query::Orphans { grace, limit } => {
+                let before = now.minus(*grace);
+                let due = self.records(table.due.iter().take_while(|(due, _)| *due <= before).map(|(_, run)| run));
+                let orphans = due.filter(|run| run.quarantine.is_none() && !self.is_served(&run.row, before));
+                orphans.take(*limit as usize).map(|record| record.row.run).collect()
+            }
+            Query::OtherFingerprints(definitions) => {
+                let count = |own: &DefinitionRow| {
+                    self.count_open(|RunRow { definition: other, .. }| {
+                        (&other.saga, other.version) == (&own.saga, own.version) && other != own
+                    })
+                };
+                definitions.iter().map(count).collect()
+            }
+            Query::Journal { run, after, limit } => self.journal(*run, *after, *limit).into(),
+            Query::Journals { runs, limit } => runs.iter().map(|run| self.journal(*run, 0, *limit)).collect(),
+            Query::EntriesOfKind { runs, kind } => {
+                let entries = self.records(runs).flat_map(|run| run.journal.iter().map(|entry| (run.row.run, entry)));
+                entries.filter(|(_, entry)| entry.kind == *kind).map(|(run, entry)| (run, entry.clone())).collect()
+            }
+            Query::BlobUses(_) => {
+                let open = table.runs.values().filter(|record| !record.row.state.is_terminal());
+                open.flat_map(|record| &record.journal).filter(|entry| entry.kind == "uses_blobs").cloned().collect()
+            }
+            Query::Inbox { run, after, limit } => {
+                let items = self.records([run]).flat_map(|record| &record.inbox);
+                let unconsumed = items.filter(|item| item.taken.is_none() && item.stored.number > *after);
+                unconsumed.take(*limit as usize).map(|item| item.stored.clone()).collect()
+            }
+            Query::DeduplicatedItem { run, id } => {
+                table.item_with_id(*run, id).into_iter().map(|(turn, item)| (turn, item.stored.clone())).collect()
+            }
+            Query::RememberedItems(runs) => self.records(runs).flat_map(|record| self.remembered(record)).collect(),
+            Query::Reviews { only_open, page } => {
+                let filter = ReviewFilter { settled: !only_open, ..ReviewFilter::default() };
+                page_of(self.reviews(&filter), *page).map(|listed| listed.review).collect()
+            }
+            Query::ListedReviews(filter, page) => page_of(self.reviews(filter), *page).collect(),
+            Query::OpenReviews(runs) => {
+                runs.iter().flat_map(|run| table.reviews_of(*run)).filter_map(|row| self.as_open(row)).collect()
+            }
+            Query::HasDueNotices => vec![table.notices.values().any(|(due, _)| *due <= now)].into(),
+            Query::Workers { grace } => self.workers_after(now.minus(*grace)).cloned().collect(),
+            Query::Description(definition) => {
+                self.descriptions.get(&description_key(definition)).into_iter().map(|(_, text)| text.clone()).collect()
+            }
+            Query::Descriptions => {
+                let row = |(definition, machine): (DefinitionRow, String)| DescriptionRow {
+                    open: self.count_open(|row| row.definition == definition),
+                    definition,
+                    machine,
+                };
+                self.descriptions.values().cloned().map(row).collect()
+            }
+            Query::Pauses => self.pauses.values().cloned().collect(),
+            Query::Batches { id, page } => {
+                let batches = self.batches.iter().rev().filter(|row| allows(id, &row.frozen.batch));
+                page_of(batches, *page).map(|row| self.with_progress(row)).collect()
+            }
+            Query::Audit { filter, after, limit } => self.audit(filter, *after, *limit as usize),
+            Query::Schedules { from, limit } => {
+                self.schedules.range(from.clone()..).take(*limit as usize).map(|(_, row)| row.clone()).collect()
+            }
+            Query::DueSchedules { sagas, at, limit } => {
+                let mut due = Vec::from_iter(self.schedules.values().filter(|row| {
+                    sagas.as_ref().is_none_or(|sagas| sagas.contains(&row.saga))
+                        && (row.due.is_some_and(|due| due <= *at)
+                            || row.waits_for.is_some_and(|run| !self.is_open(run)))
+                }));
+                due.sort_by_key(|row| row.due);
+                due.into_iter().take(*limit as usize).cloned().collect()
+            }
+            Query::Registers { from, limit } => {
+                let registers = self.registers.range(from.clone()..).take(*limit as usize);
+                registers.map(|(name, value)| (name.clone(), value.clone())).collect()
+            }
+            Query::Health => vec![self.health(now)].into(),
+            Query::UndeliveredMessages(_) | Query::Trouble | Query::Warnings => Rows::default(),
+        }
+    }
+
+    pub(super) fn load(&self, load: &Load, now: Timestamp) -> Rows {
+        let table = &self.runs;
+        let loaded = |RunRecord { row, input_digest, cancel, quarantine, .. }: &RunRecord| LoadedRun {
+            row: row.clone(),
+            input_digest: input_digest.clone(),
+            cancel: *cancel,
+            aside: *quarantine,
+        };
+        match load {
+            Load::Runs(runs) => self.records(runs).map(loaded).collect(),
+            Load::RunsByKey(keys) => {
+                self.records(keys.iter().filter_map(|key| table.keys.get(key))).map(loaded).collect()
+            }
+            Load::Items { pending, ids } => {
+                let pending = self.records(pending).flat_map(|record| {
+                    let is_pending = |item: &&Item| item.taken.is_none() || record.cancel == Some(item.stored.number);
+                    record.inbox.iter().filter(is_pending).map(|item| (record.row.run, item))
+                });
+                let with_id = ids.iter().filter_map(|(run, id)| Some((*run, table.item_with_id(*run, id)?.1)));
+                let loaded = |Item { stored, kind, once, taken }: Item| LoadedItem {
+                    number: stored.number,
+                    at: stored.at,
+                    kind,
+                    once,
+                    taken,
+                };
+                pending.chain(with_id).map(|(run, item)| (run, loaded(item.clone()))).collect()
+            }
+            Load::JournalEnds(runs) => self.records(runs).map(|record| (record.row.run, record.row.length)).collect(),
+            Load::Reviews(runs) => {
+                let reviews = runs.iter().flat_map(|run| table.reviews_of(*run));
+                reviews.map(|row| (row.clone(), table.notices.get(&(row.run, row.review)).copied())).collect()
+            }
+            Load::UnlockedRuns(runs) => self.records(runs).map(RunRecord::summary).collect(),
+            Load::OpenReview { run, review } => {
+                table.reviews.get(&(*run, *review)).and_then(|row| self.as_open(row)).into_iter().collect()
+            }
+            Load::DueNotices { limit } => {
+                let mut due = Vec::from_iter(table.notices.iter().filter(|(_, (due, _))| *due <= now));
+                due.sort_by_key(|(_, (due, _))| *due);
+                due.into_iter()
+                    .take(*limit as usize)
+                    .filter_map(|(id, _)| self.as_open(table.reviews.get(id)?))
+                    .collect()
+            }
+            Load::AuditEnd => {
+                self.audit.last().into_iter().map(|last| (last.recorded.number, last.hash.clone())).collect()
+            }
+            Load::SchedulePlan(name) => self.schedules.get(name).into_iter().map(|row| row.plan.clone()).collect(),
+            Load::UndeliveredMessage(_) => Rows::default(),
+        }
+    }
+
+    fn records<'a>(&'a self, runs: impl IntoIterator<Item = &'a RunId>) -> impl Iterator<Item = &'a RunRecord> {
+        runs.into_iter().filter_map(|run| self.runs.runs.get(run))
+    }
+
+    fn is_open(&self, run: RunId) -> bool {
+        self.runs.runs.get(&run).is_some_and(|record| !record.row.state.is_terminal())
+    }
+
+    fn count(&self, condition: impl Fn(&RunRow) -> bool) -> u64 {
+        self.runs.runs.values().filter(|record| condition(&record.row)).count() as u64
+    }
+
+    fn count_open(&self, condition: impl Fn(&RunRow) -> bool) -> u64 {
+        self.count(|row| !row.state.is_terminal() && condition(row))
+    }
+
+    fn journal(&self, run: RunId, after: u64, limit: u32) -> Vec<StoredEntry> {
+        let journal = self.runs.runs.get(&run).map_or(&[][..], |record| &record.journal);
+        page_of(journal, Page { skip: after, limit }).cloned().collect()
+    }
+
+    fn matching<'a>(&'a self, query: &'a RunQuery) -> impl Iterator<Item = &'a RunRecord> {
+        let older = self.runs.created.range((Bound::Unbounded, query.after.map_or(Bound::Unbounded, Bound::Excluded)));
+        let recent = older.rev().take_while(|(at, _)| query.filter.created_from.is_none_or(|from| *at >= from));
+        self.records(recent.map(|(_, run)| run)).filter(|record| self.matches(record, query))
+    }
+
+    fn matches(&self, RunRecord { row, journal, .. }: &RunRecord, RunQuery { filter, labels, .. }: &RunQuery) -> bool {
+        let reviews = || self.runs.reviews_of(row.run);
+        let contains = |text: &String| {
+            let (text, columns) = (text.to_ascii_lowercase(), [Some(&row.key), row.error.as_ref(), row.why.as_ref()]);
+            columns.into_iter().flatten().any(|column| column.to_ascii_lowercase().contains(&text))
+        };
+        let terms = || journal.iter().filter(|entry| entry.kind == "labelled").filter_map(|entry| entry.step.as_ref());
+        let has_term = |(first, last): &(String, String)| terms().any(|term| first <= term && term <= last);
+        (filter.states.is_empty() || filter.states.contains(&row.state))
+            && allows(&filter.saga, &row.definition.saga)
+            && allows(&filter.version, &row.definition.version)
+            && allows(&filter.tenant, &row.tenant)
+            && allows(&filter.key, &row.key)
+            && (filter.step.is_none() || filter.step == row.step)
+            && filter.created_before.is_none_or(|before| row.created < before)
+            && filter.still_since.is_none_or(|since| row.updated < since)
+            && filter.text.as_ref().is_none_or(contains)
+            && filter.reason.is_none_or(|reason| reviews().any(|row| row.settled.is_none() && row.reason == reason))
+            && (filter.reference.is_none() || reviews().any(|row| row.last.reference == filter.reference))
+            && labels.iter().all(|label| label.ranges().iter().any(has_term))
+    }
+
+    /// Returns the rows of [`Query::RememberedItems`] for one run.
+    fn remembered<'a>(&'a self, record: &'a RunRecord) -> impl Iterator<Item = (RunId, Timestamp)> {
+        let RunRow { run, tenant, key, .. } = &record.row;
+        record.inbox.iter().filter_map(move |item| {
+            let id = (tenant.clone(), rules::original_key(key, *run).to_owned(), item.once.clone()?);
+            (self.runs.remembered.get(&id) == Some(run)).then_some((*run, item.taken?))
+        })
+    }
+
+    fn quarantined(&self, record: &RunRecord) -> Option<Quarantined> {
+        let (reason, row) = (record.quarantine?, &record.row);
+        let review = self.runs.reviews.get(&(row.run, rules::QUARANTINE_REVIEW))?;
+        let (fence, owner, since) = ((row.fence > 0).then_some(row.fence), review.owner.clone(), Some(review.opened));
+        Some(Quarantined { run: row.run.to_string(), fence, owner, reason, cause: row.quarantined.clone()?, since })
+    }
+
+    fn as_open(&self, row: &ReviewRow) -> Option<OpenReview> {
+        let attempts = self.runs.notices.get(&(row.run, row.review)).map_or(0, |(_, attempts)| *attempts);
+        row.settled.is_none().then(|| OpenReview::new(row.run, row.review, attempts, Some(row.clone())))
+    }
+
+    fn reviews<'a>(&'a self, filter: &'a ReviewFilter) -> impl Iterator<Item = ListedReview> {
+        let mut rows = Vec::from_iter(self.runs.reviews.values().filter(|row| {
+            (filter.settled || row.settled.is_none())
+                && allows(&filter.run, &row.run)
+                && allows(&filter.saga, &row.saga)
+                && allows(&filter.owner, &row.owner)
+                && allows(&filter.reason, &row.reason)
+        }));
+        rows.sort_by_key(|row| row.opened);
+        let listed = rows.into_iter().filter_map(|row| {
+            let RunRow { tenant, key, definition, length, .. } = &self.runs.runs.get(&row.run)?.row;
+            let assignment = self.assignments.get(&(row.run, row.review)).filter(|found| found.opened == row.opened);
+            Some(ListedReview {
+                review: row.clone(),
+                tenant: tenant.clone(),
+                key: key.clone(),
+                definition: definition.clone(),
+                length: *length,
+                assignee: assignment.and_then(|assignment| assignment.assignee.clone()),
+                proposal: assignment.and_then(|assignment| assignment.proposal.clone()),
+            })
+        });
+        listed.filter(|listed| filter.assignee.is_none() || filter.assignee == listed.assignee)
+    }
+
+    fn workers_after(&self, time: Timestamp) -> impl Iterator<Item = &WorkerRow> {
+        self.workers.values().map(|(row, _)| row).filter(move |row| row.until > time)
+    }
+
+    /// Returns whether a worker with the run's definition was alive after `time`.
+    fn is_served(&self, run: &RunRow, time: Timestamp) -> bool {
+        self.workers_after(time).any(|worker| worker.definitions.contains(&run.definition))
+    }
+
+    fn with_progress(&self, batch: &BatchRow) -> BatchRow {
+        let records = self.audit.iter().map(|entry| &entry.recorded);
+        let items = records.filter(|item| item.deed.batch == Some(batch.frozen.batch) && item.deed.run.is_some());
+        let refused = items.clone().filter(|item| item.refused.is_some()).count() as u64;
+        BatchRow { done: items.count() as u64 - refused, refused, ..batch.clone() }
+    }
+
+    fn audit(&self, filter: &AuditFilter, after: u64, limit: usize) -> Rows {
+        let entries = self.audit.iter().filter(|AuditEntry { recorded, .. }| {
+            (if filter.newest_first { recorded.number < after } else { recorded.number > after })
+                && (filter.run.is_none() || filter.run == recorded.deed.run)
+                && (filter.batch.is_none() || filter.batch == recorded.deed.batch)
+                && allows(&filter.actor, &recorded.deed.actor.id)
+                && allows(&filter.action, &recorded.deed.action)
+        });
+        if filter.newest_first {
+            entries.rev().take(limit).cloned().collect()
+        } else {
+            entries.take(limit).cloned().collect()
+        }
+    }
+
+    fn health(&self, now: Timestamp) -> Health {
+        Health {
+            runs: State::ALL.map(|state| (state, self.count(|row| row.state == state))).to_vec(),
+            due: self.runs.due.iter().take_while(|(due, _)| *due <= now).count() as u64,
+            open_reviews: self.runs.reviews.values().filter(|row| row.settled.is_none()).count() as u64,
+            quarantined: self.count(|row| row.quarantined.is_some()),
+            workers: self.workers_after(now).count() as u64,
+            without_worker: self.count_open(|row| !self.is_served(row, now)),
+        }
+    }
+}

@@ -1,0 +1,78 @@
+//! Typed state of operator actions, stored as JSON in registers.
+
+use crate::error::{Refused, StoreError};
+use crate::limits;
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+
+/// A value that an operator action keeps between requests, such as a proposal that awaits approval.
+///
+/// It stays until an action deletes it, even if the run that it refers to is purged.
+pub trait OperatorState: Serialize + DeserializeOwned {
+    /// The name under which values of this type are stored. It has no spaces, and must never change.
+    const KIND: &'static str;
+}
+
+/// An [`OperatorState`] as it was read.
+#[derive(Debug, Clone)]
+#[non_exhaustive]
+pub struct StoredState<T> {
+    /// The ID that it was created with, such as the ID of a run.
+    pub id: String,
+    /// The deserialized value.
+    pub value: T,
+    /// The stored text. Serializing the value again might not reproduce it.
+    text: String,
+}
+
+/// A compare-and-set on one [`OperatorState`].
+#[derive(Debug, Clone)]
+pub struct StateChange {
+    pub(crate) name: String,
+    pub(crate) expected: Option<String>,
+    pub(crate) value: Option<String>,
+}
+
+pub(crate) fn register_name<T: OperatorState>(id: &str) -> String {
+    format!("operator-state {} {id}", T::KIND)
+}
+
+impl<T: OperatorState> StoredState<T> {
+    /// Returns `None` if the register holds anything other than a `T`.
+    pub(crate) fn decode((name, text): (String, String)) -> Option<Result<StoredState<T>, StoreError>> {
+        let id = name.strip_prefix(&register_name::<T>(""))?.to_owned();
+        Some(match serde_json::from_str(&text) {
+            Ok(value) => Ok(StoredState { id, value, text }),
+            Err(error) => Err(StoreError::NotAStore(format!("cannot deserialize the register `{name}`: {error}"))),
+        })
+    }
+}
+
+impl StateChange {
+    /// Stores `value` under an ID that has no state of this type yet.
+    ///
+    /// # Errors
+    /// Fails if the ID is too long or has control characters, or if the value cannot be serialized.
+    pub fn create<T: OperatorState>(id: &str, value: &T) -> Result<StateChange, Refused> {
+        let name = register_name::<T>(id);
+        limits::name("the name of an operator state", &name)?;
+        Ok(StateChange { name, expected: None, value: Some(serialize(value)?) })
+    }
+
+    /// Replaces a state that has not changed since it was read.
+    ///
+    /// # Errors
+    /// Fails if the value cannot be serialized.
+    pub fn replace<T: OperatorState>(stored: &StoredState<T>, value: &T) -> Result<StateChange, Refused> {
+        Ok(StateChange { value: Some(serialize(value)?), ..StateChange::delete(stored) })
+    }
+
+    /// Deletes a state that has not changed since it was read.
+    pub fn delete<T: OperatorState>(stored: &StoredState<T>) -> StateChange {
+        StateChange { name: register_name::<T>(&stored.id), expected: Some(stored.text.clone()), value: None }
+    }
+}
+
+fn serialize(value: &impl Serialize) -> Result<String, Refused> {
+    serde_json::to_string(value).map_err(|error| Refused::Rejected(format!("cannot serialize the state: {error}")))
+}

@@ -1,0 +1,41 @@
+//! Searches for runs, with keyset pagination.
+
+use crate::limits::LONGEST_BATCH;
+use crate::{LabelFilter, RunFilter, RunRow, Store, StoreError};
+use saga_model::run::{RunId, Timestamp};
+
+/// A search for runs. Results are in descending order of creation time and ID.
+///
+/// Create one with `RunQuery::default()`, or from a [`RunFilter`].
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct RunQuery {
+    /// The conditions other than labels. Do not call [`RunFilter::label`] on it.
+    pub filter: RunFilter,
+    /// The conditions on labels. A run must match all of them.
+    pub labels: Vec<LabelFilter>,
+    /// The creation time and ID of the last run of the previous page. That run need not exist any more.
+    pub after: Option<(Timestamp, RunId)>,
+}
+
+/// Iterates over all matching runs, newest first, in constant memory. Concurrent inserts and deletes never make it skip
+/// another run.
+#[derive(Debug, Clone)]
+pub struct RunWalk(RunQuery);
+
+impl RunWalk {
+    /// Starts at the newest matching run.
+    pub fn new(query: impl Into<RunQuery>) -> RunWalk {
+        RunWalk(query.into())
+    }
+
+    /// Returns the next page, which is empty at the end.
+    ///
+    /// # Errors
+    /// Fails if the store does not respond.
+    pub async fn next(&mut self, store: &(impl Store + ?Sized)) -> Result<Vec<RunRow>, StoreError> {
+        let rows = store.query_runs(self.0.clone(), LONGEST_BATCH).await?;
+        self.0.after = rows.last().map(|row| (row.created, row.run)).or(self.0.after);
+        Ok(rows)
+    }
+}

@@ -1,0 +1,145 @@
+//! Runs in memory, with their indexes. A working set holds a few of them, and the memory backend holds all.
+
+use super::{LoadedRun, ToTell};
+use crate::item_kind::ItemKind;
+use crate::rows::{InboxItem, ReviewRow, RunRow, StoredEntry, WorkerId};
+use crate::rules::Standing;
+use crate::writes::NewEntry;
+use saga_model::journal::Reason;
+use saga_model::run::{RunId, Timestamp};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
+
+#[derive(Debug, Clone, Default)]
+pub(crate) struct RunTable {
+    pub(crate) runs: HashMap<RunId, RunRecord>,
+    /// Indexed by tenant and key.
+    pub(crate) keys: HashMap<(String, String), RunId>,
+    /// Only runs that have a due time, so that claims never scan the others.
+    pub(crate) due: BTreeSet<(Timestamp, RunId)>,
+    pub(crate) due_by_tenant: BTreeMap<String, BTreeSet<(Timestamp, RunId)>>,
+    pub(crate) created: BTreeSet<(Timestamp, RunId)>,
+    /// All IDs, for range lookups.
+    pub(crate) ids: BTreeSet<RunId>,
+    pub(crate) reviews: BTreeMap<(RunId, u32), ReviewRow>,
+    /// The due time and attempt count of each pending notice.
+    pub(crate) notices: BTreeMap<(RunId, u32), ToTell>,
+    /// The turn that holds each remembered item, by tenant, key and deduplication ID.
+    pub(crate) remembered: HashMap<(String, String, String), RunId>,
+}
+
+#[derive(Debug, Clone)]
+pub(crate) struct RunRecord {
+    /// `unconsumed_signals` and `cancel_requested` are stale here; [`RunRecord::summary`] computes them.
+    pub(crate) row: RunRow,
+    pub(crate) input_digest: String,
+    pub(crate) journal: Vec<StoredEntry>,
+    pub(crate) inbox: Vec<Item>,
+    /// The inbox number of the accepted cancel.
+    pub(crate) cancel: Option<u64>,
+    pub(crate) quarantine: Option<Reason>,
+    /// The highest stored sequence number. It exceeds `row.length` only if the data was changed by hand.
+    pub(crate) journal_end: u64,
+}
+
+#[derive(Debug, Clone)]
+pub(crate) struct Item {
+    pub(crate) stored: InboxItem,
+    pub(crate) kind: ItemKind,
+    /// The deduplication ID.
+    pub(crate) once: Option<String>,
+    /// The time at which the run consumed it.
+    pub(crate) taken: Option<Timestamp>,
+}
+
+impl RunRecord {
+    pub(super) fn new(LoadedRun { row, input_digest, cancel, aside }: LoadedRun) -> RunRecord {
+        RunRecord {
+            row,
+            input_digest,
+            journal: Vec::new(),
+            inbox: Vec::new(),
+            cancel,
+            quarantine: aside,
+            journal_end: 0,
+        }
+    }
+
+    pub(super) fn standing(&self) -> Standing {
+        super::standing(&self.row, self.cancel)
+    }
+
+    pub(crate) fn summary(&self) -> RunRow {
+        let unconsumed = self.inbox.iter().filter(|item| item.kind.signal().is_some() && item.taken.is_none()).count();
+        RunRow { unconsumed_signals: unconsumed as u64, cancel_requested: self.cancel.is_some(), ..self.row.clone() }
+    }
+
+    pub(super) fn push(&mut self, entries: Vec<NewEntry>, at: Timestamp) {
+        for NewEntry { kind, call, step, body } in entries {
+            self.row.length += 1;
+            self.journal.push(StoredEntry { sequence: self.row.length, at, kind: kind.to_owned(), call, step, body });
+        }
+    }
+}
+
+impl RunTable {
+    /// Adds a run to the table and its indexes.
+    pub(super) fn insert(&mut self, record: RunRecord) {
+        let RunRow { run, created, due, .. } = record.row;
+        let worker = record.row.worker.clone();
+        self.keys.insert((record.row.tenant.clone(), record.row.key.clone()), run);
+        self.created.insert((created, run));
+        self.ids.insert(run);
+        self.runs.insert(run, record);
+        self.set_lease(run, worker, due);
+    }
+
+    /// Adds a run, or replaces its row and keeps its journal and inbox.
+    pub(crate) fn put(&mut self, run: LoadedRun) {
+        self.set_lease(run.row.run, run.row.worker.clone(), run.row.due);
+        match self.runs.get_mut(&run.row.run) {
+            Some(record) => (record.row, record.cancel, record.quarantine) = (run.row, run.cancel, run.aside),
+            None => self.insert(RunRecord::new(run)),
+        }
+    }
+
+    /// Sets a run's worker and due time, and keeps the indexes in step.
+    pub(crate) fn set_lease(&mut self, run: RunId, worker: Option<WorkerId>, due: Option<Timestamp>) {
+        let Some(record) = self.runs.get_mut(&run) else { return };
+        if let Some(before) = record.row.due {
+            self.due.remove(&(before, run));
+            if let Some(runs) = self.due_by_tenant.get_mut(&record.row.tenant) {
+                runs.remove(&(before, run));
+            }
+        }
+        if let Some(due) = due {
+            self.due.insert((due, run));
+            self.due_by_tenant.entry(record.row.tenant.clone()).or_default().insert((due, run));
+        }
+        (record.row.worker, record.row.due) = (worker, due);
+    }
+
+    /// Adds or replaces a review and its pending notice.
+    pub(crate) fn put_review(&mut self, review: ReviewRow, notice: Option<ToTell>) {
+        self.set_notice(review.run, review.review, notice);
+        self.reviews.insert((review.run, review.review), review);
+    }
+
+    pub(crate) fn set_notice(&mut self, run: RunId, review: u32, notice: Option<ToTell>) {
+        match notice {
+            Some(notice) => self.notices.insert((run, review), notice),
+            None => self.notices.remove(&(run, review)),
+        };
+    }
+
+    pub(crate) fn reviews_of(&self, run: RunId) -> impl Iterator<Item = &ReviewRow> {
+        self.reviews.range((run, 0)..=(run, u32::MAX)).map(|(_, review)| review)
+    }
+
+    /// Returns the item that has this deduplication ID for `run`, and the turn that holds it.
+    pub(crate) fn item_with_id(&self, run: RunId, id: &str) -> Option<(RunId, &Item)> {
+        let record = self.runs.get(&run)?;
+        let earlier = self.remembered.get(&(record.row.tenant.clone(), record.row.key.clone(), id.to_owned()));
+        let holder = earlier.and_then(|turn| self.runs.get(turn)).unwrap_or(record);
+        Some((holder.row.run, holder.inbox.iter().find(|item| item.once.as_deref() == Some(id))?))
+    }
+}
