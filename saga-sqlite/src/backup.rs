@@ -9,7 +9,7 @@ use crate::options::{Patience, Place};
 use crate::schema;
 use rusqlite::backup::{Backup, StepResult};
 use rusqlite::{Connection, OpenFlags};
-use saga_core::store::{Clock, StoreError, SystemClock};
+use saga_store::{Clock, StoreError, SystemClock};
 use std::fs::{self, OpenOptions};
 use std::path::{Path, PathBuf};
 use std::time::Duration;

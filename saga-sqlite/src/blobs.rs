@@ -3,9 +3,9 @@
 use crate::store::SqliteStore;
 use crate::writer::Urgency;
 use rusqlite::{OptionalExtension, params};
-use saga_core::blobs::BlobStore;
-use saga_core::store::StoreFuture;
-use saga_core::{RunId, Timestamp};
+use saga_model::run::{RunId, Timestamp};
+use saga_store::StoreFuture;
+use saga_store::blobs::BlobStore;
 
 const PUT: &str = "INSERT INTO saga_blobs VALUES (?1, ?2, ?3, ?4) ON CONFLICT DO NOTHING";
 const GET: &str = "SELECT bytes FROM saga_blobs WHERE run = ?1 AND digest = ?2";
@@ -15,20 +15,20 @@ const REMOVE: &str = "DELETE FROM saga_blobs WHERE run = ?1 AND written < ?2";
 impl BlobStore for SqliteStore {
     fn put(&self, run: RunId, digest: &str, bytes: Vec<u8>) -> StoreFuture<'_, ()> {
         let (run, digest) = (run.to_string(), digest.to_owned());
-        self.write(Urgency::Next, move |connection, now| {
+        self.backend().write(Urgency::Next, move |connection, now| {
             Ok(connection.prepare_cached(PUT)?.execute(params![run, digest, now.0, bytes]).map(drop)?)
         })
     }
 
     fn get(&self, run: RunId, digest: &str) -> StoreFuture<'_, Option<Vec<u8>>> {
         let (run, digest) = (run.to_string(), digest.to_owned());
-        self.read(move |connection| {
+        self.backend().read(move |connection| {
             Ok(connection.prepare_cached(GET)?.query_row([&run, &digest], |row| row.get(0)).optional()?)
         })
     }
 
     fn owners(&self) -> StoreFuture<'_, Vec<RunId>> {
-        self.read(|connection| {
+        self.backend().read(|connection| {
             let owners: Vec<String> =
                 connection.prepare_cached(OWNERS)?.query_map([], |row| row.get(0))?.collect::<Result<_, _>>()?;
             Ok(owners.iter().filter_map(|run| run.parse().ok()).collect())
@@ -36,7 +36,7 @@ impl BlobStore for SqliteStore {
     }
 
     fn remove(&self, run: RunId, written_before: Timestamp) -> StoreFuture<'_, ()> {
-        self.write(Urgency::Next, move |connection, _| {
+        self.backend().write(Urgency::Next, move |connection, _| {
             Ok(connection.prepare_cached(REMOVE)?.execute(params![run.to_string(), written_before.0]).map(drop)?)
         })
     }

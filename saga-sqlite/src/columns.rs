@@ -4,10 +4,10 @@
 
 use rusqlite::Row;
 use rusqlite::types::ValueRef;
-use saga_core::decide::State;
-use saga_core::definition::Fingerprint;
-use saga_core::journal::Reason;
-use saga_core::{CallNumber, RunId, Timestamp};
+use saga_model::decide::State;
+use saga_model::definition::Fingerprint;
+use saga_model::journal::Reason;
+use saga_model::run::{CallNumber, RunId, Timestamp};
 
 /// The largest number that a row may have: there is room to count on.
 const LARGEST: u64 = (1 << 62) - 1;

@@ -7,7 +7,7 @@ use crate::options::{Patience, Place};
 use crate::schema;
 use rusqlite::config::DbConfig;
 use rusqlite::{Connection, OpenFlags};
-use saga_core::store::StoreError;
+use saga_store::StoreError;
 use std::path::Path;
 
 /// How many prepared statements a connection keeps.

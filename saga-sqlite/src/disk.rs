@@ -1,6 +1,6 @@
 //! Whether a file is on a disk of this machine. Decides which file systems are of no use to a write-ahead log, whose users share memory.
 
-use saga_core::store::StoreError;
+use saga_store::StoreError;
 use std::path::Path;
 
 /// The numbers by which Linux knows file systems of other machines.

@@ -4,7 +4,7 @@
 
 use crate::options::Patience;
 use rusqlite::{Error, ErrorCode};
-use saga_core::store::{Refused, StoreError};
+use saga_store::{Refused, StoreError};
 use std::time::{Duration, Instant};
 
 /// Why a piece of work within a transaction did not succeed.
@@ -23,6 +23,12 @@ pub(crate) enum Fault {
 impl From<Refused> for Fault {
     fn from(refused: Refused) -> Fault {
         Fault::Refused(refused)
+    }
+}
+
+impl From<StoreError> for Fault {
+    fn from(error: StoreError) -> Fault {
+        Fault::Store(error)
     }
 }
 
@@ -48,6 +54,14 @@ impl Fault {
 
     pub(crate) fn store(self) -> StoreError {
         self.refusal().map_or_else(|error| error, |refused| StoreError::Unavailable(refused.to_string()))
+    }
+}
+
+/// Separates a refusal, which is a result for the caller, from a failure of the store.
+pub(crate) fn split_refusal<T>(result: Result<T, Fault>) -> Result<Result<T, Refused>, Fault> {
+    match result {
+        Ok(value) => Ok(Ok(value)),
+        Err(fault) => Ok(Err(fault.refusal()?)),
     }
 }
 

@@ -1,8 +1,8 @@
 //! Which runs a list has, as a condition. Decides which index is walked for it.
 
 use rusqlite::types::Value;
-use saga_core::decide::State;
-use saga_core::store::{LabelFilter, RunFilter};
+use saga_model::decide::State;
+use saga_store::{LabelFilter, RunFilter, RunQuery};
 
 /// A condition on `saga_runs r`, with what stands in it.
 pub(crate) struct Wanted {
@@ -13,8 +13,7 @@ pub(crate) struct Wanted {
 }
 
 impl Wanted {
-    pub(crate) fn by(filter: &RunFilter) -> Wanted {
-        let (filter, labels) = &filter.labels_apart();
+    pub(crate) fn by(RunQuery { filter, labels, after, .. }: &RunQuery) -> Wanted {
         let RunFilter { states, saga, version, tenant, key, step, text, reason, reference, .. } = filter;
         let only_open = !states.is_empty() && states.iter().all(|state| !state.is_terminal());
         // A key and labels are found at once; few runs are open: sort them. Otherwise walk from the newest.
@@ -53,6 +52,11 @@ impl Wanted {
             text.as_ref().map(|text| text.to_ascii_lowercase()),
         );
         labels.iter().for_each(|label| wanted.and_label(label));
+        if let Some((created, run)) = after {
+            wanted.values.extend([created.0.into(), run.to_string().into()]);
+            let last = wanted.values.len();
+            wanted.sql.push_str(&format!(" AND (r.created, r.run) < (?{}, ?{last})", last - 1));
+        }
         wanted
     }
 

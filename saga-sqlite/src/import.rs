@@ -2,13 +2,12 @@
 
 use crate::SqliteStore;
 use crate::columns::whole;
-use crate::fault::Fault;
-use crate::operator::describe;
-use crate::work::answer;
-use crate::write::{ADD_ENTRY, keep_review};
+use crate::fault::{Fault, split_refusal};
+use crate::mutation::put_description;
+use crate::write_back::write_back;
 use crate::writer::{Urgency, alone};
 use rusqlite::{Connection, OptionalExtension, params};
-use saga_core::store::{ExportedRun, InboxItem, Refused, ReviewRow, StoreError, StoredEntry};
+use saga_store::{ExportedRun, InboxItem, Refused, StoreError};
 
 /// Triggers hold for every program that opens the file, also for one that knows nothing of imports.
 const FOR_VIEWING: &str = "
@@ -29,10 +28,11 @@ impl SqliteStore {
     /// # Errors
     /// When the store does not answer.
     pub async fn import(&self, runs: Vec<ExportedRun>) -> Result<Result<usize, Refused>, StoreError> {
-        self.write_guarded(Urgency::Next, move |connection, _, guard| {
-            answer(alone(connection, guard, || import(connection, &runs))?)
-        })
-        .await
+        self.backend()
+            .write_guarded(Urgency::Next, move |connection, _, guard| {
+                split_refusal(alone(connection, guard, || import(connection, &runs))?)
+            })
+            .await
     }
 
     /// Returns why [`SqliteStore::import`] would refuse any run, if it would.
@@ -40,7 +40,8 @@ impl SqliteStore {
     /// # Errors
     /// When the store does not answer.
     pub async fn import_refused(&self) -> Result<Option<String>, StoreError> {
-        self.read(|connection| Ok((!is_for_viewing(connection)? && is_used(connection)?).then(|| USED.to_owned())))
+        self.backend()
+            .read(|connection| Ok((!is_for_viewing(connection)? && is_used(connection)?).then(|| USED.to_owned())))
             .await
     }
 }
@@ -66,10 +67,10 @@ fn import(connection: &Connection, runs: &[ExportedRun]) -> Result<usize, Fault>
     }
     let mut new = 0;
     for run in runs {
-        if let Some(machine) = &run.machine {
-            describe(connection, &[(run.row.definition.clone(), machine.clone())])?;
+        if let Some(description) = &run.machine {
+            put_description(connection, &run.row.definition, description)?;
         }
-        if is_news(connection, run)? {
+        if is_newer(connection, run)? {
             connection.prepare_cached("DELETE FROM saga_runs WHERE run = ?1")?.execute([run.row.run.to_string()])?;
             add(connection, run)?;
             new += 1;
@@ -78,56 +79,24 @@ fn import(connection: &Connection, runs: &[ExportedRun]) -> Result<usize, Fault>
     Ok(new)
 }
 
-/// Whether the file lacks the run, or has an earlier copy. The reviews of a run may go on after its journal has ended.
-fn is_news(connection: &Connection, run: &ExportedRun) -> Result<bool, Fault> {
-    let sql = "SELECT length, (SELECT count(*) + count(settled_at) FROM saga_reviews v WHERE v.run = r.run)
-               FROM saga_runs r WHERE run = ?1";
-    let there: Option<(i64, i64)> =
+/// Returns whether the file lacks the run, or has an earlier copy of it.
+fn is_newer(connection: &Connection, run: &ExportedRun) -> Result<bool, Fault> {
+    let sql = "SELECT length, count(review), count(settled_at) FROM saga_runs LEFT JOIN saga_reviews USING (run)
+               WHERE run = ?1 GROUP BY run";
+    let stored: Option<(i64, i64, i64)> =
         connection.prepare_cached(sql)?.query_row([run.row.run.to_string()], |row| row.try_into()).optional()?;
-    let reviews = run.reviews.iter().map(|review| 1 + i64::from(review.settled.is_some())).sum();
-    Ok(there.is_none_or(|there| there < (whole(run.row.length), reviews)))
+    let stored = stored.map(|counts| <[i64; 3]>::from(counts).map(i64::unsigned_abs));
+    Ok(stored.is_none_or(|[length, opened, settled]| run.is_newer_than(length, opened, settled)))
 }
 
 fn add(connection: &Connection, exported: &ExportedRun) -> Result<(), Fault> {
     let (row, run) = (&exported.row, exported.row.run.to_string());
-    // The key of a removed run is free, so archives may have it more than once.
     let mut taken = connection.prepare_cached("SELECT 1 FROM saga_runs WHERE tenant = ?1 AND key = ?2")?;
-    let key = if taken.exists([&row.tenant, &row.key])? { format!("{}#{run}", row.key) } else { row.key.clone() };
-    // Without a due time, no claim finds it.
-    let sql = "INSERT INTO saga_runs (run, tenant, key, saga, version, fingerprint, input_digest, owner, state, step, why, error,
-                                      past_pivot, length, inbox_last, created, updated)
-               VALUES (?1, ?2, ?3, ?4, ?5, ?6, 'imported', ?7, ?8, ?9, ?10, ?11, ?12, ?13, ?14, ?15, ?16)";
-    connection.prepare_cached(sql)?.execute(params![
-        run,
-        row.tenant,
-        key,
-        row.definition.saga,
-        row.definition.version,
-        row.definition.fingerprint.to_string(),
-        row.owner,
-        row.state.name(),
-        row.step,
-        row.why,
-        row.error,
-        row.past_pivot,
-        whole(row.length),
-        whole(row.inbox_last),
-        row.created.0,
-        row.updated.0,
-    ])?;
-    let mut add_entry = connection.prepare_cached(ADD_ENTRY)?;
-    for StoredEntry { sequence, at, kind, call, step, body } in &exported.journal {
-        add_entry.execute(params![run, whole(*sequence), at.0, kind, call.map(|call| call.0), step, body])?;
-    }
+    write_back(connection, exported.for_viewing("imported", taken.exists([&row.tenant, &row.key])?))?;
     let sql = "INSERT INTO saga_inbox (run, number, at, kind, body, by, note) VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7)";
     for InboxItem { number, at, body, by, note } in &exported.unread {
         let kind = if body.starts_with(br#"{"signal":"#) { "signal" } else { "imported" };
         connection.prepare_cached(sql)?.execute(params![run, whole(*number), at.0, kind, body, by, note])?;
-    }
-    for review in &exported.reviews {
-        // Nobody can decide it here.
-        let actions = if review.settled.is_some() { review.actions.clone() } else { Vec::new() };
-        keep_review(connection, &ReviewRow { actions, ..review.clone() }, None)?;
     }
     Ok(())
 }

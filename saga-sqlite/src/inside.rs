@@ -3,18 +3,18 @@
 //! Decides that the transaction takes the write lock before it reads: then its answers hold until its commit.
 
 use crate::SqliteStore;
+use crate::backend::execute_one;
 use crate::fault::{Fault, is_busy, store};
 use crate::options::Place;
 use crate::writer::{Guard, alone};
-use crate::{deduplication, operator, read, write};
+use crate::{operators, read};
 use rusqlite::{Connection, Transaction};
-use saga_core::decide::State;
-use saga_core::inside::{JoinsTransactions, KnownRun, OpenTransaction, Request, no_transaction};
-use saga_core::store::{
-    DefinitionRow, InboxItem, InboxKind, InboxPost, NewRun, Refused, StoreError, StoredEntry, Write,
-};
-use saga_core::{ClientError, RunId, Timestamp};
-use std::task::{Context, Poll, Waker};
+use saga_engine::ClientError;
+use saga_engine::inside::request::{JoinsTransactions, KnownRun, OpenTransaction, Request, no_transaction};
+use saga_model::decide::State;
+use saga_model::run::{RunId, Timestamp};
+use saga_store::backend::run_blocking;
+use saga_store::{DefinitionRow, InboxItem, InboxKind, InboxPost, NewRun, Refused, StoreError, StoredEntry, Write};
 
 impl JoinsTransactions for SqliteStore {
     type Connection<'a> = &'a Connection;
@@ -33,13 +33,7 @@ impl JoinsTransactions for SqliteStore {
         is_in(&self.steps.place, connection)?;
         self.steps.watch.check()?;
         lock(connection)?;
-        let mut open = Open { connection, now: self.clock.reading() };
-        match std::pin::pin!(request.perform(&mut open)).poll(&mut Context::from_waker(Waker::noop())) {
-            Poll::Ready(answer) => answer,
-            Poll::Pending => {
-                Err(StoreError::Unavailable("a request waited for more than its transaction".to_owned()).into())
-            }
-        }
+        run_blocking(request.perform(&mut Open { connection, now: self.backend().clock.reading() }))
     }
 
     fn commit_then<'a, T: Send + 'static>(
@@ -80,8 +74,8 @@ struct Open<'a> {
 }
 
 impl Open<'_> {
-    fn write(&self, write: &Write) -> Result<(), ClientError> {
-        match alone(self.connection, Guard::Savepoints, || write::within(self.connection, write, self.now)) {
+    fn write(&self, write: Write) -> Result<(), ClientError> {
+        match alone(self.connection, Guard::Savepoints, || execute_one(self.connection, &write.into(), self.now)) {
             Ok(Ok(_)) => Ok(()),
             Ok(Err(fault)) | Err(fault) => Err(fault.refusal()?.into()),
         }
@@ -98,7 +92,7 @@ impl OpenTransaction for Open<'_> {
     }
 
     async fn described(&mut self, definition: &DefinitionRow) -> Result<Option<String>, StoreError> {
-        operator::described(self.connection, definition).map_err(Fault::store)
+        operators::description(self.connection, definition).map_err(Fault::store)
     }
 
     async fn create(&mut self, new: NewRun) -> Result<KnownRun, ClientError> {
@@ -106,7 +100,7 @@ impl OpenTransaction for Open<'_> {
             return Ok(there);
         }
         let known = (new.run, new.definition.clone());
-        self.write(&Write::Create(new)).map(|()| known)
+        self.write(Write::Create(new)).map(|()| known)
     }
 
     async fn post(&mut self, tenant: &str, key: &str, post: InboxPost) -> Result<(), ClientError> {
@@ -119,15 +113,15 @@ impl OpenTransaction for Open<'_> {
                 return Err(Refused::AlreadyUnwinding(row.run).into());
             }
         }
-        self.write(&Write::Post(InboxPost { run: row.run, ..post }))
+        self.write(Write::Post(InboxPost { run: row.run, ..post }))
     }
 
     async fn is_cancelled(&mut self, run: RunId) -> Result<bool, StoreError> {
-        Ok(read::run(self.connection, run).map_err(Fault::store)?.is_some_and(|row| row.is_cancelled()))
+        Ok(read::runs(self.connection, &[run]).map_err(Fault::store)?.iter().any(|row| row.is_cancelled()))
     }
 
     async fn sent_once(&mut self, tenant: &str, key: &str, once: &str) -> Result<Option<InboxItem>, StoreError> {
         let Some((run, _)) = self.find(tenant, key).await? else { return Ok(None) };
-        Ok(deduplication::sent_once(self.connection, run, once).map_err(Fault::store)?.map(|(_, item)| item))
+        Ok(read::item_with_id(self.connection, run, once).map_err(Fault::store)?.pop().map(|(_, item)| item))
     }
 }

@@ -15,36 +15,36 @@
 //! - Several processes on one machine can use the same file. If another process has locked it, the store waits.
 //! - The tables and views are public: [`SCHEMA`] describes them, and has queries for an incident.
 
+mod backend;
 mod backup;
 mod blobs;
+mod claim;
 mod columns;
 mod connection;
-mod deduplication;
 mod disk;
-mod due;
+mod fast_path;
 mod fault;
 mod filter;
 mod import;
 mod inside;
-mod log;
-mod news;
-mod notices;
-mod operator;
+mod load;
+mod mutation;
+mod operators;
 mod options;
 mod outbox;
 mod participant;
+mod query;
 mod read;
 mod readers;
-mod registers;
 mod rows;
-mod schedules;
 mod schema;
 mod store;
 mod sweep;
 mod transaction;
+mod updates;
+mod wal;
 mod watch;
-mod work;
-mod write;
+mod write_back;
 mod writer;
 
 pub use backup::{backup, restore};

@@ -1,6 +1,6 @@
 //! How a store is opened. Decides the defaults; opens nothing itself.
 
-use saga_core::store::{Clock, StoreError, SystemClock};
+use saga_store::{Clock, StoreError, SystemClock};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;

@@ -4,22 +4,22 @@
 
 use crate::columns::Columns;
 use crate::fault::Fault;
-use crate::operator::NEXT_NUMBER;
+use crate::mutation::NEXT_NUMBER;
 use crate::writer::Urgency;
 use crate::{SqliteStore, SqliteTransaction};
 use rusqlite::{Connection, params};
-use saga_core::Timestamp;
-use saga_core::outbox::{AfterFailure, Delivery, Message, Outbox, Targets};
-use saga_core::store::{StoreFuture, rules};
+use saga_model::run::Timestamp;
+use saga_store::outbox::{AfterFailure, Delivery, Message, Outbox, Targets};
+use saga_store::{StoreFuture, rules};
 use std::time::Duration;
 use uuid::Uuid;
 
 impl SqliteTransaction {
-    /// Writes a message in this transaction. If the transaction commits, a [`Relay`](saga_core::outbox::Relay) delivers the message at least
+    /// Writes a message in this transaction. If the transaction commits, a [`Relay`](saga_store::outbox::Relay) delivers the message at least
     /// once, and after all earlier messages with the same key.
     ///
     /// # Errors
-    /// When the database refuses it, or when the target can never take it: then [`Undeliverable::within`](saga_core::outbox::Undeliverable::within) finds
+    /// When the database refuses it, or when the target can never take it: then [`Undeliverable::within`](saga_store::outbox::Undeliverable::within) finds
     /// the reason in the error, and nothing is written.
     pub fn publish(&mut self, topic: &str, key: &str, body: impl Into<Vec<u8>>) -> rusqlite::Result<Uuid> {
         let (id, body) = (Uuid::now_v7(), body.into());
@@ -43,15 +43,15 @@ impl Outbox for SqliteStore {
             // Looking costs the writer nothing as long as there is nothing.
             let waiting =
                 |connection: &Connection| Ok(connection.prepare_cached("SELECT 1 FROM saga_outbox")?.exists([])?);
-            if !self.read(waiting).await? {
+            if !self.backend().read(waiting).await? {
                 return Ok(Vec::new());
             }
-            self.write(Urgency::Next, move |connection, now| take(connection, &after, limit, hold, now)).await
+            self.backend().write(Urgency::Next, move |connection, now| take(connection, &after, limit, hold, now)).await
         })
     }
 
     fn delivered(&self, deliveries: Vec<Delivery>) -> StoreFuture<'_, ()> {
-        self.write(Urgency::Next, move |connection, _| {
+        self.backend().write(Urgency::Next, move |connection, _| {
             let mut gone = connection.prepare_cached("DELETE FROM saga_outbox WHERE id = ?1 AND attempts = ?2")?;
             for Delivery { message, attempt } in &deliveries {
                 gone.execute(params![message.to_string(), attempt])?;
@@ -66,7 +66,7 @@ impl Outbox for SqliteStore {
 
     fn undelivered(&self, delivery: Delivery, why: String, next: AfterFailure) -> StoreFuture<'_, ()> {
         let (id, why) = (delivery.message.to_string(), rules::cause(&why));
-        self.write(Urgency::Next, move |connection, now| {
+        self.backend().write(Urgency::Next, move |connection, now| {
             let holds_key = match next {
                 AfterFailure::Dead { holds_key } => holds_key,
                 AfterFailure::Retry { pause } => {

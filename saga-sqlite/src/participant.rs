@@ -3,8 +3,8 @@
 //! Decides that what is remembered about a request is written in the transaction of what the request does. Needs no store of sagas.
 
 use rusqlite::{Connection, params};
-use saga_core::participant::{Action, Undo};
-use saga_core::store::{Clock, SystemClock};
+use saga_model::participant::{Action, Undo};
+use saga_store::{Clock, SystemClock};
 use std::time::Duration;
 use uuid::Uuid;
 

@@ -1,21 +1,24 @@
-//! Reads: journals, inboxes, lists and numbers. Decides which index each list walks, so that none of them reads history.
+//! Reads of runs, journals and workers. Each one names its index, so that none scans ended runs needlessly.
 
 use crate::columns::{Columns, Unreadable, whole};
 use crate::fault::Fault;
 use crate::filter::Wanted;
-use crate::rows::{self, ENTRY, ITEM, REVIEW, RUN, RUN_COLUMNS};
-use rusqlite::{Connection, OptionalExtension, Params, Row, params, params_from_iter};
-use saga_core::decide::State;
-use saga_core::journal::Reason;
-use saga_core::store::rules::{OPERATORS, QUARANTINE_REVIEW};
-use saga_core::store::{
-    ClaimFigures, DefinitionRow, Health, InboxItem, Page, Quarantined, ReviewRow, RunFilter, RunIdPattern, RunRow,
-    StoredEntry, WorkerId, WorkerRow, rules,
+use crate::rows::{self, ENTRY, ITEM, RUN, RUN_COLUMNS};
+use rusqlite::{Connection, Params, Row, params, params_from_iter};
+use saga_model::decide::State;
+use saga_model::journal::Reason;
+use saga_model::run::{RunId, Timestamp};
+use saga_store::rules::{OPERATORS, QUARANTINE_REVIEW};
+use saga_store::{
+    ClaimFigures, DefinitionRow, Health, InboxItem, Page, Quarantined, RunFilter, RunQuery, RunRow, StoredEntry,
+    WorkerId, WorkerRow,
 };
-use saga_core::{RunId, Timestamp};
 use std::time::Duration;
 
-/// The rows that can be read, a page of them; the others are skipped and logged.
+/// A page without a limit.
+pub(crate) const ALL: Page = Page::first(u32::MAX);
+
+/// Returns a page of the rows that can be decoded. The others are skipped and logged.
 pub(crate) fn page<T>(
     connection: &Connection,
     sql: &str,
@@ -23,7 +26,7 @@ pub(crate) fn page<T>(
     page: Page,
     read: impl Fn(&Row<'_>) -> Result<T, Unreadable>,
 ) -> Result<Vec<T>, Fault> {
-    let (mut skip, limit) = (page.skip, rules::page(page.limit));
+    let (mut skip, limit) = (page.skip, page.limit as usize);
     let mut found = Vec::new();
     let mut statement = connection.prepare_cached(sql)?;
     let mut rows = statement.query(of)?;
@@ -43,65 +46,67 @@ pub(crate) fn journal(connection: &Connection, run: RunId, after: u64, limit: u3
     page(connection, &sql, params![run.to_string(), whole(after)], Page::first(limit), rows::entry)
 }
 
-pub(crate) fn inbox(connection: &Connection, run: RunId, after: u64, limit: u32) -> Result<Vec<InboxItem>, Fault> {
-    let sql = format!("SELECT {ITEM} FROM saga_inbox WHERE run = ?1 AND number > ?2 AND taken IS NULL ORDER BY number");
-    page(connection, &sql, params![run.to_string(), whole(after)], Page::first(limit), rows::item)
-}
-
-pub(crate) fn run(connection: &Connection, run: RunId) -> Result<Option<RunRow>, Fault> {
-    one(connection, "r.run = ?1", [run.to_string()])
-}
-
-/// Those that have ended, or are not there.
-pub(crate) fn ended(connection: &Connection, runs: &[RunId]) -> Result<Vec<RunId>, Fault> {
-    let mut open = connection.prepare_cached("SELECT 1 FROM saga_runs WHERE run = ?1 AND ended = 0")?;
-    let mut ended = Vec::new();
+/// Runs a statement once for each run, which is its only parameter.
+pub(crate) fn for_each_run<T>(
+    connection: &Connection,
+    sql: &str,
+    runs: &[RunId],
+    read: impl Fn(&Row<'_>) -> Result<T, Unreadable>,
+) -> Result<Vec<T>, Fault> {
+    let mut found = Vec::new();
     for run in runs {
-        if !open.exists([run.to_string()])? {
-            ended.push(*run);
-        }
+        found.append(&mut page(connection, sql, [run.to_string()], ALL, &read)?);
     }
-    Ok(ended)
+    Ok(found)
 }
 
-pub(crate) fn runs_matching(connection: &Connection, pattern: RunIdPattern) -> Result<Vec<RunId>, Fault> {
-    let mut statement = connection.prepare_cached("SELECT run FROM saga_runs WHERE run BETWEEN ?1 AND ?2")?;
-    let (first, last) = pattern.range().into_inner();
-    let mut rows = statement.query([first.to_string(), last.to_string()])?;
-    let mut runs = Vec::new();
-    while let Some(row) = rows.next()? {
-        // A row whose ID cannot be read must not hide the others.
-        let run = row.get::<_, String>(0).ok().and_then(|id| id.parse().ok());
-        runs.extend(run.filter(|run| pattern.matches(*run)));
-    }
-    Ok(runs)
+pub(crate) fn runs(connection: &Connection, runs: &[RunId]) -> Result<Vec<RunRow>, Fault> {
+    for_each_run(connection, &format!("SELECT {RUN} FROM saga_runs r WHERE r.run = ?1"), runs, rows::run)
 }
 
 pub(crate) fn find(connection: &Connection, tenant: &str, key: &str) -> Result<Option<RunRow>, Fault> {
-    one(connection, "r.tenant = ?1 AND r.key = ?2", [tenant, key])
+    let sql = format!("SELECT {RUN} FROM saga_runs r WHERE r.tenant = ?1 AND r.key = ?2");
+    Ok(page(connection, &sql, [tenant, key], ALL, rows::run)?.pop())
 }
 
-fn one(connection: &Connection, which: &str, of: impl Params) -> Result<Option<RunRow>, Fault> {
-    let mut statement = connection.prepare_cached(&format!("SELECT {RUN} FROM saga_runs r WHERE {which}"))?;
-    match statement.query_row(of, |row| Ok(rows::run(row))).optional()? {
-        Some(Err(cause)) => {
-            tracing::warn!(cause, "cannot read a run's row");
-            Ok(None)
-        }
-        found => Ok(found.transpose().unwrap_or_default()),
-    }
+/// Selects the item with the deduplication ID `?2` for the run `?1`, whichever turn holds it.
+pub(crate) const WITH_ID: [&str; 2] = [
+    "run = ?1 AND once = ?2",
+    "turn_of = (SELECT tenant || char(10) || key FROM saga_runs WHERE run = ?1) AND once = ?2",
+];
+
+pub(crate) fn item_with_id(connection: &Connection, run: RunId, id: &str) -> Result<Vec<(RunId, InboxItem)>, Fault> {
+    let sql =
+        WITH_ID.map(|condition| format!("SELECT {ITEM}, run FROM saga_inbox WHERE {condition}")).join(" UNION ALL ");
+    let read = |row: &Row<'_>| Ok((Columns::from(row, rows::ITEM_COLUMNS).run()?, rows::item(row)?));
+    page(connection, &sql, params![run.to_string(), id], Page::first(1), read)
 }
 
-pub(crate) fn list(connection: &Connection, filter: &RunFilter, part: Page) -> Result<Vec<RunRow>, Fault> {
-    let Wanted { index, sql, values } = Wanted::by(filter);
+pub(crate) fn list(connection: &Connection, query: &RunQuery, part: Page) -> Result<Vec<RunRow>, Fault> {
+    let Wanted { index, sql, values } = Wanted::by(query);
     let sql = format!("SELECT {RUN} FROM saga_runs r {index} WHERE {sql} ORDER BY r.created DESC, r.run DESC");
     page(connection, &sql, params_from_iter(values), part, rows::run)
 }
 
-pub(crate) fn reviews(connection: &Connection, only_open: bool, part: Page) -> Result<Vec<ReviewRow>, Fault> {
-    let open = if only_open { "WHERE settled_at IS NULL" } else { "" };
-    let sql = format!("SELECT {REVIEW} FROM saga_reviews {open} ORDER BY opened, run, review");
-    page(connection, &sql, [], part, rows::review)
+pub(crate) fn count(connection: &Connection, query: &RunQuery) -> Result<Vec<(State, u64)>, Fault> {
+    let Wanted { index, sql, values } = Wanted::by(query);
+    // A count needs no order, so a table scan is faster than the index by creation time.
+    let index = if index.ends_with("created") { "NOT INDEXED" } else { index };
+    let readable = "r.rowid NOT IN (SELECT row FROM saga_unreadable)";
+    let counted = |index: &str, part: &str| {
+        format!("SELECT r.state, count(*) FROM saga_runs r {index} WHERE {part}{sql} AND {readable} GROUP BY r.state")
+    };
+    let sql = if *query == (RunFilter { states: query.filter.states.clone(), ..RunFilter::default() }).into() {
+        // These two indexes cover the query.
+        let ended = counted("INDEXED BY saga_runs_ended", "r.ended = 1 AND ");
+        format!("{ended} UNION ALL {}", counted("INDEXED BY saga_runs_open", "r.ended = 0 AND "))
+    } else {
+        counted(index, "")
+    };
+    page(connection, &sql, params_from_iter(values), ALL, |row| {
+        let from = &mut Columns::of(row);
+        Ok((from.state()?, from.number()?))
+    })
 }
 
 /// Runs that were quarantined, and those whose row cannot be read; both from indexes that have no other rows.

@@ -6,7 +6,7 @@ use crate::options::{Patience, Place};
 use crate::watch::Watch;
 use crate::writer::{Urgency, Writer};
 use rusqlite::Connection;
-use saga_core::store::StoreError;
+use saga_store::StoreError;
 use std::sync::{Arc, Mutex, PoisonError};
 use tokio::sync::Semaphore;
 

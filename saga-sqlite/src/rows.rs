@@ -4,8 +4,9 @@
 
 use crate::columns::{Columns, Unreadable};
 use rusqlite::Row;
-use saga_core::store::{DefinitionRow, InboxItem, ReviewRow, RunRow, StoredEntry, WorkerId};
-use saga_core::{FailureReport, Timestamp};
+use saga_model::exchange::FailureReport;
+use saga_model::run::Timestamp;
+use saga_store::{DefinitionRow, InboxItem, ReviewRow, RunRow, StoredEntry, WorkerId};
 
 /// The columns of a run, in the order in which [`run`] reads them, of a table called `r`.
 pub(crate) const RUN: &str = "r.run, r.tenant, r.key, r.saga, r.version, r.fingerprint, r.owner, r.state, r.step, r.why, r.error, \
@@ -67,6 +68,9 @@ pub(crate) fn entry(row: &Row<'_>) -> Result<StoredEntry, Unreadable> {
 
 /// The columns of an inbox item, as [`item`] reads them.
 pub(crate) const ITEM: &str = "number, at, body, by, note";
+
+/// The number of columns in [`ITEM`].
+pub(crate) const ITEM_COLUMNS: usize = 5;
 
 /// An inbox item. Its body is judged by whoever takes it up.
 pub(crate) fn item(row: &Row<'_>) -> Result<InboxItem, Unreadable> {

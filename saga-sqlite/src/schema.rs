@@ -6,8 +6,8 @@ use crate::fault::patiently;
 use crate::options::Patience;
 use rusqlite::Connection;
 use rusqlite::backup::Backup;
-use saga_core::Timestamp;
-use saga_core::store::StoreError;
+use saga_model::run::Timestamp;
+use saga_store::StoreError;
 use std::sync::{Mutex, PoisonError};
 
 /// "saga", in the header of the file.

@@ -1,45 +1,35 @@
-//! The store: each request is a piece of work for the writer or for a reader. Decides which of the two.
+//! The public store type, and how it is opened.
 
+use crate::backend::SqliteBackend;
 use crate::connection::{Purpose, connect, named};
-use crate::news::SharedNews;
 use crate::options::{Place, SqliteOptions};
 use crate::readers::Readers;
 use crate::transaction::{SqliteTransaction, Steps};
+use crate::updates::SharedUpdates;
 use crate::watch::Watch;
-use crate::writer::{Guard, Urgency, Writer, alone};
-use crate::{disk, log, notices, operator, read, schema, sweep, work, write};
-use saga_core::decide::State;
-use saga_core::store::audit::{AuditEntry, AuditFilter, AuditRecord};
-use saga_core::store::{
-    Append, BatchRow, Change, Changed, Claim, ClaimFigures, Claimed, Clock, DeduplicationStore, DefinitionRow,
-    DescriptionRow, Health, InboxItem, Lease, ListedReview, MessageAction, NewRun, Notice, OperatorStore, Pace, Page,
-    PausedRow, QuarantineRequest, Quarantined, Refused, RegisterStore, ReviewChange, ReviewFilter, ReviewRow,
-    RunFilter, RunRow, RunUpdates, ScheduleStore, Store, StoreError, StoreFuture, StoredEntry, TransactionalStore,
-    UndeliveredRow, WorkerId, WorkerRow, Write, Written, rules,
-};
-use saga_core::{RunId, Timestamp};
+use crate::writer::Writer;
+use crate::{disk, schema};
+use saga_store::backend::Kernel;
+use saga_store::{Append, Refused, StoreError, StoreFuture, TransactionalStore, Written};
 use std::fmt;
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
-use uuid::Uuid;
 
 /// A store in one SQLite file. Clones use the same connections. Use it within a tokio runtime.
 ///
 /// Once a write has begun, the store carries it out, even if you drop its future before the answer.
 #[derive(Clone)]
 pub struct SqliteStore {
-    writer: Writer,
-    readers: Readers,
+    kernel: Kernel<SqliteBackend>,
     pub(crate) steps: Steps,
-    pub(crate) clock: Arc<dyn Clock>,
-    pace: Arc<Pace>,
-    news: Arc<SharedNews>,
 }
+
+saga_store::impl_store!(SqliteStore, kernel);
 
 impl fmt::Debug for SqliteStore {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("SqliteStore").field("clock", &self.clock).finish_non_exhaustive()
+        f.debug_struct("SqliteStore").field("clock", &self.backend().clock).finish_non_exhaustive()
     }
 }
 
@@ -89,35 +79,14 @@ impl SqliteStore {
         newest.map_err(|error| named(&place, error))?;
         let writer = Writer::start(connection, place.clone(), watch.clone(), patience)?;
         let steps = Steps::at(place.clone(), watch.clone(), patience);
-        let news = Arc::new(SharedNews::at(&place));
-        let readers = Readers::new(place, watch, patience, readers, &writer);
-        Ok(SqliteStore { writer, readers, steps, clock, pace: Arc::default(), news })
+        let updates = Arc::new(SharedUpdates::at(&place));
+        let readers = Readers::new(place.clone(), watch, patience, readers, &writer);
+        let backend = SqliteBackend { place, writer, readers, clock, pace: Arc::default(), updates };
+        Ok(SqliteStore { kernel: Kernel::new(backend), steps })
     }
 
-    /// Work for the writer; it is given the time at which its transaction has the lock.
-    pub(crate) fn write<T: Send + 'static>(
-        &self,
-        urgency: Urgency,
-        work: impl Fn(&rusqlite::Connection, Timestamp) -> Result<T, crate::fault::Fault> + Send + 'static,
-    ) -> StoreFuture<'_, T> {
-        self.write_guarded(urgency, move |connection, now, _| work(connection, now))
-    }
-
-    /// The same for work that consists of pieces, of which one may fail.
-    pub(crate) fn write_guarded<T: Send + 'static>(
-        &self,
-        urgency: Urgency,
-        work: impl Fn(&rusqlite::Connection, Timestamp, Guard) -> Result<T, crate::fault::Fault> + Send + 'static,
-    ) -> StoreFuture<'_, T> {
-        let clock = Arc::clone(&self.clock);
-        Box::pin(self.writer.perform(urgency, move |connection, guard| work(connection, clock.reading(), guard)))
-    }
-
-    pub(crate) fn read<T: Send + 'static>(
-        &self,
-        work: impl Fn(&rusqlite::Connection) -> Result<T, crate::fault::Fault> + Send + 'static,
-    ) -> StoreFuture<'_, T> {
-        Box::pin(self.readers.read(work))
+    pub(crate) fn backend(&self) -> &SqliteBackend {
+        self.kernel.backend()
     }
 }
 
@@ -133,276 +102,13 @@ impl SqliteOptions {
     }
 }
 
-impl Store for SqliteStore {
-    fn now(&self) -> StoreFuture<'_, Timestamp> {
-        Box::pin(std::future::ready(Ok(self.clock.reading())))
-    }
-
-    fn commit(&self, writes: Vec<Write>) -> StoreFuture<'_, Vec<Result<Written, Refused>>> {
-        if writes.is_empty() {
-            return Box::pin(std::future::ready(Ok(Vec::new())));
-        }
-        Box::pin(async move {
-            // Kept until the answer, so that they are freed here: the writer's thread is the one for which everybody waits.
-            let kept = Arc::new(writes);
-            let writes = Arc::clone(&kept);
-            let written = self.write_guarded(Urgency::Next, move |connection, now, guard| {
-                write::batch(connection, &writes, now, guard)
-            });
-            written.await.inspect(|_| self.news.tell(&RunUpdates::among(&kept)))
-        })
-    }
-
-    fn news(&self) -> Option<RunUpdates> {
-        self.news.channel()
-    }
-
-    fn begin_again(&self, append: Append, next: NewRun) -> StoreFuture<'_, Result<Written, Refused>> {
-        let ended = append.run;
-        let written = self.write_guarded(Urgency::Next, move |connection, now, guard| {
-            work::answer(alone(connection, guard, || write::begin_again(connection, &append, &next, now))?)
-        });
-        Box::pin(async move { written.await.inspect(|_| self.news.tell(&[ended])) })
-    }
-
-    fn claim(&self, claim: Claim) -> StoreFuture<'_, Vec<Claimed>> {
-        let (pace, steady) = (Arc::clone(&self.pace), self.clock.steady());
-        self.write(Urgency::Next, move |connection, now| {
-            work::claim(connection, &claim, now, pace.judged(now, steady, claim.lease))
-        })
-    }
-
-    fn renew(&self, worker: &WorkerId, lease: Duration) -> StoreFuture<'_, Vec<Lease>> {
-        let worker = worker.clone();
-        self.write(Urgency::First, move |connection, now| work::renew(connection, &worker, now.plus(lease)))
-    }
-
-    fn journal(&self, run: RunId, after: u64, limit: u32) -> StoreFuture<'_, Vec<StoredEntry>> {
-        self.read(move |connection| read::journal(connection, run, after, limit))
-    }
-
-    fn journals(&self, runs: Vec<RunId>, limit: u32) -> StoreFuture<'_, Vec<Vec<StoredEntry>>> {
-        self.read(move |connection| runs.iter().map(|run| read::journal(connection, *run, 0, limit)).collect())
-    }
-
-    fn inbox(&self, run: RunId, after: u64, limit: u32) -> StoreFuture<'_, Vec<InboxItem>> {
-        self.read(move |connection| read::inbox(connection, run, after, limit))
-    }
-
-    fn deduplication(&self) -> Option<&dyn DeduplicationStore> {
-        Some(self)
-    }
-
-    fn run(&self, run: RunId) -> StoreFuture<'_, Option<RunRow>> {
-        self.read(move |connection| read::run(connection, run))
-    }
-
-    fn ended(&self, runs: Vec<RunId>) -> StoreFuture<'_, Vec<RunId>> {
-        self.read(move |connection| read::ended(connection, &runs))
-    }
-
-    fn runs_matching(&self, pattern: saga_core::store::RunIdPattern) -> StoreFuture<'_, Vec<RunId>> {
-        self.read(move |connection| read::runs_matching(connection, pattern))
-    }
-
-    fn find(&self, tenant: &str, key: &str) -> StoreFuture<'_, Option<RunRow>> {
-        let (tenant, key) = (tenant.to_owned(), key.to_owned());
-        self.read(move |connection| read::find(connection, &tenant, &key))
-    }
-
-    fn list(&self, filter: RunFilter, page: Page) -> StoreFuture<'_, Vec<RunRow>> {
-        self.read(move |connection| read::list(connection, &filter, page))
-    }
-
-    fn reviews(&self, only_open: bool, page: Page) -> StoreFuture<'_, Vec<ReviewRow>> {
-        self.read(move |connection| read::reviews(connection, only_open, page))
-    }
-
-    fn sweep(&self, grace: Duration, limit: u32) -> StoreFuture<'_, Vec<RunId>> {
-        let judged = self.pace.judged(self.clock.reading(), self.clock.steady(), grace);
-        let before = rules::missing_since(judged, grace);
-        let candidates = self.read(move |connection| sweep::candidates(connection, before, limit));
-        Box::pin(async move {
-            let rows = candidates.await?;
-            if rows.is_empty() {
-                return Ok(Vec::new());
-            }
-            self.write(Urgency::Next, move |connection, now| sweep::set_aside(connection, &rows, before, now)).await
-        })
-    }
-
-    fn ended_reviews(&self, reviews: Vec<(RunId, u32, Timestamp)>) -> StoreFuture<'_, Vec<(RunId, u32, Timestamp)>> {
-        self.read(move |connection| notices::ended(connection, &reviews))
-    }
-
-    fn notices(&self, wait: Duration, limit: u32) -> StoreFuture<'_, Vec<Notice>> {
-        let now = self.clock.reading();
-        let waiting = self.read(move |connection| notices::is_due(connection, now));
-        Box::pin(async move {
-            if !waiting.await? {
-                return Ok(Vec::new());
-            }
-            self.write(Urgency::Next, move |connection, now| notices::take(connection, wait, limit, now)).await
-        })
-    }
-
-    fn notified(&self, notice: &Notice) -> StoreFuture<'_, ()> {
-        let told = notice.clone();
-        self.write(Urgency::Next, move |connection, _| notices::told(connection, &told, None))
-    }
-
-    fn remind(&self, notice: &Notice, at: Timestamp) -> StoreFuture<'_, ()> {
-        let told = notice.clone();
-        self.write(Urgency::Next, move |connection, _| notices::told(connection, &told, Some(at)))
-    }
-
-    fn has_one_writer(&self) -> bool {
-        true
-    }
-
-    fn registers(&self) -> Option<&dyn RegisterStore> {
-        Some(self)
-    }
-
-    fn quarantine(&self, aside: QuarantineRequest, retry_in: Duration) -> StoreFuture<'_, Result<(), Refused>> {
-        self.write(Urgency::Next, move |connection, now| {
-            work::answer(work::quarantine(connection, &aside, retry_in, now))
-        })
-    }
-
-    fn quarantined(&self, page: Page) -> StoreFuture<'_, Vec<Quarantined>> {
-        self.read(move |connection| read::quarantined(connection, page))
-    }
-
-    fn enroll(&self, worker: &WorkerId, definitions: Vec<DefinitionRow>, lease: Duration) -> StoreFuture<'_, Vec<u64>> {
-        let worker = worker.clone();
-        self.write(Urgency::Next, move |connection, now| work::enroll(connection, &worker, &definitions, now, lease))
-    }
-
-    fn report(&self, worker: &WorkerId, claims: ClaimFigures) -> StoreFuture<'_, ()> {
-        let worker = worker.clone();
-        self.write(Urgency::Next, move |connection, _| work::report(connection, &worker, claims))
-    }
-
-    fn describe(&self, machines: Vec<(DefinitionRow, String)>) -> StoreFuture<'_, ()> {
-        self.write(Urgency::Next, move |connection, _| operator::describe(connection, &machines))
-    }
-
-    fn described(&self, definition: &DefinitionRow) -> StoreFuture<'_, Option<String>> {
-        let definition = definition.clone();
-        self.read(move |connection| operator::described(connection, &definition))
-    }
-
-    fn paused(&self) -> StoreFuture<'_, Vec<PausedRow>> {
-        self.read(operator::paused)
-    }
-
-    fn leave(&self, worker: &WorkerId) -> StoreFuture<'_, ()> {
-        let worker = worker.clone();
-        self.write(Urgency::Next, move |connection, now| work::leave(connection, &worker, now))
-    }
-
-    fn schedules(&self) -> Option<&dyn ScheduleStore> {
-        Some(self)
-    }
-
-    fn workers(&self) -> StoreFuture<'_, Vec<WorkerRow>> {
-        let now = self.clock.reading();
-        self.read(move |connection| read::workers(connection, now))
-    }
-
-    fn health(&self) -> StoreFuture<'_, Health> {
-        let now = self.clock.reading();
-        self.read(move |connection| read::health(connection, now))
-    }
-}
-
-impl DeduplicationStore for SqliteStore {
-    fn sent_once(&self, run: RunId, once: &str) -> StoreFuture<'_, Option<(RunId, InboxItem)>> {
-        let once = once.to_owned();
-        self.read(move |connection| crate::deduplication::sent_once(connection, run, &once))
-    }
-}
-
-impl OperatorStore for SqliteStore {
-    fn act(&self, change: Change, deed: AuditRecord) -> StoreFuture<'_, Result<Changed, Refused>> {
-        self.write_guarded(Urgency::Next, move |connection, now, guard| {
-            operator::act(connection, &change, deed.clone(), now, guard)
-        })
-    }
-
-    fn audit(&self, filter: AuditFilter, after: u64, limit: u32) -> StoreFuture<'_, Vec<AuditEntry>> {
-        self.read(move |connection| operator::audit(connection, &filter, after, limit))
-    }
-
-    fn count(&self, filter: RunFilter) -> StoreFuture<'_, Vec<(State, u64)>> {
-        self.read(move |connection| operator::count(connection, &filter))
-    }
-
-    fn questions(&self, filter: ReviewFilter, page: Page) -> StoreFuture<'_, Vec<ListedReview>> {
-        self.read(move |connection| operator::questions(connection, &filter, page))
-    }
-
-    fn machines(&self) -> StoreFuture<'_, Vec<DescriptionRow>> {
-        self.read(operator::machines)
-    }
-
-    fn batches(&self, page: Page) -> StoreFuture<'_, Vec<BatchRow>> {
-        self.read(move |connection| operator::batches(connection, page))
-    }
-
-    fn batch(&self, batch: Uuid) -> StoreFuture<'_, Option<BatchRow>> {
-        self.read(move |connection| operator::batch(connection, batch))
-    }
-
-    fn warnings(&self) -> StoreFuture<'_, Vec<String>> {
-        Box::pin(std::future::ready(Ok(log::warning(&self.steps.place).into_iter().collect())))
-    }
-
-    fn undelivered_messages(&self, page: Page) -> StoreFuture<'_, Vec<UndeliveredRow>> {
-        self.read(move |connection| operator::undelivered(connection, page))
-    }
-
-    fn change_review(
-        &self,
-        run: RunId,
-        change: ReviewChange,
-        deed: AuditRecord,
-    ) -> StoreFuture<'_, Result<Changed, Refused>> {
-        self.write_guarded(Urgency::Next, move |connection, now, guard| {
-            operator::change_review(connection, run, &change, deed.clone(), now, guard)
-        })
-    }
-
-    fn removable(&self, runs: Vec<RunId>) -> StoreFuture<'_, Vec<RunId>> {
-        self.read(move |connection| operator::removable(connection, &runs))
-    }
-
-    fn remove(&self, runs: Vec<RunId>, deed: AuditRecord) -> StoreFuture<'_, Result<Changed, Refused>> {
-        self.write_guarded(Urgency::Next, move |connection, now, guard| {
-            operator::remove(connection, &runs, deed.clone(), now, guard)
-        })
-    }
-
-    fn settle_message(
-        &self,
-        message: Uuid,
-        action: MessageAction,
-        deed: AuditRecord,
-    ) -> StoreFuture<'_, Result<Changed, Refused>> {
-        self.write_guarded(Urgency::Next, move |connection, now, guard| {
-            operator::settle(connection, message, action, deed.clone(), now, guard)
-        })
-    }
-}
-
 impl TransactionalStore<SqliteTransaction> for SqliteStore {
     fn is(&self, other: &SqliteStore) -> bool {
         self.steps.are(&other.steps)
     }
 
     fn begin(&self, _: Duration) -> StoreFuture<'_, SqliteTransaction> {
-        Box::pin(SqliteTransaction::begin(self.steps.clone(), self.clock.clone()))
+        Box::pin(SqliteTransaction::begin(self.steps.clone(), self.backend().clock.clone()))
     }
 
     fn begin_for_a_step(&self, within: Duration) -> StoreFuture<'_, SqliteTransaction> {

@@ -2,17 +2,18 @@
 //!
 //! Decides that one step at a time has the write lock, and what the end of its transaction means. Knows no step.
 
+use crate::backend::commit_batch;
 use crate::connection::{Purpose, connect};
 use crate::fault::{Fault, patiently};
 use crate::options::{Patience, Place};
 use crate::watch::Watch;
-use crate::write;
 use crate::writer::Guard;
 use rusqlite::Connection;
 use rusqlite::hooks::{AuthAction, AuthContext, Authorization, TransactionOperation};
-use saga_core::Timestamp;
-use saga_core::outbox::Targets;
-use saga_core::store::{Append, Clock, Refused, StoreError, Write, Written};
+use saga_model::run::Timestamp;
+use saga_store::backend::Outcome;
+use saga_store::outbox::Targets;
+use saga_store::{Append, Clock, Refused, StoreError, Write, Written};
 use std::fmt;
 use std::ops::Deref;
 use std::sync::Arc;
@@ -131,8 +132,9 @@ fn finished(
         let words = "the step ended its transaction itself: its effect cannot be committed with its outcome";
         return Ok(Err(Refused::Rejected(words.to_owned())));
     }
-    let answers = write::batch(connection, &[Write::Append(append)], now, Guard::Savepoints).map_err(Fault::store)?;
-    let written = match answers.into_iter().next() {
+    let answers =
+        commit_batch(connection, &[Write::Append(append).into()], now, Guard::Savepoints).map_err(Fault::store)?;
+    let written = match answers.into_iter().next().map(|result| result.and_then(Outcome::into_written)) {
         Some(Ok(written)) => written,
         Some(Err(refused)) => return Ok(Err(refused)),
         None => return Err(StoreError::Unavailable("the store did not answer an append".to_owned())),

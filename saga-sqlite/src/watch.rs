@@ -4,7 +4,7 @@
 //! replaced stays writable for whoever has it open.
 
 use crate::options::Place;
-use saga_core::store::StoreError;
+use saga_store::StoreError;
 use std::path::{Path, PathBuf};
 
 /// The file that a store was opened in.

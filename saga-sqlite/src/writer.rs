@@ -4,11 +4,11 @@
 
 use crate::connection::{Purpose, connect};
 use crate::fault::{Fault, patiently, store};
-use crate::log::Log;
 use crate::options::{Patience, Place};
+use crate::wal::Log;
 use crate::watch::Watch;
 use rusqlite::Connection;
-use saga_core::store::StoreError;
+use saga_store::StoreError;
 use saga_store::group_commit::{CommitQueue, Grouping, Turn};
 use std::sync::Arc;
 use std::sync::mpsc::{Receiver, Sender, channel};
@@ -64,7 +64,7 @@ impl<T: Send, F: Fn(&Connection, Guard) -> Result<T, Fault> + Send> Job for Task
 
     fn answer(self: Box<Self>, durable: Result<(), StoreError>) {
         let Task { value, answer, work, .. } = *self;
-        // Before the answer: see `SqliteStore::commit`.
+        // Before the answer: see `SqliteBackend::commit`.
         drop(work);
         // Nobody may be waiting any more; the work is done all the same.
         drop(answer.send(durable.and_then(|()| value.ok_or_else(gone))));

@@ -3,10 +3,9 @@
 use saga_core::operator::{EffectState, Operator, OperatorClient, Report, Reported, Role};
 use saga_core::shards::ShardTable;
 use saga_core::store::audit::ActorKind;
-use saga_core::store::conformance::{Fresh, suite};
+use saga_core::store::conformance::{Fresh, MinimalStore, suite};
 use saga_core::store::{MemoryStore, OperatorStore};
 use saga_core::{Engine, KeyForm, Made, Saga, StepCx, StepError, UndoCx, again, saga, step};
-use saga_faults::intercept::{InterceptedStore, Interceptor};
 use saga_faults::{Act, FakeRemote, RemoteError, person, wait_for, wait_until};
 use saga_sqlite::SqliteOptions;
 use std::sync::Arc;
@@ -158,9 +157,7 @@ async fn an_adopted_effect_keeps_its_key_in_every_form() {
 
 #[tokio::test]
 async fn a_store_without_an_index_of_ids_finds_a_run_by_its_pattern() {
-    struct Unchanged;
-    impl Interceptor for Unchanged {}
-    let store = InterceptedStore::new(Arc::new(MemoryStore::new()), Arc::new(Unchanged));
+    let store = MinimalStore(Arc::new(MemoryStore::new()));
     let case = suite().into_iter().find(|case| case.name.contains("pattern of its ID")).unwrap();
     assert_eq!(case.answer(Fresh::new(store)).await, case.expected);
 }

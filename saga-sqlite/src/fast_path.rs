@@ -1,47 +1,46 @@
-//! Writes that need not load what they touch: a run that begins, and a run that goes on or ends.
-//!
-//! Decides which they are. A statement has the facts that matter as its condition, and does nothing where one of them is another.
+//! Writes that need not load their run: one conditional statement, which changes nothing if its condition fails.
 
-use super::write_back;
 use crate::columns::whole;
 use crate::fault::{Fault, exactly_one};
+use crate::write_back;
 use rusqlite::{CachedStatement, Connection, ToSql, params};
-use saga_core::Timestamp;
-use saga_core::store::{Append, LeaseAction, NewEntry, NewRun, Write, Written, rules};
+use saga_model::run::Timestamp;
+use saga_store::backend::Operation;
+use saga_store::{Append, NewEntry, NewRun, Write, Written, rules};
 
-/// The fast path of one batch. It keeps its statements, so that none is looked up by its text for each write.
-pub(super) struct FastPath<'c> {
+/// The fast path of one batch. It holds its statements, to avoid a cache lookup for each write.
+pub(crate) struct FastPath<'c> {
     connection: &'c Connection,
     prepared: [Option<CachedStatement<'c>>; 4],
 }
 
 #[derive(Clone, Copy)]
 enum Sql {
-    Begins,
-    GoesOn,
-    Ends,
+    Create,
+    Continue,
+    End,
     AddEntry,
 }
 
 impl<'c> FastPath<'c> {
-    pub(super) fn on(connection: &'c Connection) -> Self {
+    pub(crate) fn on(connection: &'c Connection) -> Self {
         FastPath { connection, prepared: Default::default() }
     }
 
-    /// What became of the write; `None` if nothing was written, and everything has to be looked at.
-    pub(super) fn write(&mut self, write: &Write, now: Timestamp) -> Result<Option<Written>, Fault> {
-        match write {
-            Write::Create(new) => create(self, new, now),
-            Write::Append(append) => go_on(self, append, now),
-            Write::Post(_) => Ok(None),
+    /// Returns `None` if nothing was written, and the operation has to go through the kernel.
+    pub(crate) fn write(&mut self, operation: &Operation, now: Timestamp) -> Result<Option<Written>, Fault> {
+        match operation.fast_path() {
+            Some(Write::Create(new)) => create(self, new, now),
+            Some(Write::Append(append)) => append_entries(self, append, now),
+            _ => Ok(None),
         }
     }
 
     fn execute(&mut self, sql: Sql, values: &[&dyn ToSql]) -> rusqlite::Result<usize> {
         let text = match sql {
-            Sql::Begins => BEGINS,
-            Sql::GoesOn => GOES_ON,
-            Sql::Ends => ENDS,
+            Sql::Create => CREATE,
+            Sql::Continue => CONTINUE,
+            Sql::End => END,
             Sql::AddEntry => write_back::ADD_ENTRY,
         };
         match &mut self.prepared[sql as usize] {
@@ -51,20 +50,19 @@ impl<'c> FastPath<'c> {
     }
 }
 
-/// Of a run that its worker keeps.
-const BEGINS: &str = "
+const CREATE: &str = "
     INSERT INTO saga_runs (run, tenant, key, saga, version, fingerprint, input_digest, owner, state, step, why, error, past_pivot,
                            length, worker, due, fence, claims, created, updated)
     VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11, ?12, ?13, ?14, ?15, ?16, 1, 1, ?17, ?17)
     ON CONFLICT DO NOTHING";
 
-/// Begins a run for the worker that starts it, unless its identity or its key is taken.
+/// Inserts a run that is leased to its creator, unless its ID or its key is taken.
 fn create(path: &mut FastPath<'_>, new: &NewRun, now: Timestamp) -> Result<Option<Written>, Fault> {
     let NewRun { definition, head, entries, .. } = new;
-    let Some((worker, lease)) = new.claim.as_ref().filter(|_| !head.state.is_terminal()) else { return Ok(None) };
+    let Some((worker, lease)) = &new.claim else { return Ok(None) };
     let (run, at) = (new.run.to_string(), rules::stamp(now, Timestamp(0)));
     let created = path.execute(
-        Sql::Begins,
+        Sql::Create,
         params![
             run,
             new.tenant,
@@ -92,31 +90,24 @@ fn create(path: &mut FastPath<'_>, new: &NewRun, now: Timestamp) -> Result<Optio
     Ok(Some(Written::Created { at }))
 }
 
-/// Of a run whose state and lease stay as they are. What an index names is left alone: SQLite writes to an index whenever a column of it is set, be
-/// it to the same value.
-const GOES_ON: &str = "
+/// For a run that keeps its state and lease. Indexed columns are left out, because SQLite rewrites an index whenever
+/// one of its columns is set, even to the same value.
+const CONTINUE: &str = "
     UPDATE saga_runs SET step = ?5, why = ?6, error = ?7, past_pivot = ?8, length = length + ?9, updated = ?10, claims = 0
     WHERE run = ?1 AND fence = ?2 AND length = ?3 AND state = ?4 AND worker IS NOT NULL AND quarantined IS NULL
         AND updated <= ?10 AND inbox_last <= ?11";
 
-/// Of a run that is over. Comparisons, not `IN`: SQLite would build a table of the list each time.
-const ENDS: &str = "
+/// For a run that ends. It avoids `IN`, for which SQLite would build a temporary table each time.
+const END: &str = "
     UPDATE saga_runs SET state = ?4, step = ?5, why = ?6, error = ?7, past_pivot = ?8, length = length + ?9, updated = ?10, claims = 0,
                          worker = NULL, due = NULL
     WHERE run = ?1 AND fence = ?2 AND length = ?3 AND (state = 'running' OR state = 'waiting' OR state = 'unwinding' OR state = 'review')
         AND worker IS NOT NULL AND quarantined IS NULL
         AND updated <= ?10 AND inbox_last <= ?11";
 
-/// Most appends: a step is done, and the next begins, or it was the last.
-fn go_on(path: &mut FastPath<'_>, append: &Append, now: Timestamp) -> Result<Option<Written>, Fault> {
+fn append_entries(path: &mut FastPath<'_>, append: &Append, now: Timestamp) -> Result<Option<Written>, Fault> {
     let Append { head, entries, .. } = append;
-    let only_entries = append.inbox_taken.is_empty() && append.reviews.is_empty() && append.relatives.is_empty();
-    let update = match append.then {
-        _ if entries.is_empty() || !only_entries => return Ok(None),
-        _ if head.state.is_terminal() => Sql::Ends,
-        LeaseAction::Keep => Sql::GoesOn,
-        LeaseAction::Release(_) => return Ok(None),
-    };
+    let update = if head.state.is_terminal() { Sql::End } else { Sql::Continue };
     let (run, at) = (append.run.to_string(), now.min(Timestamp::LATEST));
     let changed = path.execute(
         update,
@@ -141,7 +132,7 @@ fn go_on(path: &mut FastPath<'_>, append: &Append, now: Timestamp) -> Result<Opt
     Ok(Some(Written::Appended { at, told: Vec::new() }))
 }
 
-/// Writes entries behind the first `length` ones.
+/// Inserts entries after the first `length` ones.
 fn add_entries(
     path: &mut FastPath<'_>,
     run: &str,

@@ -1,33 +1,33 @@
-//! Tells other processes that runs have news, and hears it from them, through an empty file beside the database: `<file>-news`.
+//! Notifies other processes of updated runs, through an empty file next to the database: `<file>-news`.
 //!
-//! The database's own files cannot serve: a commit becomes visible in shared memory, after its last write that a watcher could see. Whoever first waits for
-//! a run creates the file. Nothing depends on it.
+//! Watching the database's own files would not work: a commit becomes visible in shared memory, after the last write
+//! that a watcher can see. The first process that waits for a run creates the file. Notifications are only hints.
 
 use crate::options::Place;
 use notify::{RecommendedWatcher, RecursiveMode, Watcher};
-use saga_core::RunId;
-use saga_core::store::RunUpdates;
+use saga_model::run::RunId;
+use saga_store::RunUpdates;
 use std::fs::OpenOptions;
 use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
 use std::sync::mpsc::{SyncSender, sync_channel};
 use std::time::Duration;
 
-/// After each hint: what comes meanwhile is one hint.
+/// The pause after each notification. Updates during it are coalesced.
 const PAUSE: Duration = Duration::from_millis(25);
 
-/// The news of one store, within its process and beyond.
-pub(crate) struct SharedNews {
-    news: RunUpdates,
+/// The update notifications of one store, within and across processes.
+pub(crate) struct SharedUpdates {
+    updates: RunUpdates,
     /// None for a store in memory.
     file: Option<PathBuf>,
-    /// Wakes the thread that touches the file. The thread begins with the first news, and ends when this is dropped.
+    /// Wakes the thread that touches the file. The thread starts with the first update, and ends when this is dropped.
     touch: OnceLock<SyncSender<()>>,
     watcher: OnceLock<Option<RecommendedWatcher>>,
 }
 
-impl SharedNews {
-    pub(crate) fn at(place: &Place) -> SharedNews {
+impl SharedUpdates {
+    pub(crate) fn at(place: &Place) -> SharedUpdates {
         let file = match place {
             Place::File(path) => {
                 // Processes may reach the database through different links.
@@ -37,25 +37,25 @@ impl SharedNews {
             }
             Place::Memory => None,
         };
-        SharedNews { news: RunUpdates::default(), file, touch: OnceLock::new(), watcher: OnceLock::new() }
+        SharedUpdates { updates: RunUpdates::default(), file, touch: OnceLock::new(), watcher: OnceLock::new() }
     }
 
-    /// Tells of runs whose commit is over.
+    /// Announces committed updates of these runs.
     pub(crate) fn tell(&self, runs: &[RunId]) {
-        self.news.tell(runs);
+        self.updates.tell(runs);
         if let Some(file) = self.file.as_ref().filter(|_| !runs.is_empty()) {
-            // Full is as good as sent.
+            // A full channel already has a pending notification.
             let _ = self.touch.get_or_init(|| toucher(file.clone())).try_send(());
         }
     }
 
-    /// The channel, unless the file cannot be watched.
+    /// Returns the channel, unless the file cannot be watched.
     pub(crate) fn channel(&self) -> Option<RunUpdates> {
         if let Some(file) = &self.file {
             let cannot = |error: &notify::Error| tracing::debug!(%error, "cannot watch the file: those who wait for a run poll instead");
-            self.watcher.get_or_init(|| watch(file, self.news.clone()).inspect_err(cannot).ok()).as_ref()?;
+            self.watcher.get_or_init(|| watch(file, self.updates.clone()).inspect_err(cannot).ok()).as_ref()?;
         }
-        Some(self.news.clone())
+        Some(self.updates.clone())
     }
 }
 
@@ -63,7 +63,7 @@ fn toucher(file: PathBuf) -> SyncSender<()> {
     let (touch, asked) = sync_channel(1);
     let work = move || {
         for () in asked {
-            // It is missing where nobody has ever waited.
+            // The file is missing if no process has ever waited.
             let _ = OpenOptions::new().write(true).truncate(true).open(&file);
             std::thread::sleep(PAUSE);
         }
@@ -73,13 +73,13 @@ fn toucher(file: PathBuf) -> SyncSender<()> {
     touch
 }
 
-fn watch(file: &Path, news: RunUpdates) -> notify::Result<RecommendedWatcher> {
+fn watch(file: &Path, updates: RunUpdates) -> notify::Result<RecommendedWatcher> {
     if !file.exists() {
         OpenOptions::new().append(true).create(true).open(file)?;
     }
     let mut watcher = notify::recommended_watcher(move |event: notify::Result<notify::Event>| {
         if event.is_ok_and(|event| event.kind.is_modify()) {
-            news.tell_of_all();
+            updates.tell_of_all();
         }
     })?;
     watcher.watch(file, RecursiveMode::NonRecursive)?;

@@ -1,14 +1,13 @@
-//! Stores what has become of what was loaded. Decides nothing about it.
+//! Writes the changes of a working set.
 
 use crate::columns::whole;
 use crate::fault::{Fault, exactly_one};
 use rusqlite::{Connection, ToSql, params, params_from_iter};
-use saga_core::RunId;
-use saga_core::store::working::{Changes, LoadedRun, NewItem, ToTell};
-use saga_core::store::{ReviewRow, StoredEntry};
+use saga_model::run::RunId;
+use saga_store::working::{Changes, LoadedRun, NewItem, ToTell};
+use saga_store::{ReviewRow, StoredEntry};
 
-/// Stores all of it.
-pub(super) fn write_back(connection: &Connection, changes: Changes) -> Result<(), Fault> {
+pub(crate) fn write_back(connection: &Connection, changes: Changes) -> Result<(), Fault> {
     let Changes { created, changed, entries, items, taken, reviews } = changes;
     for run in &created {
         create(connection, run)?;
@@ -18,9 +17,6 @@ pub(super) fn write_back(connection: &Connection, changes: Changes) -> Result<()
     }
     for (run, entry) in &entries {
         add_entry(connection, *run, entry)?;
-        if entry.kind == "went_back" {
-            crate::deduplication::free_ids(connection, *run, entry)?;
-        }
     }
     for (run, item) in &items {
         add_item(connection, *run, item)?;
@@ -29,14 +25,14 @@ pub(super) fn write_back(connection: &Connection, changes: Changes) -> Result<()
         let sql = "UPDATE saga_inbox SET taken = ?3 WHERE run = ?1 AND number = ?2 AND taken IS NULL";
         exactly_one(connection.prepare_cached(sql)?.execute(params![run.to_string(), whole(number), at.0])?)?;
     }
-    for (review, to_tell) in &reviews {
-        keep_review(connection, review, *to_tell)?;
+    for (review, notice) in &reviews {
+        put_review(connection, review, *notice)?;
     }
     Ok(())
 }
 
-/// The columns that change, in one order for new rows and old ones.
-fn with_head<T>(run: &LoadedRun, then: impl FnOnce(&[&dyn ToSql]) -> T) -> T {
+/// Passes the mutable columns to `then`, in the same order for inserts and updates.
+fn with_columns<T>(run: &LoadedRun, then: impl FnOnce(&[&dyn ToSql]) -> T) -> T {
     let LoadedRun { row, cancel, aside, .. } = run;
     then(params![
         row.run.to_string(),
@@ -76,7 +72,7 @@ fn create(connection: &Connection, run: &LoadedRun) -> Result<(), Fault> {
         row.owner,
         row.created.0,
     ];
-    exactly_one(with_head(run, |head| statement.execute(params_from_iter(head.iter().chain(others))))?)
+    exactly_one(with_columns(run, |columns| statement.execute(params_from_iter(columns.iter().chain(others))))?)
 }
 
 fn change(connection: &Connection, run: &LoadedRun) -> Result<(), Fault> {
@@ -85,7 +81,7 @@ fn change(connection: &Connection, run: &LoadedRun) -> Result<(), Fault> {
                 fence = ?10, worker = ?11, due = ?12, claims = ?13, quarantined = ?14, quarantined_as = ?15, updated = ?16
          WHERE run = ?1",
     )?;
-    exactly_one(with_head(run, |head| statement.execute(head))?)
+    exactly_one(with_columns(run, |columns| statement.execute(columns))?)
 }
 
 fn add_entry(connection: &Connection, run: RunId, entry: &StoredEntry) -> Result<(), Fault> {
@@ -95,7 +91,7 @@ fn add_entry(connection: &Connection, run: RunId, entry: &StoredEntry) -> Result
     exactly_one(statement.execute(params![run.to_string(), whole(*sequence), at.0, kind, call, step, body])?)
 }
 
-/// Of the run `?1`: the sequence, the time, the kind, the call, the step and the body.
+/// The parameters are the run, sequence number, time, kind, call, step and body.
 pub(crate) const ADD_ENTRY: &str =
     "INSERT INTO saga_journal (run, sequence, at, kind, call, step, body) VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7)";
 
@@ -120,8 +116,8 @@ fn add_item(connection: &Connection, run: RunId, new: &NewItem) -> Result<(), Fa
     ])?)
 }
 
-/// Writes a review in the place of the one with its number.
-pub(crate) fn keep_review(connection: &Connection, review: &ReviewRow, to_tell: Option<ToTell>) -> Result<(), Fault> {
+/// Inserts or replaces a review.
+pub(crate) fn put_review(connection: &Connection, review: &ReviewRow, notice: Option<ToTell>) -> Result<(), Fault> {
     let json = |value: serde_json::Result<String>| value.unwrap_or_else(|error| error.to_string());
     let mut statement = connection.prepare_cached(
         "REPLACE INTO saga_reviews (run, review, saga, call, step, reason, owner, last, first, actions, opened, requested_by,
@@ -147,8 +143,8 @@ pub(crate) fn keep_review(connection: &Connection, review: &ReviewRow, to_tell: 
         settled.map(|settled| &settled.0),
         settled.map(|settled| &settled.1),
         settled.map(|settled| settled.2.0),
-        to_tell.map(|(at, _)| at.0),
-        to_tell.map_or(0, |(_, tries)| tries),
+        notice.map(|(at, _)| at.0),
+        notice.map_or(0, |(_, tries)| tries),
         review.level,
     ])?)
 }

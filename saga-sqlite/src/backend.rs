@@ -1,0 +1,186 @@
+//! The SQLite backend: writes go to the writer thread, and reads to the reader connections.
+
+use crate::fast_path::FastPath;
+use crate::fault::{Fault, split_refusal};
+use crate::options::Place;
+use crate::readers::Readers;
+use crate::updates::SharedUpdates;
+use crate::writer::{Guard, Urgency, Writer, alone};
+use crate::{claim, load, mutation, query, sweep, wal, write_back};
+use rusqlite::Connection;
+use saga_model::run::{RunId, Timestamp};
+use saga_store::backend::{
+    Backend, Job, JobOutput, Load, Mutation, Operation, Outcome, Query, Rows, Transaction, execute, run_blocking,
+};
+use saga_store::working::Changes;
+use saga_store::{Claim, Claimed, Clock, Lease, Pace, Refused, RunUpdates, StoreError, StoreFuture, WorkerId};
+use std::future::ready;
+use std::sync::Arc;
+use std::time::Duration;
+
+#[derive(Clone)]
+pub(crate) struct SqliteBackend {
+    pub(crate) place: Place,
+    pub(crate) writer: Writer,
+    pub(crate) readers: Readers,
+    pub(crate) clock: Arc<dyn Clock>,
+    pub(crate) pace: Arc<Pace>,
+    pub(crate) updates: Arc<SharedUpdates>,
+}
+
+impl SqliteBackend {
+    /// Runs `work` on the writer thread, with the time at which its transaction holds the lock.
+    pub(crate) fn write<T: Send + 'static>(
+        &self,
+        urgency: Urgency,
+        work: impl Fn(&Connection, Timestamp) -> Result<T, Fault> + Send + 'static,
+    ) -> StoreFuture<'_, T> {
+        self.write_guarded(urgency, move |connection, now, _| work(connection, now))
+    }
+
+    /// Like [`SqliteBackend::write`], for work with parts that can fail separately.
+    pub(crate) fn write_guarded<T: Send + 'static>(
+        &self,
+        urgency: Urgency,
+        work: impl Fn(&Connection, Timestamp, Guard) -> Result<T, Fault> + Send + 'static,
+    ) -> StoreFuture<'_, T> {
+        let clock = Arc::clone(&self.clock);
+        Box::pin(self.writer.perform(urgency, move |connection, guard| work(connection, clock.reading(), guard)))
+    }
+
+    pub(crate) fn read<T: Send + 'static>(
+        &self,
+        work: impl Fn(&Connection) -> Result<T, Fault> + Send + 'static,
+    ) -> StoreFuture<'_, T> {
+        Box::pin(self.readers.read(work))
+    }
+
+    async fn orphans(&self, before: Timestamp, limit: u32) -> Result<Rows, StoreError> {
+        let (runs, has_unreadable) = self.read(move |connection| sweep::orphans(connection, before, limit)).await?;
+        if has_unreadable {
+            self.write(Urgency::Next, move |connection, now| {
+                sweep::quarantine_unreadable_orphans(connection, before, limit, now)
+            })
+            .await?;
+        }
+        Ok(runs.into())
+    }
+}
+
+impl Backend for SqliteBackend {
+    fn now(&self) -> StoreFuture<'_, Timestamp> {
+        Box::pin(ready(Ok(self.clock.reading())))
+    }
+
+    fn query(&self, query: Query) -> StoreFuture<'_, Rows> {
+        let now = self.clock.reading();
+        match query {
+            Query::Trouble => Box::pin(ready(Ok(Rows::default()))),
+            Query::Warnings => Box::pin(ready(Ok(wal::warning(&self.place).into_iter().collect()))),
+            Query::Orphans { grace, limit } => {
+                Box::pin(self.orphans(self.pace.judged(now, self.clock.steady(), grace).minus(grace), limit))
+            }
+            query => self.read(move |connection| query::query(connection, &query, now)),
+        }
+    }
+
+    fn apply(&self, mutation: Mutation) -> StoreFuture<'_, bool> {
+        self.write(Urgency::Next, move |connection, now| mutation::apply(connection, &mutation, now))
+    }
+
+    fn transact(&self, job: Job) -> StoreFuture<'_, Result<JobOutput, Refused>> {
+        self.write_guarded(Urgency::Next, move |connection, now, guard| {
+            split_refusal(alone(connection, guard, || run_blocking(job.run(&mut Tx { connection, now })))?)
+        })
+    }
+
+    fn claim(&self, claim: Claim) -> StoreFuture<'_, Vec<Claimed>> {
+        let (pace, steady) = (Arc::clone(&self.pace), self.clock.steady());
+        self.write(Urgency::Next, move |connection, now| {
+            claim::claim(connection, &claim, now, pace.judged(now, steady, claim.lease))
+        })
+    }
+
+    fn renew(&self, worker: &WorkerId, lease: Duration) -> StoreFuture<'_, Vec<Lease>> {
+        let worker = worker.clone();
+        self.write(Urgency::First, move |connection, now| mutation::renew(connection, &worker, now.plus(lease)))
+    }
+
+    fn commit(&self, operations: Vec<Operation>) -> StoreFuture<'_, Vec<Result<Outcome, Refused>>> {
+        Box::pin(async move {
+            // This reference outlives the job, so the operations are freed here and not on the writer thread.
+            let operations = Arc::new(operations);
+            let shared = Arc::clone(&operations);
+            self.write_guarded(Urgency::Next, move |connection, now, guard| {
+                commit_batch(connection, &shared, now, guard)
+            })
+            .await
+        })
+    }
+
+    fn updates(&self) -> Option<RunUpdates> {
+        self.updates.channel()
+    }
+
+    fn publish(&self, runs: &[RunId]) {
+        self.updates.tell(runs);
+    }
+
+    fn has_one_writer(&self) -> bool {
+        true
+    }
+}
+
+/// Applies operations in order, each one atomically. After an error, the caller must roll back.
+pub(crate) fn commit_batch(
+    connection: &Connection,
+    operations: &[Operation],
+    now: Timestamp,
+    guard: Guard,
+) -> Result<Vec<Result<Outcome, Refused>>, Fault> {
+    let (mut results, mut fast_path) = (Vec::with_capacity(operations.len()), FastPath::on(connection));
+    for operation in operations {
+        let work = || match fast_path.write(operation, now)? {
+            Some(written) => Ok(Outcome::Written(written)),
+            None => execute_one(connection, operation, now),
+        };
+        results.push(split_refusal(alone(connection, guard, work)?)?);
+    }
+    Ok(results)
+}
+
+/// Applies one operation through the kernel. Call it within [`alone`].
+pub(crate) fn execute_one(connection: &Connection, operation: &Operation, now: Timestamp) -> Result<Outcome, Fault> {
+    let result = run_blocking(execute(&mut Tx { connection, now }, &[operation]))?.pop();
+    Ok(result.unwrap_or(Ok(Outcome::Done))?)
+}
+
+/// A transaction that holds SQLite's only write lock, so it needs no row locks.
+struct Tx<'c> {
+    connection: &'c Connection,
+    now: Timestamp,
+}
+
+impl Transaction for Tx<'_> {
+    type Error = Fault;
+
+    async fn now(&mut self) -> Result<Timestamp, Fault> {
+        Ok(self.now)
+    }
+
+    async fn load(&mut self, load: &Load) -> Result<Rows, Fault> {
+        load::load(self.connection, load, self.now)
+    }
+
+    async fn query(&mut self, query: &Query) -> Result<Rows, Fault> {
+        query::query(self.connection, query, self.now)
+    }
+
+    async fn store(&mut self, changes: Changes) -> Result<(), Fault> {
+        write_back::write_back(self.connection, changes)
+    }
+
+    async fn apply(&mut self, mutation: &Mutation) -> Result<bool, Fault> {
+        mutation::apply(self.connection, mutation, self.now)
+    }
+}

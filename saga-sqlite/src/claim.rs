@@ -1,0 +1,241 @@
+//! Claims: the index lookups that find due runs without reading ended ones, and the updates that lease them.
+
+use crate::columns::{Columns, Unreadable, whole};
+use crate::fault::{Fault, exactly_one};
+use crate::rows::{self, RUN};
+use crate::write_back::put_review;
+use rusqlite::{Connection, Row, params};
+use saga_model::journal::Reason;
+use saga_model::run::Timestamp;
+use saga_store::backend::{DueRuns, run_blocking, select_due};
+use saga_store::{Claim, Claimed, DefinitionRow, ReviewRow, RunRow, rules};
+use std::collections::{HashMap, HashSet};
+use std::time::Duration;
+
+/// The delay before an undecodable row is tried again, in case it has been repaired.
+const UNREADABLE_RETRY: Duration = Duration::from_secs(300);
+
+/// The due runs of one definition, as a range of a partial index. It excludes the runs of the worker `?6`, and leases
+/// that have not expired by `?7`.
+pub(crate) const OLDEST: &str = "SELECT r.due, r.run, r.rowid, r.tenant FROM saga_runs r INDEXED BY saga_runs_open \
+     WHERE r.saga = ?1 AND r.version = ?2 AND r.fingerprint = ?3 AND r.due <= ?4 \
+     AND r.ended = 0 AND (r.worker IS NULL OR r.worker <> ?6 AND r.due <= ?7) ORDER BY r.due, r.run LIMIT ?5";
+
+/// The same for one tenant.
+pub(crate) const OLDEST_OF: &str = "SELECT r.due, r.run, r.rowid, r.tenant FROM saga_runs r INDEXED BY saga_runs_turns \
+     WHERE r.saga = ?1 AND r.version = ?2 AND r.fingerprint = ?3 AND r.tenant = ?8 AND r.due <= ?4 \
+     AND r.ended = 0 AND (r.worker IS NULL OR r.worker <> ?6 AND r.due <= ?7) ORDER BY r.due, r.run LIMIT ?5";
+
+/// The next tenant with runs that can become due.
+pub(crate) const NEXT: &str = "SELECT tenant FROM saga_runs INDEXED BY saga_runs_turns \
+     WHERE saga = ?1 AND version = ?2 AND fingerprint = ?3 AND due IS NOT NULL AND tenant > ?4 ORDER BY tenant LIMIT 1";
+
+const FIRST: &str = "SELECT tenant FROM saga_runs INDEXED BY saga_runs_turns \
+     WHERE saga = ?1 AND version = ?2 AND fingerprint = ?3 AND due IS NOT NULL ORDER BY tenant LIMIT 1";
+
+/// The number of leased runs of each tenant.
+const HELD: &str = "SELECT tenant, count(*) FROM saga_runs INDEXED BY saga_runs_leased \
+     WHERE worker IS NOT NULL AND due > ?1 GROUP BY tenant";
+
+/// Leases due runs. `judged` is the time by which the leases of other workers are judged.
+pub(crate) fn claim(
+    connection: &Connection,
+    claim: &Claim,
+    now: Timestamp,
+    judged: Timestamp,
+) -> Result<Vec<Claimed>, Fault> {
+    let due = &mut Due { connection, definitions: &claim.definitions, worker: &claim.worker.0, now, judged };
+    let (limit, mut claimed, mut seen) = (claim.limit as usize, Vec::new(), HashSet::new());
+    // An undecodable row must not use up the limit.
+    while claimed.len() < limit {
+        let mut found = run_blocking(select_due(due, claim, limit - claimed.len()))?;
+        // At the latest representable time, a quarantined row is due again at once.
+        found.retain(|row| seen.insert(*row));
+        if found.is_empty() {
+            break;
+        }
+        for row in found {
+            match summary(connection, row)? {
+                Ok(run) => claimed.push(lease(connection, row, run, claim, now)?),
+                Err(cause) => quarantine_unreadable(connection, row, &cause, now)?,
+            }
+        }
+    }
+    Ok(claimed)
+}
+
+/// Reads the run with this row ID.
+pub(crate) fn summary(connection: &Connection, row: i64) -> Result<Result<RunRow, Unreadable>, Fault> {
+    let mut statement = connection.prepare_cached(&format!("SELECT {RUN} FROM saga_runs r WHERE r.rowid = ?1"))?;
+    Ok(statement.query_row([row], |row| Ok(rows::run(row)))?)
+}
+
+fn lease(connection: &Connection, row: i64, mut run: RunRow, claim: &Claim, now: Timestamp) -> Result<Claimed, Fault> {
+    let due = run.due.replace(now.plus(claim.lease)).unwrap_or(now);
+    let lost_by = run.worker.replace(claim.worker.clone());
+    (run.fence, run.claims) = (run.fence + 1, run.claims.saturating_add(1));
+    let changed = connection
+        .prepare_cached("UPDATE saga_runs SET fence = ?2, claims = ?3, worker = ?4, due = ?5 WHERE rowid = ?1")?
+        .execute(params![row, whole(run.fence), run.claims, claim.worker.0, run.due.map(|due| due.0)])?;
+    exactly_one(changed)?;
+    Ok(Claimed { row: run, at: now, due, lost_by })
+}
+
+/// Quarantines a run whose row cannot be decoded, which the kernel cannot load. The damaged columns stay as they are.
+pub(crate) fn quarantine_unreadable(
+    connection: &Connection,
+    row: i64,
+    cause: &str,
+    now: Timestamp,
+) -> Result<(), Fault> {
+    tracing::error!(row, cause, "cannot read a run's row; the run is quarantined");
+    let (reason, message) = (Reason::JournalBroken, format!("the run's row cannot be read: {cause}"));
+    let mut statement = connection.prepare_cached(
+        "UPDATE saga_runs SET quarantined = ?2, quarantined_as = ?3, worker = NULL, due = ?4 WHERE rowid = ?1
+         RETURNING run, saga, owner",
+    )?;
+    let retry_at = now.plus(UNREADABLE_RETRY).0;
+    let names = statement.query_row(params![row, rules::cause(&message), reason.name(), retry_at], |row| {
+        let from = &mut Columns::of(row);
+        Ok((from.run(), from.words().unwrap_or_default(), from.words().unwrap_or_default()))
+    })?;
+    // A run whose ID is damaged gets no review, but is still listed as quarantined.
+    let (Ok(run), saga, owner) = names else { return Ok(()) };
+    // No decision can be applied until the row is repaired.
+    let review =
+        ReviewRow { actions: Vec::new(), ..rules::set_aside_review(run, &saga, &owner, reason, &message, now) };
+    let last = serde_json::to_string(&review.last).unwrap_or(message);
+    let updated = connection
+        .prepare_cached(
+            "UPDATE saga_reviews SET reason = ?3, last = ?4, actions = '[]' WHERE run = ?1 AND review = ?2 AND settled_at IS NULL",
+        )?
+        .execute(params![run.to_string(), review.review, reason.name(), last])?;
+    if updated == 0 { put_review(connection, &review, Some((now, 0))) } else { Ok(()) }
+}
+
+struct Due<'a> {
+    connection: &'a Connection,
+    definitions: &'a [DefinitionRow],
+    worker: &'a str,
+    now: Timestamp,
+    judged: Timestamp,
+}
+
+impl DueRuns for Due<'_> {
+    /// The row ID, because the run's ID may be damaged.
+    type Run = i64;
+    type Error = Fault;
+
+    async fn oldest(&mut self, tenant: Option<&str>, limit: usize) -> Result<Vec<(String, i64)>, Fault> {
+        let mut found: Vec<(i64, Vec<u8>, i64, String)> = Vec::new();
+        let mut statement = self.connection.prepare_cached(if tenant.is_some() { OLDEST_OF } else { OLDEST })?;
+        for definition in self.definitions {
+            let DefinitionRow { saga, version, fingerprint } = definition;
+            let (fingerprint, limit) = (fingerprint.to_string(), whole(limit as u64));
+            let (now, judged, worker) = (self.now.0, self.judged.0, self.worker);
+            let mut rows = match tenant {
+                Some(tenant) => {
+                    statement.query(params![saga, version, fingerprint, now, limit, worker, judged, tenant])?
+                }
+                None => statement.query(params![saga, version, fingerprint, now, limit, worker, judged])?,
+            };
+            while let Some(row) = rows.next()? {
+                let run = row.get_ref(1)?.as_bytes().unwrap_or_default().to_vec();
+                found.push((row.get(0)?, run, row.get(2)?, text(row, 3)?));
+            }
+        }
+        found.sort();
+        found.dedup();
+        Ok(found.into_iter().take(limit).map(|(_, _, row, tenant)| (tenant, row)).collect())
+    }
+
+    async fn next_tenant(&mut self, after: Option<&str>) -> Result<Option<String>, Fault> {
+        let mut first: Option<String> = None;
+        let mut statement = self.connection.prepare_cached(if after.is_some() { NEXT } else { FIRST })?;
+        for DefinitionRow { saga, version, fingerprint } in self.definitions {
+            let fingerprint = fingerprint.to_string();
+            let mut rows = match after {
+                Some(after) => statement.query(params![saga, version, fingerprint, after])?,
+                None => statement.query(params![saga, version, fingerprint])?,
+            };
+            if let Some(row) = rows.next()? {
+                let tenant = text(row, 0)?;
+                if first.as_ref().is_none_or(|first| tenant < *first) {
+                    first = Some(tenant);
+                }
+            }
+        }
+        Ok(first)
+    }
+
+    async fn leased(&mut self) -> Result<HashMap<String, usize>, Fault> {
+        let mut statement = self.connection.prepare_cached(HELD)?;
+        let mut rows = statement.query([self.now.0])?;
+        let mut held = HashMap::new();
+        while let Some(row) = rows.next()? {
+            let count: i64 = row.get(1)?;
+            held.insert(text(row, 0)?, usize::try_from(count).unwrap_or(usize::MAX));
+        }
+        Ok(held)
+    }
+}
+
+fn text(row: &Row<'_>, column: usize) -> Result<String, Fault> {
+    Ok(String::from_utf8_lossy(row.get_ref(column)?.as_bytes().unwrap_or_default()).into_owned())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn plan(sql: &str, of: &[&dyn rusqlite::ToSql]) -> Vec<String> {
+        let connection = crate::schema::fresh();
+        let mut statement = connection.prepare(&format!("EXPLAIN QUERY PLAN {sql}")).unwrap();
+        let mut rows = statement.query(of).unwrap();
+        let mut plan = Vec::new();
+        while let Some(row) = rows.next().unwrap() {
+            plan.push(row.get::<_, String>(3).unwrap());
+        }
+        plan
+    }
+
+    #[test]
+    fn a_claim_searches_the_partial_indexes_and_sorts_nothing() {
+        let searches = [
+            plan(OLDEST, &[&"approval", &1, &"f", &7, &10, &"w", &7]),
+            plan(OLDEST_OF, &[&"approval", &1, &"f", &7, &10, &"w", &7, &"t"]),
+            plan(NEXT, &[&"approval", &1, &"f", &"t"]),
+            plan(FIRST, &[&"approval", &1, &"f"]),
+        ];
+        let of = "saga=? AND version=? AND fingerprint=?";
+        assert_eq!(
+            searches.concat(),
+            [
+                format!("SEARCH r USING INDEX saga_runs_open ({of} AND due<?)"),
+                format!("SEARCH r USING INDEX saga_runs_turns ({of} AND tenant=? AND due<?)"),
+                format!("SEARCH saga_runs USING COVERING INDEX saga_runs_turns ({of} AND tenant>?)"),
+                format!("SEARCH saga_runs USING COVERING INDEX saga_runs_turns ({of})"),
+            ]
+        );
+    }
+
+    #[test]
+    fn ended_runs_are_in_no_index_that_claims_and_renewals_use() {
+        let connection = crate::schema::fresh();
+        let insert =
+            "INSERT INTO saga_runs (run, tenant, key, saga, version, fingerprint, input_digest, owner, state, created, updated)
+                      VALUES (?1, '', ?1, 'approval', 1, 'f', 'd', 'o', 'completed', 1, 1)";
+        for number in 0..100 {
+            connection.execute(insert, [number.to_string()]).unwrap();
+        }
+        for (index, wanted) in [
+            ("saga_runs_turns", "due IS NOT NULL"),
+            ("saga_runs_leased", "worker IS NOT NULL"),
+            ("saga_runs_open", "ended = 0"),
+        ] {
+            let sql = format!("SELECT count(*) FROM saga_runs INDEXED BY {index} WHERE {wanted}");
+            let entries: i64 = connection.query_row(&sql, [], |row| row.get(0)).unwrap();
+            assert_eq!(entries, 0, "{index}");
+        }
+    }
+}

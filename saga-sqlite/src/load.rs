@@ -1,0 +1,108 @@
+//! The SQL for each [`Load`]. A run whose row cannot be decoded makes the write fail with the reason.
+
+use crate::columns::{Columns, Unreadable};
+use crate::fault::Fault;
+use crate::operators::{self, OPEN_REVIEW};
+use crate::read::{self, ALL, for_each_run, page};
+use crate::rows::{self, REVIEW, REVIEW_COLUMNS, RUN, RUN_COLUMNS};
+use rusqlite::{Connection, OptionalExtension, Params, Row, params};
+use saga_model::run::{RunId, Timestamp};
+use saga_store::backend::{Load, Rows, unsupported};
+use saga_store::working::{ItemKind, LoadedItem, LoadedRun};
+use saga_store::{Page, Refused};
+
+const ITEM: &str = "SELECT ?1, number, at, kind, name, once, taken FROM saga_inbox";
+
+pub(crate) fn load(connection: &Connection, load: &Load, now: Timestamp) -> Result<Rows, Fault> {
+    Ok(match load {
+        Load::Runs(runs) => {
+            let by_id = |id: &RunId| run(connection, "r.run = ?1", [id.to_string()], || format!("the row of run {id}"));
+            runs.iter().filter_map(|id| by_id(id).transpose()).collect::<Result<_, _>>()?
+        }
+        Load::RunsByKey(keys) => {
+            let by_key = |(tenant, key): &(String, String)| {
+                let subject = || format!("the key `{key}` belongs to a run whose row");
+                run(connection, "r.tenant = ?1 AND r.key = ?2", [tenant, key], subject).transpose()
+            };
+            keys.iter().filter_map(by_key).collect::<Result<_, _>>()?
+        }
+        Load::Items { pending, ids } => {
+            let sql = format!(
+                "{ITEM} WHERE run = ?1 AND taken IS NULL
+                 UNION ALL {ITEM} WHERE run = ?1 AND number = (SELECT cancel FROM saga_runs WHERE run = ?1)"
+            );
+            let mut found = for_each_run(connection, &sql, pending, item)?;
+            for (run, id) in ids {
+                let sql = read::WITH_ID.map(|condition| format!("{ITEM} WHERE {condition}")).join(" UNION ALL ");
+                found.extend(page(connection, &sql, params![run.to_string(), id], ALL, item)?);
+            }
+            found.into()
+        }
+        Load::JournalEnds(runs) => {
+            let sql = "SELECT ?1, coalesce(max(sequence), 0) FROM saga_journal WHERE run = ?1";
+            for_each_run(connection, sql, runs, |row| Ok((Columns::of(row).run()?, Columns::from(row, 1).number()?)))?
+                .into()
+        }
+        Load::Reviews(runs) => {
+            let sql = format!("SELECT {REVIEW}, notify_at, notify_tries FROM saga_reviews WHERE run = ?1");
+            let review = |row: &Row<'_>| {
+                let more = &mut Columns::from(row, REVIEW_COLUMNS);
+                let notice = more.maybe_instant().ok().flatten().map(|at| (at, more.small().unwrap_or_default()));
+                Ok((rows::review(row)?, notice))
+            };
+            for_each_run(connection, &sql, runs, review)?.into()
+        }
+        Load::UnlockedRuns(runs) => read::runs(connection, runs)?.into(),
+        Load::OpenReview { run, review } => {
+            let sql = format!("{} WHERE run = ?1 AND review = ?2 AND settled_at IS NULL", *OPEN_REVIEW);
+            page(connection, &sql, params![run.to_string(), review], ALL, operators::open_review)?.into()
+        }
+        Load::DueNotices { limit } => {
+            let sql = format!("{} WHERE notify_at <= ?1 ORDER BY notify_at, run, review", *OPEN_REVIEW);
+            page(connection, &sql, [now.0], Page::first(*limit), operators::open_review)?.into()
+        }
+        Load::AuditEnd => {
+            let mut statement =
+                connection.prepare_cached("SELECT number, hash FROM saga_audit ORDER BY number DESC LIMIT 1")?;
+            let last = |row: &Row<'_>| Ok((row.get::<_, i64>(0)?.unsigned_abs(), row.get::<_, String>(1)?));
+            statement.query_map([], last)?.collect::<Result<_, _>>()?
+        }
+        Load::SchedulePlan(name) => {
+            let mut statement = connection.prepare_cached("SELECT plan FROM saga_schedules WHERE name = ?1")?;
+            statement.query_map([name], |row| row.get::<_, String>(0))?.collect::<Result<_, _>>()?
+        }
+        Load::UndeliveredMessage(id) => {
+            let sql = format!("{} WHERE id = ?1", operators::UNDELIVERED);
+            page(connection, &sql, [id.to_string()], Page::first(1), operators::undelivered)?.into()
+        }
+        other => return Err(unsupported(other).into()),
+    })
+}
+
+/// `subject` names the row in the refusal if it cannot be decoded.
+fn run(
+    connection: &Connection,
+    condition: &str,
+    values: impl Params,
+    subject: impl FnOnce() -> String,
+) -> Result<Option<LoadedRun>, Fault> {
+    let decode = |row: &Row<'_>| -> Result<LoadedRun, Unreadable> {
+        let (cancel, more) = (rows::cancel(row)?, &mut Columns::from(row, RUN_COLUMNS));
+        Ok(LoadedRun {
+            row: rows::run(row)?,
+            cancel,
+            input_digest: more.words().unwrap_or_default(),
+            aside: more.reason().ok(),
+        })
+    };
+    let sql = format!("SELECT {RUN}, r.input_digest, r.quarantined_as FROM saga_runs r WHERE {condition}");
+    let found = connection.prepare_cached(&sql)?.query_row(values, |row| Ok(decode(row))).optional()?;
+    Ok(found.transpose().map_err(|cause| Refused::Rejected(format!("{} cannot be read: {cause}", subject())))?)
+}
+
+fn item(row: &Row<'_>) -> Result<(RunId, LoadedItem), Unreadable> {
+    let from = &mut Columns::of(row);
+    let (run, number, at) = (from.run()?, from.number()?, from.instant()?);
+    let kind = ItemKind::named(&from.words().unwrap_or_default(), from.words());
+    Ok((run, LoadedItem { number, at, kind, once: from.words(), taken: from.maybe_instant()? }))
+}

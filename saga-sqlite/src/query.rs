@@ -1,0 +1,152 @@
+//! The SQL for each [`Query`].
+
+use crate::columns::{Columns, Unreadable, whole};
+use crate::fault::Fault;
+use crate::operators::{self, OPEN_REVIEW};
+use crate::read::{self, ALL, for_each_run, page};
+use crate::rows::{self, ENTRY, ITEM, REVIEW, RUN};
+use rusqlite::{Connection, Row, params};
+use saga_model::run::{RunId, Timestamp};
+use saga_store::backend::{Query, Rows, unsupported};
+use saga_store::{DefinitionRow, Page, ScheduleRow};
+
+const DUE_SCHEDULES: &str = "
+    SELECT * FROM (
+        SELECT * FROM saga_schedules WHERE due <= ?2
+        UNION ALL
+        SELECT * FROM saga_schedules s INDEXED BY saga_schedules_waiting
+        WHERE waits_for IS NOT NULL AND (due <= ?2) IS NOT TRUE AND NOT EXISTS (SELECT 1 FROM saga_runs r WHERE r.run = s.waits_for AND r.ended = 0))
+    WHERE ?1 IS NULL OR saga IN (SELECT value FROM json_each(?1))
+    ORDER BY due";
+
+pub(crate) fn query(connection: &Connection, query: &Query, now: Timestamp) -> Result<Rows, Fault> {
+    let run_id = |row: &Row<'_>| Columns::of(row).run();
+    Ok(match query {
+        Query::RunsById(runs) => read::runs(connection, runs)?.into(),
+        Query::RunByKey { tenant, key } => read::find(connection, tenant, key)?.into_iter().collect(),
+        Query::Runs(query, part) => read::list(connection, query, *part)?.into(),
+        Query::RunCounts(query) => read::count(connection, query)?.into(),
+        Query::EndedRuns(runs) => {
+            let sql = "SELECT ?1 WHERE NOT EXISTS (SELECT 1 FROM saga_runs WHERE run = ?1 AND ended = 0)";
+            for_each_run(connection, sql, runs, run_id)?.into()
+        }
+        Query::RunIds(range) => {
+            let bounds = [range.start(), range.end()].map(RunId::to_string);
+            page(connection, "SELECT run FROM saga_runs WHERE run BETWEEN ?1 AND ?2", bounds, ALL, run_id)?.into()
+        }
+        Query::RunKeys(ranges) => {
+            let sql = "SELECT run, tenant, key FROM saga_runs WHERE tenant = ?1 AND key BETWEEN ?2 AND ?3";
+            let mut found = Vec::new();
+            for (tenant, keys) in ranges {
+                found.extend(page(connection, sql, [tenant, keys.start(), keys.end()], ALL, |row| {
+                    let from = &mut Columns::of(row);
+                    Ok((from.run()?, from.text()?, from.words().unwrap_or_default()))
+                })?);
+            }
+            found.into()
+        }
+        Query::OldRuns { before, after: (created, run), limit } => {
+            let sql = format!(
+                "SELECT {RUN} FROM saga_runs r INDEXED BY saga_runs_created
+                 WHERE (r.created, r.run) > (?2, ?3) AND r.created < ?1 AND r.updated < ?1 AND r.ended = 1
+                 ORDER BY r.created, r.run"
+            );
+            page(connection, &sql, params![before.0, created.0, run.to_string()], Page::first(*limit), rows::run)?
+                .into()
+        }
+        Query::Quarantined(part) => read::quarantined(connection, *part)?.into(),
+        Query::OtherFingerprints(definitions) => {
+            let mut statement = connection.prepare_cached(
+                "SELECT count(*) FROM saga_runs INDEXED BY saga_runs_open
+                 WHERE saga = ?1 AND version = ?2 AND fingerprint <> ?3 AND ended = 0",
+            )?;
+            let count = |DefinitionRow { saga, version, fingerprint }: &DefinitionRow| {
+                statement
+                    .query_row(params![saga, version, fingerprint.to_string()], |row| row.get(0).map(i64::unsigned_abs))
+            };
+            definitions.iter().map(count).collect::<Result<_, _>>()?
+        }
+        Query::Journal { run, after, limit } => read::journal(connection, *run, *after, *limit)?.into(),
+        Query::Journals { runs, limit } => {
+            runs.iter().map(|run| read::journal(connection, *run, 0, *limit)).collect::<Result<_, _>>()?
+        }
+        Query::EntriesOfKind { runs, kind } => {
+            let (sql, mut found) =
+                (format!("SELECT {ENTRY} FROM saga_journal WHERE run = ?1 AND kind = ?2"), Vec::new());
+            for run in runs {
+                found.extend(page(connection, &sql, params![run.to_string(), kind], ALL, |row| {
+                    Ok((*run, rows::entry(row)?))
+                })?);
+            }
+            found.into()
+        }
+        Query::BlobUses(_) => {
+            let sql = format!(
+                "SELECT {ENTRY} FROM saga_journal e INDEXED BY saga_journal_uses_blobs
+                 WHERE kind = 'uses_blobs' AND EXISTS (SELECT 1 FROM saga_runs r WHERE r.run = e.run AND r.ended = 0)"
+            );
+            page(connection, &sql, [], ALL, rows::entry)?.into()
+        }
+        Query::Inbox { run, after, limit } => {
+            let sql = format!(
+                "SELECT {ITEM} FROM saga_inbox WHERE run = ?1 AND number > ?2 AND taken IS NULL ORDER BY number"
+            );
+            page(connection, &sql, params![run.to_string(), whole(*after)], Page::first(*limit), rows::item)?.into()
+        }
+        Query::DeduplicatedItem { run, id } => read::item_with_id(connection, *run, id)?.into(),
+        Query::RememberedItems(runs) => {
+            let sql = "SELECT run, taken FROM saga_inbox WHERE run = ?1 AND turn_of IS NOT NULL AND taken IS NOT NULL";
+            for_each_run(connection, sql, runs, |row| Ok((run_id(row)?, Columns::from(row, 1).instant()?)))?.into()
+        }
+        Query::Reviews { only_open, page: part } => {
+            let open = if *only_open { "WHERE settled_at IS NULL" } else { "" };
+            let sql = format!("SELECT {REVIEW} FROM saga_reviews {open} ORDER BY opened, run, review");
+            page(connection, &sql, [], *part, rows::review)?.into()
+        }
+        Query::ListedReviews(filter, part) => operators::reviews(connection, filter, *part)?.into(),
+        Query::OpenReviews(runs) => {
+            let sql = format!("{} WHERE run = ?1 AND settled_at IS NULL", *OPEN_REVIEW);
+            for_each_run(connection, &sql, runs, operators::open_review)?.into()
+        }
+        Query::HasDueNotices => {
+            let sql = "SELECT 1 FROM saga_reviews WHERE notify_at <= ?1 LIMIT 1";
+            vec![connection.prepare_cached(sql)?.exists([now.0])?].into()
+        }
+        Query::Workers { grace } => read::workers(connection, now.minus(*grace))?.into(),
+        Query::Description(definition) => operators::description(connection, definition)?.into_iter().collect(),
+        Query::Descriptions => operators::descriptions(connection)?.into(),
+        Query::Pauses => operators::pauses(connection)?.into(),
+        Query::Batches { id, page } => operators::batches(connection, *id, *page)?.into(),
+        Query::Audit { filter, after, limit } => operators::audit(connection, filter, *after, *limit)?.into(),
+        Query::UndeliveredMessages(part) => {
+            let sql = format!("{} ORDER BY at IS NULL, at, written, id", operators::UNDELIVERED);
+            page(connection, &sql, [], *part, |row| Ok(operators::undelivered(row)?.0))?.into()
+        }
+        Query::Schedules { from, limit } => {
+            let sql = "SELECT * FROM saga_schedules WHERE name >= ?1 ORDER BY name";
+            page(connection, sql, [from], Page::first(*limit), schedule)?.into()
+        }
+        Query::DueSchedules { sagas, at, limit } => {
+            let sagas = sagas.clone().map(|sagas| serde_json::Value::from(sagas).to_string());
+            page(connection, DUE_SCHEDULES, params![sagas, at.0], Page::first(*limit), schedule)?.into()
+        }
+        Query::Registers { from, limit } => {
+            let sql = "SELECT name, value FROM saga_registers WHERE name >= ?1 ORDER BY name";
+            let register = |row: &Row<'_>| Ok((Columns::of(row).text()?, Columns::from(row, 1).text()?));
+            page(connection, sql, [from], Page::first(*limit), register)?.into()
+        }
+        Query::Health => vec![read::health(connection, now)?].into(),
+        other => return Err(unsupported(other).into()),
+    })
+}
+
+fn schedule(row: &Row<'_>) -> Result<ScheduleRow, Unreadable> {
+    let from = &mut Columns::of(row);
+    Ok(ScheduleRow {
+        name: from.text()?,
+        saga: from.text()?,
+        due: from.maybe_instant()?,
+        waits_for: from.words().and_then(|run| run.parse().ok()),
+        plan: from.text()?,
+    })
+}
