@@ -4,9 +4,9 @@ use crate::dedicated_connection::work;
 use crate::fault::Fault;
 use crate::instant::Instant;
 use crate::store::PgStore;
-use saga_core::blobs::BlobStore;
-use saga_core::store::StoreFuture;
-use saga_core::{RunId, Timestamp};
+use saga_model::run::{RunId, Timestamp};
+use saga_store::StoreFuture;
+use saga_store::blobs::BlobStore;
 use sqlx::postgres::{PgArguments, PgRow};
 use sqlx::query::Query;
 use sqlx::{PgConnection, Postgres, Row};
@@ -26,34 +26,40 @@ async fn rows(connection: &mut PgConnection, query: Query<'_, Postgres, PgArgume
 
 fn first_column<T: for<'a> sqlx::Decode<'a, Postgres> + sqlx::Type<Postgres>>(
     rows: &[PgRow],
-) -> Result<Vec<T>, saga_core::store::StoreError> {
+) -> Result<Vec<T>, saga_store::StoreError> {
     rows.iter().map(|row| row.try_get(0).map_err(|error| Fault::from(error).store())).collect()
 }
 
 impl BlobStore for PgStore {
     fn put(&self, run: RunId, digest: &str, bytes: Vec<u8>) -> StoreFuture<'_, ()> {
-        let (sql, digest, now, bytes) =
-            (self.statements.get(PUT), digest.to_owned(), self.reading().map(Instant), Arc::new(bytes));
+        let (sql, digest, now, bytes) = (
+            self.backend().statements.get(PUT),
+            digest.to_owned(),
+            self.backend().reading().map(Instant),
+            Arc::new(bytes),
+        );
         let put = work!(connection, [sql, digest, now, bytes] rows(connection, sqlx::query(sql).bind(run.0).bind(digest).bind(now).bind(bytes.as_slice())));
-        Box::pin(async move { self.read(put).await.map(drop) })
+        Box::pin(async move { self.backend().pool.read(put).await.map(drop) })
     }
 
     fn get(&self, run: RunId, digest: &str) -> StoreFuture<'_, Option<Vec<u8>>> {
-        let (sql, digest) = (self.statements.get(GET), digest.to_owned());
+        let (sql, digest) = (self.backend().statements.get(GET), digest.to_owned());
         let get = work!(connection, [sql, digest] rows(connection, sqlx::query(sql).bind(run.0).bind(digest)));
-        Box::pin(async move { Ok(first_column(&self.read(get).await?)?.pop()) })
+        Box::pin(async move { Ok(first_column(&self.backend().pool.read(get).await?)?.pop()) })
     }
 
     fn owners(&self) -> StoreFuture<'_, Vec<RunId>> {
-        let sql = self.statements.get(OWNERS);
+        let sql = self.backend().statements.get(OWNERS);
         let owners = work!(connection, [sql] rows(connection, sqlx::query(sql)));
-        Box::pin(async move { Ok(first_column(&self.read(owners).await?)?.into_iter().map(RunId).collect()) })
+        Box::pin(
+            async move { Ok(first_column(&self.backend().pool.read(owners).await?)?.into_iter().map(RunId).collect()) },
+        )
     }
 
     fn remove(&self, run: RunId, written_before: Timestamp) -> StoreFuture<'_, ()> {
-        let sql = self.statements.get(REMOVE);
+        let sql = self.backend().statements.get(REMOVE);
         let remove =
             work!(connection, [sql] rows(connection, sqlx::query(sql).bind(run.0).bind(Instant(written_before))));
-        Box::pin(async move { self.read(remove).await.map(drop) })
+        Box::pin(async move { self.backend().pool.read(remove).await.map(drop) })
     }
 }

@@ -1,18 +1,18 @@
 //! Claims: which of the runs that are due a worker gets.
 //!
 //! Decides how due runs are found without looking at history, that workers which claim at the same time get different ones, and that they
-//! do not pass a tenant's limit together. In which order runs are taken is [`saga_core::store::in_turn`], said in SQL.
+//! do not pass a tenant's limit together. In which order runs are taken is [`saga_store::in_turn`], said in SQL.
 
 use crate::claim_cursor::{Place, Seen};
+use crate::escape::kept;
 use crate::fault::Fault;
 use crate::instant::Instant;
 use crate::rows::{self, Columns, RUN, UNCONSUMED};
 use crate::statements::Statements;
-use crate::words::kept;
-use crate::work::{columns, distinct, span};
-use saga_core::journal::Reason;
-use saga_core::store::{Claim, Claimed, DefinitionRow, WorkerId, rules};
-use saga_core::{RunId, Timestamp};
+use crate::workers::{columns, distinct, span};
+use saga_model::journal::Reason;
+use saga_model::run::{RunId, Timestamp};
+use saga_store::{Claim, Claimed, DefinitionRow, WorkerId, rules};
 use sqlx::postgres::PgRow;
 use sqlx::{Executor, PgConnection};
 use std::sync::LazyLock;
@@ -111,11 +111,11 @@ static CLAIM: LazyLock<String> = LazyLock::new(|| {
 });
 
 /// Nothing is looked at that is before `$13, $14`: see [`crate::claim_cursor`]. Nothing is taken that this worker has, or another one whose lease is not over by
-/// `$15`: see [`crate::judge`].
+/// `$15`: see [`crate::lease_clock`].
 const DUE: &str = "r.due <= clock.at AND (r.due, r.run) >= ($13, $14)
                    AND (r.worker IS NULL OR r.worker <> $6 AND r.due <= $15)";
 
-/// How many more runs of a tenant may be taken: see [`saga_core::store::TenantLimits::room`].
+/// How many more runs of a tenant may be taken: see [`saga_store::TenantLimits::room`].
 const ROOM: &str = "CASE WHEN tenant = '' OR coalesce(limits.most, $12::bigint) IS NULL THEN $5
                          ELSE greatest(least($5, coalesce(limits.most, $12::bigint) - coalesce(held.runs, 0)), 0) END";
 
@@ -141,7 +141,7 @@ pub(crate) async fn claim(
         .bind(sagas)
         .bind(versions)
         .bind(fingerprints)
-        .bind(rows::page(claim.limit))
+        .bind(i64::from(claim.limit))
         .bind(kept(&claim.worker.0))
         .bind(span(claim.lease))
         .bind(Instant(Timestamp::LATEST))
@@ -190,7 +190,7 @@ fn saw(found: &PgRow) -> Result<Seen, sqlx::Error> {
 fn taken(found: &PgRow) -> Result<Claimed, sqlx::Error> {
     let (head, _) = rows::run(&mut Columns::from(found, 1))?;
     let more = &mut Columns::from(found, 1 + rows::RUN_COLUMNS);
-    let row = saga_core::store::RunRow { unconsumed_signals: more.number()?, ..head };
+    let row = saga_store::RunRow { unconsumed_signals: more.number()?, ..head };
     let (at, lost_by) = (more.instant()?, more.words()?.map(WorkerId));
     Ok(Claimed { row, at, due: Columns::of(found).instant()?, lost_by })
 }

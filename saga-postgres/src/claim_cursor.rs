@@ -4,8 +4,8 @@
 //! an index until it cleans up, and beside an old snapshot it cannot: each claim would walk past all that were claimed since.
 
 use crate::listen_notify::Hints;
-use saga_core::store::DefinitionRow;
-use saga_core::{RunId, Timestamp};
+use saga_model::run::{RunId, Timestamp};
+use saga_store::DefinitionRow;
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};

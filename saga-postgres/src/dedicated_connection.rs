@@ -5,7 +5,7 @@
 use crate::fault::{Fault, Meaning, meaning};
 use crate::servers::{Primary, Servers};
 use crate::session::Session;
-use saga_core::store::StoreError;
+use saga_store::StoreError;
 use sqlx::postgres::PgConnection;
 use sqlx::{AssertSqlSafe, Executor, Row};
 use std::pin::Pin;

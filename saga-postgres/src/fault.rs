@@ -3,7 +3,7 @@
 //!
 //! Decides that a conflict never surfaces: it is repeated inside the store.
 
-use saga_core::store::{Refused, StoreError};
+use saga_store::{Refused, StoreError};
 use sqlx::error::DatabaseError;
 use sqlx::postgres::PgDatabaseError;
 use std::borrow::Cow;
@@ -17,13 +17,17 @@ pub(crate) enum Fault {
     Undone(String),
     /// The store is not what it should be.
     Store(StoreError),
-    /// What was asked for is refused; nothing was written.
-    Refused(Refused),
 }
 
 impl From<sqlx::Error> for Fault {
     fn from(error: sqlx::Error) -> Fault {
         Fault::Sql(error)
+    }
+}
+
+impl From<StoreError> for Fault {
+    fn from(error: StoreError) -> Fault {
+        Fault::Store(error)
     }
 }
 
@@ -111,7 +115,6 @@ impl Fault {
                 Some(Refused::Rejected(error.to_string()))
             }
             Fault::Undone(words) => Some(Refused::Rejected(words.clone())),
-            Fault::Refused(refused) => Some(refused.clone()),
             Fault::Sql(_) | Fault::Store(_) => None,
         }
     }
@@ -137,7 +140,6 @@ impl Fault {
                 StoreError::Unavailable(words.to_owned())
             }
             Fault::Sql(error) => StoreError::Unavailable(error.to_string()),
-            Fault::Refused(refused) => StoreError::Unavailable(refused.to_string()),
         }
     }
 }

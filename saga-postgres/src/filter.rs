@@ -1,9 +1,9 @@
-//! Which runs a list has, as a condition on `saga_runs r` with fifteen values.
+//! A search for runs, as a condition on `saga_runs r` with 17 parameters.
 
+use crate::escape::kept;
 use crate::instant::Instant;
 use crate::statements::Statements;
-use crate::words::kept;
-use saga_core::store::RunFilter;
+use saga_store::{RunFilter, RunQuery};
 use sqlx::postgres::{PgArguments, Postgres};
 use sqlx::query::Query;
 
@@ -20,7 +20,8 @@ const WANTED: &str = r#"
         SELECT 1 FROM {schema}.saga_reviews v
         WHERE v.run = r.run AND {schema}.saga_text(convert_to(v.last, 'UTF8'), 'reference') = $9))
     AND ($10::timestamptz IS NULL OR r.created >= $10) AND ($11::timestamptz IS NULL OR r.created < $11)
-    AND ($12::timestamptz IS NULL OR r.updated < $12)"#;
+    AND ($12::timestamptz IS NULL OR r.updated < $12)
+    AND ($16::timestamptz IS NULL OR (r.created, r.run) < ($16, $17::uuid))"#;
 
 /// The rest of the condition, without labels and with them. They are two statements, because one plan for both would not use the index. The values are the
 /// first and the last term of each range, and the number of the label that it is for.
@@ -44,9 +45,8 @@ impl Filtered {
     pub(crate) fn query(
         &'static self,
         statements: &Statements,
-        filter: &RunFilter,
+        RunQuery { filter, labels, after, .. }: &RunQuery,
     ) -> Query<'static, Postgres, PgArguments> {
-        let (filter, labels) = filter.labels_apart();
         let (mut firsts, mut lasts, mut numbers) = (Vec::new(), Vec::new(), Vec::new());
         for (label, number) in labels.iter().zip(1_i64..) {
             // An empty range, so that a label without any still counts.
@@ -57,7 +57,8 @@ impl Filtered {
             }
         }
         let query = sqlx::query(statements.get(&self.0[usize::from(!labels.is_empty())]));
-        bound(query, &filter).bind(firsts).bind(lasts).bind(numbers)
+        let (created, run) = after.map(|(created, run)| (Instant(created), run.0)).unzip();
+        bound(query, filter).bind(firsts).bind(lasts).bind(numbers).bind(created).bind(run)
     }
 }
 

@@ -2,21 +2,20 @@
 //! `migrations/008/deduplication.sql`. Decides what their answers mean.
 
 use crate::PgStore;
+use crate::escape::kept;
 use crate::fault::{Fault, code};
 use crate::instant::Instant;
-use crate::operator::read::described;
+use crate::operators::described;
 use crate::rows::Columns;
 use crate::statements::Statements;
-use crate::words::kept;
-use crate::work::span;
+use crate::workers::span;
 use crate::write_back::{column, maybe};
-use saga_core::decide::State;
-use saga_core::inside::{JoinsTransactions, KnownRun, OpenTransaction, Request, no_transaction};
-use saga_core::store::working::ItemKind;
-use saga_core::store::{
-    DefinitionRow, Due, InboxItem, InboxPost, LeaseAction, NewRun, Refused, StoreError, StoredEntry,
-};
-use saga_core::{ClientError, RunId, Timestamp};
+use saga_engine::ClientError;
+use saga_engine::inside::request::{JoinsTransactions, KnownRun, OpenTransaction, Request, no_transaction};
+use saga_model::decide::State;
+use saga_model::run::{RunId, Timestamp};
+use saga_store::working::ItemKind;
+use saga_store::{DefinitionRow, Due, InboxItem, InboxPost, LeaseAction, NewRun, Refused, StoreError, StoredEntry};
 use sqlx::{Connection, PgConnection, Postgres, Row, Transaction};
 use std::pin::Pin;
 use std::sync::Arc;
@@ -48,7 +47,8 @@ impl JoinsTransactions for PgStore {
         connection: Self::Connection<'a>,
         request: Request<T>,
     ) -> Self::Answer<'a, Result<T, ClientError>> {
-        let mut open = Open { connection, statements: Arc::clone(&self.statements), now: self.reading().map(Instant) };
+        let backend = self.backend();
+        let mut open = Open { connection, statements: backend.statements(), now: backend.reading().map(Instant) };
         Box::pin(async move {
             if !open.connection.is_in_transaction() {
                 return Err(no_transaction("begin()"));
@@ -62,7 +62,7 @@ impl JoinsTransactions for PgStore {
         transaction: Self::Transaction<'a>,
         then: impl FnOnce() -> T + Send + 'static,
     ) -> Self::Answer<'a, Result<T, sqlx::Error>> {
-        let hints = self.hints.clone();
+        let hints = self.backend().hints.clone();
         Box::pin(async move {
             let mut transaction = transaction;
             // After a failed statement, the server answers a commit with a rollback and no error.

@@ -1,6 +1,6 @@
 //! Instants as PostgreSQL has them. Decides the one conversion, exact to the microsecond on both sides.
 
-use saga_core::Timestamp;
+use saga_model::run::Timestamp;
 use sqlx::encode::IsNull;
 use sqlx::error::BoxDynError;
 use sqlx::postgres::types::Oid;

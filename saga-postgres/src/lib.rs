@@ -15,45 +15,42 @@
 //! - If the answer to a commit is lost, the store looks up whether the commit succeeded.
 //! - An address can name a primary and its standbys. The store follows a fail-over: see [`PgOptions::replicated`].
 
+mod backend;
 mod blobs;
 mod claim;
 mod claim_cursor;
 mod connect;
 mod dedicated_connection;
-mod deduplication;
+mod escape;
 mod fast_path;
 mod fault;
 mod filter;
 mod grants;
 mod inside;
 mod instant;
-mod judge;
+mod lease_clock;
 mod listen_notify;
 mod load;
 mod long_transaction;
-mod notices;
-mod operator;
+mod mutation;
+mod operators;
 mod options;
 mod outbox;
 mod participant;
 mod pooled_connection;
 mod pooler;
+mod query;
 mod read;
-mod registers;
 mod rows;
-mod schedules;
 mod schema;
 mod servers;
 mod session;
 mod statements;
 mod store;
-mod sweep;
 mod transaction;
-mod turns;
+mod tx;
 mod uncancellable;
-mod unit;
-mod words;
-mod work;
+mod workers;
 mod write_back;
 mod writer;
 

@@ -6,8 +6,8 @@
 use crate::fault::Fault;
 use crate::servers::{Primary, Servers};
 use crate::session::Session;
-use saga_core::RunId;
-use saga_core::store::RunUpdates;
+use saga_model::run::RunId;
+use saga_store::RunUpdates;
 use sqlx::postgres::{PgListener, PgNotification, PgPoolOptions};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, SystemTime};

@@ -2,7 +2,7 @@
 
 use crate::connect::{self, Addresses, BeforeConnect, Server, Source};
 use crate::servers::Servers;
-use saga_core::store::{Clock, StoreError};
+use saga_store::{Clock, StoreError};
 use sqlx::PgPool;
 use sqlx::postgres::PgConnectOptions;
 use std::error::Error;
@@ -102,7 +102,7 @@ impl PgOptions {
     /// Demands that every acknowledged commit survives the loss of the primary. The store refuses a primary whose `synchronous_standby_names` is empty, at
     /// opening and for as long as it is open. Behind a single address, such as that of HAProxy, it also begins to watch the timeline.
     ///
-    /// Give the workers [`Settings::replicated`](saga_core::Settings::replicated), whose leases outlast a fail-over.
+    /// Give the workers [`Settings::replicated`](saga_engine::Settings::replicated), whose leases outlast a fail-over.
     #[must_use]
     pub fn replicated(mut self) -> PgOptions {
         self.replicated = true;

@@ -3,15 +3,15 @@
 //! Decides that the numbers of a key are in the order of the commits, by having each writer hold the key until its own.
 
 use crate::dedicated_connection::work;
+use crate::escape::{kept, read};
 use crate::fault::Fault;
 use crate::instant::Instant;
-use crate::operator::messages::DELIVERED;
+use crate::mutation::DELIVERED;
 use crate::statements::Statements;
-use crate::words::{kept, read};
-use crate::work::span;
+use crate::workers::span;
 use crate::{PgStore, PgTransaction};
-use saga_core::outbox::{AfterFailure, Delivery, Message, Outbox, Targets};
-use saga_core::store::{StoreFuture, rules};
+use saga_store::outbox::{AfterFailure, Delivery, Message, Outbox, Targets};
+use saga_store::{StoreFuture, rules};
 use sqlx::postgres::PgRow;
 use sqlx::{PgConnection, Row};
 use std::time::Duration;
@@ -62,12 +62,12 @@ const GIVE_UP: &str = "
     SELECT id, key, number, topic, body, attempts, written, clock_timestamp(), $3, $4 FROM gone";
 
 impl PgTransaction {
-    /// Writes a message in this transaction. If the transaction commits, a [`Relay`](saga_core::outbox::Relay) delivers the message at least
+    /// Writes a message in this transaction. If the transaction commits, a [`Relay`](saga_store::outbox::Relay) delivers the message at least
     /// once, and after all earlier messages with the same key. Until then, other transactions that write a message with that key wait.
     ///
     /// # Errors
     /// When the database refuses it. Return an error from the step then, because the transaction has failed. Also when the target can never take it: then
-    /// [`Undeliverable::within`](saga_core::outbox::Undeliverable::within) finds the reason in the error, and nothing is written.
+    /// [`Undeliverable::within`](saga_store::outbox::Undeliverable::within) finds the reason in the error, and nothing is written.
     pub async fn publish(&mut self, topic: &str, key: &str, body: impl Into<Vec<u8>>) -> Result<Uuid, sqlx::Error> {
         let (id, body) = (Uuid::now_v7(), body.into());
         let accepted = self.targets.accept(topic, key, &body);
@@ -83,16 +83,16 @@ const UNSAID: &str = "the relay gave no reason";
 
 impl Outbox for PgStore {
     fn take(&self, after: &str, limit: u32, hold: Duration) -> StoreFuture<'_, Vec<Message>> {
-        let (statements, after) = (self.statements.clone(), kept(after).into_owned());
+        let (statements, after) = (self.backend().statements(), kept(after).into_owned());
         let limit = i64::from(limit);
         let take = work!(connection, [statements, after] take(connection, statements.get(TAKE), after, limit, hold));
-        Box::pin(self.read(take))
+        Box::pin(self.backend().pool.read(take))
     }
 
     fn delivered(&self, deliveries: Vec<Delivery>) -> StoreFuture<'_, ()> {
-        let statements = self.statements.clone();
+        let statements = self.backend().statements();
         let gone = work!(connection, [statements, deliveries] gone(connection, statements.get(DELIVERED), deliveries));
-        Box::pin(self.read(gone))
+        Box::pin(self.backend().pool.read(gone))
     }
 
     fn failed(&self, delivery: Delivery, pause: Duration) -> StoreFuture<'_, ()> {
@@ -100,9 +100,11 @@ impl Outbox for PgStore {
     }
 
     fn undelivered(&self, delivery: Delivery, why: String, next: AfterFailure) -> StoreFuture<'_, ()> {
-        let (statements, why) = (self.statements.clone(), kept(&rules::cause(&why)).into_owned());
+        let (statements, why) = (self.backend().statements(), kept(&rules::cause(&why)).into_owned());
         Box::pin(
-            self.read(work!(connection, [statements, why] undelivered(connection, &statements, delivery, why, next))),
+            self.backend()
+                .pool
+                .read(work!(connection, [statements, why] undelivered(connection, &statements, delivery, why, next))),
         )
     }
 

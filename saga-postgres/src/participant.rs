@@ -3,8 +3,8 @@
 //! Decides that what is remembered about a request is written in the transaction of what the request does. Needs no store of sagas.
 
 use crate::schema;
-use saga_core::participant::{Action, Undo};
-use saga_core::store::StoreError;
+use saga_model::participant::{Action, Undo};
+use saga_store::StoreError;
 use sqlx::{AssertSqlSafe, Executor, PgConnection, Row};
 use std::sync::Arc;
 use std::time::Duration;
@@ -128,7 +128,7 @@ impl Participant {
     /// # Errors
     /// When the database fails.
     pub async fn forget(&self, connection: &mut PgConnection, older_than: Duration) -> Result<u64, sqlx::Error> {
-        let span = crate::work::span(older_than);
+        let span = crate::workers::span(older_than);
         let mut gone = 0;
         for table in ["saga_requests", "saga_messages"] {
             let forget = format!("DELETE FROM {}.{table} WHERE at < clock_timestamp() - $1", self.schema);

@@ -1,16 +1,15 @@
 //! A connection of the shared pool. Decides how it is given back: one that does not answer, or leads to a server that takes no writes, keeps no place
 //! there. Knows no run.
 
-use crate::PgStore;
 use crate::dedicated_connection::{Patience, Work};
 use crate::fault::Fault;
-use crate::servers::Primary;
-use saga_core::store::StoreError;
+use crate::servers::{Primary, Servers};
+use saga_store::StoreError;
 use sqlx::pool::PoolConnection;
 use sqlx::{PgConnection, Postgres};
 use std::ops::{Deref, DerefMut};
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 /// How often somebody for whom the pool opens a connection looks whether another was given back. The pool itself does not look: while the server refuses
@@ -55,7 +54,19 @@ impl Drop for Borrowed {
     }
 }
 
-impl PgStore {
+/// The shared pool of the current primary.
+#[derive(Clone)]
+pub(crate) struct Pool {
+    servers: Servers,
+    /// Whether the pool is opening a connection that no caller waits for.
+    growing: Arc<AtomicBool>,
+}
+
+impl Pool {
+    pub(crate) fn new(servers: Servers) -> Pool {
+        Pool { servers, growing: Arc::default() }
+    }
+
     /// A connection of the pool, to the server that takes writes.
     ///
     /// # Errors

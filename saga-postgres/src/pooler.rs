@@ -1,6 +1,6 @@
 //! A pooler between the store and its server. Decides whether it gives each connection a session of its own, which the store needs.
 
-use saga_core::store::StoreError;
+use saga_store::StoreError;
 use sqlx::{AssertSqlSafe, Executor, PgConnection, Row};
 
 /// Where others use the pooler too, one look may miss it.

@@ -3,13 +3,15 @@
 //! Decides which columns a row has, in which order. The tables refuse most of what could not be read; what cannot be read all the same
 //! is an error of that row.
 
+use crate::escape;
 use crate::instant::Instant;
-use crate::words;
-use saga_core::decide::State;
-use saga_core::definition::Fingerprint;
-use saga_core::journal::Reason;
-use saga_core::store::{DefinitionRow, InboxItem, ReviewRow, RunRow, StoredEntry, WorkerId, rules};
-use saga_core::{CallNumber, FailureReport, RunId, Timestamp};
+use saga_model::decide::State;
+use saga_model::definition::Fingerprint;
+use saga_model::exchange::FailureReport;
+use saga_model::journal::Reason;
+use saga_model::run::{CallNumber, RunId, Timestamp};
+use saga_store::backend::OpenReview;
+use saga_store::{DefinitionRow, InboxItem, ReviewRow, RunRow, StoredEntry, WorkerId};
 use sqlx::postgres::{PgRow, Postgres};
 use sqlx::{Decode, Row, Type};
 
@@ -41,11 +43,11 @@ impl<'r> Columns<'r> {
     }
 
     pub(crate) fn words(&mut self) -> Read<Option<String>> {
-        Ok(self.next::<Option<String>>()?.map(words::read))
+        Ok(self.next::<Option<String>>()?.map(escape::read))
     }
 
     pub(crate) fn text(&mut self) -> Read<String> {
-        Ok(words::read(self.next()?))
+        Ok(escape::read(self.next()?))
     }
 
     pub(crate) fn number(&mut self) -> Read<u64> {
@@ -174,6 +176,9 @@ pub(crate) fn entry(row: &PgRow) -> Read<StoredEntry> {
 /// The columns of an inbox item, as [`item`] reads them.
 pub(crate) const ITEM: &str = "number, at, body, sent_by, note";
 
+/// The number of columns in [`ITEM`].
+pub(crate) const ITEM_COLUMNS: usize = 5;
+
 /// An inbox item. Its body is judged by whoever takes it up.
 pub(crate) fn item(row: &PgRow) -> Read<InboxItem> {
     let from = &mut Columns::of(row);
@@ -218,9 +223,17 @@ pub(crate) fn review(row: &PgRow) -> Read<(ReviewRow, Option<Timestamp>, u32)> {
     Ok((review, from.maybe_instant()?, from.small()?))
 }
 
-/// At most how many rows a page has.
-pub(crate) fn page(limit: u32) -> i64 {
-    whole(rules::page(limit) as u64)
+/// Decodes an unsettled review from the columns of [`REVIEW`].
+pub(crate) fn open_review(row: &PgRow) -> Read<OpenReview> {
+    let (run, number) = (Columns::of(row).run()?, Columns::from(row, 2).small()?);
+    let attempts = Columns::from(row, REVIEW_COLUMNS - 1).small().unwrap_or_default();
+    let decoded = review(row).inspect_err(|cause| tracing::warn!(%run, %cause, "cannot read a review"));
+    Ok(OpenReview::new(run, number, attempts, decoded.ok().map(|(review, ..)| review)))
+}
+
+/// Returns the runs as an array parameter.
+pub(crate) fn ids(runs: &[RunId]) -> Vec<uuid::Uuid> {
+    runs.iter().map(|run| run.0).collect()
 }
 
 /// A number as the database takes it. Larger ones than it can hold name nothing that is stored.

@@ -5,7 +5,7 @@ use crate::fault::{Fault, code};
 use crate::long_transaction;
 use crate::servers::Servers;
 use crate::session::DURABLE_STORAGE;
-use saga_core::store::StoreError;
+use saga_store::StoreError;
 use sqlx::{AssertSqlSafe, Executor, PgConnection, Row};
 
 /// Names and statements in order: what is first here is schema 1.

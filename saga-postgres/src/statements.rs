@@ -32,3 +32,12 @@ impl Statements {
         })
     }
 }
+
+/// Starts a query. The text is a format string that is evaluated once, so `{{schema}}` stands for the schema.
+macro_rules! sql {
+    ($statements:expr, $($text:tt)+) => {{
+        static TEXT: std::sync::LazyLock<String> = std::sync::LazyLock::new(|| format!($($text)+));
+        sqlx::query($statements.get(&TEXT))
+    }};
+}
+pub(crate) use sql;

@@ -4,14 +4,13 @@
 
 use crate::PgStore;
 use crate::dedicated_connection::BEGIN;
-use crate::fast_path::Doubts;
 use crate::fault::{Fault, code};
 use crate::pooled_connection::Borrowed;
 use crate::statements::Statements;
-use crate::unit::{Outcome, Unit};
-use crate::writer::{Done, batch};
-use saga_core::outbox::Targets;
-use saga_core::store::{Append, Refused, StoreError, StoreFuture, TransactionalStore, Write, Written};
+use crate::tx::Tx;
+use saga_store::backend::{Operation, Outcome, execute};
+use saga_store::outbox::Targets;
+use saga_store::{Append, Refused, StoreError, StoreFuture, TransactionalStore, Write, Written};
 use sqlx::postgres::PgTransactionManager;
 use sqlx::{AssertSqlSafe, Executor, PgConnection, SqlSafeStr};
 use sqlx_core::transaction::TransactionManager;
@@ -72,15 +71,15 @@ impl DerefMut for PgTransaction {
 
 impl TransactionalStore<PgTransaction> for PgStore {
     fn is(&self, other: &PgStore) -> bool {
-        Arc::ptr_eq(&self.statements, &other.statements)
+        Arc::ptr_eq(&self.backend().statements, &other.backend().statements)
     }
 
     fn begin(&self, within: Duration) -> StoreFuture<'_, PgTransaction> {
         Box::pin(async move {
-            let connection = self.borrow().await.map_err(Fault::store)?;
+            let connection = self.backend().pool.borrow().await.map_err(Fault::store)?;
             let primary = Arc::clone(&connection.primary);
             let mut open =
-                PgTransaction { connection, statements: self.statements.clone(), targets: self.targets.clone() };
+                PgTransaction { connection, statements: self.backend().statements(), targets: self.targets.clone() };
             let begun = async {
                 PgTransactionManager::begin(&mut open, Some(BEGIN.into_sql_str())).await?;
                 open.execute(AssertSqlSafe(settings(within))).await
@@ -122,16 +121,15 @@ impl PgStore {
         mut transaction: PgTransaction,
         append: Append,
     ) -> Result<Result<Written, Refused>, StoreError> {
-        let unit = [Unit::Write(Arc::new(Write::Append(append)))];
-        let (clock, primary) = (self.clock.as_deref(), Arc::clone(&transaction.connection.primary));
-        // Dropped, it rolls back.
-        let doubts = Doubts::default();
-        let done = batch(&mut transaction, &self.statements, clock, &unit, &doubts);
-        let done = primary.in_time(done).await;
+        let (backend, operations) = (self.backend(), [Operation::from(Write::Append(append))]);
+        let primary = Arc::clone(&transaction.connection.primary);
+        // Every early return drops the transaction, which rolls it back.
+        let mut tx = Tx::new(&mut transaction, &backend.statements, backend.reading());
+        let (done, due) = (primary.in_time(execute(&mut tx, &operations)).await, tx.due);
         transaction.connection.is_spent = done.as_ref().is_err_and(Fault::is_lost);
-        let (written, due) = match done {
-            Ok(Done { mut answers, due }) => match answers.pop() {
-                Some(Ok(Outcome::Written(written))) => (written, due),
+        let written = match done {
+            Ok(mut answers) => match answers.pop() {
+                Some(Ok(Outcome::Written(written))) => written,
                 Some(Err(refused)) => return Ok(Err(refused)),
                 _ => {
                     return Err(StoreError::Unavailable("the store gave an unexpected answer to an append".to_owned()));
@@ -141,7 +139,7 @@ impl PgStore {
         };
         match primary.in_time(PgTransactionManager::commit(&mut transaction)).await {
             Ok(()) => {
-                self.cursor.is_due(due);
+                backend.cursor.is_due(due);
                 Ok(Ok(written))
             }
             Err(fault) => rejected(fault).map(Err),

@@ -1,13 +1,13 @@
 //! Stores what has become of a working set: one statement for each kind of change, however many there are.
 
+use crate::escape::kept;
 use crate::fault::{Fault, exactly};
 use crate::instant::Instant;
 use crate::rows::whole;
 use crate::statements::Statements;
-use crate::words::kept;
-use saga_core::store::working::{Changes, LoadedRun, NewItem, ToTell};
-use saga_core::store::{ReviewRow, StoredEntry};
-use saga_core::{RunId, Timestamp};
+use saga_model::run::{RunId, Timestamp};
+use saga_store::working::{Changes, LoadedRun, NewItem, ToTell};
+use saga_store::{ReviewRow, StoredEntry};
 use sqlx::PgConnection;
 use std::borrow::Cow;
 use uuid::Uuid;
@@ -78,12 +78,7 @@ pub(crate) async fn write_back(
     }
     if !entries.is_empty() {
         let count = entries.len();
-        let rewinds = entries.iter().filter(|(_, entry)| entry.kind == "went_back");
-        let rewinds: Vec<(RunId, u64)> = rewinds.map(|(run, entry)| (*run, entry.sequence)).collect();
         exactly(count, add_entries(&mut *connection, statements, entries).await?)?;
-        for (run, rewind) in rewinds {
-            crate::deduplication::free_ids(&mut *connection, statements, run, rewind).await?;
-        }
     }
     if !items.is_empty() {
         let count = items.len();

@@ -8,23 +8,24 @@ use crate::dedicated_connection::{DedicatedConnection, work};
 use crate::fast_path::{self, Doubts};
 use crate::fault::Fault;
 use crate::grants;
-use crate::load::load;
 use crate::statements::Statements;
-use crate::sweep;
-use crate::turns::Turns;
+use crate::tx::Tx;
 use crate::uncancellable::Uncancellable;
-use crate::unit::{Answer, Answers, Outcome, Unit};
-use crate::write_back::write_back;
-use saga_core::store::working::{LoadedRun, Touched};
-use saga_core::store::{Clock, StoreError, Write};
-use saga_core::{RunId, Timestamp};
+use saga_model::run::Timestamp;
+use saga_store::backend::{Operation, Outcome, execute, fast_path_candidates};
 use saga_store::group_commit::{CommitQueue, Grouping, Turn};
+use saga_store::{Clock, Refused, StoreError};
 use sqlx::{Connection, PgConnection};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 use tokio::runtime::Handle;
 use tokio::sync::{OwnedMutexGuard, oneshot};
+
+/// An operation, shared so that a retry need not copy it.
+type Unit = Arc<Operation>;
+type Answer = Result<Outcome, Refused>;
+type Answers = Vec<Answer>;
 
 /// A job weighs as much as it has writes. None waits for the first connection while the second is free: the first may be waiting for a lock.
 const GROUPING: Grouping = Grouping { largest: 1_024, second_from: Some(1) };
@@ -178,7 +179,7 @@ impl Committer {
     ) -> Result<Answers, StoreError> {
         let first = answers.iter().position(Option::is_none).unwrap_or(answers.len());
         for (unit, answer) in units.iter().zip(&answers).skip(first) {
-            if let (Unit::Write(write), Some(Ok(_))) = (unit, answer) {
+            if let (Some(write), Some(Ok(_))) = (unit.as_write(), answer) {
                 self.doubts().add(write);
             }
         }
@@ -248,32 +249,25 @@ impl Committer {
     async fn commit(&mut self, units: &[Unit]) -> Result<Answers, Fault> {
         let (statements, clock) = (Arc::clone(&self.statements), self.clock.clone());
         let (all, doubts): (Arc<[Unit]>, _) = (units.into(), self.doubts().clone());
-        let work = work!(connection, [statements, clock, all, doubts] batch(connection, &statements, clock.as_deref(), &all, &doubts));
+        let work = work!(connection, [statements, clock, all, doubts] batch(connection, &statements, clock.as_deref().map(Clock::reading), &all, &doubts));
         let Done { answers, due } = self.dedicated.transact(work).await?;
         self.unfit.store(false, Ordering::Release);
         self.cursor.is_due(due);
-        for unit in units {
-            if let Unit::Write(write) = unit {
-                self.doubts().settle(write);
-            }
-        }
+        units.iter().filter_map(|unit| unit.as_write()).for_each(|write| self.doubts().settle(write));
         Ok(answers)
     }
 
     /// The answers to what could be done in one statement.
     async fn plainly(&mut self, units: &[Unit]) -> Vec<Option<Answer>> {
         let mut answers = vec![None; units.len()];
-        let write = |place: usize| match &units[place] {
-            Unit::Write(write) if !self.doubts().has(write) => Some((place, Arc::clone(write))),
-            _ => None,
-        };
-        let (places, writes): (Vec<usize>, Vec<Arc<Write>>) =
-            fast_path::places(units).into_iter().filter_map(write).unzip();
+        let is_certain = |place: &usize| units[*place].as_write().is_some_and(|write| !self.doubts().has(write));
+        let places: Vec<usize> = fast_path_candidates(units).into_iter().filter(is_certain).collect();
         // What cannot be sent is not in doubt.
         if places.is_empty() || self.dedicated.connection().await.is_err() {
             return answers;
         }
-        let (statements, all) = (Arc::clone(&self.statements), Arc::<[Arc<Write>]>::from(writes));
+        let all: Arc<[Unit]> = places.iter().map(|place| Arc::clone(&units[*place])).collect();
+        let statements = Arc::clone(&self.statements);
         let now = self.clock.as_deref().map(Clock::reading);
         let sent = Arc::clone(&all);
         let work = work!(connection, [statements, all] fast_path::write(connection, &statements, &all, now));
@@ -283,7 +277,9 @@ impl Committer {
                     answers[place] = written.map(|written| Ok(Outcome::Written(written)));
                 }
             }
-            Err(fault) if fault.is_lost() => sent.iter().for_each(|write| self.doubts().add(write)),
+            Err(fault) if fault.is_lost() => {
+                sent.iter().filter_map(|unit| unit.as_write()).for_each(|write| self.doubts().add(write));
+            }
             // Who is at fault is found in the ordinary way.
             Err(_) => {}
         }
@@ -291,51 +287,25 @@ impl Committer {
     }
 }
 
-/// What a transaction does that is not committed yet.
-pub(crate) struct Done {
-    pub(crate) answers: Answers,
-    /// Since when runs are due that nobody has, and that it wrote to: the first.
-    pub(crate) due: Option<Timestamp>,
+/// The results of a transaction that is not committed yet.
+struct Done {
+    answers: Answers,
+    /// See [`Tx::due`].
+    due: Option<Timestamp>,
 }
 
-pub(crate) async fn batch(
+async fn batch(
     connection: &mut PgConnection,
     statements: &Statements,
-    clock: Option<&dyn Clock>,
+    clock: Option<Timestamp>,
     units: &[Unit],
     doubts: &Doubts,
 ) -> Result<Done, Fault> {
-    let mut touched = Touched::default();
-    for unit in units {
-        unit.touch(&mut touched);
-    }
-    let (mut set, now) = load(&mut *connection, statements, &touched, clock.map(Clock::reading)).await?;
-    let asked: Vec<(RunId, Duration)> = units.iter().filter_map(Unit::missing).collect();
-    let mut missing = sweep::still_missing(&mut *connection, statements, &asked, now).await?.into_iter();
-    let mut answers = Answers::with_capacity(units.len());
-    let mut turns = Turns::default();
-    for unit in units {
-        answers.push(match unit {
-            Unit::Again(both) => set.end_turn(both.0.clone(), both.1.clone(), now).map(|(written, next)| {
-                turns.add(both.0.run, next);
-                Outcome::Written(written)
-            }),
-            Unit::Write(write) => set.write((**write).clone(), now).map(Outcome::Written),
-            Unit::Aside(aside, retry_in) => set.quarantine(aside, *retry_in, now).map(|()| Outcome::Aside(true)),
-            Unit::Missing(run, grace) => {
-                // Two that looked at the same time ask about it: the first has it.
-                let still = missing.next().unwrap_or(false);
-                Ok(Outcome::Aside(still && set.definition_missing(*run, *grace, now)))
-            }
-        });
-    }
-    let changes = set.changes();
-    let is_due = |run: &LoadedRun| run.row.due.filter(|due| run.row.worker.is_none() && *due <= now);
-    let due = changes.created.iter().chain(&changes.changed).chain(turns.created()).filter_map(is_due).min();
-    write_back(&mut *connection, statements, changes).await?;
-    turns.hand_over(&mut *connection, statements).await?;
+    let mut tx = Tx::new(connection, statements, clock);
+    let mut answers = execute(&mut tx, units).await?;
+    let due = tx.due;
     for (unit, answer) in units.iter().zip(&mut answers) {
-        if let Unit::Write(write) = unit
+        if let Some(write) = unit.as_write()
             && doubts.has(write)
             && let Some(done) = fast_path::done_before(&mut *connection, statements, write, answer).await?
         {

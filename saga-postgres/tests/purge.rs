@@ -23,16 +23,17 @@ async fn kept(by_sql: bool) -> Vec<String> {
     let cluster = Cluster::start().unwrap();
     let url = cluster.url();
     let store = PgStore::open(&url).await.unwrap();
-    for key in ["old", "recent", "differs", "settled", "differs meanwhile", "lends a blob", "child"] {
+    let open = leased(&store, "open").await;
+    let child = format!("{open}:0:child");
+    for key in ["old", "recent", "differs", "settled", "differs meanwhile", "lends a blob", &child] {
         let run = leased(&store, key).await;
         written(&store, Write::Append(Append { head: head_in(State::Completed), ..append(run, 1) })).await;
     }
-    let open = leased(&store, "open").await;
     let prepare = format!(
         r#"UPDATE saga.saga_runs SET created = created - interval '91 days', updated = updated - interval '91 days' WHERE key <> 'recent';
            {}; UPDATE saga.saga_reviews SET settled_at = now(); {};
            UPDATE saga.saga_journal SET body = '{{"started":{{"parent":{{"run":"{open}"}}}}}}'
-           WHERE sequence = 1 AND run = (SELECT run FROM saga.saga_runs WHERE key = 'child');
+           WHERE sequence = 1 AND run = (SELECT run FROM saga.saga_runs WHERE key = '{child}');
            INSERT INTO saga.saga_journal (run, sequence, at, kind, body)
            SELECT '{open}', 2, now(), 'uses_blobs', convert_to(to_json(run)::text, 'UTF8') FROM saga.saga_runs WHERE key = 'lends a blob'"#,
         discrepancy("settled"),
@@ -56,7 +57,8 @@ async fn kept(by_sql: bool) -> Vec<String> {
     );
     reconciliation.commit().await.unwrap();
     purge.await.unwrap();
-    sqlx::query_scalar("SELECT key FROM saga.saga_runs ORDER BY key").fetch_all(&mut connection).await.unwrap()
+    let keys = "SELECT regexp_replace(key, '.*:', '') FROM saga.saga_runs ORDER BY 1";
+    sqlx::query_scalar(keys).fetch_all(&mut connection).await.unwrap()
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -3,7 +3,7 @@
 use super::address::{Address, name};
 use crate::fault::Fault;
 use crate::session::{Session, in_time, plain};
-use saga_core::store::StoreError;
+use saga_store::StoreError;
 use sqlx::postgres::PgConnectOptions;
 use sqlx::{AssertSqlSafe, Executor, PgConnection, PgPool};
 use std::error::Error;

@@ -3,9 +3,9 @@
 use crate::fault::Fault;
 use crate::rows::{Columns, whole};
 use crate::statements::Statements;
-use crate::unit::{Answer, Outcome};
-use saga_core::RunId;
-use saga_core::store::{Write, Written};
+use saga_model::run::RunId;
+use saga_store::backend::Outcome;
+use saga_store::{Refused, Write, Written};
 use sqlx::PgConnection;
 use std::collections::HashMap;
 
@@ -49,7 +49,7 @@ pub(crate) async fn done_before(
     connection: &mut PgConnection,
     statements: &Statements,
     write: &Write,
-    answer: &Answer,
+    answer: &Result<Outcome, Refused>,
 ) -> Result<Option<Written>, Fault> {
     match (write, answer) {
         (Write::Create(new), Ok(Outcome::Written(Written::Existing(there)))) if there.run == new.run => {

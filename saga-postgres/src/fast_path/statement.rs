@@ -3,15 +3,15 @@
 //! The server sets up every part of a statement each time it runs it. So a statement has only the parts that its writes need, and takes a single
 //! write as plain values, not as arrays.
 
+use crate::escape::kept;
 use crate::fault::Fault;
 use crate::instant::Instant;
 use crate::rows::{Columns, whole};
 use crate::statements::Statements;
-use crate::words::kept;
-use crate::work::span;
+use crate::workers::span;
 use crate::write_back::{column, maybe};
-use saga_core::store::{Append, NewEntry, NewRun};
-use saga_core::{RunId, Timestamp};
+use saga_model::run::{RunId, Timestamp};
+use saga_store::{Append, NewEntry, NewRun};
 use sqlx::postgres::{PgArguments, PgHasArrayType};
 use sqlx::{Encode, PgConnection, Postgres, Type};
 use std::sync::LazyLock;
@@ -28,7 +28,7 @@ const NEW_RUN: &str =
     "run tenant key saga version fingerprint input_digest owner state step why error past_pivot entries worker lease";
 const ENTRY: &str = "run sequence kind call step body";
 
-/// The conditions are those of [`saga_core::store::rules::Standing::append`]; a quarantined run has a review to be settled. `IS TRUE` keeps them
+/// The conditions are those of [`saga_store::rules::Standing::append`]; a quarantined run has a review to be settled. `IS TRUE` keeps them
 /// from the planner, which could otherwise search all open runs.
 const CHANGE: &str = "
     UPDATE {schema}.saga_runs r

@@ -2,7 +2,7 @@
 
 use super::report::Report;
 use crate::session::DURABLE_STORAGE;
-use saga_core::store::StoreError;
+use saga_store::StoreError;
 
 /// What to do about a server whose commits wait for no standby.
 pub(super) const NO_STANDBY: &str = "has no synchronous standby, so a fail-over would lose acknowledged commits: set `synchronous_standby_names`, \

@@ -12,7 +12,7 @@ pub(crate) use primary::Primary;
 
 use crate::connect::Server;
 use crate::fault::Fault;
-use saga_core::store::StoreError;
+use saga_store::StoreError;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::watch;

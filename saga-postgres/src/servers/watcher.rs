@@ -8,7 +8,7 @@ use super::report::Report;
 use crate::connect::Server;
 use crate::fault::Fault;
 use crate::session::{DURABLE_STORAGE, Session, in_time};
-use saga_core::store::StoreError;
+use saga_store::StoreError;
 use sqlx::{Connection, PgConnection};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;

@@ -1,33 +1,33 @@
-//! By which time the leases of other workers are judged, although the server's clock jumps.
+//! The time by which the leases of other workers are judged, even if the server's clock jumps.
 //!
-//! Decides how often the server is asked what it shows: once a second is enough, and a claim asks for nothing else.
+//! The server's clock is read at most once a second, so most claims are a single statement.
 
-use saga_core::Timestamp;
-use saga_core::store::{Clock, Pace, SystemClock};
+use saga_model::run::Timestamp;
+use saga_store::{Clock, Pace, SystemClock};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
-/// A reading is good for so long.
-const GOOD: Duration = Duration::from_secs(1);
+/// How long a reading stays valid.
+const VALID_FOR: Duration = Duration::from_secs(1);
 
 #[derive(Debug, Default)]
-pub(crate) struct Judge {
+pub(crate) struct LeaseClock {
     pace: Pace,
-    /// What the last reading came to, and when that was.
+    /// The last result, and when it was computed.
     last: Mutex<Option<(Timestamp, Instant)>>,
-    /// Whether the clock is ahead of that.
+    /// Whether the server's clock is ahead of that result.
     ahead: AtomicBool,
 }
 
-impl Judge {
-    /// The time to judge by, if the server need not be asked for it.
+impl LeaseClock {
+    /// Returns the time, unless the server has to be asked.
     pub(crate) fn known(&self) -> Option<Timestamp> {
         let last = *self.last.lock().unwrap_or_else(PoisonError::into_inner);
-        last.filter(|(_, read)| read.elapsed() < GOOD).map(|(judged, read)| judged.plus(read.elapsed()))
+        last.filter(|(_, read)| read.elapsed() < VALID_FOR).map(|(judged, read)| judged.plus(read.elapsed()))
     }
 
-    /// The same after the server has shown `now`.
+    /// Returns the time, given a new reading of the server's clock.
     pub(crate) fn saw(&self, now: Timestamp, lease: Duration) -> Timestamp {
         let judged = self.pace.judged(now, SystemClock.steady(), lease);
         self.ahead.store(judged < now, Ordering::Relaxed);
@@ -35,12 +35,12 @@ impl Judge {
         judged
     }
 
-    /// Whether the clock has jumped, and workers may not have renewed their leases since.
+    /// Returns whether the clock has jumped, and workers may not have renewed their leases since.
     pub(crate) fn has_jumped(&self) -> bool {
         self.ahead.load(Ordering::Relaxed)
     }
 
-    /// The same by a clock that a test has given.
+    /// Returns the time on a clock that a test has injected.
     pub(crate) fn by(&self, clock: &dyn Clock, now: Timestamp, lease: Duration) -> Timestamp {
         self.pace.judged(now, clock.steady(), lease)
     }

@@ -1,13 +1,13 @@
-//! Texts as PostgreSQL can keep them: it has no NUL. Decides the escape; what is written is what is read.
+//! Escapes text for PostgreSQL, which cannot store NUL.
 
 use std::borrow::Cow;
 
-/// Stands before what was escaped: NUL, and itself. People hardly ever write it.
+/// The escape character. It precedes an escaped NUL or itself, and is rare in ordinary text.
 const MARK: char = '\u{1}';
 
-/// A text without NUL.
+/// Escapes a text.
 pub(crate) fn kept(text: &str) -> Cow<'_, str> {
-    // NUL and the mark are the two lowest bytes. The smallest byte is found many at a time; a search goes letter by letter.
+    // NUL and the escape are the two lowest bytes. A minimum is vectorized; a search is not.
     if text.bytes().fold(u8::MAX, u8::min) <= MARK as u8 {
         Cow::Owned(text.replace(MARK, "\u{1}1").replace('\0', "\u{1}0"))
     } else {
@@ -15,7 +15,7 @@ pub(crate) fn kept(text: &str) -> Cow<'_, str> {
     }
 }
 
-/// The text that was kept.
+/// Reverses [`kept`].
 pub(crate) fn read(text: String) -> String {
     if text.contains(MARK) { text.replace("\u{1}0", "\0").replace("\u{1}1", "\u{1}") } else { text }
 }

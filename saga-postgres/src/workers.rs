@@ -1,25 +1,24 @@
-//! Who has which run: renewals, and workers that come and go. Claims are in [`crate::claim`].
+//! Workers: enrollment and lease renewal. Claims are in [`crate::claim`].
 
+use crate::escape::kept;
 use crate::fault::Fault;
 use crate::instant::Instant;
-use crate::rows::{Columns, whole};
+use crate::rows::Columns;
 use crate::statements::Statements;
-use crate::words::kept;
-use saga_core::Timestamp;
-use saga_core::store::{ClaimFigures, DefinitionRow, Lease, WorkerId, rules};
+use saga_model::run::Timestamp;
+use saga_store::{DefinitionRow, Lease, WorkerId};
 use sqlx::PgConnection;
 use sqlx::Row;
 use sqlx::postgres::types::PgInterval;
-use std::collections::HashMap;
 use std::time::Duration;
 
-/// A span as the database adds it to an instant, exact to the microsecond.
+/// Converts a duration to an interval, exact to the microsecond.
 pub(crate) fn span(span: Duration) -> PgInterval {
     let longest = Timestamp::LATEST.0;
     PgInterval { months: 0, days: 0, microseconds: i64::try_from(span.as_micros()).unwrap_or(longest).min(longest) }
 }
 
-/// Each definition once, in the order in which they are kept.
+/// Sorts definitions and removes duplicates.
 pub(crate) fn distinct(definitions: &[DefinitionRow]) -> Vec<&DefinitionRow> {
     let mut definitions: Vec<&DefinitionRow> = definitions.iter().collect();
     definitions.sort_by_key(|definition| (&definition.saga, definition.version, definition.fingerprint.0));
@@ -37,7 +36,8 @@ const RENEW_WORKER: &str = "
     UPDATE {schema}.saga_workers SET until = least(coalesce($2::timestamptz, clock_timestamp()) + $3, $4)
     WHERE worker = $1 AND NOT gone";
 
-/// Locked in the order in which the writer locks. What is locked is the worker's: said once more of `r`, each would be looked for among all that it has.
+/// Locks in the same order as the writer. The condition on the worker is not repeated for `r`, because the planner
+/// would then search all of the worker's runs for each one.
 const RENEW_RUNS: &str = "
     WITH held AS MATERIALIZED (SELECT run FROM {schema}.saga_runs WHERE worker = $1 ORDER BY run FOR UPDATE)
     UPDATE {schema}.saga_runs r SET due = least(coalesce($2::timestamptz, clock_timestamp()) + $3, $4)
@@ -81,26 +81,17 @@ const ADD_DEFINITIONS: &str = "
     INSERT INTO {schema}.saga_worker_definitions (worker, saga, version, fingerprint)
     SELECT $1, d.* FROM unnest($2::text[], $3::bigint[], $4::text[]) d";
 
-/// Open runs that follow another machine than a definition says under the same saga and version.
-const OTHER_FINGERPRINTS: &str = "
-    SELECT d.saga, d.version, d.fingerprint, count(r.run)
-    FROM unnest($1::text[], $2::bigint[], $3::text[]) d (saga, version, fingerprint)
-    LEFT JOIN {schema}.saga_runs r
-        ON r.saga = d.saga AND r.version = d.version AND r.fingerprint <> d.fingerprint AND NOT r.ended
-    GROUP BY d.saga, d.version, d.fingerprint";
-
 pub(crate) async fn enroll(
     connection: &mut PgConnection,
     statements: &Statements,
     worker: &WorkerId,
     definitions: &[DefinitionRow],
-    lease: Duration,
+    (lease, retention): (Duration, Duration),
     clock: Option<Timestamp>,
-) -> Result<Vec<u64>, Fault> {
+) -> Result<(), Fault> {
     let worker = kept(&worker.0);
-    let distinct = distinct(definitions);
-    let (sagas, versions, fingerprints) = columns(&distinct);
-    let forget = sqlx::query(statements.get(FORGET_WORKERS)).bind(clock.map(Instant)).bind(span(rules::FORGET_WORKERS));
+    let (sagas, versions, fingerprints) = columns(&Vec::from_iter(definitions));
+    let forget = sqlx::query(statements.get(FORGET_WORKERS)).bind(clock.map(Instant)).bind(span(retention));
     forget.execute(&mut *connection).await?;
     let enroll = sqlx::query(statements.get(ENROLL))
         .bind(&worker)
@@ -111,29 +102,7 @@ pub(crate) async fn enroll(
     sqlx::query(statements.get(FORGET_DEFINITIONS)).bind(&worker).execute(&mut *connection).await?;
     let add =
         sqlx::query(statements.get(ADD_DEFINITIONS)).bind(&worker).bind(&sagas).bind(&versions).bind(&fingerprints);
-    add.execute(&mut *connection).await?;
-    let counts = sqlx::query(statements.get(OTHER_FINGERPRINTS)).bind(sagas).bind(versions).bind(fingerprints);
-    let mut others = HashMap::new();
-    for row in &counts.fetch_all(connection).await? {
-        let from = &mut Columns::of(row);
-        others.insert(from.definition()?, from.number()?);
-    }
-    Ok(definitions.iter().map(|definition| others.get(definition).copied().unwrap_or(0)).collect())
-}
-
-const REPORT: &str = "UPDATE {schema}.saga_workers SET taken_over = $2, waited = $3 WHERE worker = $1";
-
-pub(crate) async fn report(
-    connection: &mut PgConnection,
-    statements: &Statements,
-    worker: &WorkerId,
-    claims: ClaimFigures,
-) -> Result<(), Fault> {
-    let query = sqlx::query(statements.get(REPORT))
-        .bind(kept(&worker.0))
-        .bind(whole(claims.taken_over))
-        .bind(span(claims.waited));
-    query.execute(connection).await?;
+    add.execute(connection).await?;
     Ok(())
 }
 
@@ -158,7 +127,7 @@ pub(crate) async fn leave(
     Ok(())
 }
 
-/// The time by the server's clock.
+/// Returns the time on the server's clock.
 pub(crate) async fn now(connection: &mut PgConnection) -> Result<Timestamp, Fault> {
     let row = sqlx::query("SELECT clock_timestamp()").fetch_one(connection).await?;
     Ok(row.try_get::<Instant, _>(0)?.0)

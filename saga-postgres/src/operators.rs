@@ -1,45 +1,27 @@
-//! What operators look at: counts, reviews with what is arranged about them, machines, batches.
+//! Reads for operators: reviews, descriptions, pauses, batches, the audit log and undelivered messages.
 
-use super::arranged::{PROPOSAL, proposal};
+use crate::escape::kept;
 use crate::fault::Fault;
-use crate::filter::Filtered;
 use crate::read::listed;
 use crate::rows::{self, Columns, REVIEW, REVIEW_COLUMNS, whole};
 use crate::statements::Statements;
-use crate::words::kept;
-use saga_core::decide::State;
-use saga_core::store::{
-    BatchRow, DefinitionRow, DescriptionRow, ListedReview, NewBatch, Page, PausedRow, ReviewFilter, RunFilter,
+use saga_model::journal::Action;
+use saga_model::run::RunId;
+use saga_store::audit::{AuditEntry, AuditFilter};
+use saga_store::{
+    BatchRow, DefinitionRow, DescriptionRow, ListedReview, NewBatch, Page, PausedRow, Proposal, ReviewFilter,
+    UndeliveredRow,
 };
 use sqlx::PgConnection;
 use sqlx::postgres::PgRow;
 use std::sync::LazyLock;
 use uuid::Uuid;
 
-static COUNT: LazyLock<Filtered> = LazyLock::new(|| {
-    Filtered::around(|wanted| {
-        format!("SELECT r.state, count(*) FROM {{schema}}.saga_runs r WHERE {wanted} GROUP BY r.state")
-    })
-});
-
-pub(crate) async fn count(
-    connection: &mut PgConnection,
-    statements: &Statements,
-    filter: &RunFilter,
-) -> Result<Vec<(State, u64)>, Fault> {
-    let rows = COUNT.query(statements, filter).fetch_all(connection).await?;
-    let mut counts = listed(&rows, |row| {
-        let from = &mut Columns::of(row);
-        Ok((from.state()?, from.number()?))
-    });
-    counts.sort_by_key(|(state, _)| State::ALL.iter().position(|known| known == state));
-    Ok(counts)
-}
-
-static QUESTIONS: LazyLock<String> = LazyLock::new(|| {
+static REVIEWS: LazyLock<String> = LazyLock::new(|| {
     let columns = REVIEW.split(", ").map(|column| format!("v.{}", column.trim())).collect::<Vec<_>>().join(", ");
     format!(
-        "SELECT {columns}, r.tenant, r.key, r.saga, r.version, r.fingerprint, r.length, a.assignee, {PROPOSAL}
+        "SELECT {columns}, r.tenant, r.key, r.saga, r.version, r.fingerprint, r.length, a.assignee,
+                a.proposed_by, a.proposed_at, a.proposed_action, a.proposed_note, a.proposed
          FROM {{schema}}.saga_reviews v JOIN {{schema}}.saga_runs r ON r.run = v.run
          LEFT JOIN {{schema}}.saga_arranged a ON a.run = v.run AND a.review = v.review AND a.opened = v.opened
          WHERE ($1 OR v.settled_at IS NULL) AND ($2::uuid IS NULL OR v.run = $2) AND ($3::text IS NULL OR v.saga = $3)
@@ -49,13 +31,13 @@ static QUESTIONS: LazyLock<String> = LazyLock::new(|| {
     )
 });
 
-pub(crate) async fn questions(
+pub(crate) async fn reviews(
     connection: &mut PgConnection,
     statements: &Statements,
     filter: &ReviewFilter,
     page: Page,
 ) -> Result<Vec<ListedReview>, Fault> {
-    let query = sqlx::query(statements.get(&QUESTIONS))
+    let query = sqlx::query(statements.get(&REVIEWS))
         .bind(filter.settled)
         .bind(filter.run.map(|run| run.0))
         .bind(filter.saga.as_deref().map(kept))
@@ -63,7 +45,7 @@ pub(crate) async fn questions(
         .bind(filter.reason.map(|reason| reason.name()))
         .bind(filter.assignee.as_deref().map(kept))
         .bind(whole(page.skip))
-        .bind(rows::page(page.limit));
+        .bind(i64::from(page.limit));
     Ok(listed(&query.fetch_all(connection).await?, |row| {
         let (review, ..) = rows::review(row)?;
         let from = &mut Columns::from(row, REVIEW_COLUMNS);
@@ -79,24 +61,10 @@ pub(crate) async fn questions(
     }))
 }
 
-const DESCRIBE: &str = "
-    INSERT INTO {schema}.saga_definitions (saga, version, fingerprint, machine) VALUES ($1, $2, $3, $4)
-    ON CONFLICT (saga, version, fingerprint) DO UPDATE SET machine = excluded.machine";
-
-pub(crate) async fn describe(
-    connection: &mut PgConnection,
-    statements: &Statements,
-    machines: &[(DefinitionRow, String)],
-) -> Result<(), Fault> {
-    // In one order: workers that start at the same time do not lock each other out.
-    let mut machines: Vec<&(DefinitionRow, String)> = machines.iter().collect();
-    machines.sort_by_key(|(definition, _)| (&definition.saga, definition.version, definition.fingerprint.0));
-    for (definition, machine) in machines {
-        let query =
-            sqlx::query(statements.get(DESCRIBE)).bind(kept(&definition.saga)).bind(i64::from(definition.version));
-        query.bind(definition.fingerprint.to_string()).bind(kept(machine)).execute(&mut *connection).await?;
-    }
-    Ok(())
+fn proposal(from: &mut Columns<'_>) -> Result<Option<Proposal>, sqlx::Error> {
+    let (by, at, action) = (from.words()?, from.maybe_instant()?, from.words()?.and_then(|name| Action::named(&name)));
+    let (note, body) = (from.words()?.unwrap_or_default(), from.next::<Option<Vec<u8>>>()?.unwrap_or_default());
+    Ok(by.zip(at).zip(action).map(|((by, at), action)| Proposal { by, at, action, note, body }))
 }
 
 const DESCRIBED: &str =
@@ -112,17 +80,17 @@ pub(crate) async fn described(
     Ok(row.and_then(|row| Columns::of(&row).text().ok()))
 }
 
-const MACHINES: &str = "
+const DESCRIPTIONS: &str = "
     SELECT d.saga, d.version, d.fingerprint, d.machine,
            (SELECT count(*) FROM {schema}.saga_runs r
             WHERE r.saga = d.saga AND r.version = d.version AND r.fingerprint = d.fingerprint AND NOT r.ended)
     FROM {schema}.saga_definitions d ORDER BY d.saga, d.version, d.fingerprint";
 
-pub(crate) async fn machines(
+pub(crate) async fn descriptions(
     connection: &mut PgConnection,
     statements: &Statements,
 ) -> Result<Vec<DescriptionRow>, Fault> {
-    Ok(listed(&sqlx::query(statements.get(MACHINES)).fetch_all(connection).await?, |row| {
+    Ok(listed(&sqlx::query(statements.get(DESCRIPTIONS)).fetch_all(connection).await?, |row| {
         let from = &mut Columns::of(row);
         Ok(DescriptionRow { definition: from.definition()?, machine: from.text()?, open: from.number()? })
     }))
@@ -145,14 +113,14 @@ const BATCHES: &str = "
     FROM {schema}.saga_batches b WHERE $1::uuid IS NULL OR b.batch = $1
     ORDER BY b.at DESC, b.batch DESC OFFSET $2 LIMIT $3";
 
-/// One, or a page of all.
+/// Returns one batch, or a page of all.
 pub(crate) async fn batches(
     connection: &mut PgConnection,
     statements: &Statements,
     one: Option<Uuid>,
     page: Page,
 ) -> Result<Vec<BatchRow>, Fault> {
-    let query = sqlx::query(statements.get(BATCHES)).bind(one).bind(whole(page.skip)).bind(rows::page(page.limit));
+    let query = sqlx::query(statements.get(BATCHES)).bind(one).bind(whole(page.skip)).bind(i64::from(page.limit));
     Ok(listed(&query.fetch_all(connection).await?, batch_row))
 }
 
@@ -170,4 +138,65 @@ fn batch_row(row: &PgRow) -> Result<BatchRow, sqlx::Error> {
         done: from.number()?,
         refused: from.number()?,
     })
+}
+
+/// Oldest first, and newest first.
+static AUDIT: LazyLock<[String; 2]> = LazyLock::new(|| {
+    [(">", "ASC"), ("<", "DESC")].map(|(comparison, order)| {
+        format!(
+            "SELECT text, hash, number, actor, action, run, batch FROM {{schema}}.saga_audit
+             WHERE number {comparison} $1 AND ($2::uuid IS NULL OR run = $2) AND ($3::uuid IS NULL OR batch = $3)
+                 AND ($4::text IS NULL OR actor = $4) AND ($5::text IS NULL OR action = $5)
+             ORDER BY number {order} LIMIT $6"
+        )
+    })
+});
+
+pub(crate) async fn audit(
+    connection: &mut PgConnection,
+    statements: &Statements,
+    filter: &AuditFilter,
+    after: u64,
+    limit: u32,
+) -> Result<Vec<AuditEntry>, Fault> {
+    let query = sqlx::query(statements.get(&AUDIT[usize::from(filter.newest_first)]))
+        .bind(whole(after))
+        .bind(filter.run.map(|run| run.0))
+        .bind(filter.batch)
+        .bind(filter.actor.as_deref().map(kept))
+        .bind(filter.action.as_deref().map(kept))
+        .bind(i64::from(limit));
+    let entry = |row: &PgRow| {
+        let from = &mut Columns::of(row);
+        let (text, hash, number, actor, action) =
+            (from.next()?, from.next()?, from.number()?, from.text()?, from.text()?);
+        let run = from.next::<Option<Uuid>>()?.map(RunId);
+        Ok(AuditEntry::from_row(text, hash, (number, &actor, &action, run, from.next()?))?)
+    };
+    query.fetch_all(connection).await?.iter().map(entry).collect()
+}
+
+/// The starts of two statements whose rows [`undelivered`] decodes: for dead letters, and for messages being retried.
+pub(crate) const UNDELIVERED: [&str; 2] = [
+    "SELECT id, key, topic, length(body)::bigint, written, attempts::bigint, error, at, holds_key, false
+     FROM {schema}.saga_dead_letters WHERE true",
+    "SELECT id, key, topic, length(body)::bigint, written, attempts::bigint, error, NULL::timestamptz, true, failed IS DISTINCT FROM attempts
+     FROM {schema}.saga_outbox WHERE error IS NOT NULL",
+];
+
+/// Decodes a message, and whether a relay is sending it.
+pub(crate) fn undelivered(row: &PgRow) -> Result<(UndeliveredRow, bool), sqlx::Error> {
+    let from = &mut Columns::of(row);
+    let message = UndeliveredRow {
+        message: from.next()?,
+        key: from.text()?,
+        topic: from.text()?,
+        size: from.number()?,
+        written: from.instant()?,
+        attempts: from.small()?,
+        error: from.text()?,
+        dead_since: from.maybe_instant()?,
+        holds_key: from.next()?,
+    };
+    Ok((message, from.next()?))
 }

@@ -1,0 +1,208 @@
+//! The PostgreSQL backend: routes each request to the writer, to a dedicated connection, or to the pool.
+
+use crate::claim_cursor::ClaimCursor;
+use crate::dedicated_connection::{BEGIN, DedicatedConnection, work};
+use crate::fault::Fault;
+use crate::lease_clock::LeaseClock;
+use crate::listen_notify::Hints;
+use crate::pooled_connection::Pool;
+use crate::servers::{Servers, warnings};
+use crate::statements::Statements;
+use crate::tx::Tx;
+use crate::writer::Writer;
+use crate::{claim, grants, mutation, query, workers};
+use saga_model::run::{RunId, Timestamp};
+use saga_store::backend::{Backend, Job, JobOutput, Mutation, Operation, Outcome, Query, Rows};
+use saga_store::{Claim, Claimed, Clock, Lease, Refused, RunUpdates, StoreError, StoreFuture, WorkerId};
+use sqlx::{Connection, PgConnection};
+use std::pin::Pin;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
+use tokio::sync::Mutex;
+
+#[derive(Clone)]
+pub(crate) struct PgBackend {
+    pub(crate) writer: Writer,
+    pub(crate) servers: Servers,
+    pub(crate) pool: Pool,
+    /// Whether the last commit failed because of the schema or its privileges.
+    pub(crate) unfit: Arc<AtomicBool>,
+    pub(crate) claims: Arc<Mutex<DedicatedConnection>>,
+    pub(crate) cursor: ClaimCursor,
+    /// For renewals and everything that precedes one, which must not wait for a full pool.
+    pub(crate) leases: Arc<Mutex<DedicatedConnection>>,
+    /// For reads of many runs at once. Its plans use the indexes, whatever the table statistics say.
+    pub(crate) journals: Arc<Mutex<DedicatedConnection>>,
+    /// For operator actions, so that a large batch does not delay runs. It looks up a commit whose response was lost.
+    pub(crate) operators: Arc<Mutex<DedicatedConnection>>,
+    pub(crate) statements: Arc<Statements>,
+    /// An injected clock, which replaces the server's.
+    pub(crate) clock: Option<Arc<dyn Clock>>,
+    pub(crate) lease_clock: Arc<LeaseClock>,
+    pub(crate) hints: Option<Hints>,
+}
+
+impl PgBackend {
+    pub(crate) fn statements(&self) -> Arc<Statements> {
+        Arc::clone(&self.statements)
+    }
+
+    pub(crate) fn reading(&self) -> Option<Timestamp> {
+        self.clock.as_deref().map(Clock::reading)
+    }
+
+    async fn warnings(&self) -> Result<Rows, StoreError> {
+        let Some(found) = self.servers.warnings().await.map_err(Fault::store)? else { return Ok(Rows::default()) };
+        let statements = self.statements();
+        let more = self.pool.read(work!(connection, [statements] warnings::of_the_primary(connection, &statements)));
+        Ok([found, more.await?].concat().into())
+    }
+
+    async fn trouble(&self) -> Result<Rows, StoreError> {
+        let (statements, unfit) = (self.statements(), self.unfit.load(Ordering::Acquire));
+        let missing = self.pool.read(work!(connection, [statements] grants::missing(connection, &statements, unfit)));
+        Ok(missing.await?.into_iter().collect())
+    }
+}
+
+impl Backend for PgBackend {
+    fn now(&self) -> StoreFuture<'_, Timestamp> {
+        match self.reading() {
+            Some(now) => Box::pin(std::future::ready(Ok(now))),
+            None => Box::pin(self.pool.read(work!(connection, [] workers::now(connection)))),
+        }
+    }
+
+    fn query(&self, query: Query) -> StoreFuture<'_, Rows> {
+        let dedicated = match query {
+            Query::Warnings => return Box::pin(self.warnings()),
+            Query::Trouble => return Box::pin(self.trouble()),
+            // After a jump, every worker would seem to have been gone for a long time.
+            Query::Orphans { .. } if self.lease_clock.has_jumped() => return Box::pin(async { Ok(Rows::default()) }),
+            Query::Journals { .. } | Query::EndedRuns(_) => Some(&self.journals),
+            Query::Pauses | Query::OtherFingerprints(_) => Some(&self.leases),
+            _ => None,
+        };
+        let (statements, clock, query) = (self.statements(), self.reading(), Arc::new(query));
+        let work = work!(connection, [statements, query] query::query(connection, &statements, &query, clock));
+        match dedicated {
+            Some(dedicated) => {
+                Box::pin(async move { dedicated.lock().await.perform(work).await.map_err(Fault::store) })
+            }
+            None => Box::pin(self.pool.read(work)),
+        }
+    }
+
+    fn apply(&self, mutation: Mutation) -> StoreFuture<'_, bool> {
+        let (dedicated, is_one_statement) = match mutation {
+            Mutation::SwapRegister { .. } => (None, true),
+            Mutation::SetClaimFigures(..) => (Some(&self.operators), true),
+            Mutation::EnrollWorker { .. } | Mutation::ReleaseWorker(_) => (Some(&self.leases), false),
+            _ => (Some(&self.operators), false),
+        };
+        let (statements, clock, mutation) = (self.statements(), self.reading(), Arc::new(mutation));
+        let work = work!(connection, [statements, mutation] mutation::apply(connection, &statements, &mutation, clock));
+        let Some(dedicated) = dedicated else { return Box::pin(self.pool.read(work)) };
+        Box::pin(async move {
+            let mut dedicated = dedicated.lock().await;
+            let applied = if is_one_statement { dedicated.perform(work).await } else { dedicated.transact(work).await };
+            applied.map_err(Fault::store)
+        })
+    }
+
+    fn transact(&self, job: Job) -> StoreFuture<'_, Result<JobOutput, Refused>> {
+        let (statements, clock) = (self.statements(), self.reading());
+        Box::pin(async move {
+            if job.is_repeatable() {
+                let work = work!(connection, [statements, job] run_and_commit(connection, &statements, &job, clock));
+                return self.pool.read(work).await.map(Ok);
+            }
+            let work = work!(connection, [statements, job] run(connection, &statements, &job, clock));
+            match self.operators.lock().await.transact(work).await {
+                Ok((output, due)) => {
+                    self.cursor.is_due(due);
+                    Ok(Ok(output))
+                }
+                Err(fault) => fault.refusal().map(Err).ok_or_else(|| fault.store()),
+            }
+        })
+    }
+
+    fn claim(&self, claim: Claim) -> StoreFuture<'_, Vec<Claimed>> {
+        Box::pin(async move {
+            let limited = !claim.limits.is_none();
+            let mut dedicated = self.claims.lock().await;
+            let (statements, clock) = (self.statements(), self.reading());
+            let judged = match (self.clock.as_deref().zip(clock), self.lease_clock.known()) {
+                (Some((injected, now)), _) => self.lease_clock.by(injected, now, claim.lease),
+                (None, Some(judged)) => judged,
+                (None, None) => {
+                    let now = dedicated.perform(work!(connection, [] workers::now(connection))).await;
+                    self.lease_clock.saw(now.map_err(Fault::store)?, claim.lease)
+                }
+            };
+            let (from, request) = (self.cursor.place(&claim.definitions, clock), claim.clone());
+            let work = work!(connection, [statements, request] claim::claim(connection, &statements, &request, clock, judged, from));
+            let claimed = if limited { dedicated.transact(work).await } else { dedicated.perform(work).await };
+            let (claimed, seen) = claimed.map_err(Fault::store)?;
+            self.cursor.saw(&claim.definitions, from, seen);
+            Ok(claimed)
+        })
+    }
+
+    fn renew(&self, worker: &WorkerId, lease: Duration) -> StoreFuture<'_, Vec<Lease>> {
+        let worker = worker.clone();
+        Box::pin(async move {
+            let (statements, clock) = (self.statements(), self.reading());
+            let work =
+                work!(connection, [statements, worker] workers::renew(connection, &statements, &worker, lease, clock));
+            self.leases.lock().await.perform(work).await.map_err(Fault::store)
+        })
+    }
+
+    fn commit(&self, operations: Vec<Operation>) -> StoreFuture<'_, Vec<Result<Outcome, Refused>>> {
+        Box::pin(self.writer.perform(operations.into_iter().map(Arc::new).collect()))
+    }
+
+    fn updates(&self) -> Option<RunUpdates> {
+        self.hints.as_ref().map(Hints::news)
+    }
+
+    fn publish(&self, runs: &[RunId]) {
+        self.hints.iter().for_each(|hints| hints.tell(runs));
+    }
+
+    fn changed(&self) -> Pin<Box<dyn Future<Output = ()> + Send + '_>> {
+        match &self.hints {
+            Some(hints) => Box::pin(hints.heard()),
+            None => Box::pin(std::future::pending()),
+        }
+    }
+}
+
+/// Runs a job in an open transaction. Also returns [`Tx::due`].
+async fn run(
+    connection: &mut PgConnection,
+    statements: &Statements,
+    job: &Job,
+    clock: Option<Timestamp>,
+) -> Result<(JobOutput, Option<Timestamp>), Fault> {
+    let mut tx = Tx::new(connection, statements, clock);
+    Ok((job.run(&mut tx).await?, tx.due))
+}
+
+/// Runs a job on a pooled connection, which may have the application's settings.
+async fn run_and_commit(
+    connection: &mut PgConnection,
+    statements: &Statements,
+    job: &Job,
+    clock: Option<Timestamp>,
+) -> Result<JobOutput, Fault> {
+    // The timeout frees the locks of a worker that vanishes between two statements.
+    let begin = format!("{BEGIN}; SET LOCAL idle_in_transaction_session_timeout = '5s'");
+    let mut transaction = connection.begin_with(sqlx::AssertSqlSafe(begin)).await?;
+    let (output, _) = run(&mut transaction, statements, job, clock).await?;
+    transaction.commit().await?;
+    Ok(output)
+}

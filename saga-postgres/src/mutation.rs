@@ -1,0 +1,196 @@
+//! The SQL for each [`Mutation`].
+
+use crate::escape::kept;
+use crate::fault::{Fault, exactly};
+use crate::instant::Instant;
+use crate::rows::whole;
+use crate::statements::Statements;
+use crate::workers::{self, span};
+use crate::write_back::{column, maybe};
+use saga_model::run::Timestamp;
+use saga_store::audit::AuditEntry;
+use saga_store::backend::{Assignment, Mutation, unsupported};
+use saga_store::{BatchRow, PausedRow, ScheduleRow};
+use sqlx::postgres::PgArguments;
+use sqlx::query::Query;
+use sqlx::{PgConnection, Postgres};
+
+/// Deletes messages whose current attempt is the given one. If another relay has taken a message since, deleting it
+/// would let the next message of its key overtake it.
+///
+/// A key is deleted with its last message, unless an open transaction is writing another one.
+pub(crate) const DELIVERED: &str = "
+    WITH gone AS (
+        DELETE FROM {schema}.saga_outbox
+        WHERE id = ANY($1) AND attempts = ($2::integer[])[array_position($1, id)] RETURNING key, number),
+    last AS (
+        SELECT k.key FROM {schema}.saga_outbox_keys k JOIN gone ON k.key = gone.key AND k.last = gone.number
+        FOR UPDATE OF k SKIP LOCKED)
+    DELETE FROM {schema}.saga_outbox_keys k USING last WHERE k.key = last.key";
+
+pub(crate) async fn apply(
+    connection: &mut PgConnection,
+    statements: &Statements,
+    mutation: &Mutation,
+    clock: Option<Timestamp>,
+) -> Result<bool, Fault> {
+    match mutation {
+        Mutation::EnrollWorker { worker, definitions, lease, retention } => {
+            workers::enroll(connection, statements, worker, definitions, (*lease, *retention), clock).await?;
+        }
+        Mutation::ReleaseWorker(worker) => workers::leave(connection, statements, worker, clock).await?,
+        Mutation::PutDescriptions(rows) => {
+            let text =
+                "INSERT INTO {schema}.saga_definitions (saga, version, fingerprint, machine) VALUES ($1, $2, $3, $4)
+                        ON CONFLICT (saga, version, fingerprint) DO UPDATE SET machine = excluded.machine";
+            for (definition, description) in rows {
+                let insert =
+                    sqlx::query(statements.get(text)).bind(kept(&definition.saga)).bind(i64::from(definition.version));
+                insert
+                    .bind(definition.fingerprint.to_string())
+                    .bind(kept(description))
+                    .execute(&mut *connection)
+                    .await?;
+            }
+        }
+        mutation => {
+            let changed = statement(statements, mutation)?.execute(connection).await?.rows_affected();
+            match mutation {
+                Mutation::SwapRegister { .. } | Mutation::StopBatch { .. } => return Ok(changed == 1),
+                Mutation::RetireKeys(handovers) => exactly(handovers.len(), changed)?,
+                Mutation::DeleteRuns(runs) => exactly(runs.len(), changed)?,
+                Mutation::AppendAudit(_) => exactly(1, changed)?,
+                _ => {}
+            }
+        }
+    }
+    Ok(true)
+}
+
+/// Returns the statement for a mutation that needs only one.
+fn statement(statements: &Statements, mutation: &Mutation) -> Result<Query<'static, Postgres, PgArguments>, Fault> {
+    let sql = |text| sqlx::query(statements.get(text));
+    Ok(match mutation {
+        Mutation::SetClaimFigures(worker, claims) => {
+            let update = sql("UPDATE {schema}.saga_workers SET taken_over = $2, waited = $3 WHERE worker = $1");
+            update.bind(kept(&worker.0)).bind(whole(claims.taken_over)).bind(span(claims.waited))
+        }
+        Mutation::SwapRegister { name, expected, value } => {
+            let swap = sql(match (expected, value) {
+                (None, _) => "INSERT INTO {schema}.saga_registers VALUES ($1, $2) ON CONFLICT DO NOTHING",
+                (Some(_), Some(_)) => "UPDATE {schema}.saga_registers SET value = $3 WHERE name = $1 AND value = $2",
+                (Some(_), None) => "DELETE FROM {schema}.saga_registers WHERE name = $1 AND value = $2",
+            });
+            [name].into_iter().chain(expected).chain(value).fold(swap, |swap, text| swap.bind(kept(text)))
+        }
+        Mutation::RetireKeys(turns) => {
+            let update = sql("UPDATE {schema}.saga_runs SET key = ($2::text[])[array_position($1, run)] WHERE run = ANY($1::uuid[])");
+            update.bind(column(turns, |turn| turn.ended.0)).bind(column(turns, |turn| kept(&turn.retired_key)))
+        }
+        Mutation::HandOverInboxes(turns) => sql("
+            UPDATE {schema}.saga_inbox i
+            SET run = CASE WHEN i.taken IS NULL THEN ($2::uuid[])[array_position($1, i.run)] ELSE i.run END,
+                turn_of = CASE WHEN i.taken IS NOT NULL THEN ($3::text[])[array_position($1, i.run)] END
+            WHERE i.run = ANY($1::uuid[]) AND i.kind = 'signal' AND (i.taken IS NULL OR i.once IS NOT NULL)")
+        .bind(column(turns, |turn| turn.ended.0))
+        .bind(column(turns, |turn| turn.next.0))
+        .bind(column(turns, |turn| format!("{}\n{}", turn.tenant, turn.key))),
+        Mutation::ClearDeduplicationIds { run, numbers } => {
+            let update = sql("UPDATE {schema}.saga_inbox SET once = NULL WHERE run = $1 AND number = ANY($2)");
+            update.bind(run.0).bind(column(numbers, |number| whole(*number)))
+        }
+        // Cascades and triggers do the rest, so that a `DELETE` by hand has the same effect.
+        Mutation::DeleteRuns(runs) => {
+            sql("DELETE FROM {schema}.saga_runs WHERE run = ANY($1)").bind(column(runs, |(run, _)| run.0))
+        }
+        Mutation::ScheduleNotices(notices) => sql("
+            UPDATE {schema}.saga_reviews v SET notify_at = n.due, notify_tries = n.attempts
+            FROM unnest($1::uuid[], $2::bigint[], $3::timestamptz[], $4::bigint[]) n (run, review, due, attempts)
+            WHERE v.run = n.run AND v.review = n.review")
+        .bind(column(notices, |notice| notice.run.0))
+        .bind(column(notices, |notice| i64::from(notice.review)))
+        .bind(column(notices, |notice| notice.due.map(Instant)))
+        .bind(column(notices, |notice| i64::from(notice.attempts))),
+        Mutation::PutAssignment(Assignment { run, review, opened, assignee, proposal, .. }) => {
+            let proposal = proposal.as_ref();
+            let insert = sql("
+                INSERT INTO {schema}.saga_arranged VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9)
+                ON CONFLICT (run, review) DO UPDATE SET opened = $3, assignee = $4, proposed_by = $5, proposed_at = $6,
+                    proposed_action = $7, proposed_note = $8, proposed = $9");
+            let insert = insert.bind(run.0).bind(i64::from(*review)).bind(Instant(*opened)).bind(maybe(assignee.as_ref()));
+            insert
+                .bind(proposal.map(|proposal| kept(&proposal.by)))
+                .bind(proposal.map(|proposal| Instant(proposal.at)))
+                .bind(proposal.map(|proposal| proposal.action.name()))
+                .bind(proposal.map(|proposal| kept(&proposal.note)))
+                .bind(proposal.map(|proposal| proposal.body.as_slice()))
+        }
+        Mutation::AppendAudit(entry) => {
+            let AuditEntry { recorded, text, hash } = &**entry;
+            let (record, is_refused) = (&recorded.deed, recorded.refused.is_some());
+            let insert = sql("
+                WITH moved AS (UPDATE {schema}.saga_audit_end SET number = $1, hash = $9)
+                INSERT INTO {schema}.saga_audit (number, at, actor, action, run, batch, refused, text, hash)
+                VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9)");
+            let insert = insert.bind(whole(recorded.number)).bind(Instant(recorded.at));
+            let insert = insert.bind(kept(&record.actor.id)).bind(kept(&record.action)).bind(record.run.map(|run| run.0));
+            // The text is stored exactly as it was hashed. JSON has already escaped any NUL.
+            insert.bind(record.batch).bind(is_refused).bind(text).bind(hash)
+        }
+        Mutation::AddPause(PausedRow { saga, version, by, at, why }) => {
+            let insert = sql("
+                INSERT INTO {schema}.saga_paused (saga, version, paused_by, at, why) VALUES ($1, $2, $3, $4, $5)
+                ON CONFLICT (saga, version) DO NOTHING");
+            insert.bind(kept(saga)).bind(i64::from(*version)).bind(kept(by)).bind(Instant(*at)).bind(kept(why))
+        }
+        Mutation::DeletePause { saga, version } => {
+            sql("DELETE FROM {schema}.saga_paused WHERE saga = $1 AND version = $2").bind(kept(saga)).bind(i64::from(*version))
+        }
+        Mutation::AddBatch(BatchRow { frozen, by, at, why, .. }) => {
+            let insert = sql("INSERT INTO {schema}.saga_batches (batch, at, frozen_by, why, what, items) VALUES ($1, $2, $3, $4, $5, $6)");
+            let items = serde_json::json!(frozen.items).to_string();
+            insert.bind(frozen.batch).bind(Instant(*at)).bind(kept(by)).bind(kept(why)).bind(kept(&frozen.what)).bind(items)
+        }
+        Mutation::StopBatch { batch, by, at } => {
+            let update = sql("
+                UPDATE {schema}.saga_batches SET stopped_by = coalesce(stopped_by, $2), stopped_at = coalesce(stopped_at, $3)
+                WHERE batch = $1");
+            update.bind(*batch).bind(kept(by)).bind(Instant(*at))
+        }
+        Mutation::AddSchedule(row) | Mutation::UpdateSchedule(row) => {
+            let ScheduleRow { name, saga, due, waits_for, plan } = row;
+            let write = sql(match mutation {
+                Mutation::AddSchedule(_) => "INSERT INTO {schema}.saga_schedules VALUES ($1, $2, $3, $4, $5)",
+                _ => "UPDATE {schema}.saga_schedules SET saga = $2, due = $3, waits_for = $4, plan = $5 WHERE name = $1",
+            });
+            write.bind(name).bind(saga).bind(due.map(Instant)).bind(waits_for.map(|run| run.0)).bind(plan)
+        }
+        Mutation::DeleteSchedule(name) => sql("DELETE FROM {schema}.saga_schedules WHERE name = $1").bind(name),
+        Mutation::RequeueDeadLetter { message, keep_number: true } => sql("
+            WITH dead AS (DELETE FROM {schema}.saga_dead_letters WHERE id = $1 RETURNING *)
+            INSERT INTO {schema}.saga_outbox (id, key, number, topic, body, attempts, written, error, failed)
+            SELECT id, key, number, topic, body, attempts, written, error, attempts FROM dead")
+        .bind(*message),
+        Mutation::RequeueDeadLetter { message, keep_number: false } => sql("
+            WITH dead AS (DELETE FROM {schema}.saga_dead_letters WHERE id = $1 RETURNING *),
+            numbered AS (
+                INSERT INTO {schema}.saga_outbox_keys AS k (key, last) SELECT key, 1 FROM dead
+                ON CONFLICT (key) DO UPDATE SET last = k.last + 1 RETURNING last)
+            INSERT INTO {schema}.saga_outbox (id, key, number, topic, body, attempts, written, error, failed)
+            SELECT id, key, last, topic, body, attempts, written, error, attempts FROM dead, numbered")
+        .bind(*message),
+        // As in `DELIVERED`, a key is deleted with its last message.
+        Mutation::DeleteDeadLetter(message) => sql("
+            WITH gone AS (DELETE FROM {schema}.saga_dead_letters WHERE id = $1 RETURNING key, number, holds_key),
+            last AS (
+                SELECT k.key FROM {schema}.saga_outbox_keys k JOIN gone ON k.key = gone.key AND k.last = gone.number AND gone.holds_key
+                FOR UPDATE OF k SKIP LOCKED)
+            DELETE FROM {schema}.saga_outbox_keys k USING last WHERE k.key = last.key")
+        .bind(*message),
+        Mutation::RetryMessage(message) => sql("UPDATE {schema}.saga_outbox SET held_until = NULL WHERE id = $1").bind(*message),
+        Mutation::DeleteMessage { message, attempt } => {
+            sql(DELIVERED).bind(vec![*message]).bind(vec![i32::try_from(*attempt).unwrap_or(i32::MAX)])
+        }
+        other => return Err(unsupported(other).into()),
+    })
+}

@@ -1,0 +1,66 @@
+//! An open PostgreSQL transaction, as the kernel uses it.
+
+use crate::fault::Fault;
+use crate::statements::Statements;
+use crate::write_back::write_back;
+use crate::{load, mutation, query, workers};
+use saga_model::run::Timestamp;
+use saga_store::backend::{Load, Mutation, Query, Rows, Transaction};
+use saga_store::working::Changes;
+use sqlx::PgConnection;
+
+pub(crate) struct Tx<'c> {
+    connection: &'c mut PgConnection,
+    statements: &'c Statements,
+    /// The reading of an injected clock, which replaces the server's.
+    clock: Option<Timestamp>,
+    /// The latest time read. Loading runs also reads it, which saves a round trip.
+    now: Option<Timestamp>,
+    /// The earliest due time among the stored runs that are due and not leased. Idle workers are woken for them.
+    pub(crate) due: Option<Timestamp>,
+}
+
+impl<'c> Tx<'c> {
+    pub(crate) fn new(
+        connection: &'c mut PgConnection,
+        statements: &'c Statements,
+        clock: Option<Timestamp>,
+    ) -> Tx<'c> {
+        Tx { connection, statements, clock, now: clock, due: None }
+    }
+}
+
+impl Transaction for Tx<'_> {
+    type Error = Fault;
+
+    async fn now(&mut self) -> Result<Timestamp, Fault> {
+        match self.now {
+            Some(now) => Ok(now),
+            None => Ok(*self.now.insert(workers::now(self.connection).await?)),
+        }
+    }
+
+    async fn load(&mut self, load: &Load) -> Result<Rows, Fault> {
+        let Load::Runs(runs) = load else {
+            return load::load(self.connection, self.statements, load, self.clock).await;
+        };
+        let (runs, now) = load::runs(self.connection, self.statements, runs, self.clock).await?;
+        self.now = Some(now);
+        Ok(runs.into())
+    }
+
+    async fn query(&mut self, query: &Query) -> Result<Rows, Fault> {
+        // Boxed: the future is large, and commits rarely need it.
+        Box::pin(query::query(self.connection, self.statements, query, self.clock)).await
+    }
+
+    async fn store(&mut self, changes: Changes) -> Result<(), Fault> {
+        let free = changes.created.iter().chain(&changes.changed).filter(|run| run.row.worker.is_none());
+        self.due = free.filter_map(|run| run.row.due).filter(|due| Some(*due) <= self.now).chain(self.due).min();
+        write_back(self.connection, self.statements, changes).await
+    }
+
+    async fn apply(&mut self, mutation: &Mutation) -> Result<bool, Fault> {
+        Box::pin(mutation::apply(self.connection, self.statements, mutation, self.clock)).await
+    }
+}
