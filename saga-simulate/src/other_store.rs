@@ -8,11 +8,12 @@ use saga_model::decide::State;
 use saga_model::run::{RunId, Timestamp};
 use saga_store::audit::{AuditEntry, AuditFilter, AuditRecord, Changed};
 use saga_store::{
-    Append, BatchRow, Change, Claim, Claimed, Clock, DeduplicationStore, DefinitionRow, DescriptionRow, Health,
-    InboxItem, Lease, ListedReview, ManualClock, NewRun, Notice, OperatorStore, Page, PausedRow, QuarantineRequest,
-    Quarantined, Refused, RegisterStore, ReviewChange, ReviewFilter, ReviewRow, RunFilter, RunRow, ScheduleRow,
-    ScheduleStore, ScheduleWrite, Store, StoreError, StoreFuture, StoredEntry, VirtualClock, WorkerId, WorkerRow,
-    Write, Written,
+    Append, BatchRow, Capability, Change, Claim, ClaimFigures, Claimed, Clock, DeduplicationStore, DefinitionRow,
+    DescriptionRow, Health, InboxItem, Lease, ListedReview, ManualClock, MessageAction, NewRun, Notice,
+    OperatorStateStore, OperatorStore, Page, PausedRow, QuarantineRequest, Quarantined, Refused, RegisterStore,
+    ReviewChange, ReviewFilter, ReviewRow, RunFilter, RunQuery, RunRow, ScheduleRow, ScheduleStore, ScheduleWrite,
+    StateChange, Store, StoreError, StoreFuture, StoredEntry, UndeliveredRow, VirtualClock, WorkerId, WorkerRow, Write,
+    Written,
 };
 use std::convert::Infallible;
 use std::pin::Pin;
@@ -109,6 +110,8 @@ macro_rules! blocking {
     )*};
 }
 
+/// It forwards everything except `changed` and `news`, which would fire in real time and make schedules unrepeatable,
+/// and `has_one_writer`, because simulated steps open no transaction.
 impl Store for Blocking {
     blocking! {
         now() -> Timestamp;
@@ -129,6 +132,11 @@ impl Store for Blocking {
         paused() -> Vec<PausedRow>;
         workers() -> Vec<WorkerRow>;
         health() -> Health;
+        journals(runs: Vec<RunId>, limit: u32) -> Vec<Vec<StoredEntry>>;
+        query_runs(query: RunQuery, limit: u32) -> Vec<RunRow>;
+        ended_reviews(reviews: Vec<(RunId, u32, Timestamp)>) -> Vec<(RunId, u32, Timestamp)>;
+        trouble() -> Option<String>;
+        supports(capability: Capability) -> bool;
     }
     blocking!(renew(worker: &WorkerId, lease: Duration) -> Vec<Lease>, (&worker, lease));
     blocking!(find(tenant: &str, key: &str) -> Option<RunRow>, (&tenant, &key));
@@ -136,6 +144,8 @@ impl Store for Blocking {
     blocking!(enroll(worker: &WorkerId, sagas: Vec<DefinitionRow>, lease: Duration) -> Vec<u64>, (&worker, sagas, lease));
     blocking!(leave(worker: &WorkerId) -> (), (&worker));
     blocking!(described(definition: &DefinitionRow) -> Option<String>, (&definition));
+    blocking!(remind(notice: &Notice, at: Timestamp) -> (), (&notice, at));
+    blocking!(report(worker: &WorkerId, claims: ClaimFigures) -> (), (&worker, claims));
 
     fn claim(&self, claim: Claim) -> StoreFuture<'_, Vec<Claimed>> {
         self.call(move |store| async move {
@@ -171,7 +181,22 @@ impl OperatorStore for Blocking {
         batch(batch: Uuid) -> Option<BatchRow>;
         change_review(run: RunId, change: ReviewChange, record: AuditRecord) -> Result<Changed, Refused>;
         remove(runs: Vec<RunId>, record: AuditRecord) -> Result<Changed, Refused>;
+        warnings() -> Vec<String>;
+        undelivered_messages(page: Page) -> Vec<UndeliveredRow>;
+        settle_message(message: Uuid, action: MessageAction, record: AuditRecord) -> Result<Changed, Refused>;
     }
+
+    fn operator_state(&self) -> Option<&dyn OperatorStateStore> {
+        self.store.as_ref()?.operator_state().and(Some(self))
+    }
+}
+
+impl OperatorStateStore for Blocking {
+    blocking!([operator_state] states_from(from: &str, limit: u32) -> Vec<(String, String)>, (&from, limit));
+    blocking!(
+        [operator_state] act_with_state(change: Change, state: StateChange, record: AuditRecord) -> Result<Changed, Refused>,
+        (change, state, record)
+    );
 }
 
 impl RegisterStore for Blocking {

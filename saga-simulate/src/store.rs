@@ -13,10 +13,12 @@ use saga_model::definition::Definition;
 use saga_model::journal::Reason;
 use saga_model::run::{RunId, Timestamp};
 use saga_store::{
-    Append, Claim, Claimed, DefinitionRow, Due, Health, InboxItem, Lease, LeaseAction, NewEntry, NewRun, Notice, Page,
-    PausedRow, QuarantineRequest, Quarantined, Refused, RegisterStore, RelatedWrite, ReviewRow, RunFilter, RunRow,
-    Store, StoreError, StoreFuture, StoredEntry, WorkerId, WorkerRow, Write, Written,
+    Append, Capability, Claim, ClaimFigures, Claimed, DeduplicationStore, DefinitionRow, Due, Health, InboxItem, Lease,
+    LeaseAction, NewEntry, NewRun, Notice, Page, PausedRow, QuarantineRequest, Quarantined, Refused, RegisterStore,
+    RelatedWrite, ReviewRow, RunFilter, RunIdPattern, RunQuery, RunRow, RunUpdates, Store, StoreError, StoreFuture,
+    StoredEntry, WorkerId, WorkerRow, Write, Written,
 };
+use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -250,6 +252,14 @@ impl Store for SimulatedStore {
         workers() -> Vec<WorkerRow>;
         health() -> Health;
         paused() -> Vec<PausedRow>;
+        journals(runs: Vec<RunId>, limit: u32) -> Vec<Vec<StoredEntry>>;
+        ended(runs: Vec<RunId>) -> Vec<RunId>;
+        runs_matching(pattern: RunIdPattern) -> Vec<RunId>;
+        query_runs(query: RunQuery, limit: u32) -> Vec<RunRow>;
+        ended_reviews(reviews: Vec<(RunId, u32, Timestamp)>) -> Vec<(RunId, u32, Timestamp)>;
+        describe(descriptions: Vec<(DefinitionRow, String)>) -> ();
+        trouble() -> Option<String>;
+        supports(capability: Capability) -> bool;
     }
 
     fn claim(&self, mut claim: Claim) -> StoreFuture<'_, Vec<Claimed>> {
@@ -327,6 +337,34 @@ impl Store for SimulatedStore {
             self.stage.record().old_definitions.clone_from(&definitions);
         }
         self.stage.store.enroll(worker, definitions, lease)
+    }
+
+    fn remind(&self, notice: &Notice, at: Timestamp) -> StoreFuture<'_, ()> {
+        self.stage.store.remind(notice, at)
+    }
+
+    fn report(&self, worker: &WorkerId, claims: ClaimFigures) -> StoreFuture<'_, ()> {
+        self.stage.store.report(worker, claims)
+    }
+
+    fn described(&self, definition: &DefinitionRow) -> StoreFuture<'_, Option<String>> {
+        self.stage.store.described(definition)
+    }
+
+    fn changed(&self) -> Pin<Box<dyn Future<Output = ()> + Send + '_>> {
+        self.stage.store.changed()
+    }
+
+    fn news(&self) -> Option<RunUpdates> {
+        self.stage.store.news()
+    }
+
+    fn has_one_writer(&self) -> bool {
+        self.stage.store.has_one_writer()
+    }
+
+    fn deduplication(&self) -> Option<&dyn DeduplicationStore> {
+        self.stage.store.deduplication()
     }
 
     fn leave(&self, worker: &WorkerId) -> StoreFuture<'_, ()> {

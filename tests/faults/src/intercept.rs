@@ -1,38 +1,38 @@
-//! A store with something before it: tests hold it up, cut it off, change what it is given or what it answers. Decides
-//! nothing of its own: whatever is not overridden goes through.
+//! A store wrapper with which tests delay or fail requests, and change their arguments or results.
 
 use saga_core::store::{
-    Claim, ClaimFigures, Claimed, DefinitionRow, Health, InboxItem, Lease, Notice, Page, QuarantineRequest,
-    Quarantined, Refused, RegisterStore, ReviewRow, RunFilter, RunRow, Store, StoreError, StoreFuture, StoredEntry,
-    WorkerId, WorkerRow, Write, Written,
+    Append, Capability, Claim, ClaimFigures, Claimed, DeduplicationStore, DefinitionRow, Health, InboxItem, Lease,
+    NewRun, Notice, Page, PausedRow, QuarantineRequest, Quarantined, Refused, RegisterStore, ReviewRow, RunFilter,
+    RunIdPattern, RunQuery, RunRow, RunUpdates, ScheduleStore, Store, StoreError, StoreFuture, StoredEntry, WorkerId,
+    WorkerRow, Write, Written,
 };
 use saga_core::{RunId, Timestamp};
 use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// The answers to the writes of a commit.
+/// The results of the writes of a commit.
 pub type CommitFuture<'a> = StoreFuture<'a, Vec<Result<Written, Refused>>>;
 
-/// What stands before a store.
+/// The hooks of an [`InterceptedStore`]. The defaults change nothing.
 pub trait Interceptor: Send + Sync + 'static {
-    /// Called before each request, with its name; an error is answered in its place.
+    /// Runs before each request, with the method's name. An error is returned instead of making the request.
     fn request<'a>(&'a self, name: &'static str) -> StoreFuture<'a, ()> {
         let _ = name;
         Box::pin(std::future::ready(Ok(())))
     }
 
-    /// A commit.
+    /// Performs a commit.
     fn commit<'a>(&'a self, store: &'a dyn Store, writes: Vec<Write>) -> CommitFuture<'a> {
         store.commit(writes)
     }
 
-    /// Whether the store offers its registers. A third-party store may have none.
+    /// Returns whether the store offers its registers. A third-party store may have none.
     fn has_registers(&self) -> bool {
         true
     }
 
-    /// A swap of a register.
+    /// Performs a swap of a register.
     fn swap<'a>(
         &'a self,
         registers: &'a dyn RegisterStore,
@@ -43,19 +43,19 @@ pub trait Interceptor: Send + Sync + 'static {
         registers.swap_register(name, expected, value)
     }
 
-    /// What was read of a journal.
+    /// Transforms the entries that were read from a journal.
     fn journal(&self, run: RunId, limit: u32, entries: Vec<StoredEntry>) -> Vec<StoredEntry> {
         let _ = (run, limit);
         entries
     }
 
-    /// What was read of a head.
+    /// Transforms a run summary that was read.
     fn head(&self, row: Option<RunRow>) -> Option<RunRow> {
         row
     }
 }
 
-/// A store with something before it.
+/// A store that forwards every method to another one, through an [`Interceptor`].
 pub struct InterceptedStore {
     store: Arc<dyn Store>,
     interceptor: Arc<dyn Interceptor>,
@@ -68,7 +68,7 @@ impl std::fmt::Debug for InterceptedStore {
 }
 
 impl InterceptedStore {
-    /// This store with this before it.
+    /// Wraps a store.
     pub fn new(store: Arc<dyn Store>, interceptor: Arc<dyn Interceptor>) -> InterceptedStore {
         InterceptedStore { store, interceptor }
     }
@@ -85,102 +85,119 @@ impl InterceptedStore {
     }
 }
 
+/// Forwards methods whose arguments can be moved into the future.
+macro_rules! forward {
+    ($($name:ident($($argument:ident: $type:ty),*) -> $output:ty;)*) => {$(
+        fn $name(&self, $($argument: $type),*) -> StoreFuture<'_, $output> {
+            self.through(stringify!($name), move |store| store.$name($($argument),*))
+        }
+    )*};
+}
+
+/// Forwards methods whose first argument is borrowed.
+macro_rules! forward_borrowed {
+    ($($name:ident($first:ident: $borrowed:ty $(, $argument:ident: $type:ty)*) -> $output:ty;)*) => {$(
+        fn $name(&self, $first: $borrowed, $($argument: $type),*) -> StoreFuture<'_, $output> {
+            let $first = $first.clone();
+            self.through(stringify!($name), move |store| store.$name(&$first, $($argument),*))
+        }
+    )*};
+}
+
+#[deny(clippy::missing_trait_methods, reason = "a default would hide a feature of the wrapped store")]
 impl Store for InterceptedStore {
-    fn deduplication(&self) -> Option<&dyn saga_core::store::DeduplicationStore> {
-        self.store.deduplication()
+    forward! {
+        now() -> Timestamp;
+        begin_again(append: Append, next: NewRun) -> Result<Written, Refused>;
+        claim(claim: Claim) -> Vec<Claimed>;
+        inbox(run: RunId, after: u64, limit: u32) -> Vec<InboxItem>;
+        ended(runs: Vec<RunId>) -> Vec<RunId>;
+        runs_matching(pattern: RunIdPattern) -> Vec<RunId>;
+        list(filter: RunFilter, page: Page) -> Vec<RunRow>;
+        query_runs(query: RunQuery, limit: u32) -> Vec<RunRow>;
+        reviews(only_open: bool, page: Page) -> Vec<ReviewRow>;
+        ended_reviews(reviews: Vec<(RunId, u32, Timestamp)>) -> Vec<(RunId, u32, Timestamp)>;
+        notices(wait: Duration, limit: u32) -> Vec<Notice>;
+        quarantine(request: QuarantineRequest, retry_in: Duration) -> Result<(), Refused>;
+        sweep(grace: Duration, limit: u32) -> Vec<RunId>;
+        quarantined(page: Page) -> Vec<Quarantined>;
+        describe(descriptions: Vec<(DefinitionRow, String)>) -> ();
+        paused() -> Vec<PausedRow>;
+        workers() -> Vec<WorkerRow>;
+        trouble() -> Option<String>;
+        health() -> Health;
     }
+
+    forward_borrowed! {
+        renew(worker: &WorkerId, lease: Duration) -> Vec<Lease>;
+        notified(notice: &Notice) -> ();
+        remind(notice: &Notice, at: Timestamp) -> ();
+        enroll(worker: &WorkerId, definitions: Vec<DefinitionRow>, lease: Duration) -> Vec<u64>;
+        leave(worker: &WorkerId) -> ();
+        report(worker: &WorkerId, claims: ClaimFigures) -> ();
+        described(definition: &DefinitionRow) -> Option<String>;
+    }
+
+    fn commit(&self, writes: Vec<Write>) -> CommitFuture<'_> {
+        self.through("commit", move |store| self.interceptor.commit(store, writes))
+    }
+
+    fn journal(&self, run: RunId, after: u64, limit: u32) -> StoreFuture<'_, Vec<StoredEntry>> {
+        let entries = self.through("journal", move |store| store.journal(run, after, limit));
+        Box::pin(async move { Ok(self.interceptor.journal(run, limit, entries.await?)) })
+    }
+
+    fn journals(&self, runs: Vec<RunId>, limit: u32) -> StoreFuture<'_, Vec<Vec<StoredEntry>>> {
+        Box::pin(async move {
+            let journals = self.through("journals", |store| store.journals(runs.clone(), limit)).await?;
+            Ok(runs.iter().zip(journals).map(|(run, entries)| self.interceptor.journal(*run, limit, entries)).collect())
+        })
+    }
+
+    fn run(&self, run: RunId) -> StoreFuture<'_, Option<RunRow>> {
+        let row = self.through("run", move |store| store.run(run));
+        Box::pin(async move { Ok(self.interceptor.head(row.await?)) })
+    }
+
+    fn find(&self, tenant: &str, key: &str) -> StoreFuture<'_, Option<RunRow>> {
+        let (tenant, key) = (tenant.to_owned(), key.to_owned());
+        let row = self.through("find", move |store| store.find(&tenant, &key));
+        Box::pin(async move { Ok(self.interceptor.head(row.await?)) })
+    }
+
+    fn changed(&self) -> Pin<Box<dyn Future<Output = ()> + Send + '_>> {
+        self.store.changed()
+    }
+
+    fn news(&self) -> Option<RunUpdates> {
+        self.store.news()
+    }
+
+    fn schedules(&self) -> Option<&dyn ScheduleStore> {
+        self.store.schedules()
+    }
+
+    fn has_one_writer(&self) -> bool {
+        self.store.has_one_writer()
+    }
+
     fn registers(&self) -> Option<&dyn RegisterStore> {
         self.store.registers().filter(|_| self.interceptor.has_registers()).and(Some(self))
     }
 
-    fn now(&self) -> StoreFuture<'_, Timestamp> {
-        self.through("now", |store| store.now())
+    fn deduplication(&self) -> Option<&dyn DeduplicationStore> {
+        self.store.deduplication()
     }
-    fn commit(&self, writes: Vec<Write>) -> StoreFuture<'_, Vec<Result<Written, Refused>>> {
-        self.through("commit", move |store| self.interceptor.commit(store, writes))
+
+    fn supports(&self, capability: Capability) -> StoreFuture<'_, bool> {
+        match capability {
+            Capability::Registers => Box::pin(std::future::ready(Ok(self.registers().is_some()))),
+            capability => self.store.supports(capability),
+        }
     }
-    fn claim(&self, claim: Claim) -> StoreFuture<'_, Vec<Claimed>> {
-        self.through("claim", move |store| store.claim(claim))
-    }
-    fn changed(&self) -> Pin<Box<dyn Future<Output = ()> + Send + '_>> {
-        self.store.changed()
-    }
-    fn renew(&self, worker: &WorkerId, lease: Duration) -> StoreFuture<'_, Vec<Lease>> {
-        let worker = worker.clone();
-        Box::pin(async move {
-            self.interceptor.request("renew").await?;
-            self.store.renew(&worker, lease).await
-        })
-    }
-    fn journal(&self, run: RunId, after: u64, limit: u32) -> StoreFuture<'_, Vec<StoredEntry>> {
-        let asked = self.through("journal", move |store| store.journal(run, after, limit));
-        Box::pin(async move { Ok(self.interceptor.journal(run, limit, asked.await?)) })
-    }
-    fn inbox(&self, run: RunId, after: u64, limit: u32) -> StoreFuture<'_, Vec<InboxItem>> {
-        self.through("inbox", move |store| store.inbox(run, after, limit))
-    }
-    fn run(&self, run: RunId) -> StoreFuture<'_, Option<RunRow>> {
-        let asked = self.through("run", move |store| store.run(run));
-        Box::pin(async move { Ok(self.interceptor.head(asked.await?)) })
-    }
-    fn find(&self, tenant: &str, key: &str) -> StoreFuture<'_, Option<RunRow>> {
-        let (tenant, key) = (tenant.to_owned(), key.to_owned());
-        Box::pin(async move {
-            self.interceptor.request("find").await?;
-            Ok(self.interceptor.head(self.store.find(&tenant, &key).await?))
-        })
-    }
-    fn list(&self, filter: RunFilter, page: Page) -> StoreFuture<'_, Vec<RunRow>> {
-        self.through("list", move |store| store.list(filter, page))
-    }
-    fn reviews(&self, only_open: bool, page: Page) -> StoreFuture<'_, Vec<ReviewRow>> {
-        self.through("reviews", move |store| store.reviews(only_open, page))
-    }
-    fn quarantine(&self, aside: QuarantineRequest, retry_in: Duration) -> StoreFuture<'_, Result<(), Refused>> {
-        self.through("quarantine", move |store| store.quarantine(aside, retry_in))
-    }
-    fn notices(&self, wait: Duration, limit: u32) -> StoreFuture<'_, Vec<Notice>> {
-        self.through("notices", move |store| store.notices(wait, limit))
-    }
-    fn notified(&self, notice: &Notice) -> StoreFuture<'_, ()> {
-        let notice = notice.clone();
-        Box::pin(async move {
-            self.interceptor.request("notified").await?;
-            self.store.notified(&notice).await
-        })
-    }
-    fn sweep(&self, grace: Duration, limit: u32) -> StoreFuture<'_, Vec<RunId>> {
-        self.through("sweep", move |store| store.sweep(grace, limit))
-    }
-    fn quarantined(&self, page: Page) -> StoreFuture<'_, Vec<Quarantined>> {
-        self.through("quarantined", move |store| store.quarantined(page))
-    }
-    fn enroll(&self, worker: &WorkerId, definitions: Vec<DefinitionRow>, lease: Duration) -> StoreFuture<'_, Vec<u64>> {
-        let worker = worker.clone();
-        Box::pin(async move {
-            self.interceptor.request("enroll").await?;
-            self.store.enroll(&worker, definitions, lease).await
-        })
-    }
-    fn report(&self, worker: &WorkerId, claims: ClaimFigures) -> StoreFuture<'_, ()> {
-        let worker = worker.clone();
-        Box::pin(async move {
-            self.interceptor.request("report").await?;
-            self.store.report(&worker, claims).await
-        })
-    }
-    fn leave(&self, worker: &WorkerId) -> StoreFuture<'_, ()> {
-        let worker = worker.clone();
-        Box::pin(async move {
-            self.interceptor.request("leave").await?;
-            self.store.leave(&worker).await
-        })
-    }
-    fn workers(&self) -> StoreFuture<'_, Vec<WorkerRow>> {
-        self.through("workers", |store| store.workers())
-    }
-    fn health(&self) -> StoreFuture<'_, Health> {
-        self.through("health", |store| store.health())
+
+    fn shards(&self) -> Vec<&dyn Store> {
+        self.store.shards()
     }
 }
 
@@ -196,10 +213,10 @@ impl RegisterStore for InterceptedStore {
     }
 }
 
-/// The answer of a store that cannot be reached.
+/// Returns the error of a store that cannot be reached.
 ///
 /// # Errors
-/// Always.
+/// Always fails.
 pub fn cut_off<T>() -> Result<T, StoreError> {
     Err(StoreError::Unavailable("cut off, as told".to_owned()))
 }

@@ -6,6 +6,8 @@ mod operators;
 mod outages;
 mod runs;
 mod schedules;
+#[cfg(test)]
+mod tests;
 mod warnings;
 
 use super::Shards;

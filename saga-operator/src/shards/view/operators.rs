@@ -7,8 +7,8 @@ use saga_model::run::{RunId, Timestamp};
 use saga_store::audit::{AuditEntry, AuditFilter, AuditRecord};
 use saga_store::limits::LONGEST_BATCH;
 use saga_store::{
-    BatchRow, Change, Changed, DescriptionRow, ListedReview, MessageAction, OperatorStore, Page, Refused, ReviewChange,
-    ReviewFilter, RunFilter, StoreError, StoreFuture, UndeliveredRow,
+    BatchRow, Change, Changed, DescriptionRow, ListedReview, MessageAction, OperatorStateStore, OperatorStore, Page,
+    Refused, ReviewChange, ReviewFilter, RunFilter, StateChange, StoreError, StoreFuture, UndeliveredRow,
 };
 use std::time::Duration;
 use uuid::Uuid;
@@ -175,6 +175,46 @@ impl OperatorStore for ShardedStore {
         Box::pin(async move {
             let found = self.any(move |store| Box::pin(has_message(store, message))).await?;
             self.on(found.map_or(0, |(place, ())| place), |store| store.settle_message(message, action, deed)).await
+        })
+    }
+
+    fn operator_state(&self) -> Option<&dyn OperatorStateStore> {
+        self.shards.parts.iter().all(|store| store.operator_state().is_some()).then_some(self)
+    }
+}
+
+fn state_of(store: &dyn OperatorStore) -> Result<&dyn OperatorStateStore, StoreError> {
+    store.operator_state().ok_or_else(|| StoreError::NotAStore("it keeps no operator state".to_owned()))
+}
+
+/// A state is stored on the shard that records its action: that of the run, or the first one.
+impl OperatorStateStore for ShardedStore {
+    fn states_from(&self, from: &str, limit: u32) -> StoreFuture<'_, Vec<(String, String)>> {
+        let from = from.to_owned();
+        Box::pin(async move {
+            let states =
+                self.joined(move |store| Box::pin(async move { state_of(store)?.states_from(&from, limit).await }));
+            let mut states = states.await?;
+            states.sort();
+            Ok(super::part(states, Page::first(limit)))
+        })
+    }
+
+    fn act_with_state(
+        &self,
+        change: Change,
+        state: StateChange,
+        record: AuditRecord,
+    ) -> StoreFuture<'_, Result<Changed, Refused>> {
+        Box::pin(async move {
+            let mut parts = self.split(&change, &record).await?;
+            if parts.len() > 1 || matches!(change, Change::Purge { .. }) {
+                let message = "an action with stored state must concern one shard, because no transaction spans two";
+                return Err(StoreError::NotAStore(message.to_owned()));
+            }
+            let (shard, change) = parts.pop().unwrap_or((0, change));
+            self.on(shard, |store| Box::pin(async { state_of(store)?.act_with_state(change, state, record).await }))
+                .await
         })
     }
 }

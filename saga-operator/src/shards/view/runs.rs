@@ -5,8 +5,8 @@ use saga_model::decide::State;
 use saga_model::run::{RunId, Timestamp};
 use saga_store::{
     Claim, Claimed, DeduplicationStore, DefinitionRow, Health, InboxItem, Lease, Notice, Page, PausedRow,
-    QuarantineRequest, Quarantined, Refused, ReviewRow, RunFilter, RunIdPattern, RunRow, ScheduleStore, Store,
-    StoreError, StoreFuture, StoredEntry, WorkerId, WorkerRow, Write, Written,
+    QuarantineRequest, Quarantined, Refused, ReviewRow, RunFilter, RunIdPattern, RunQuery, RunRow, ScheduleStore,
+    Store, StoreError, StoreFuture, StoredEntry, WorkerId, WorkerRow, Write, Written,
 };
 use std::cmp::Reverse;
 use std::time::Duration;
@@ -113,6 +113,18 @@ impl Store for ShardedStore {
     fn list(&self, filter: RunFilter, page: Page) -> StoreFuture<'_, Vec<RunRow>> {
         let newest_first = |row: &RunRow| Reverse((row.created, row.run));
         Box::pin(self.merged(page, move |store, page| store.list(filter.clone(), page), newest_first))
+    }
+
+    fn query_runs(&self, query: RunQuery, limit: u32) -> StoreFuture<'_, Vec<RunRow>> {
+        Box::pin(async move {
+            let mut rows = self.joined(move |store| store.query_runs(query, limit)).await?;
+            rows.sort_by_key(|row| Reverse((row.created, row.run)));
+            Ok(super::part(rows, Page::first(limit)))
+        })
+    }
+
+    fn shards(&self) -> Vec<&dyn Store> {
+        self.shards.parts.iter().map(|store| &**store as &dyn Store).collect()
     }
 
     fn reviews(&self, only_open: bool, page: Page) -> StoreFuture<'_, Vec<ReviewRow>> {
