@@ -1,0 +1,47 @@
+//! The time by which the leases of other workers are judged, even if the server's clock jumps.
+//!
+//! The server's clock is read at most once a second, so most claims are a single statement.
+
+use saga_model::run::Timestamp;
+use saga_store::{Clock, Pace, SystemClock};
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Mutex, PoisonError};
+use std::time::{Duration, Instant};
+
+/// How long a reading stays valid.
+const VALID_FOR: Duration = Duration::from_secs(1);
+
+#[derive(Debug, Default)]
+pub(crate) struct LeaseClock {
+    pace: Pace,
+    /// The last result, and when it was computed.
+    last: Mutex<Option<(Timestamp, Instant)>>,
+    /// Whether the server's clock is ahead of that result.
+    ahead: AtomicBool,
+}
+
+impl LeaseClock {
+    /// Returns the time, unless the server has to be asked.
+    pub(crate) fn known(&self) -> Option<Timestamp> {
+        let last = *self.last.lock().unwrap_or_else(PoisonError::into_inner);
+        last.filter(|(_, read)| read.elapsed() < VALID_FOR).map(|(judged, read)| judged.plus(read.elapsed()))
+    }
+
+    /// Returns the time, given a new reading of the server's clock.
+    pub(crate) fn saw(&self, now: Timestamp, lease: Duration) -> Timestamp {
+        let judged = self.pace.judged(now, SystemClock.steady(), lease);
+        self.ahead.store(judged < now, Ordering::Relaxed);
+        *self.last.lock().unwrap_or_else(PoisonError::into_inner) = Some((judged, Instant::now()));
+        judged
+    }
+
+    /// Returns whether the clock has jumped, and workers may not have renewed their leases since.
+    pub(crate) fn has_jumped(&self) -> bool {
+        self.ahead.load(Ordering::Relaxed)
+    }
+
+    /// Returns the time on a clock that a test has injected.
+    pub(crate) fn by(&self, clock: &dyn Clock, now: Timestamp, lease: Duration) -> Timestamp {
+        self.pace.judged(now, clock.steady(), lease)
+    }
+}

@@ -1,0 +1,149 @@
+//! Writes that need not load their run: one conditional statement, which changes nothing if its condition fails.
+
+use crate::columns::whole;
+use crate::fault::{Fault, exactly_one};
+use crate::write_back;
+use rusqlite::{CachedStatement, Connection, ToSql, params};
+use saga_model::run::Timestamp;
+use saga_store::backend::Operation;
+use saga_store::{Append, NewEntry, NewRun, Write, Written, rules};
+
+/// The fast path of one batch. It holds its statements, to avoid a cache lookup for each write.
+pub(crate) struct FastPath<'c> {
+    connection: &'c Connection,
+    prepared: [Option<CachedStatement<'c>>; 4],
+}
+
+#[derive(Clone, Copy)]
+enum Sql {
+    Create,
+    Continue,
+    End,
+    AddEntry,
+}
+
+impl<'c> FastPath<'c> {
+    pub(crate) fn on(connection: &'c Connection) -> Self {
+        FastPath { connection, prepared: Default::default() }
+    }
+
+    /// Returns `None` if nothing was written, and the operation has to go through the kernel.
+    pub(crate) fn write(&mut self, operation: &Operation, now: Timestamp) -> Result<Option<Written>, Fault> {
+        match operation.fast_path() {
+            Some(Write::Create(new)) => create(self, new, now),
+            Some(Write::Append(append)) => append_entries(self, append, now),
+            _ => Ok(None),
+        }
+    }
+
+    fn execute(&mut self, sql: Sql, values: &[&dyn ToSql]) -> rusqlite::Result<usize> {
+        let text = match sql {
+            Sql::Create => CREATE,
+            Sql::Continue => CONTINUE,
+            Sql::End => END,
+            Sql::AddEntry => write_back::ADD_ENTRY,
+        };
+        match &mut self.prepared[sql as usize] {
+            Some(statement) => statement.execute(values),
+            none => none.insert(self.connection.prepare_cached(text)?).execute(values),
+        }
+    }
+}
+
+const CREATE: &str = "
+    INSERT INTO saga_runs (run, tenant, key, saga, version, fingerprint, input_digest, owner, state, step, why, error, past_pivot,
+                           length, worker, due, fence, claims, created, updated)
+    VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11, ?12, ?13, ?14, ?15, ?16, 1, 1, ?17, ?17)
+    ON CONFLICT DO NOTHING";
+
+/// Inserts a run that is leased to its creator, unless its ID or its key is taken.
+fn create(path: &mut FastPath<'_>, new: &NewRun, now: Timestamp) -> Result<Option<Written>, Fault> {
+    let NewRun { definition, head, entries, .. } = new;
+    let Some((worker, lease)) = &new.claim else { return Ok(None) };
+    let (run, at) = (new.run.to_string(), rules::stamp(now, Timestamp(0)));
+    let created = path.execute(
+        Sql::Create,
+        params![
+            run,
+            new.tenant,
+            new.key,
+            definition.saga,
+            definition.version,
+            definition.fingerprint.to_string(),
+            new.input_digest,
+            new.owner,
+            head.state.name(),
+            head.step,
+            head.why,
+            head.error,
+            head.past_pivot,
+            whole(entries.len() as u64),
+            worker.0,
+            now.plus(*lease).0,
+            at.0,
+        ],
+    )?;
+    if created == 0 {
+        return Ok(None);
+    }
+    add_entries(path, &run, 0, entries, at)?;
+    Ok(Some(Written::Created { at }))
+}
+
+/// For a run that keeps its state and lease. Indexed columns are left out, because SQLite rewrites an index whenever
+/// one of its columns is set, even to the same value.
+const CONTINUE: &str = "
+    UPDATE saga_runs SET step = ?5, why = ?6, error = ?7, past_pivot = ?8, length = length + ?9, updated = ?10, claims = 0
+    WHERE run = ?1 AND fence = ?2 AND length = ?3 AND state = ?4 AND worker IS NOT NULL AND quarantined IS NULL
+        AND updated <= ?10 AND inbox_last <= ?11";
+
+/// For a run that ends. It avoids `IN`, for which SQLite would build a temporary table each time.
+const END: &str = "
+    UPDATE saga_runs SET state = ?4, step = ?5, why = ?6, error = ?7, past_pivot = ?8, length = length + ?9, updated = ?10, claims = 0,
+                         worker = NULL, due = NULL
+    WHERE run = ?1 AND fence = ?2 AND length = ?3 AND (state = 'running' OR state = 'waiting' OR state = 'unwinding' OR state = 'review')
+        AND worker IS NOT NULL AND quarantined IS NULL
+        AND updated <= ?10 AND inbox_last <= ?11";
+
+fn append_entries(path: &mut FastPath<'_>, append: &Append, now: Timestamp) -> Result<Option<Written>, Fault> {
+    let Append { head, entries, .. } = append;
+    let update = if head.state.is_terminal() { Sql::End } else { Sql::Continue };
+    let (run, at) = (append.run.to_string(), now.min(Timestamp::LATEST));
+    let changed = path.execute(
+        update,
+        params![
+            run,
+            whole(append.fence),
+            whole(append.length),
+            head.state.name(),
+            head.step,
+            head.why,
+            head.error,
+            head.past_pivot,
+            whole(entries.len() as u64),
+            at.0,
+            whole(append.inbox_seen.unwrap_or(u64::MAX)),
+        ],
+    )?;
+    if changed == 0 {
+        return Ok(None);
+    }
+    add_entries(path, &run, append.length, entries, at)?;
+    Ok(Some(Written::Appended { at, told: Vec::new() }))
+}
+
+/// Inserts entries after the first `length` ones.
+fn add_entries(
+    path: &mut FastPath<'_>,
+    run: &str,
+    length: u64,
+    entries: &[NewEntry],
+    at: Timestamp,
+) -> Result<(), Fault> {
+    for (sequence, entry) in (length + 1..).zip(entries) {
+        let call = entry.call.map(|call| call.0);
+        let NewEntry { kind, step, body, .. } = entry;
+        exactly_one(path.execute(Sql::AddEntry, params![run, whole(sequence), at.0, kind, call, step, body])?)?;
+    }
+    Ok(())
+}

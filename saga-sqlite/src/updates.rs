@@ -1,0 +1,87 @@
+//! Notifies other processes of updated runs, through an empty file next to the database: `<file>-news`.
+//!
+//! Watching the database's own files would not work: a commit becomes visible in shared memory, after the last write
+//! that a watcher can see. The first process that waits for a run creates the file. Notifications are only hints.
+
+use crate::options::Place;
+use notify::{RecommendedWatcher, RecursiveMode, Watcher};
+use saga_model::run::RunId;
+use saga_store::RunUpdates;
+use std::fs::OpenOptions;
+use std::path::{Path, PathBuf};
+use std::sync::OnceLock;
+use std::sync::mpsc::{SyncSender, sync_channel};
+use std::time::Duration;
+
+/// The pause after each notification. Updates during it are coalesced.
+const PAUSE: Duration = Duration::from_millis(25);
+
+/// The update notifications of one store, within and across processes.
+pub(crate) struct SharedUpdates {
+    updates: RunUpdates,
+    /// None for a store in memory.
+    file: Option<PathBuf>,
+    /// Wakes the thread that touches the file. The thread starts with the first update, and ends when this is dropped.
+    touch: OnceLock<SyncSender<()>>,
+    watcher: OnceLock<Option<RecommendedWatcher>>,
+}
+
+impl SharedUpdates {
+    pub(crate) fn at(place: &Place) -> SharedUpdates {
+        let file = match place {
+            Place::File(path) => {
+                // Processes may reach the database through different links.
+                let mut name = path.canonicalize().unwrap_or_else(|_| path.clone()).into_os_string();
+                name.push("-news");
+                Some(name.into())
+            }
+            Place::Memory => None,
+        };
+        SharedUpdates { updates: RunUpdates::default(), file, touch: OnceLock::new(), watcher: OnceLock::new() }
+    }
+
+    /// Announces committed updates of these runs.
+    pub(crate) fn tell(&self, runs: &[RunId]) {
+        self.updates.tell(runs);
+        if let Some(file) = self.file.as_ref().filter(|_| !runs.is_empty()) {
+            // A full channel already has a pending notification.
+            let _ = self.touch.get_or_init(|| toucher(file.clone())).try_send(());
+        }
+    }
+
+    /// Returns the channel, unless the file cannot be watched.
+    pub(crate) fn channel(&self) -> Option<RunUpdates> {
+        if let Some(file) = &self.file {
+            let cannot = |error: &notify::Error| tracing::debug!(%error, "cannot watch the file: those who wait for a run poll instead");
+            self.watcher.get_or_init(|| watch(file, self.updates.clone()).inspect_err(cannot).ok()).as_ref()?;
+        }
+        Some(self.updates.clone())
+    }
+}
+
+fn toucher(file: PathBuf) -> SyncSender<()> {
+    let (touch, asked) = sync_channel(1);
+    let work = move || {
+        for () in asked {
+            // The file is missing if no process has ever waited.
+            let _ = OpenOptions::new().write(true).truncate(true).open(&file);
+            std::thread::sleep(PAUSE);
+        }
+    };
+    // Without the thread, others poll.
+    let _ = std::thread::Builder::new().name("saga-sqlite-news".to_owned()).spawn(work);
+    touch
+}
+
+fn watch(file: &Path, updates: RunUpdates) -> notify::Result<RecommendedWatcher> {
+    if !file.exists() {
+        OpenOptions::new().append(true).create(true).open(file)?;
+    }
+    let mut watcher = notify::recommended_watcher(move |event: notify::Result<notify::Event>| {
+        if event.is_ok_and(|event| event.kind.is_modify()) {
+            updates.tell_of_all();
+        }
+    })?;
+    watcher.watch(file, RecursiveMode::NonRecursive)?;
+    Ok(watcher)
+}
