@@ -11,6 +11,7 @@ use serde::Serialize;
 #[serde(tag = "kind", rename_all = "snake_case")]
 enum Waiting {
     Review(Box<ReviewView>),
+    #[serde(rename = "way_back")]
     Rewind {
         tenant: String,
         key: String,
