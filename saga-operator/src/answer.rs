@@ -1,48 +1,58 @@
-//! The answers to an operator: done, done by somebody else before, or refused for a reason.
+//! The results of operator actions, in the form that tools print.
 
+use crate::Refusal;
 use saga_model::journal::Action;
 use saga_model::run::{RunId, Timestamp};
 use serde::Serialize;
 use std::fmt;
 
-/// The answer to something that an operator does.
+/// The result of an operator action. [`Operator::apply`](crate::Operator::apply) returns the same with a typed refusal.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case", tag = "answer")]
 pub enum Answer {
-    /// The action is done. A decision about a review is accepted, and a worker that has the saga's code carries it out: see
-    /// [`Operator::carried_out`](super::Operator::carried_out).
+    /// The action is done. A decision about a review is only accepted at this point, and a worker carries it out later:
+    /// see [`Operator::carried_out`](crate::Operator::carried_out).
     Done {
-        /// When.
+        /// The time of the action, on the store's clock.
         #[serde(serialize_with = "saga_model::run::as_text")]
         at: Timestamp,
     },
-    /// The decision needs a second person, and waits until somebody agrees.
+    /// The action is stored as a proposal until a second person approves it.
     Proposed {
-        /// When.
+        /// The time of the proposal, on the store's clock.
         #[serde(serialize_with = "saga_model::run::as_text")]
         at: Timestamp,
     },
-    /// Somebody else was faster, and nothing was done.
+    /// Someone acted first, so nothing was done.
     Already {
-        /// The other person.
+        /// The ID of the person who acted first.
         by: String,
-        /// When.
+        /// The time of their action.
         #[serde(serialize_with = "saga_model::run::as_text")]
         at: Timestamp,
-        /// What they did, in a word or two.
+        /// A short name of their action, such as `retry`.
         what: String,
     },
     /// The action was refused, and nothing was done.
     Refused {
-        /// The reason.
+        /// The message of the [`Refusal`].
         why: String,
     },
 }
 
 impl Answer {
-    /// Whether the action was accepted: done, or proposed.
+    /// Returns whether the action was done or proposed.
     pub fn is_accepted(&self) -> bool {
         matches!(self, Answer::Done { .. } | Answer::Proposed { .. })
+    }
+}
+
+impl From<Refusal> for Answer {
+    fn from(refusal: Refusal) -> Answer {
+        match refusal {
+            Refusal::AlreadyDone { by, at, what } => Answer::Already { by, at, what },
+            refusal => Answer::Refused { why: refusal.to_string() },
+        }
     }
 }
 
@@ -57,56 +67,56 @@ impl fmt::Display for Answer {
     }
 }
 
-/// What became of a decision after it was accepted.
+/// The progress of an accepted decision.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case", tag = "carried_out")]
 pub enum CarriedOut {
     /// A worker has carried it out.
     Yes {
-        /// What was decided.
+        /// The decision that was carried out.
         action: Action,
     },
     /// A worker could not carry it out. The review is still open.
     No {
-        /// The reason.
+        /// The worker's explanation.
         why: String,
     },
     /// No worker has carried it out yet.
     NotYet,
 }
 
-/// What a [`Report`](super::Report) has done.
+/// The result of a [`Report`](crate::Report).
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case", tag = "reported")]
 #[non_exhaustive]
 pub enum Reported {
-    /// The journal says the same, or the report is about an attempt that is known to be over. Nothing was written.
+    /// The journal already agrees, or the report is about an attempt that is known to be over. Nothing was written.
     Agrees,
-    /// The outcome of the step was open. The run has the report in its inbox, and a worker goes on with it. If the step
-    /// is settled otherwise before that, the worker opens a review.
+    /// The outcome of the step was open. The report is in the run's inbox, and a worker will continue the run with it.
+    /// If the step is settled differently first, the worker opens a review.
     Settles {
-        /// The run.
+        /// The run that called the step.
         run: RunId,
     },
-    /// The step is in doubt after several attempts, and the report does not show which of them failed. The run's
-    /// history has the report. The engine finds out as the step declares, or a person decides.
+    /// The step is in doubt after several attempts, and the report does not show which one failed. The report is added
+    /// to the run's history. The engine resolves the doubt as the step declares, or a person decides.
     #[non_exhaustive]
     Inconclusive {
-        /// The run.
+        /// The run that called the step.
         run: RunId,
     },
-    /// The journal says something else, and a review asks a person about it.
+    /// The report contradicts the journal, and a review covers the discrepancy.
     Contradicts {
-        /// The run.
+        /// The run that called the step.
         run: RunId,
         /// The number of the review.
         review: u32,
     },
-    /// No run in the store has sent that step under that key. The audit records have the report.
+    /// No run in the store has sent that step under that key. The report is kept in the audit log.
     UnknownKey,
     /// The report was refused, and nothing was done.
     Refused {
-        /// The reason.
+        /// The message of the [`Refusal`].
         why: String,
     },
 }

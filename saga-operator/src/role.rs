@@ -1,4 +1,4 @@
-//! The roles of operators and their rights. The `saga` command, the console and your own tools all use these.
+//! Principals, roles and rights, shared by the `saga` command, the console and custom tools.
 
 use saga_model::decide::State;
 use saga_model::journal::Action;
@@ -9,14 +9,22 @@ use std::fmt;
 /// A person or a program that acts, with its role.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Principal {
-    /// The person or the program.
+    /// The identity that the audit log records.
     pub actor: Actor,
-    /// The role.
+    /// The role that determines the principal's rights.
     pub role: Role,
-    /// Whether they may read the inputs and results of runs. Values that are declared `redact` stay masked.
+    /// Whether the principal may read the inputs and results of runs. Values declared `redact` stay masked.
     pub payloads: bool,
-    /// Where the request comes from: an address, or the name of a program.
+    /// The source of the request: a network address, or the name of a program.
     pub origin: String,
+}
+
+/// Returns whether two IDs name the same person.
+///
+/// IDs are often typed, so this ignores surrounding whitespace, case, and differences of Unicode normalization
+/// (compatibility caseless matching). Otherwise one person could approve their own proposal under a second spelling.
+pub(crate) fn is_same_person(one: &str, other: &str) -> bool {
+    caseless::compatibility_caseless_match_str(one.trim(), other.trim())
 }
 
 /// A role. Each role has the rights of those before it.
@@ -33,7 +41,7 @@ pub enum Role {
     Admin,
 }
 
-/// A right: something that needs a role.
+/// A group of actions that need the same role.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Right {
@@ -41,11 +49,11 @@ pub enum Right {
     Look,
     /// Add notes, assign and escalate reviews.
     Arrange,
-    /// Retry and verify steps, retry messages, cancel runs, start new runs with another input.
+    /// Retry and verify steps, retry messages, and start, cancel, pause and resume runs.
     Act,
-    /// Undo effects, mark them as applied, not applied or undone by hand, and skip messages.
+    /// Undo effects, mark their outcome, send signals, rewind runs, and skip messages.
     Decide,
-    /// Read the audit records of what everybody did.
+    /// Read the whole audit log.
     Audit,
     /// Approve decisions that another person proposed.
     Approve,
@@ -53,22 +61,22 @@ pub enum Right {
     Abandon,
     /// Pause and resume a saga.
     Pause,
-    /// Remove runs that ended long ago.
+    /// Export, archive and purge runs.
     Purge,
-    /// Adopt runs that began in another system.
+    /// Adopt runs that started in another system.
     Adopt,
 }
 
 impl Role {
-    /// All of them.
+    /// All roles, from the least to the most privileged.
     pub const ALL: [Role; 4] = [Role::Viewer, Role::Operator, Role::Approver, Role::Admin];
 
-    /// The role with this name.
+    /// Returns the role with this name.
     pub fn named(name: &str) -> Option<Role> {
         Role::ALL.into_iter().find(|role| role.name() == name)
     }
 
-    /// Its name.
+    /// Returns the name of the role, such as `approver`.
     pub fn name(self) -> &'static str {
         match self {
             Role::Viewer => "viewer",
@@ -78,7 +86,7 @@ impl Role {
         }
     }
 
-    /// Whether it has a right.
+    /// Returns whether the role includes a right.
     pub fn has(self, right: Right) -> bool {
         self >= right.least()
     }
@@ -91,7 +99,7 @@ impl fmt::Display for Role {
 }
 
 impl Right {
-    /// All of them.
+    /// All rights.
     pub const ALL: [Right; 10] = [
         Right::Look,
         Right::Arrange,
@@ -105,7 +113,7 @@ impl Right {
         Right::Adopt,
     ];
 
-    /// The least role that has it.
+    /// Returns the least privileged role that has this right.
     pub fn least(self) -> Role {
         match self {
             Right::Look => Role::Viewer,
@@ -115,7 +123,7 @@ impl Right {
         }
     }
 
-    /// What it allows, in words for people.
+    /// Describes the actions that the right allows, as a list of verb phrases.
     pub fn description(self) -> &'static str {
         match self {
             Right::Look => "see runs, reviews and definitions",
@@ -135,24 +143,7 @@ impl Right {
         }
     }
 
-    /// The same as refusals say it. The audit records and the JSON of the `saga` command have refusals, so these words stay as they are. To show
-    /// a right to a person, use [`Right::description`].
-    pub fn words(self) -> &'static str {
-        match self {
-            Right::Look => "see runs, questions and definitions",
-            Right::Arrange => "write notes, assign and escalate questions",
-            Right::Act => "retry and verify steps, cancel runs, start them anew with another input",
-            Right::Decide => "compensate, and mark steps as applied, not applied or undone by hand",
-            Right::Audit => "read the record of what everybody did",
-            Right::Approve => "agree to what another person proposed",
-            Right::Abandon => "abandon runs",
-            Right::Pause => "pause and resume sagas",
-            Right::Purge => "remove runs that ended long ago",
-            Right::Adopt => "adopt runs that began elsewhere",
-        }
-    }
-
-    /// The right that a decision needs.
+    /// Returns the right that a decision needs.
     pub fn of(action: Action) -> Right {
         match action {
             Action::Retry | Action::Verify => Right::Act,
@@ -163,12 +154,38 @@ impl Right {
     }
 }
 
-/// Whether a decision cannot be taken back. Such a decision needs a reason, and a second person if its step declares so.
+/// Returns whether a decision is irrevocable. Such a decision needs a reason, and a second person if its step declares
+/// `approval`.
 pub fn is_sensitive(action: Action) -> bool {
     !matches!(action, Action::Retry | Action::Verify | Action::Escalate)
 }
 
-/// The states of runs that have not ended. Lists show only these by default.
+/// Returns the states of runs that have not ended. Lists show only these by default.
 pub fn open_states() -> Vec<State> {
     State::ALL.into_iter().filter(|state| !state.is_terminal()).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::is_same_person;
+
+    #[test]
+    fn spellings_of_one_id_are_the_same_person() {
+        for (one, other) in [
+            ("anna", " Anna\t"),
+            ("J\u{dc}RGEN", "ju\u{308}rgen"),
+            ("Strau\u{df}", "STRAUSS"),
+            ("\u{ff21}nna", "anna\u{a0}"),
+            ("\u{3a3}\u{3a9}\u{3a3}", "\u{3c3}\u{3c9}\u{3c2}"),
+        ] {
+            assert!(is_same_person(one, other), "{one} and {other}");
+        }
+    }
+
+    #[test]
+    fn different_ids_are_different_people() {
+        for (one, other) in [("anna", "anne"), ("j\u{fc}rgen", "jurgen"), ("an na", "anna"), ("anna", "")] {
+            assert!(!is_same_person(one, other), "{one} and {other}");
+        }
+    }
 }

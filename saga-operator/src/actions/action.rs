@@ -1,0 +1,281 @@
+//! The actions of operators as data, with the right and the audit record of each.
+
+use crate::legacy::audit_details::WITHDRAW_REWIND;
+use crate::{Effect, Right, is_sensitive};
+use saga_model::exchange::cut;
+use saga_model::journal::{Action, Decision, Discrepancy, side};
+use saga_model::run::{CallNumber, RunId, Timestamp};
+#[cfg(feature = "schedules")]
+use saga_model::schedule::ScheduleAction;
+use saga_store::audit::AuditRecord;
+use saga_store::{RunFilter, limits};
+use serde::{Deserialize, Serialize};
+use std::time::Duration;
+use uuid::Uuid;
+
+/// An action that an operator can request. Pass it to [`Operator::plan`](crate::Operator::plan).
+///
+/// A field named `seen…` holds what the person saw, and the action is refused if that has changed. `None` skips the
+/// check.
+#[derive(Debug, Clone, PartialEq)]
+#[non_exhaustive]
+#[allow(missing_docs, reason = "the documentation of each variant covers its fields")]
+pub enum OperatorAction {
+    /// Cancels a run: it stops and undoes its effects.
+    Cancel { run: RunId },
+    /// Pauses a run and its descendants: attempts in flight finish, and no other starts. A cancel or the saga's
+    /// deadline ends the pause. Detached runs continue.
+    PauseRun { run: RunId },
+    /// Resumes a run and its descendants. If a family was paused for a missing effect, any of its runs resumes all of
+    /// them.
+    ResumeRun { run: RunId },
+    /// Undoes a run's effects back to the call `to`, and repeats those calls under new keys. If two people are needed,
+    /// the first request is a proposal, and the same request from an approver carries it out. `seen_calls` is
+    /// [`RewindPreview::calls`](crate::RewindPreview::calls).
+    Rewind { run: RunId, to: CallNumber, seen_calls: Option<u32> },
+    /// Withdraws a proposed rewind. Only an approver may withdraw another person's proposal.
+    WithdrawRewind { run: RunId, to: CallNumber },
+    /// Sends a signal, even if the run is not waiting for it yet. `value` is JSON.
+    Signal { run: RunId, signal: String, value: String },
+    /// Adds a permanent note to a run or to one of its reviews. The reason is the text of the note.
+    Note { run: RunId, review: Option<u32> },
+    /// Starts a run of a registered saga.
+    Start(NewStart),
+    /// Starts a new run of the same saga and version with another input, a JSON object of parameters. The old run and
+    /// its effects are not changed. A child is refused while its parent is open. `seen_restarts` is the number of the
+    /// run's [`restarts`](crate::Operator::restarts), and makes the action idempotent.
+    Restart { run: RunId, input: String, key: Option<String>, seen_restarts: Option<usize> },
+    /// Decides a review, or proposes the decision if it needs two people. `seen` is
+    /// [`ReviewView::length`](crate::ReviewView::length).
+    Decide { run: RunId, review: u32, decision: Decision, seen: Option<u64> },
+    /// Answers a review that asks for a signal. `value` is JSON, as [`Form::fill`](crate::Form::fill) returns it.
+    Answer { run: RunId, review: u32, value: String },
+    /// Approves the decision that another person proposed at [`proposed_at`](crate::Proposed::at).
+    Approve { run: RunId, review: u32, proposed_at: Timestamp, seen: Option<u64> },
+    /// Withdraws a proposed decision. Only an approver may withdraw another person's proposal.
+    Withdraw { run: RunId, review: u32 },
+    /// Assigns an open review to a person, or to nobody. Its owner does not change.
+    Assign { run: RunId, review: u32, to: Option<String> },
+    /// Opens a review about an effect that a remote service's records contradict, even if its run has ended. `message`
+    /// states what the records show. Each discrepancy gets one review. No run is paused, because a statement may simply
+    /// predate the effect.
+    Dispute { effect: Box<Effect>, kind: Discrepancy, message: String },
+    /// Stops workers from claiming runs of this saga version. Claimed runs continue until they wait.
+    PauseSaga { saga: String, version: u32 },
+    /// Lets workers claim runs of this saga version again.
+    ResumeSaga { saga: String, version: u32 },
+    /// Pauses, resumes, runs, backfills or deletes a schedule.
+    #[cfg(feature = "schedules")]
+    ChangeSchedule { name: String, change: ScheduleAction },
+    /// Makes a relay retry an outbox message immediately.
+    RetryMessage { message: Uuid },
+    /// Deletes an undelivered outbox message, which unblocks the next one with its key.
+    SkipMessage { message: Uuid },
+    /// Stores a batch with a fixed list of runs, each with the review to decide.
+    /// [`Operator::run_batch`](crate::Operator::run_batch) runs it.
+    CreateBatch { action: BatchAction, items: Vec<(RunId, Option<u32>)> },
+    /// Stops a batch. Its remaining runs are not changed.
+    StopBatch { batch: Uuid },
+    /// Removes up to 1000 [removable](saga_store::OperatorStore::removable) runs that ended more than `ended_for` ago,
+    /// oldest first, with their journals and keys. Audit records remain.
+    Purge { ended_for: Duration },
+    /// Removes the removable ones of these runs. `file` names the archive that has their copies.
+    Archive { runs: Vec<RunId>, file: String },
+    /// Authorizes and audits an export of unmasked runs. [`Operator::export`](crate::Operator::export) also reads them.
+    Export { filter: Box<RunFilter> },
+}
+
+impl OperatorAction {
+    /// Returns the right that the action needs. Acting on another person's proposal also needs [`Right::Approve`].
+    pub fn right(&self) -> Right {
+        match self {
+            Self::Note { .. } | Self::Assign { .. } | Self::Withdraw { .. } | Self::WithdrawRewind { .. } => {
+                Right::Arrange
+            }
+            Self::Cancel { .. } | Self::PauseRun { .. } | Self::ResumeRun { .. } => Right::Act,
+            Self::Start(_) | Self::Restart { .. } | Self::Dispute { .. } => Right::Act,
+            Self::RetryMessage { .. } | Self::StopBatch { .. } => Right::Act,
+            Self::Rewind { .. } | Self::Signal { .. } | Self::Answer { .. } | Self::SkipMessage { .. } => Right::Decide,
+            Self::Decide { decision, .. } => Right::of(decision.action()),
+            Self::Approve { .. } => Right::Approve,
+            Self::PauseSaga { .. } | Self::ResumeSaga { .. } => Right::Pause,
+            #[cfg(feature = "schedules")]
+            Self::ChangeSchedule { change, .. } => {
+                if *change == ScheduleAction::RunNow {
+                    Right::Act
+                } else {
+                    Right::Pause
+                }
+            }
+            Self::CreateBatch { action, .. } => action.right(),
+            Self::Purge { .. } | Self::Archive { .. } | Self::Export { .. } => Right::Purge,
+        }
+    }
+
+    /// Returns whether the action is refused without a reason.
+    pub fn requires_reason(&self) -> bool {
+        match self {
+            Self::Decide { decision, .. } => is_sensitive(decision.action()),
+            Self::Approve { .. } | Self::Assign { .. } | Self::Withdraw { .. } | Self::WithdrawRewind { .. } => false,
+            Self::ResumeRun { .. } | Self::ResumeSaga { .. } | Self::RetryMessage { .. } => false,
+            Self::StopBatch { .. } | Self::Export { .. } => false,
+            _ => true,
+        }
+    }
+
+    /// Fills in the parts of the audit record that do not depend on the state. The action names are stored, so they
+    /// must not change.
+    pub(super) fn describe(&self, record: AuditRecord) -> AuditRecord {
+        let named = |action: &str, detail: String| AuditRecord { action: action.to_owned(), detail, ..record.clone() };
+        let of_run =
+            |action: &str, run: &RunId, detail: String| AuditRecord { run: Some(*run), ..named(action, detail) };
+        let of_review = |action: &str, run: &RunId, review: &u32, detail: String| AuditRecord {
+            review: Some(*review),
+            ..of_run(action, run, detail)
+        };
+        let of_saga = |action: &str, saga: &str, version: &u32| AuditRecord {
+            saga: Some(saga.to_owned()),
+            ..named(action, format!("v{version}"))
+        };
+        let none = String::new();
+        match self {
+            Self::Cancel { run } => of_run("cancel", run, none),
+            Self::PauseRun { run } => of_run("pause_run", run, none),
+            Self::ResumeRun { run } => of_run("resume_run", run, none),
+            Self::Rewind { run, to, .. } => of_run("go_back", run, format!("to call {to}")),
+            Self::WithdrawRewind { run, to } => of_run(WITHDRAW_REWIND, run, format!("to call {to}")),
+            Self::Signal { run, signal, .. } => of_run("send", run, cut(signal)),
+            Self::Note { run, review } => AuditRecord { review: *review, ..of_run("note", run, none) },
+            Self::Start(start) => {
+                let saga = limits::name("a saga", &start.saga).is_ok().then(|| start.saga.clone());
+                AuditRecord { saga, ..named("start", none) }
+            }
+            Self::Restart { run, .. } => of_run("start_again", run, none),
+            Self::Decide { run, review, decision, seen } => {
+                let name = decision_name(*review, decision.action());
+                AuditRecord { seen: *seen, ..of_review(name, run, review, decision_detail(*review, decision)) }
+            }
+            Self::Answer { run, review, .. } => of_review("answer", run, review, "answer".to_owned()),
+            Self::Approve { run, review, seen, .. } => {
+                AuditRecord { seen: *seen, ..of_review("approve", run, review, none) }
+            }
+            Self::Withdraw { run, review } => of_review("withdraw", run, review, none),
+            Self::Assign { run, review, to } => {
+                of_review("assign", run, review, format!("to {}", to.as_deref().unwrap_or("nobody")))
+            }
+            Self::Dispute { effect, kind, .. } => {
+                of_run("dispute", &effect.run, format!("{}: {}", effect.key, kind.name().replace('_', " ")))
+            }
+            Self::PauseSaga { saga, version } => of_saga("pause", saga, version),
+            Self::ResumeSaga { saga, version } => of_saga("resume", saga, version),
+            #[cfg(feature = "schedules")]
+            Self::ChangeSchedule { name, change } => {
+                let period = if let ScheduleAction::Backfill { from, to } = change {
+                    format!(" from {from} to {to}")
+                } else {
+                    none
+                };
+                named(&format!("{}_schedule", change.verb()), cut(name) + &period)
+            }
+            Self::RetryMessage { message } => named("retry_message", message.to_string()),
+            Self::SkipMessage { message } => named("skip_message", message.to_string()),
+            Self::CreateBatch { action, items } => named("batch", format!("{} {} runs", action.name(), items.len())),
+            Self::StopBatch { batch } => AuditRecord { batch: Some(*batch), ..named("stop", none) },
+            Self::Purge { ended_for } => named("purge", format!("ended for {ended_for:?}")),
+            Self::Archive { file, .. } => named("archive", format!("to {file}")),
+            Self::Export { filter } => {
+                let states: Vec<&str> = filter.states.iter().map(|state| state.name()).collect();
+                AuditRecord { saga: filter.saga.clone(), ..named("export", states.join(", ")) }
+            }
+        }
+    }
+}
+
+/// Returns the name of a decision in the audit log. Two decisions have other names in non-blocking reviews.
+pub(crate) fn decision_name(review: u32, action: Action) -> &'static str {
+    match action {
+        Action::MarkApplied if side::is_side(review) => "answer",
+        Action::MarkUndone if side::is_side(review) => "mark_corrected",
+        action => action.name(),
+    }
+}
+
+/// Describes a decision for the audit log, without its payload.
+pub(super) fn decision_detail(review: u32, decision: &Decision) -> String {
+    match decision {
+        Decision::Escalate { owner } => format!("escalate to {owner}"),
+        other => decision_name(review, other.action()).replace('_', " "),
+    }
+}
+
+/// The run that [`OperatorAction::Start`] starts.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct NewStart {
+    /// The name of the saga.
+    pub saga: String,
+    /// The version of the saga. The default is the newest that a running worker has, or else the newest registered one.
+    pub version: Option<u32>,
+    /// The tenant of the run; empty for none.
+    pub tenant: String,
+    /// The key of the run; the default is its ID. A key starts at most one run.
+    pub key: Option<String>,
+    /// A JSON object of parameters, as [`Form::fill`](crate::Form::fill) returns it.
+    pub input: String,
+}
+
+impl NewStart {
+    /// Describes a run of this saga with this input.
+    pub fn new(saga: impl Into<String>, input: impl Into<String>) -> NewStart {
+        NewStart { saga: saga.into(), input: input.into(), ..NewStart::default() }
+    }
+}
+
+/// The action that a batch applies to each of its runs.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum BatchAction {
+    /// Cancels the run.
+    Cancel,
+    /// Retries the step or the undo under review.
+    Retry,
+    /// Checks whether the effect under review exists.
+    Verify,
+    /// Undoes the effect under review, or the whole run.
+    Compensate,
+    /// Passes the run's review to another owner.
+    Escalate {
+        /// The new owner.
+        owner: String,
+    },
+    /// Ends the run without undoing its effects.
+    Abandon,
+}
+
+impl BatchAction {
+    pub(super) fn decision(&self) -> Option<Decision> {
+        match self {
+            BatchAction::Cancel => None,
+            BatchAction::Retry => Some(Decision::Retry),
+            BatchAction::Verify => Some(Decision::Verify),
+            BatchAction::Compensate => Some(Decision::Compensate),
+            BatchAction::Escalate { owner } => Some(Decision::Escalate { owner: owner.clone() }),
+            BatchAction::Abandon => Some(Decision::Abandon),
+        }
+    }
+
+    /// Returns the name of the action, such as `cancel`.
+    pub fn name(&self) -> &'static str {
+        self.offered().map_or("cancel", Action::name)
+    }
+
+    /// Returns the right that the action needs.
+    pub fn right(&self) -> Right {
+        self.offered().map_or(Right::Act, Right::of)
+    }
+
+    /// Returns the decision that a run's review must offer, if the action is one.
+    pub(super) fn offered(&self) -> Option<Action> {
+        self.decision().map(|decision| decision.action())
+    }
+}

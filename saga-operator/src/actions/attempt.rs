@@ -1,0 +1,155 @@
+//! One pass through an action, and the writes that end it.
+//!
+//! Each action is one function: it runs its checks, calls [`Attempt::proceed`], and then writes. Planning runs the same
+//! function and stops at `proceed`, so a plan cannot drift from the action.
+
+use super::plan::{ActionOutcome, ActionPlan, PlanDetails};
+use crate::{Operator, Refusal};
+use saga_engine::{ClientError, codec};
+use saga_model::decide::Command;
+use saga_model::run::{RunId, Timestamp};
+use saga_store::audit::AuditRecord;
+use saga_store::{Change, Changed, InboxKind, InboxPost, Refused, StoreError};
+
+#[derive(Clone, Copy)]
+pub(super) enum Mode<'a> {
+    /// Stop before the first write.
+    Plan,
+    /// Write only if the checks reach the same result as this plan.
+    Apply(&'a ActionPlan),
+    /// Write without an earlier plan.
+    Perform,
+}
+
+pub(super) struct Attempt<'a> {
+    pub(super) mode: Mode<'a>,
+    /// The audit record so far, which is also used for a refusal.
+    pub(super) record: AuditRecord,
+    pub(super) details: PlanDetails,
+}
+
+/// The reason why an action's function returns early.
+pub(super) enum Stop {
+    /// Planning has passed all checks.
+    Planned,
+    /// A refusal that still needs its audit record.
+    Refused(Refusal),
+    /// A refusal that gets no further audit record, usually because the store has written one.
+    Final(Refusal),
+    Failed(ClientError),
+}
+
+/// The result of an action's function.
+pub(super) type Step<T = ActionOutcome> = Result<T, Stop>;
+
+/// The result of a write. The store has audited it, even if it refused.
+pub(super) type Written = Result<Result<Timestamp, Refused>, ClientError>;
+
+impl Attempt<'_> {
+    /// Ends the checks, and returns the audit record for the write.
+    pub(super) fn proceed(&self) -> Step<AuditRecord> {
+        match self.mode {
+            Mode::Plan => Err(Stop::Planned),
+            Mode::Apply(plan) if plan.refusal.is_some() || plan.details != self.details => refuse(Refusal::Stale(
+                "the state has changed since this was planned: check it and try again".to_owned(),
+            )),
+            // The store compares `seen` within the transaction of the write.
+            Mode::Apply(_) => {
+                Ok(AuditRecord { seen: self.record.seen.or(self.details.journal_length), ..self.record.clone() })
+            }
+            Mode::Perform => Ok(self.record.clone()),
+        }
+    }
+
+    /// Returns the operator's reason, which is empty while planning.
+    pub(super) fn reason(&self) -> &str {
+        &self.record.why
+    }
+}
+
+pub(super) fn refuse<T>(refusal: impl Into<Refusal>) -> Step<T> {
+    Err(Stop::Refused(refusal.into()))
+}
+
+impl Stop {
+    pub(super) fn by_store(refused: Refused) -> Stop {
+        Stop::Final(refused.into())
+    }
+}
+
+impl From<Refusal> for Stop {
+    fn from(refusal: Refusal) -> Stop {
+        Stop::Refused(refusal)
+    }
+}
+
+impl From<ClientError> for Stop {
+    fn from(error: ClientError) -> Stop {
+        Stop::Failed(error)
+    }
+}
+
+impl From<StoreError> for Stop {
+    fn from(error: StoreError) -> Stop {
+        Stop::Failed(error.into())
+    }
+}
+
+/// Returns the time of a change that removes no runs.
+pub(super) fn completed_at(changed: Result<Changed, Refused>) -> Result<Timestamp, Refused> {
+    match changed? {
+        Changed::Done { at } => Ok(at),
+        Changed::Purged(runs) => Err(Refused::Rejected(format!("{} runs were removed unexpectedly", runs.len()))),
+    }
+}
+
+impl Operator {
+    pub(super) fn audit_record(&self, action: &str, run: Option<RunId>, reason: &str) -> AuditRecord {
+        AuditRecord {
+            actor: self.principal.actor.clone(),
+            role: self.principal.role.name().to_owned(),
+            origin: self.principal.origin.clone(),
+            action: action.to_owned(),
+            run,
+            review: None,
+            saga: None,
+            seen: None,
+            why: reason.to_owned(),
+            detail: String::new(),
+            batch: None,
+        }
+    }
+
+    pub(super) async fn write(&self, change: Change, record: AuditRecord) -> Written {
+        Ok(completed_at(self.client.store.act(change, record).await?))
+    }
+
+    pub(super) async fn commit(&self, change: Change, record: AuditRecord) -> Step<Timestamp> {
+        self.write(change, record).await?.map_err(Stop::by_store)
+    }
+
+    /// Ends the checks and makes one change.
+    pub(super) async fn finish(&self, attempt: &Attempt<'_>, change: Change) -> Step {
+        Ok(ActionOutcome::Done { at: self.commit(change, attempt.proceed()?).await? })
+    }
+
+    /// Audits a refusal and returns it. If the store rejects the record itself, returns that refusal instead.
+    pub(super) async fn record_refusal(&self, record: AuditRecord, refusal: Refusal) -> Result<Refusal, ClientError> {
+        let recorded = self.client.store.act(Change::Refuse(refusal.to_string()), record).await?;
+        Ok(recorded.err().map_or(refusal, Refusal::Store))
+    }
+
+    pub(super) fn inbox_post(
+        &self,
+        attempt: &Attempt<'_>,
+        run: RunId,
+        kind: InboxKind,
+        mut command: Command,
+        note: &str,
+    ) -> Result<InboxPost, ClientError> {
+        let body = codec::post(&mut command, self.seal())?;
+        // The deduplication ID posts a batch item once, even if the batch runs twice.
+        let once = attempt.record.batch.map(|batch| format!("batch {batch}"));
+        Ok(InboxPost { run, kind, body, by: self.id(), note: note.to_owned(), once })
+    }
+}

@@ -1,0 +1,274 @@
+//! Batches: one action for many runs. The list of runs is fixed first, so runs that start later are not affected.
+//!
+//! Each run is handled once, even if the process crashes: a resumed batch skips the runs that already have an audit
+//! record.
+
+use super::action::{BatchAction, OperatorAction};
+use super::attempt::{Attempt, Step, refuse};
+use super::plan::ActionOutcome;
+use crate::{Answer, Operator, Refusal};
+use saga_engine::ClientError;
+use saga_model::decide::State;
+use saga_model::journal::Action;
+use saga_model::run::{RunId, Timestamp};
+use saga_store::audit::{AuditFilter, AuditRecord};
+use saga_store::{
+    BatchRow, Change, ListedReview, NewBatch, Page, Refused, ReviewFilter, RunFilter, RunRow, RunWalk, limits,
+};
+use std::collections::BTreeSet;
+use std::time::Duration;
+use tokio::time::Instant;
+use uuid::Uuid;
+
+const MAX_RUNS: usize = 100_000;
+
+/// The size up to which [`Operator::batch_states`] looks up each run.
+const MAX_COUNTED_RUNS: usize = 200;
+
+/// The interval at which a running batch checks whether it was stopped.
+const STOP_POLL_INTERVAL: Duration = Duration::from_secs(1);
+
+/// The progress of a batch.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Progress {
+    /// The run that was handled last.
+    pub run: RunId,
+    /// The result for that run.
+    pub answer: Answer,
+    /// The number of runs handled so far.
+    pub done: usize,
+    /// The number of runs in the batch.
+    pub of: usize,
+}
+
+impl Operator {
+    /// Selects the open runs that match the filter for a batch, and changes nothing. If the action is a decision,
+    /// selects only runs with an open review that offers it, each with the number of that review.
+    ///
+    /// # Errors
+    /// Fails if the store is unavailable.
+    pub async fn matching(
+        &self,
+        filter: RunFilter,
+        action: &BatchAction,
+    ) -> Result<Vec<(RunId, Option<u32>)>, ClientError> {
+        if let Some(action) = action.offered() {
+            return self.runs_offering(filter, action).await;
+        }
+        // Exclude runs that start during the scan.
+        let before = self.client.store.now().await?.min(filter.created_before.unwrap_or(Timestamp::LATEST));
+        let (mut walk, mut items) =
+            (RunWalk::new(RunFilter { created_before: Some(before), ..filter.clone() }), Vec::new());
+        loop {
+            let rows = walk.next(&*self.client.store).await?;
+            let is_last = rows.is_empty();
+            items.extend(rows.into_iter().filter(can_be_cancelled).map(|row| (row.run, None)));
+            if is_last || items.len() >= MAX_RUNS {
+                items.truncate(MAX_RUNS);
+                return Ok(items);
+            }
+        }
+    }
+
+    /// Like [`Operator::matching`], for runs that were selected individually.
+    ///
+    /// # Errors
+    /// Fails if the store is unavailable.
+    pub async fn chosen(&self, runs: &[RunId], action: &BatchAction) -> Result<Vec<(RunId, Option<u32>)>, ClientError> {
+        let mut items = Vec::new();
+        for run in BTreeSet::from_iter(runs) {
+            let Some(row) = self.client.store.run(*run).await? else { continue };
+            match action.offered() {
+                None => items.extend(can_be_cancelled(&row).then_some((*run, None))),
+                Some(action) => {
+                    let open = ReviewFilter { run: Some(*run), ..ReviewFilter::default() };
+                    let mut reviews = self
+                        .client
+                        .store
+                        .questions(open, Page::first(limits::LONGEST_BATCH))
+                        .await?
+                        .into_iter()
+                        .map(|row| row.review);
+                    let offering =
+                        reviews.find(|review| review.requested.is_none() && review.actions.contains(&action));
+                    items.extend(offering.map(|review| (*run, Some(review.review))));
+                }
+            }
+        }
+        Ok(items)
+    }
+
+    /// Returns the matching runs whose review offers this decision, oldest review first.
+    ///
+    /// There are far fewer reviews than runs, so this scans the reviews and looks up each run by key. Reviews that are
+    /// settled during the scan shift the pages, so it repeats until a pass finds nothing new.
+    async fn runs_offering(&self, filter: RunFilter, action: Action) -> Result<Vec<(RunId, Option<u32>)>, ClientError> {
+        let (mut items, mut seen, mut page) = (Vec::new(), BTreeSet::new(), Page::first(limits::LONGEST_BATCH));
+        let of_saga = ReviewFilter { saga: filter.saga.clone(), ..ReviewFilter::default() };
+        let mut seen_before = 0;
+        loop {
+            let rows = self.client.store.questions(of_saga.clone(), page).await?;
+            let is_last = rows.len() < limits::LONGEST_BATCH as usize;
+            page.skip += rows.len() as u64;
+            for ListedReview { review, tenant, key, .. } in rows {
+                let is_other = filter.key.as_ref().is_some_and(|wanted| *wanted != key)
+                    || filter.tenant.as_ref().is_some_and(|wanted| *wanted != tenant);
+                if is_other
+                    || review.requested.is_some()
+                    || !review.actions.contains(&action)
+                    || !seen.insert(review.run)
+                {
+                    continue;
+                }
+                let this = RunFilter { tenant: Some(tenant), key: Some(key), ..filter.clone() };
+                if !self.client.store.list(this, Page::first(1)).await?.is_empty() {
+                    items.push((review.run, Some(review.review)));
+                }
+            }
+            if (is_last && seen.len() == seen_before) || items.len() >= MAX_RUNS {
+                items.truncate(MAX_RUNS);
+                return Ok(items);
+            }
+            if is_last {
+                (seen_before, page.skip) = (seen.len(), 0);
+            }
+        }
+    }
+
+    pub(super) async fn store_batch(
+        &self,
+        attempt: &mut Attempt<'_>,
+        action: &BatchAction,
+        items: &[(RunId, Option<u32>)],
+    ) -> Step {
+        let distinct: BTreeSet<RunId> = items.iter().map(|(run, _)| *run).collect();
+        if distinct.len() != items.len() || items.len() > MAX_RUNS {
+            return refuse(Refusal::InvalidInput(format!("a batch has at most {MAX_RUNS} runs, without duplicates")));
+        }
+        if action.offered().is_some() && items.iter().any(|(_, review)| review.is_none()) {
+            // Released programs look for "the number of the question".
+            let message =
+                format!("{} is a decision: each run needs the number of the question (its review)", action.name());
+            return refuse(Refusal::InvalidInput(message));
+        }
+        let (batch, what) = (Uuid::now_v7(), serde_json::to_string(action).unwrap_or_default());
+        let record = AuditRecord { batch: Some(batch), ..attempt.proceed()? };
+        let at = self.commit(Change::Freeze(NewBatch { batch, what, items: items.to_vec() }), record).await?;
+        Ok(ActionOutcome::BatchCreated { batch, at })
+    }
+
+    pub(super) async fn mark_batch_stopped(&self, attempt: &Attempt<'_>, batch: Uuid) -> Step {
+        if self.batch(batch).await?.is_none() {
+            return refuse(saga_store::rules::no_such_batch(batch));
+        }
+        self.finish(attempt, Change::Stop(batch)).await
+    }
+
+    /// Returns the action of a batch if [`Operator::run_batch`] would accept it.
+    ///
+    /// # Errors
+    /// Returns the refusal if the principal lacks the right for the action, or a newer version of this library created
+    /// the batch.
+    pub fn authorize_batch(&self, batch: &BatchRow) -> Result<BatchAction, Refusal> {
+        let action: BatchAction = serde_json::from_str(&batch.frozen.what).map_err(|_| {
+            Refusal::InvalidState("the batch was created by a later version of this library".to_owned())
+        })?;
+        self.require(action.right())?;
+        Ok(action)
+    }
+
+    /// Runs a batch, one run at a time with a `pause` in between, and calls `progress` after each. Call it again to
+    /// resume an interrupted batch. It returns within a second after the batch is stopped.
+    ///
+    /// # Errors
+    /// Fails if the batch does not exist, the principal lacks the right for its action, or the store is unavailable.
+    /// Runs that were handled until then stay handled.
+    pub async fn run_batch(
+        &self,
+        batch: Uuid,
+        pause: Duration,
+        mut progress: impl FnMut(Progress) + Send,
+    ) -> Result<BatchRow, ClientError> {
+        let missing = || ClientError::Refused(saga_store::rules::no_such_batch(batch));
+        let row = self.batch(batch).await?.ok_or_else(missing)?;
+        // Check the right once: a refusal for each run would mark all of them as handled.
+        let action = match self.authorize_batch(&row) {
+            Ok(action) => action,
+            Err(refusal) => {
+                let record = AuditRecord { batch: Some(batch), ..self.audit_record("work_off", None, "") };
+                return Err(Refused::Rejected(self.record_refusal(record, refusal).await?.to_string()).into());
+            }
+        };
+        let handled = self.handled_runs(batch).await?;
+        let (of, mut done) = (row.frozen.items.len(), handled.len());
+        let mut polled = None::<Instant>;
+        for &(run, review) in row.frozen.items.iter().filter(|(run, _)| !handled.contains(run)) {
+            // The row contains the whole list, so it is too large to read before every run.
+            if polled.is_none_or(|polled| polled.elapsed() >= STOP_POLL_INTERVAL) {
+                if self.batch(batch).await?.is_none_or(|row| row.stopped.is_some()) {
+                    break;
+                }
+                polled = Some(Instant::now());
+            }
+            let item = match action.decision() {
+                Some(decision) => review.map(|review| OperatorAction::Decide { run, review, decision, seen: None }),
+                None => Some(OperatorAction::Cancel { run }),
+            };
+            let answer = match item {
+                Some(item) => {
+                    self.perform_in_batch(&item, &row.why, batch).await?.map_or_else(Answer::from, Answer::from)
+                }
+                // `store_batch` rejects such an item.
+                None => Answer::Refused { why: "the batch names no review for this run".to_owned() },
+            };
+            done += 1;
+            progress(Progress { run, answer, done, of });
+            tokio::time::sleep(pause).await;
+        }
+        self.batch(batch).await?.ok_or_else(missing)
+    }
+
+    /// Returns the batch with this ID, if it exists.
+    ///
+    /// # Errors
+    /// Fails if the store is unavailable.
+    pub async fn batch(&self, batch: Uuid) -> Result<Option<BatchRow>, ClientError> {
+        Ok(self.client.store.batch(batch).await?)
+    }
+
+    /// Counts the runs of a batch by their current state, which shows whether accepted actions have taken effect.
+    /// Returns `None` for more than 200 runs, because each is read individually.
+    ///
+    /// # Errors
+    /// Fails if the store is unavailable.
+    pub async fn batch_states(&self, batch: &BatchRow) -> Result<Option<Vec<(State, usize)>>, ClientError> {
+        let items = &batch.frozen.items;
+        if items.len() > MAX_COUNTED_RUNS {
+            return Ok(None);
+        }
+        let mut states = Vec::new();
+        for (run, _) in items {
+            states.extend(self.client.store.run(*run).await?.map(|row| row.state));
+        }
+        let count = |state| (state, states.iter().filter(|other| **other == state).count());
+        Ok(Some(State::ALL.map(count).into_iter().filter(|(_, count)| *count > 0).collect()))
+    }
+
+    async fn handled_runs(&self, batch: Uuid) -> Result<BTreeSet<RunId>, ClientError> {
+        let (mut runs, mut after) = (BTreeSet::new(), 0);
+        loop {
+            let filter = AuditFilter { batch: Some(batch), ..AuditFilter::default() };
+            let page = self.client.store.audit(filter, after, limits::LONGEST_BATCH).await?;
+            runs.extend(page.iter().filter_map(|entry| entry.recorded.deed.run));
+            match page.last() {
+                Some(last) if page.len() >= limits::LONGEST_BATCH as usize => after = last.recorded.number,
+                _ => return Ok(runs),
+            }
+        }
+    }
+}
+
+fn can_be_cancelled(row: &RunRow) -> bool {
+    let is_open = !row.state.is_terminal() && row.state != State::Unwinding;
+    is_open && !row.past_pivot && !row.cancel_requested
+}

@@ -1,0 +1,131 @@
+//! Reviews about effects that a remote service contradicts.
+//!
+//! A discrepancy gets one review, however often it is found. Only a report of a new event after that review was
+//! settled, such as a second bounce of a debit that was collected again, opens another one.
+
+use super::attempt::{Attempt, Step, Stop};
+use super::plan::ActionOutcome;
+use crate::{Effect, Operator, Refusal, Reported};
+use saga_engine::{ClientError, side_reviews, telemetry};
+use saga_model::contract::Class;
+use saga_model::decide::directive::EffectReport;
+use saga_model::decide::reported::{contradiction, is_abandoned_in_doubt, news_of_abandoned};
+use saga_model::exchange::FailureReport;
+use saga_model::journal::{Discrepancy, Reason, Run, side};
+use saga_model::run::{CallNumber, RunId, Timestamp};
+use saga_store::audit::AuditRecord;
+use saga_store::{Page, ReviewFilter, ReviewRow, limits, rules};
+
+struct Finding {
+    call: CallNumber,
+    kind: Discrepancy,
+    message: FailureReport,
+    /// Whether the runs that rely on the effect are paused until the review is settled.
+    pauses: bool,
+}
+
+impl Finding {
+    fn is_subject_of(&self, review: &ReviewRow) -> bool {
+        review.call == Some(self.call) && review.last.code.as_deref() == Some(self.kind.name())
+    }
+}
+
+impl Operator {
+    pub(super) async fn open_dispute(
+        &self,
+        attempt: &Attempt<'_>,
+        effect: &Effect,
+        kind: Discrepancy,
+        message: &str,
+    ) -> Step {
+        let run = self.engine().inspect(effect.run).await?;
+        let message = FailureReport::seen(Class::Unknown, kind.name(), message);
+        let finding = Finding { call: effect.call, kind, message, pauses: false };
+        let (_, opened) = self.review_finding(&run, &finding, |_| false, attempt.proceed()?).await?;
+        Ok(ActionOutcome::Done { at: opened.map_err(Stop::Final)? })
+    }
+
+    /// Finds or opens the review about a report that contradicts the journal.
+    pub(super) async fn review_contradiction(
+        &self,
+        run: &Run,
+        report: &EffectReport,
+        kind: Discrepancy,
+        record: AuditRecord,
+    ) -> Result<Reported, ClientError> {
+        let describe = if is_abandoned_in_doubt(run, report.call) { news_of_abandoned } else { contradiction };
+        let mut message = describe(run.step(report.call).map_or("", |step| &step.step), kind, &report.by);
+        message.reference = Some(report.evidence.clone()).filter(|evidence| !evidence.is_empty());
+        let finding = Finding { call: report.call, kind, message, pauses: kind == Discrepancy::OnlyHere };
+        let evidence = &finding.message.reference;
+        let is_new_event = |earlier: &[&ReviewRow]| {
+            let is_known = evidence.is_some() && earlier.iter().any(|review| review.last.reference == *evidence);
+            let settled = earlier.iter().filter_map(|review| Some(review.settled.as_ref()?.2)).max();
+            !is_known && settled.and_then(|settled| report.is_after(settled)).unwrap_or(evidence.is_some())
+        };
+        let (review, opened) = self.review_finding(run, &finding, is_new_event, record).await?;
+        // Another copy of the report may have opened the review at the same time.
+        if let Err(Refusal::Store(refused)) = opened
+            && !self.client.review(run.id, review).await?.is_some_and(|known| finding.is_subject_of(&known.review))
+        {
+            return Ok(Reported::Refused { why: refused.to_string() });
+        }
+        Ok(Reported::Contradicts { run: run.id, review })
+    }
+
+    /// Finds or opens the review about a finding. Returns its number, and the time if this call opened it.
+    /// `has_recurred` is called only if all earlier reviews are settled.
+    async fn review_finding(
+        &self,
+        run: &Run,
+        finding: &Finding,
+        has_recurred: impl Fn(&[&ReviewRow]) -> bool,
+        record: AuditRecord,
+    ) -> Result<(u32, Result<Timestamp, Refusal>), ClientError> {
+        let (Finding { call, kind, message, pauses }, all) = (finding, self.discrepancies(run.id).await?);
+        let earlier: Vec<&ReviewRow> = all.iter().filter(|review| finding.is_subject_of(review)).collect();
+        let latest = earlier.iter().max_by_key(|review| review.review);
+        let current = latest.filter(|review| review.settled.is_none() || !has_recurred(&earlier));
+        let number = match (current, latest) {
+            (Some(review), _) => review.review,
+            (None, Some(_)) => side::recurrence_after(all.iter().map(|review| review.review)),
+            (None, None) => kind.review(*call),
+        };
+        // Pause first: if the process crashes in between, the retried request finds no review and opens it.
+        let paused = match *pauses && current.is_none_or(|review| review.settled.is_none()) {
+            true => self.pause_for_missing_effect(run, *call, number, &record).await,
+            false => Ok(()),
+        };
+        if let Some(review) = current {
+            paused?;
+            let open = || ("a review".to_owned(), "somebody".to_owned(), review.opened);
+            let (what, by, at) = review.settled.clone().unwrap_or_else(open);
+            return Ok((number, Err(Refusal::AlreadyDone { by, at, what })));
+        }
+        // Open the review even if the pause was refused.
+        if let Err(error @ ClientError::Store(_)) = paused {
+            return Err(error);
+        }
+        let definition = self.client.definition_of(run.id).await?;
+        let promise = definition.as_ref().zip(run.step(*call)).and_then(|(known, step)| known.step(&step.step));
+        let owner =
+            promise.and_then(|promise| promise.owner.as_ref()).or(definition.as_ref().map(|known| &known.owner));
+        let owner = owner.map_or(rules::OPERATORS, String::as_str);
+        let change = side_reviews::discrepancy(run, *call, number, owner, message.clone());
+        let record = AuditRecord { review: Some(number), ..record };
+        let opened = super::attempt::completed_at(self.client.store.change_review(run.id, change, record).await?);
+        if opened.is_ok() {
+            telemetry::count_reviews(Reason::Discrepancy, 1);
+            paused?;
+        }
+        Ok((number, opened.map_err(Refusal::from)))
+    }
+
+    /// Returns the open and settled discrepancy reviews of a run.
+    async fn discrepancies(&self, run: RunId) -> Result<Vec<ReviewRow>, ClientError> {
+        let filter =
+            ReviewFilter { settled: true, run: Some(run), reason: Some(Reason::Discrepancy), ..Default::default() };
+        let rows = self.client.store.questions(filter, Page::first(limits::LONGEST_BATCH)).await?;
+        Ok(rows.into_iter().map(|row| row.review).collect())
+    }
+}

@@ -1,0 +1,226 @@
+//! Pausing and resuming a run together with its family.
+//!
+//! Workers propagate a pause from run to run (see `decide::pauses`), but only between attempts. This module therefore
+//! also posts it to each open descendant, so that no affected run starts an attempt once the pause is accepted.
+
+use super::attempt::{Attempt, Step, Stop, Written, refuse};
+use super::plan::ActionOutcome;
+use crate::{Operator, OperatorClient, Refusal};
+use saga_engine::ClientError;
+use saga_model::decide::directive::Directive;
+use saga_model::decide::reported::missing_effect;
+use saga_model::journal::{Discrepancy, End, PauseCause, Reason, Run, RunPhase, StepState, StepStatus};
+use saga_model::run::{CallNumber, RunId};
+use saga_store::audit::AuditRecord;
+use saga_store::{Change, Page, Refused, ReviewFilter, limits};
+
+impl Operator {
+    pub(super) async fn pause_family(&self, attempt: &Attempt<'_>, run: RunId) -> Step {
+        self.require_open(run).await?;
+        if self.own_pause(run).await?.is_some() {
+            return refuse(Refusal::InvalidState("the run is paused already".to_owned()));
+        }
+        let (record, reason) = (attempt.proceed()?, attempt.reason());
+        let pause = Directive::Pause { by: self.id(), why: reason.to_owned() };
+        let at = self.post_directive(run, &pause, record).await?.map_err(Stop::by_store)?;
+        if let Some(cause) = self.own_pause(run).await? {
+            self.pause_descendants(run, cause, reason).await?;
+        }
+        Ok(ActionOutcome::Done { at })
+    }
+
+    async fn own_pause(&self, run: RunId) -> Result<Option<PauseCause>, ClientError> {
+        Ok(self.engine().pauses(run).await?.into_iter().find(|cause| cause.is_request_for(run)))
+    }
+
+    pub(super) async fn resume_family(&self, attempt: &Attempt<'_>, run: RunId) -> Step {
+        self.require_open(run).await?;
+        let causes = self.client.resumable(run).await?;
+        if let Some(message) = self.resume_refusal(run).await? {
+            return refuse(Refusal::InvalidState(message));
+        }
+        if causes.is_empty() {
+            return refuse(Refusal::InvalidState("the run is not paused".to_owned()));
+        }
+        let mut family_causes = causes.clone();
+        family_causes.retain(|cause| matches!(cause, PauseCause::MissingEffect { .. }));
+        let directive = match causes.iter().all(|cause| cause.is_request_for(run)) {
+            true => Directive::Resume { by: self.id() },
+            false => Directive::EndPauses { causes, by: self.id(), from: None },
+        };
+        let at = self.post_directive(run, &directive, attempt.proceed()?).await?.map_err(Stop::by_store)?;
+        if !family_causes.is_empty() {
+            self.resume_beyond_abandoned(run, family_causes).await?;
+        }
+        Ok(ActionOutcome::Done { at })
+    }
+
+    /// An abandoned run propagates nothing, so this posts the end of the family's pauses to its parent and its
+    /// children.
+    async fn resume_beyond_abandoned(&self, start: RunId, causes: Vec<PauseCause>) -> Result<(), ClientError> {
+        let (client, mut pending) = (self.engine(), vec![(start, None)]);
+        while let Some((id, came_from)) = pending.pop() {
+            let run = match client.inspect(id).await {
+                Err(error @ ClientError::Store(_)) => return Err(error),
+                Err(_) => continue,
+                Ok(run) => run,
+            };
+            let children = run.steps().filter_map(|(_, step)| Some(step.child?.run));
+            let relatives = children.chain(run.parent.map(|parent| parent.run));
+            for relative in relatives.filter(|relative| Some(*relative) != came_from).collect::<Vec<_>>() {
+                pending.push((relative, Some(id)));
+                if matches!(run.ended(), Some(End::Abandoned { .. })) {
+                    let end = Directive::EndPauses { causes: causes.clone(), by: self.id(), from: Some(id) };
+                    match client.post(client.directive_item(relative, &end, &self.id())?).await {
+                        Ok(_) | Err(ClientError::Refused(_)) => {}
+                        Err(error) => return Err(error),
+                    }
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns whether a run is paused, or will be once its worker has read its inbox.
+    ///
+    /// # Errors
+    /// Fails if the run does not exist, its journal cannot be read, or the store is unavailable.
+    pub async fn is_paused(&self, run: RunId) -> Result<bool, ClientError> {
+        Ok(!self.engine().pauses(run).await?.is_empty())
+    }
+
+    /// Returns the reason why a paused run cannot be resumed yet, if any: a review about a missing effect of its family
+    /// is open, or only an ancestor's pause holds it.
+    ///
+    /// # Errors
+    /// Fails if the store is unavailable.
+    pub async fn resume_refusal(&self, run: RunId) -> Result<Option<String>, ClientError> {
+        let causes = match self.engine().pauses(run).await {
+            Err(error @ ClientError::Store(_)) => return Err(error),
+            causes => causes.unwrap_or_default(),
+        };
+        let relatives = causes.iter().filter_map(|cause| match *cause {
+            PauseCause::MissingEffect { run: other, .. } if other != run => Some(other),
+            _ => None,
+        });
+        for owner in std::iter::once(run).chain(relatives).collect::<Vec<RunId>>() {
+            let open = ReviewFilter { run: Some(owner), reason: Some(Reason::Discrepancy), ..Default::default() };
+            let rows = self.client.store.questions(open, Page::first(limits::LONGEST_BATCH)).await?;
+            let missing = rows.iter().find(|row| row.review.last.code.as_deref() == Some(Discrepancy::OnlyHere.name()));
+            if let Some(review) = missing.map(|row| row.review.review) {
+                let location = if owner == run { String::new() } else { format!(" of run {owner}") };
+                return Ok(Some(format!(
+                    "the remote service lacks one of its effects: settle review {review}{location} first, or cancel the run"
+                )));
+            }
+        }
+        Ok(match causes.first() {
+            Some(PauseCause::Operator { run: ancestor, .. }) if self.client.resumable(run).await?.is_empty() => {
+                Some(format!("the run is paused together with its ancestor: resume run {ancestor}"))
+            }
+            _ => None,
+        })
+    }
+
+    /// Pauses the open runs that rely on the effect of this call, which the remote service does not have.
+    pub(super) async fn pause_for_missing_effect(
+        &self,
+        run: &Run,
+        call: CallNumber,
+        review: u32,
+        record: &AuditRecord,
+    ) -> Result<(), ClientError> {
+        let (cause, reason) = (PauseCause::MissingEffect { run: run.id, review }, missing_effect(run, call, review));
+        let mut refused_by = None;
+        // A run that ends concurrently refuses the pause. Another run is then the topmost.
+        while let Some(top) = self.client.topmost_relying_on(run, call).await? {
+            if self.engine().pauses(top).await?.contains(&cause) {
+                break;
+            }
+            let pause = Directive::PauseWithFamily { cause, by: self.id(), why: reason.clone(), from: None };
+            let record = AuditRecord { action: "pause_run".to_owned(), run: Some(top), ..record.clone() };
+            match self.post_directive(top, &pause, record).await? {
+                Err(refused) if refused_by.replace(top) == Some(top) => {
+                    return Err(Refused::Rejected(format!("run {top} could not be paused: {refused}")).into());
+                }
+                Err(_) => {}
+                Ok(_) => return self.pause_descendants(top, cause, &reason).await,
+            }
+        }
+        Ok(())
+    }
+
+    /// Each run is read after the pause was posted to it, so it cannot start a child that this traversal misses.
+    async fn pause_descendants(&self, top: RunId, cause: PauseCause, reason: &str) -> Result<(), ClientError> {
+        let (client, mut pending) = (self.engine(), vec![top]);
+        while let Some(parent) = pending.pop() {
+            let run = match client.inspect(parent).await {
+                Err(error @ ClientError::Store(_)) => return Err(error),
+                Err(_) => continue,
+                // The run has already propagated the end of the pause, so a child started since then would stay paused
+                // forever.
+                Ok(run) if run.pause(cause).is_some_and(|pause| pause.ended.is_some()) => continue,
+                Ok(run) => run,
+            };
+            let pause = Directive::PauseWithFamily { cause, by: self.id(), why: reason.to_owned(), from: Some(parent) };
+            // A completed child starts no attempt, unless it is recalled.
+            let is_active =
+                |call| run.step(call).is_some_and(|step| step.output().is_none() || !run.goes_forward(call));
+            for (_, child) in run.live_children().filter(|(call, _)| is_active(*call)).collect::<Vec<_>>() {
+                match client.post(client.directive_item(child, &pause, &self.id())?).await {
+                    Ok(_) => pending.push(child),
+                    Err(ClientError::Refused(_)) => {}
+                    Err(error) => return Err(error),
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Posts a directive to the inbox of a run, together with its audit record.
+    pub(super) async fn post_directive(&self, run: RunId, directive: &Directive, record: AuditRecord) -> Written {
+        let mut post = self.engine().directive_item(run, directive, &self.id())?;
+        post.note.clone_from(&record.why);
+        self.write(Change::Post(post), record).await
+    }
+}
+
+impl OperatorClient {
+    /// Returns the pauses that resuming this run would end: all except those that an ancestor still has.
+    async fn resumable(&self, run: RunId) -> Result<Vec<PauseCause>, ClientError> {
+        let mut causes = Vec::new();
+        for cause in self.client.pauses(run).await? {
+            let is_of_an_ancestor = match cause {
+                PauseCause::Operator { run: ancestor, .. } if ancestor != run => {
+                    self.store.run(ancestor).await?.is_some() && self.client.pauses(ancestor).await?.contains(&cause)
+                }
+                _ => false,
+            };
+            causes.extend((!is_of_an_ancestor).then_some(cause));
+        }
+        Ok(causes)
+    }
+
+    /// Returns the outermost open run that relies on the effect of this call: the run itself, an ancestor, or the
+    /// current turn of an endless saga.
+    async fn topmost_relying_on(&self, run: &Run, mut call: CallNumber) -> Result<Option<RunId>, ClientError> {
+        let is_relied_on =
+            |step: &StepState| step.undone.is_none() && !matches!(step.status, StepStatus::Failed { .. });
+        let (mut next, mut top) = (Some(run.id), None);
+        while let Some(id) = next
+            && let Some(run) = self.inspect_if_stored(id).await?
+        {
+            let is_wanted = !run.has_lost(call) && run.step(call).is_some_and(is_relied_on);
+            match &run.phase {
+                _ if !is_wanted => break,
+                RunPhase::Forward => top = Some(id),
+                RunPhase::Ended(_) if run.next_turn.is_some() => return Ok(self.current_turn(id).await?.or(top)),
+                RunPhase::Ended(End::Completed { .. } | End::Abandoned { .. }) => {}
+                _ => break,
+            }
+            next = run.parent.map(|parent| parent.run);
+            call = run.parent.map_or(call, |parent| parent.call);
+        }
+        Ok(top)
+    }
+}

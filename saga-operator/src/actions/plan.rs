@@ -1,0 +1,87 @@
+//! The plan of an action, and its outcome.
+
+use super::action::OperatorAction;
+use crate::{Answer, Refusal};
+use saga_model::run::{RunId, Timestamp};
+use serde::Serialize;
+use uuid::Uuid;
+
+/// The result of checking an action against the current state. See [`Operator::plan`](crate::Operator::plan).
+///
+/// A plan grants nothing: [`Operator::apply`](crate::Operator::apply) repeats every check.
+#[derive(Debug, Clone, PartialEq)]
+#[non_exhaustive]
+#[must_use = "a plan changes nothing until it is applied"]
+pub struct ActionPlan {
+    /// The planned action.
+    pub action: OperatorAction,
+    /// The refusal that the action would get with any reason. See also [`ActionPlan::check`].
+    pub refusal: Option<Refusal>,
+    /// The state that the plan depends on. It may be incomplete if the action is refused.
+    pub details: PlanDetails,
+}
+
+/// The state that determines what an action does. Applying a plan is refused if any of it has changed.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+pub struct PlanDetails {
+    /// Whether the action only stores a proposal for a second person.
+    pub proposes: bool,
+    /// The time of the proposal that the action approves, withdraws or overrides.
+    #[serde(serialize_with = "saga_model::run::maybe_as_text")]
+    pub proposal: Option<Timestamp>,
+    /// For a decision about a blocking review: the length of the run's journal.
+    pub journal_length: Option<u64>,
+    /// For a rewind: the number of calls that the run has made.
+    pub calls: Option<u32>,
+    /// For a start: the version of the saga.
+    pub version: Option<u32>,
+    /// For a schedule: the number of times that the action adds to its backlog.
+    pub schedule_times: usize,
+}
+
+impl ActionPlan {
+    /// Predicts whether applying the plan with this reason would be accepted.
+    ///
+    /// # Errors
+    /// Returns the refusal: a missing right first, then a missing reason, then any other.
+    pub fn check(&self, reason: &str) -> Result<(), Refusal> {
+        match &self.refusal {
+            Some(forbidden @ Refusal::Forbidden { right, .. }) if *right == self.action.right() => {
+                Err(forbidden.clone())
+            }
+            other => check_reason(&self.action, reason).and(other.clone().map_or(Ok(()), Err)),
+        }
+    }
+}
+
+pub(super) fn check_reason(action: &OperatorAction, reason: &str) -> Result<(), Refusal> {
+    if action.requires_reason() && reason.trim().is_empty() { Err(Refusal::ReasonRequired) } else { Ok(()) }
+}
+
+/// The result of an accepted action. `at` is its time on the store's clock.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+#[allow(missing_docs, reason = "the documentation of each variant covers its fields")]
+pub enum ActionOutcome {
+    /// The action is done, or is in the run's inbox for a worker to carry out.
+    Done { at: Timestamp },
+    /// The action is stored as a proposal until a second person approves it.
+    Proposed { at: Timestamp },
+    /// This run was started.
+    Started { run: RunId, at: Timestamp },
+    /// This batch was stored.
+    BatchCreated { batch: Uuid, at: Timestamp },
+    /// These runs were removed.
+    Removed { runs: Vec<RunId>, at: Timestamp },
+}
+
+impl From<ActionOutcome> for Answer {
+    fn from(outcome: ActionOutcome) -> Answer {
+        use ActionOutcome::{BatchCreated, Done, Proposed, Removed, Started};
+        match outcome {
+            Proposed { at } => Answer::Proposed { at },
+            Done { at } | Started { at, .. } | BatchCreated { at, .. } | Removed { at, .. } => Answer::Done { at },
+        }
+    }
+}

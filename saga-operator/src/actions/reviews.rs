@@ -1,0 +1,260 @@
+//! Deciding and assigning reviews, and the proposals of decisions that need two people.
+
+use super::action::{decision_detail, decision_name};
+use super::attempt::{Attempt, Step, Stop, completed_at, refuse};
+use super::plan::ActionOutcome;
+use crate::rules::family::Member;
+use crate::{Operator, Refusal, Right};
+use saga_engine::{ClientError, codec, quarantine};
+use saga_model::decide::Command;
+use saga_model::journal::{Action, Decision, QUARANTINE_REVIEW, Run, side};
+use saga_model::payload::Payload;
+use saga_model::run::{RunId, Timestamp};
+use saga_store::audit::AuditRecord;
+use saga_store::{Change, InboxKind, ListedReview, Proposal, Refused, ReviewChange, limits, rules};
+
+/// The number of times that a decision about a quarantined run is computed while its inbox keeps changing.
+const MAX_TRIES: u32 = 5;
+
+impl Operator {
+    pub(super) async fn decide_review(
+        &self,
+        attempt: &mut Attempt<'_>,
+        run: RunId,
+        review: u32,
+        decision: Decision,
+    ) -> Step {
+        let Some(row) = self.client.review(run, review).await? else {
+            return refuse(Refused::ReviewNotOpen { run, review });
+        };
+        check_undecided(&row)?;
+        let action = decision.action();
+        if !row.review.actions.contains(&action) {
+            return refuse(Refused::NotOffered { run, review, action });
+        }
+        if action == Action::Retry {
+            self.client.check_retry(run, row.review.call, row.review.reason).await??;
+        }
+        if action == Action::MarkApplied && self.client.lacks_codec(run).await? {
+            return refuse(Refusal::CodecRequired);
+        }
+        self.client.check_output(&row, &decision).await??;
+        if action == Action::Abandon {
+            attempt.record.detail.push_str(&self.describe_effects_left(run).await?);
+        }
+        attempt.details.journal_length = Some(row.length).filter(|_| !side::is_side(review));
+        attempt.details.proposal = row.proposal.as_ref().map(|proposal| proposal.at);
+        attempt.details.proposes = self.client.needs_two(&row, action).await?;
+        if attempt.details.proposes {
+            return self.propose_decision(attempt, &row, decision).await;
+        }
+        if let Some(proposal) = &row.proposal {
+            // `AuditRecord::gave_up_proposal_of` looks for "what … proposed".
+            attempt
+                .record
+                .detail
+                .push_str(&format!("; what {} proposed ({}) is given up", proposal.by, proposal.action));
+        }
+        let outcome = self.submit_decision(attempt, &row, &decision, &self.id(), attempt.reason()).await?;
+        if let (Decision::Escalate { owner }, Some(_)) = (decision, &row.assignee) {
+            // The assignee belongs to the previous owner's team. A refusal means that the review has ended, which is
+            // fine.
+            let (action, detail) = ("assign".to_owned(), format!("to nobody: it went to {owner}"));
+            let record = AuditRecord { action, detail, seen: None, batch: None, ..attempt.record.clone() };
+            drop(self.write(Change::Assign { run, review, to: None }, record).await?);
+        }
+        Ok(outcome)
+    }
+
+    async fn propose_decision(&self, attempt: &Attempt<'_>, row: &ListedReview, decision: Decision) -> Step {
+        let (run, review, action) = (row.review.run, row.review.review, decision.action());
+        if let Some(own) = row.proposal.as_ref().filter(|proposal| self.is_self(&proposal.by)) {
+            let message =
+                format!("you have proposed {} already: withdraw that first, to propose something else", own.action);
+            return refuse(Refusal::InvalidState(message));
+        }
+        rules::propose(run, review, row.proposal.as_ref()).or_else(refuse)?;
+        let record = AuditRecord { action: "propose".to_owned(), ..attempt.proceed()? };
+        let mut command = Command::Decide { review, decision, by: self.id(), note: record.why.clone() };
+        let body = codec::post(&mut command, self.seal()).map_err(ClientError::from)?;
+        // The store sets the time.
+        let proposal = Proposal { by: self.id(), at: Timestamp(0), action, note: record.why.clone(), body };
+        Ok(ActionOutcome::Proposed { at: self.commit(Change::Propose { run, review, proposal }, record).await? })
+    }
+
+    pub(super) async fn answer_review(&self, attempt: &mut Attempt<'_>, run: RunId, review: u32, value: &str) -> Step {
+        if side::asked_by(review).is_none() {
+            return refuse(Refusal::InvalidInput(format!("review {review} asks for a decision, and not for a signal")));
+        }
+        let output = Payload::from_bytes(value.trim().as_bytes());
+        self.decide_review(attempt, run, review, Decision::MarkApplied { output }).await
+    }
+
+    pub(super) async fn approve_proposal(
+        &self,
+        attempt: &mut Attempt<'_>,
+        run: RunId,
+        review: u32,
+        proposed_at: Timestamp,
+    ) -> Step {
+        let row = self.client.review(run, review).await?;
+        row.iter().try_for_each(check_undecided)?;
+        let Some(row @ ListedReview { proposal: Some(Proposal { by, at, body, note, .. }), .. }) = &row else {
+            return refuse(Refused::NothingProposed { run, review });
+        };
+        if *at != proposed_at {
+            return refuse(Refusal::Stale(format!(
+                "{by} has proposed something else since you looked: check it first"
+            )));
+        }
+        if self.is_self(by) {
+            return refuse(Refusal::OwnProposal);
+        }
+        let Ok(Command::Decide { decision, .. }) = serde_json::from_slice(body) else {
+            return refuse(Refusal::InvalidState(
+                "the proposal cannot be read: withdraw it and propose it again".to_owned(),
+            ));
+        };
+        if matches!(decision, Decision::MarkApplied { .. }) && !self.principal.payloads {
+            return refuse(Refusal::PayloadAccessRequired);
+        }
+        // An earlier version of this library may have stored the proposal without this check.
+        if let Err(invalid) = self.client.check_output(row, &decision).await? {
+            return refuse(Refusal::InvalidInput(format!(
+                "{invalid}: withdraw what {by} proposed, and propose it again"
+            )));
+        }
+        attempt.record.detail = format!("{}, proposed by {by} at {at}: {note}", decision_detail(review, &decision));
+        attempt.details.journal_length = Some(row.length).filter(|_| !side::is_side(review));
+        attempt.details.proposal = Some(*at);
+        self.submit_decision(attempt, row, &decision, &format!("{by} and {}", self.id()), note).await
+    }
+
+    pub(super) async fn withdraw_proposal(&self, attempt: &mut Attempt<'_>, run: RunId, review: u32) -> Step {
+        let proposal = self.client.review(run, review).await?.and_then(|row| row.proposal);
+        let Some(Proposal { by, at, action, .. }) = proposal else {
+            return refuse(Refused::NothingProposed { run, review });
+        };
+        // `AuditRecord::in_words` looks for "what … proposed".
+        attempt.record.detail = format!("what {by} proposed: {}", decision_name(review, action).replace('_', " "));
+        attempt.details.proposal = Some(at);
+        self.authorize_withdrawal(&by)?;
+        self.finish(attempt, Change::Withdraw { run, review }).await
+    }
+
+    pub(super) fn authorize_withdrawal(&self, proposer: &str) -> Result<(), Refusal> {
+        self.require(if self.is_self(proposer) { Right::Arrange } else { Right::Approve })
+    }
+
+    pub(super) async fn assign_review(
+        &self,
+        attempt: &Attempt<'_>,
+        run: RunId,
+        review: u32,
+        to: Option<String>,
+    ) -> Step {
+        to.iter().try_for_each(|to| limits::name("the assignee", to)).or_else(refuse)?;
+        if self.client.review(run, review).await?.is_none_or(|row| row.review.settled.is_some()) {
+            return refuse(Refused::ReviewNotOpen { run, review });
+        }
+        self.finish(attempt, Change::Assign { run, review, to }).await
+    }
+
+    /// Posts a decision to the run's inbox. The store itself settles a discrepancy, or ends a quarantine.
+    async fn submit_decision(
+        &self,
+        attempt: &Attempt<'_>,
+        row: &ListedReview,
+        decision: &Decision,
+        by: &str,
+        note: &str,
+    ) -> Step {
+        let (run, review) = (row.review.run, row.review.review);
+        if side::is_discrepancy(review) {
+            let change = match decision {
+                Decision::Escalate { owner } => {
+                    limits::name("the new owner", owner).or_else(refuse)?;
+                    ReviewChange::Escalate { review, owner: owner.clone() }
+                }
+                _ => ReviewChange::Settle { review, decision: side::CORRECTED.to_owned(), by: by.to_owned() },
+            };
+            let written = completed_at(self.client.store.change_review(run, change, attempt.proceed()?).await?);
+            return self.explain(written, run, review).await;
+        }
+        // Progress in other branches does not affect a non-blocking review, so it ignores `seen`.
+        let is_blocking = !side::is_side(review);
+        if is_blocking && attempt.record.seen.is_some_and(|seen| seen != row.length) {
+            return refuse(self.moved_on(run).await?);
+        }
+        let mut record = attempt.proceed()?;
+        record.seen = record.seen.filter(|_| is_blocking);
+        let mut tries = 1;
+        loop {
+            let kind = if review == QUARANTINE_REVIEW {
+                match quarantine::prepare(self.engine(), run, decision, by, note).await {
+                    Ok((_, decision)) => InboxKind::Aside(decision),
+                    Err(ClientError::Refused(refused)) => return refuse(refused),
+                    Err(error) => return Err(error.into()),
+                }
+            } else {
+                InboxKind::Decision { review }
+            };
+            let command =
+                Command::Decide { review, decision: decision.clone(), by: by.to_owned(), note: note.to_owned() };
+            match self.write(Change::Post(self.inbox_post(attempt, run, kind, command, note)?), record.clone()).await? {
+                // An inbox item arrived for a quarantined run while its end was being computed.
+                Err(Refused::InboxMoved { .. }) if tries < MAX_TRIES => tries += 1,
+                written => return self.explain(written, run, review).await,
+            }
+        }
+    }
+
+    /// Converts the store's reply to a decision. After a lost race, the refusal names the winner.
+    async fn explain(&self, written: Result<Timestamp, Refused>, run: RunId, review: u32) -> Step {
+        let refused = match written {
+            Ok(at) => return Ok(ActionOutcome::Done { at }),
+            Err(refused) => refused,
+        };
+        self.client.review(run, review).await?.iter().try_for_each(check_undecided).map_err(Stop::Final)?;
+        Err(Stop::Final(match refused {
+            Refused::WrongLength { .. } => self.moved_on(run).await?,
+            other => Refusal::Store(other),
+        }))
+    }
+
+    async fn moved_on(&self, run: RunId) -> Result<Refusal, ClientError> {
+        let row = self.client.store.run(run).await?;
+        let state =
+            row.map_or_else(|| "gone".to_owned(), |row| format!("{}: {}", row.state, row.why.unwrap_or_default()));
+        Ok(Refusal::Stale(format!("the run has moved on since you looked; it is now {state}")))
+    }
+
+    /// Lists the effects that abandoning a run would leave, for the audit record.
+    async fn describe_effects_left(&self, run: RunId) -> Result<String, ClientError> {
+        let folded = match self.engine().inspect(run).await {
+            Ok(folded) => folded,
+            Err(error @ ClientError::Store(_)) => return Err(error),
+            Err(_) => return Ok("; which effects are left cannot be read".to_owned()),
+        };
+        let left = saga_model::decide::left(&folded);
+        let descendants = self.client.descendants(&folded, |call| left.contains(&call)).await?;
+        let name = |run: &Run, call| Some(format!("{call} {}", run.step(call)?.step));
+        let below = descendants.members.iter().flat_map(|(_, Member { run, .. })| {
+            let left = saga_model::decide::left(run).into_iter();
+            left.filter_map(move |call| Some(format!("{} of run {}", name(run, call)?, run.id)))
+        });
+        // These limits keep the audit record within its maximum size.
+        let names: Vec<String> =
+            left.iter().filter_map(|call| name(&folded, *call)).take(100).chain(below.take(40)).collect();
+        Ok(format!("; effects left: {}", if names.is_empty() { "none".to_owned() } else { names.join(", ") }))
+    }
+}
+
+fn check_undecided(row: &ListedReview) -> Result<(), Refusal> {
+    let requested = || row.review.requested.clone().map(|(by, at)| ("a decision".to_owned(), by, at));
+    row.review
+        .settled
+        .clone()
+        .or_else(requested)
+        .map_or(Ok(()), |(what, by, at)| Err(Refusal::AlreadyDone { by, at, what }))
+}

@@ -1,0 +1,92 @@
+//! Cancelling a run, sending it a signal, and adding a note.
+
+use super::attempt::{Attempt, Step, refuse};
+use crate::refusal::Checked;
+use crate::rules::validation::check_value;
+use crate::{Operator, Refusal};
+use saga_model::decide::{Command, State};
+use saga_model::payload::Payload;
+use saga_model::run::RunId;
+use saga_store::audit::AuditFilter;
+use saga_store::{Change, InboxKind, Refused, RunRow, limits};
+
+impl Operator {
+    /// Returns the run, and refuses if it is missing or has ended. For an ended turn, the refusal names the current
+    /// turn.
+    pub(super) async fn require_open(&self, run: RunId) -> Step<RunRow> {
+        let Some(row) = self.client.store.run(run).await? else { return refuse(Refused::NoSuchRun(run)) };
+        if !row.state.is_terminal() {
+            return Ok(row);
+        }
+        let ended = Refused::AlreadyEnded { run, state: row.state };
+        match self.client.current_turn(run).await? {
+            Some(current) => refuse(Refusal::InvalidState(format!("{ended}, and its saga goes on as run {current}"))),
+            None => refuse(ended),
+        }
+    }
+
+    pub(super) async fn cancel_run(&self, attempt: &Attempt<'_>, run: RunId) -> Step {
+        let (row, reason) = (self.require_open(run).await?, attempt.reason());
+        if let Some(post) = self.engine().cancel_of_a_paused_unwind(&row, &self.id(), reason).await? {
+            return self.finish(attempt, Change::Post(post)).await;
+        }
+        if row.cancel_requested {
+            let cancels = AuditFilter { run: Some(run), action: Some("cancel".to_owned()), ..AuditFilter::default() };
+            let cancels = self.client.store.audit(cancels, 0, limits::LONGEST_BATCH).await?;
+            let first = cancels.into_iter().map(|entry| entry.recorded).find(|recorded| recorded.refused.is_none());
+            let (by, at) = first.map_or(("somebody".to_owned(), row.updated), |first| (first.deed.actor.id, first.at));
+            return refuse(Refusal::AlreadyDone { by, at, what: "cancel".to_owned() });
+        }
+        // The summary of a run in review does not show whether it was unwinding. Its journal does.
+        if row.state == State::Unwinding
+            || row.state == State::Review && self.engine().inspect(run).await.is_ok_and(|folded| folded.cause.is_some())
+        {
+            return refuse(Refused::AlreadyUnwinding(run));
+        }
+        if row.past_pivot {
+            return refuse(Refused::PastPivot(run));
+        }
+        let command = Command::Cancel { by: self.id(), reason: reason.to_owned() };
+        self.finish(attempt, Change::Post(self.inbox_post(attempt, run, InboxKind::Cancel, command, reason)?)).await
+    }
+
+    pub(super) async fn check_signal(&self, run: RunId, signal: &str, value: &str) -> Checked<()> {
+        let Some(row) = self.client.store.run(run).await? else { return Ok(Err(Refused::NoSuchRun(run).into())) };
+        let values = self.client.values(&row.definition).await?.unwrap_or_default();
+        let signals = values.signals.unwrap_or_default();
+        let Some(shape) = signals.get(signal) else {
+            let known = match Vec::from_iter(signals.keys().map(String::as_str)).join(", ") {
+                names if names.is_empty() => "no worker has registered any".to_owned(),
+                names => format!("there are {names}"),
+            };
+            return Ok(Err(Refusal::NotFound(format!(
+                "`{}` waits for no signal of that name: {known}",
+                row.definition.saga
+            ))));
+        };
+        Ok(if row.state.is_terminal() {
+            Err(Refused::AlreadyEnded { run, state: row.state }.into())
+        } else if values.signal_notes.get(signal).is_some_and(|notes| notes.two_people) {
+            Err(Refusal::InvalidState(format!("`{signal}` needs two people: answer the review that asks for it")))
+        } else if self.client.lacks_codec(run).await? {
+            Err(Refusal::CodecRequired)
+        } else {
+            check_value(shape, value.as_bytes(), "the signal")
+        })
+    }
+
+    pub(super) async fn send_signal(&self, attempt: &Attempt<'_>, run: RunId, signal: &str, value: &str) -> Step {
+        self.check_signal(run, signal, value).await??;
+        let command =
+            Command::Signal { name: signal.to_owned(), payload: Payload::from_bytes(value.trim().as_bytes()) };
+        let kind = InboxKind::Signal { name: signal.to_owned() };
+        self.finish(attempt, Change::Post(self.inbox_post(attempt, run, kind, command, attempt.reason())?)).await
+    }
+
+    pub(super) async fn add_note(&self, attempt: &Attempt<'_>, run: RunId) -> Step {
+        if self.client.store.run(run).await?.is_none() {
+            return refuse(Refused::NoSuchRun(run));
+        }
+        self.finish(attempt, Change::Record).await
+    }
+}

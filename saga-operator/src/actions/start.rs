@@ -1,0 +1,274 @@
+//! Starting a run from an input that an operator enters, and restarting a run with another input.
+
+use super::action::NewStart;
+use super::attempt::{Attempt, Step, Stop, refuse};
+use super::plan::ActionOutcome;
+use crate::legacy::audit_details::RestartLink;
+use crate::refusal::Checked;
+use crate::{Form, Operator, Refusal};
+use saga_engine::seal::Seal;
+use saga_engine::{ClientError, children, codec};
+use saga_model::decide::RunSummary;
+use saga_model::exchange::cut;
+use saga_model::journal::{Entry, Run};
+use saga_model::payload::Payload;
+use saga_model::run::{RunId, Timestamp};
+use saga_store::audit::{AuditFilter, AuditRecord};
+use saga_store::{Change, DefinitionRow, Due, LeaseAction, NewRun, Refused, limits};
+use serde::Serialize;
+use sha2::{Digest, Sha256};
+use std::time::Duration;
+
+/// A run that an operator started from another run, with another input.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+pub struct Restart {
+    /// The new run.
+    pub run: RunId,
+    /// The ID of the person who started it.
+    pub by: String,
+    /// The time of the restart.
+    #[serde(serialize_with = "saga_model::run::as_text")]
+    pub at: Timestamp,
+}
+
+struct RunSpec<'a> {
+    run: RunId,
+    definition: DefinitionRow,
+    owner: String,
+    deadline: Option<Duration>,
+    tenant: String,
+    key: Option<&'a str>,
+    input: &'a str,
+}
+
+impl RunSpec<'_> {
+    fn into_new_run(self, seal: &Seal) -> Result<NewRun, ClientError> {
+        let RunSpec { run, definition, owner, deadline, tenant, key, input } = self;
+        let mut inputs = Payload::from_bytes(input.trim().as_bytes());
+        seal.seal("the input", &mut inputs)?;
+        let DefinitionRow { saga, version, fingerprint } = definition.clone();
+        let mut first = Entry::Started {
+            saga,
+            version,
+            fingerprint,
+            tenant: tenant.clone(),
+            inputs: inputs.clone(),
+            deadline,
+            parent: None,
+        };
+        let state = Run::begin(run, &first, Timestamp(0)).map_err(|broken| ClientError::Journal(broken.to_string()))?;
+        Ok(NewRun {
+            run,
+            tenant,
+            key: key.map_or_else(|| run.to_string(), str::to_owned),
+            definition,
+            owner,
+            input_digest: children::digest(seal, &inputs),
+            input_size: Seal::size(&inputs),
+            entries: vec![codec::encode(&mut first, Some(&state), seal).map_err(ClientError::Journal)?],
+            head: RunSummary::of(&state),
+            claim: None,
+            then: LeaseAction::Release(Due::Now),
+        })
+    }
+}
+
+impl Operator {
+    /// Returns the form for the input of a saga, or a message if the saga is not registered. See [`NewStart::version`].
+    ///
+    /// # Errors
+    /// Fails if the store is unavailable.
+    pub async fn start_form(&self, saga: &str, version: Option<u32>) -> Result<Result<Form, String>, ClientError> {
+        let definition = match self.choose_definition(saga, version).await? {
+            Ok(definition) => definition,
+            Err(refusal) => return Ok(Err(refusal.to_string())),
+        };
+        let values = self.client.values(&definition).await?.unwrap_or_default();
+        let parameters: Vec<(String, String)> =
+            values.parameters.into_iter().map(|name| (name, String::new())).collect();
+        Ok(Ok(Form::new(saga, &values.input, &parameters)))
+    }
+
+    /// Lists the runs that operators have started from this one, oldest first.
+    ///
+    /// # Errors
+    /// Fails if the store is unavailable.
+    pub async fn restarts(&self, run: RunId) -> Result<Vec<Restart>, ClientError> {
+        let links = self.restart_links(run).await?.into_iter();
+        Ok(links
+            .filter_map(
+                |(link, by, at)| if let RestartLink::To(run) = link { Some(Restart { run, by, at }) } else { None },
+            )
+            .collect())
+    }
+
+    /// Returns the first restart of a run with this input, which indicates a repeated request.
+    ///
+    /// # Errors
+    /// Fails if the store is unavailable.
+    pub async fn restarted_with(&self, run: RunId, inputs: &str) -> Result<Option<Restart>, ClientError> {
+        let wanted = Payload::from_bytes(inputs.as_bytes());
+        for restart in self.restarts(run).await? {
+            if matches!(self.first_entry(restart.run).await?, Some(Entry::Started { inputs, .. }) if inputs.same_value(&wanted))
+            {
+                return Ok(Some(restart));
+            }
+        }
+        Ok(None)
+    }
+
+    async fn choose_definition(&self, saga: &str, version: Option<u32>) -> Checked<DefinitionRow> {
+        let known: Vec<DefinitionRow> =
+            self.client.store.machines().await?.into_iter().map(|row| row.definition).collect();
+        let workers = self.client.store.workers().await?;
+        let is_running = |row: &DefinitionRow| workers.iter().any(|worker| worker.definitions.contains(row));
+        let matching =
+            known.iter().filter(|row| row.saga == saga && version.is_none_or(|version| version == row.version));
+        Ok(matching.max_by_key(|row| (is_running(row), row.version)).cloned().ok_or_else(|| {
+            let mut names: Vec<String> = known.iter().map(|row| format!("{} v{}", row.saga, row.version)).collect();
+            names.dedup();
+            let names = if names.is_empty() { "none".to_owned() } else { names.join(", ") };
+            Refusal::NotFound(cut(&format!("no worker has registered that saga; there are: {names}")))
+        }))
+    }
+
+    /// Validates a start, except for its key, and returns the definition that it would use.
+    pub(super) async fn check_start(&self, start: &NewStart) -> Checked<DefinitionRow> {
+        let definition = match self.choose_definition(&start.saga, start.version).await? {
+            Ok(definition) => definition,
+            refused => return Ok(refused),
+        };
+        let checked = match self.client.values(&definition).await?.filter(|values| values.started.is_object()) {
+            None => Err(Refusal::InvalidState(
+                "a worker with an older version of the library has registered the saga: update that worker".to_owned(),
+            )),
+            Some(values) if values.is_coded && !self.seal().has_codec() => Err(Refusal::CodecRequired),
+            Some(_) => self.client.check_input(&definition, &start.input).await?,
+        };
+        let names =
+            [("a tenant", Some(&start.tenant).filter(|tenant| !tenant.is_empty())), ("a key", start.key.as_ref())];
+        let invalid = names.into_iter().find_map(|(what, name)| limits::name(what, name?).err());
+        Ok(checked.and(invalid.map_or(Ok(definition), |refused| Err(refused.into()))))
+    }
+
+    pub(super) async fn start_run(&self, attempt: &mut Attempt<'_>, start: &NewStart) -> Step {
+        let (definition, key) = (self.check_start(start).await??, start.key.as_deref());
+        attempt.details.version = Some(definition.version);
+        attempt.record.detail = format!("v{}", definition.version);
+        self.check_key(&start.tenant, key).await??;
+        let run = RunId::fresh();
+        let record = AuditRecord { run: Some(run), ..attempt.proceed()? };
+        let started = self.client.values(&definition).await?.unwrap_or_default().started;
+        let deadline = started["deadline"].as_u64().map(Duration::from_micros);
+        let owner = self.client.definition(&definition).await?.map(|known| known.owner.clone()).unwrap_or_default();
+        let spec = RunSpec { run, definition, owner, deadline, tenant: start.tenant.clone(), key, input: &start.input };
+        self.create_run(spec, record).await
+    }
+
+    pub(super) async fn restart_run(
+        &self,
+        attempt: &Attempt<'_>,
+        old: RunId,
+        input: &str,
+        key: Option<&str>,
+        seen: Option<usize>,
+    ) -> Step {
+        let Some(row) = self.client.store.run(old).await? else { return refuse(Refused::NoSuchRun(old)) };
+        // Read the key first, so that a concurrent restart with the same key is reported as a restart.
+        let key_check = self.check_key(&row.tenant, key).await?;
+        let run = match seen {
+            Some(seen) => restart_id(old, self.count_restarts(old, seen).await??),
+            None => RunId::fresh(),
+        };
+        self.client.check_input(&row.definition, input).await??;
+        let Some(Entry::Started { deadline, parent, .. }) = self.first_entry(old).await? else {
+            return refuse(Refusal::InvalidState("the first entry of its journal cannot be read".to_owned()));
+        };
+        if let Some(parent) = parent.map(|parent| parent.run)
+            && self.client.store.run(parent).await?.is_some_and(|row| !row.state.is_terminal())
+        {
+            let message = format!(
+                "it is a child of run {parent}, which is open and would ignore the new run: rewind or cancel that run"
+            );
+            return refuse(Refusal::InvalidState(message));
+        }
+        if self.client.lacks_codec(old).await? {
+            return refuse(Refusal::CodecRequired);
+        }
+        key_check?;
+        let record = AuditRecord { detail: RestartLink::To(run).encode(), ..attempt.proceed()? };
+        let spec =
+            RunSpec { run, definition: row.definition, owner: row.owner, deadline, tenant: row.tenant, key, input };
+        let created = self.create_run(spec, record.clone()).await;
+        if created.is_ok() {
+            let backlink = AuditRecord { run: Some(run), detail: RestartLink::From(old).encode(), ..record };
+            drop(self.write(Change::Record, backlink).await?);
+        } else if let (Err(Stop::Final(_)), Some(seen)) = (&created, seen) {
+            // A concurrent restart may have taken the ID.
+            self.count_restarts(old, seen).await?.map_err(Stop::Final)?;
+        }
+        created
+    }
+
+    /// Returns the number of a run's restarts, and refuses if it exceeds `seen`.
+    async fn count_restarts(&self, run: RunId, seen: usize) -> Checked<usize> {
+        let restarts = self.restarts(run).await?;
+        Ok(match restarts.last().filter(|_| restarts.len() > seen).cloned() {
+            Some(Restart { run, by, at }) => {
+                Err(Refusal::AlreadyDone { by, at, what: format!("start again as run {run}") })
+            }
+            None => Ok(restarts.len()),
+        })
+    }
+
+    async fn create_run(&self, spec: RunSpec<'_>, record: AuditRecord) -> Step {
+        let run = spec.run;
+        match self.write(Change::Begin(Box::new(spec.into_new_run(self.seal())?)), record).await? {
+            Ok(at) => Ok(ActionOutcome::Started { run, at }),
+            Err(Refused::KeyTaken { key, run, .. }) => Err(Stop::Final(self.key_taken(&key, run).await?)),
+            Err(refused) => Err(Stop::by_store(refused)),
+        }
+    }
+
+    async fn check_key(&self, tenant: &str, key: Option<&str>) -> Checked<()> {
+        if let Some(key) = key.filter(|key| limits::name("a key", key).is_ok())
+            && let Some(row) = self.client.store.find(tenant, key).await?
+        {
+            return self.key_taken(key, row.run).await.map(Err);
+        }
+        Ok(Ok(()))
+    }
+
+    async fn key_taken(&self, key: &str, run: RunId) -> Result<Refusal, ClientError> {
+        let origin = self.restart_links(run).await?.into_iter().find(|(link, ..)| matches!(link, RestartLink::From(_)));
+        let by = origin.map_or_else(String::new, |(_, by, _)| format!(" by {by}"));
+        let at = self.client.store.run(run).await?.map_or_else(String::new, |row| format!(" at {}", row.created));
+        Ok(Refusal::InvalidState(format!(
+            "the key `{key}` belongs to run {run}, which was started{by}{at}: if this repeats its start, nothing is \
+             left to do; for a second run, choose another key"
+        )))
+    }
+
+    async fn first_entry(&self, run: RunId) -> Result<Option<Entry>, ClientError> {
+        Ok(self.client.store.journal(run, 0, 1).await?.first().and_then(|first| codec::decode(first, self.seal()).ok()))
+    }
+
+    /// Returns the restarts from and to a run, each with its actor and time.
+    async fn restart_links(&self, run: RunId) -> Result<Vec<(RestartLink, String, Timestamp)>, ClientError> {
+        let filter = AuditFilter { run: Some(run), action: Some("start_again".to_owned()), ..AuditFilter::default() };
+        let entries = self.client.store.audit(filter, 0, limits::LONGEST_BATCH).await?;
+        let accepted = entries.into_iter().map(|entry| entry.recorded).filter(|recorded| recorded.refused.is_none());
+        Ok(accepted
+            .filter_map(|entry| Some((RestartLink::decode(&entry.deed)?, entry.deed.actor.id, entry.at)))
+            .collect())
+    }
+}
+
+/// Derives the ID of a run's next restart. Concurrent requests derive the same ID, and the store accepts it once.
+fn restart_id(run: RunId, earlier: usize) -> RunId {
+    let digest = Sha256::new().chain_update(run.0.as_bytes()).chain_update((earlier as u64).to_be_bytes()).finalize();
+    let mut bytes = [0; 16];
+    bytes.copy_from_slice(&digest[..16]);
+    RunId(uuid::Builder::from_custom_bytes(bytes).into_uuid())
+}

@@ -1,0 +1,98 @@
+//! Operations that are not about one run: sagas, schedules, outbox messages, retention, and reading the audit log.
+
+use super::attempt::{Attempt, Step, Stop, completed_at, refuse};
+use super::plan::ActionOutcome;
+use crate::{Answer, Operator, Refusal, Right};
+use saga_engine::ClientError;
+use saga_model::run::{RunId, Timestamp};
+use saga_store::audit::{AuditEntry, AuditFilter};
+use saga_store::{Change, Changed, MessageAction, Refused, limits};
+use std::time::Duration;
+use uuid::Uuid;
+
+impl Operator {
+    /// Lists up to `limit` audit records that follow the record number `after`. Anyone may read the records of one run.
+    /// Any other filter needs [`Right::Audit`], and a refusal is itself audited.
+    ///
+    /// # Errors
+    /// Fails if the store is unavailable.
+    pub async fn audit(
+        &self,
+        filter: AuditFilter,
+        after: u64,
+        limit: u32,
+    ) -> Result<Result<Vec<AuditEntry>, Answer>, ClientError> {
+        if let (None, Err(refusal)) = (filter.run, self.require(Right::Audit)) {
+            return Ok(Err(self.record_refusal(self.audit_record("audit", None, ""), refusal).await?.into()));
+        }
+        Ok(Ok(self.client.store.audit(filter, after, limit).await?))
+    }
+
+    pub(super) async fn pause_saga(&self, attempt: &Attempt<'_>, saga: &str, version: u32) -> Step {
+        let paused = self.client.store.paused().await?;
+        if let Some(pause) = paused.into_iter().find(|pause| pause.saga == saga && pause.version == version) {
+            return refuse(Refusal::AlreadyDone { by: pause.by, at: pause.at, what: "pause".to_owned() });
+        }
+        let known = self.client.store.machines().await?;
+        if !known.iter().any(|known| known.definition.saga == saga && known.definition.version == version) {
+            return refuse(Refusal::NotFound(format!("no worker ever had {saga} v{version}")));
+        }
+        self.finish(attempt, Change::Pause { saga: saga.to_owned(), version }).await
+    }
+
+    pub(super) async fn resume_saga(&self, attempt: &Attempt<'_>, saga: &str, version: u32) -> Step {
+        if !self.client.store.paused().await?.iter().any(|pause| pause.saga == saga && pause.version == version) {
+            return refuse(Refusal::InvalidState(format!("{saga} v{version} is not paused")));
+        }
+        self.finish(attempt, Change::Resume { saga: saga.to_owned(), version }).await
+    }
+
+    #[cfg(feature = "schedules")]
+    pub(super) async fn update_schedule(
+        &self,
+        attempt: &mut Attempt<'_>,
+        name: &str,
+        change: saga_model::schedule::ScheduleAction,
+    ) -> Step {
+        let stop = |error: ClientError| match error {
+            ClientError::Schedule { .. } => Refusal::InvalidState(saga_model::exchange::cut(&error.to_string())).into(),
+            error => Stop::Failed(error),
+        };
+        limits::deed(&attempt.record).or_else(refuse)?;
+        let row = saga_engine::schedules::stored::existing(&*self.client.store, name).await.map_err(stop)?;
+        let (by, reason, now) = (self.id(), attempt.reason().to_owned(), self.client.now().await?);
+        let after = self.engine().schedule_after(&row, change, (&by, &reason), now).await.map_err(stop)?;
+        attempt.details.schedule_times = after.map_or(0, |after| after.plan.added);
+        let changed = self.engine().change_schedule(name, change, (&by, &reason), Some(attempt.proceed()?)).await;
+        Ok(ActionOutcome::Done { at: changed.map_err(stop)? })
+    }
+
+    pub(super) async fn settle_message(&self, attempt: &Attempt<'_>, message: Uuid, action: MessageAction) -> Step {
+        let changed = self.client.store.settle_message(message, action, attempt.proceed()?).await?;
+        Ok(ActionOutcome::Done { at: completed_at(changed).map_err(Stop::by_store)? })
+    }
+
+    pub(super) async fn purge_runs(&self, attempt: &Attempt<'_>, ended_for: Duration) -> Step {
+        let (record, now) = (attempt.proceed()?, self.client.now().await?);
+        removed(self.client.store.act(Change::Purge { ended_for, limit: limits::LONGEST_BATCH }, record).await?, now)
+    }
+
+    pub(super) async fn remove_runs(&self, attempt: &Attempt<'_>, runs: &[RunId]) -> Step {
+        let (record, now) = (attempt.proceed()?, self.client.now().await?);
+        removed(self.client.store.remove(runs.to_vec(), record).await?, now)
+    }
+
+    pub(super) async fn audit_export(&self, attempt: &Attempt<'_>) -> Step {
+        if !self.principal.payloads {
+            return refuse(Refusal::PayloadAccessRequired);
+        }
+        self.finish(attempt, Change::Record).await
+    }
+}
+
+fn removed(changed: Result<Changed, Refused>, now: Timestamp) -> Step {
+    Ok(match changed.map_err(Stop::by_store)? {
+        Changed::Purged(runs) => ActionOutcome::Removed { runs, at: now },
+        Changed::Done { at } => ActionOutcome::Done { at },
+    })
+}

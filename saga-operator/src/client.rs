@@ -1,0 +1,163 @@
+//! The operator client, its binding to a principal, and the lookups that actions and views share.
+
+use crate::role::is_same_person;
+use crate::{Principal, Refusal, Right};
+use saga_engine::seal::Seal;
+use saga_engine::{Client, ClientError, PayloadCodec};
+use saga_model::definition::{StoredDefinition, Values};
+use saga_model::run::{RunId, Timestamp};
+use saga_store::{DefinitionRow, ListedReview, OperatorStore, Page, Refused, ReviewFilter, Store, limits};
+use std::collections::HashMap;
+use std::fmt;
+use std::sync::{Arc, Mutex, PoisonError};
+
+/// The operator client of a store. Call [`OperatorClient::operator`] to act as a person. Cheap to clone.
+#[derive(Clone)]
+pub struct OperatorClient {
+    pub(crate) store: Arc<dyn OperatorStore>,
+    /// The engine's client for the same store, which the simulator configures.
+    #[doc(hidden)]
+    pub client: Client,
+    /// A cache that needs no invalidation, because the key includes the fingerprint.
+    definitions: Arc<Mutex<HashMap<DefinitionRow, Arc<StoredDefinition>>>>,
+}
+
+impl fmt::Debug for OperatorClient {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("OperatorClient").finish_non_exhaustive()
+    }
+}
+
+/// An operator client bound to one principal. It checks the principal's rights for each action, and writes actions and
+/// refusals to the audit log.
+#[derive(Debug, Clone)]
+pub struct Operator {
+    pub(crate) client: OperatorClient,
+    pub(crate) principal: Principal,
+}
+
+impl OperatorClient {
+    /// Creates an operator client for this store. Call it within a tokio runtime.
+    pub fn new(store: Arc<dyn OperatorStore>) -> OperatorClient {
+        let client = Client::new(store.clone() as Arc<dyn Store>).reading_what_it_can();
+        OperatorClient { store, client, definitions: Arc::default() }
+    }
+
+    /// Sets the payload codec, which must be the one that the store's engines use. Without it, encoded payloads are not
+    /// shown, and actions that would add a payload to an encoded run are refused.
+    #[must_use]
+    pub fn with_codec(self, codec: impl PayloadCodec) -> OperatorClient {
+        OperatorClient { client: self.client.with_codec(codec).reading_what_it_can(), ..self }
+    }
+
+    /// Returns the underlying store. Its methods check no rights.
+    pub fn store(&self) -> &Arc<dyn OperatorStore> {
+        &self.store
+    }
+
+    /// Returns an operator that acts as this principal.
+    pub fn operator(&self, principal: Principal) -> Operator {
+        Operator { client: self.clone(), principal }
+    }
+
+    /// Returns the time on the store's clock. Use it to compute ages.
+    ///
+    /// # Errors
+    /// Fails if the store is unavailable.
+    pub async fn now(&self) -> Result<Timestamp, ClientError> {
+        Ok(self.store.now().await?)
+    }
+
+    /// Returns the full definition of a saga, if a worker has registered it.
+    ///
+    /// # Errors
+    /// Fails if the store is unavailable.
+    pub async fn definition(&self, row: &DefinitionRow) -> Result<Option<Arc<StoredDefinition>>, ClientError> {
+        let cache = || self.definitions.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(cached) = cache().get(row) {
+            return Ok(Some(cached.clone()));
+        }
+        let Some(text) = self.description(row).await? else { return Ok(None) };
+        // A newer version of this library may have registered it in a format that this one cannot parse.
+        let Ok(definition) = serde_json::from_str::<StoredDefinition>(&text).map(Arc::new) else { return Ok(None) };
+        cache().insert(row.clone(), definition.clone());
+        Ok(Some(definition))
+    }
+
+    /// Returns the JSON that a worker last registered for a definition.
+    pub(crate) async fn description(&self, definition: &DefinitionRow) -> Result<Option<String>, ClientError> {
+        if let Some(text) = self.store.described(definition).await? {
+            return Ok(Some(text));
+        }
+        // Fallback for stores that only implement the list.
+        let row = self.store.machines().await?.into_iter().find(|row| row.definition == *definition);
+        Ok(row.map(|row| row.machine))
+    }
+
+    pub(crate) async fn definition_of(&self, run: RunId) -> Result<Option<Arc<StoredDefinition>>, ClientError> {
+        match self.store.run(run).await? {
+            Some(row) => self.definition(&row.definition).await,
+            None => Ok(None),
+        }
+    }
+
+    pub(crate) async fn definition_row(&self, run: RunId) -> Result<DefinitionRow, ClientError> {
+        Ok(self.store.run(run).await?.ok_or(Refused::NoSuchRun(run))?.definition)
+    }
+
+    /// Not cached, because a worker may register other types under the same fingerprint.
+    pub(crate) async fn values(&self, definition: &DefinitionRow) -> Result<Option<Values>, ClientError> {
+        Ok(self.description(definition).await?.and_then(|text| Values::read(&text)))
+    }
+
+    pub(crate) async fn values_of(&self, run: RunId) -> Result<Values, ClientError> {
+        Ok(self.values(&self.definition_row(run).await?).await?.unwrap_or_default())
+    }
+
+    /// Looks up an open or settled review.
+    pub(crate) async fn review(&self, run: RunId, review: u32) -> Result<Option<ListedReview>, ClientError> {
+        let filter = ReviewFilter { settled: true, run: Some(run), ..ReviewFilter::default() };
+        let rows = self.store.questions(filter, Page::first(limits::LONGEST_BATCH)).await?;
+        Ok(rows.into_iter().find(|row| row.review.review == review))
+    }
+}
+
+impl Operator {
+    /// Returns the principal that this operator acts as.
+    pub fn principal(&self) -> &Principal {
+        &self.principal
+    }
+
+    /// Returns the client that created this operator.
+    pub fn client(&self) -> &OperatorClient {
+        &self.client
+    }
+
+    /// Returns whether `id` names this operator's principal. Surrounding whitespace, case and Unicode normalization are
+    /// ignored, as in the two-person rule.
+    pub fn is_self(&self, id: &str) -> bool {
+        is_same_person(&self.principal.actor.id, id)
+    }
+
+    /// Returns the message of the refusal if the principal lacks a right. To check a specific action, use
+    /// [`Operator::plan`].
+    pub fn may_not(&self, right: Right) -> Option<String> {
+        self.require(right).err().map(|refusal| refusal.to_string())
+    }
+
+    pub(crate) fn require(&self, right: Right) -> Result<(), Refusal> {
+        self.principal.role.require(right, right.description())
+    }
+
+    pub(crate) fn id(&self) -> String {
+        self.principal.actor.id.clone()
+    }
+
+    pub(crate) fn engine(&self) -> &Client {
+        &self.client.client
+    }
+
+    pub(crate) fn seal(&self) -> &Seal {
+        &self.engine().seal
+    }
+}

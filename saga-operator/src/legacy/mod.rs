@@ -1,0 +1,4 @@
+//! Deprecated names, and data that is stored as text in the audit log.
+
+pub(crate) mod audit_details;
+mod names;

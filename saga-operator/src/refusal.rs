@@ -1,0 +1,92 @@
+//! The reasons for which an operator action is refused.
+
+use crate::{Right, Role};
+use saga_engine::ClientError;
+use saga_model::run::Timestamp;
+use saga_store::Refused;
+
+/// The result of an operation that can be refused, or can fail because of the store.
+pub(crate) type Checked<T> = Result<Result<T, Refusal>, ClientError>;
+
+/// The reason why an action is refused. Nothing has changed, apart from an audit record of the refusal.
+///
+/// Match on the variant. The messages are for people, and may change.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[non_exhaustive]
+pub enum Refusal {
+    /// The principal's role lacks a right.
+    #[error("as {role} you may not {operation}: that takes the role {}", right.least())]
+    #[non_exhaustive]
+    Forbidden {
+        /// The role of the principal.
+        role: Role,
+        /// The missing right.
+        right: Right,
+        /// The forbidden operation, as a verb phrase.
+        operation: String,
+    },
+    /// The action exposes or confirms payloads, and the principal may not read them.
+    #[error("this action requires the right to read payloads")]
+    PayloadAccessRequired,
+    /// Only a program may report an effect.
+    #[error("only a program can report an effect: a person decides the review instead")]
+    ProgramRequired,
+    /// The action needs a reason, and the given one is blank.
+    #[error("a reason is required: say why")]
+    ReasonRequired,
+    /// The run's payloads are encoded, and this client has no codec to encode another one.
+    #[error(
+        "the payloads of this run are encoded, and the codec is not set here: the value would be stored as plain text"
+    )]
+    CodecRequired,
+    /// The principal tried to approve their own proposal.
+    #[error("you proposed it: a second person has to agree")]
+    OwnProposal,
+    /// Someone acted first.
+    #[error("already: {what} by {by} at {at}")]
+    AlreadyDone {
+        /// The ID of the person who acted first.
+        by: String,
+        /// The time of their action.
+        at: Timestamp,
+        /// A short name of their action, such as `retry`.
+        what: String,
+    },
+    /// The state has changed since the principal saw it. A new plan may succeed.
+    #[error("{0}")]
+    Stale(String),
+    /// The action names a saga, a signal or a proposal that does not exist.
+    #[error("{0}")]
+    NotFound(String),
+    /// A value or an argument of the action is invalid.
+    #[error("{0}")]
+    InvalidInput(String),
+    /// The current state does not allow the action.
+    #[error("{0}")]
+    InvalidState(String),
+    /// A rule of the store rejects the action, for example because the run does not exist or has ended.
+    #[error(transparent)]
+    Store(Refused),
+}
+
+impl From<Refused> for Refusal {
+    fn from(refused: Refused) -> Refusal {
+        match refused {
+            Refused::AlreadyRequested { by, at, .. } => Refusal::AlreadyDone { by, at, what: "a decision".to_owned() },
+            refused => Refusal::Store(refused),
+        }
+    }
+}
+
+impl Role {
+    /// Checks a right. The `saga` command calls this for operations on store files, which have no
+    /// [`Operator`](crate::Operator).
+    #[doc(hidden)]
+    pub fn require(self, right: Right, operation: &str) -> Result<(), Refusal> {
+        if self.has(right) {
+            Ok(())
+        } else {
+            Err(Refusal::Forbidden { role: self, right, operation: operation.to_owned() })
+        }
+    }
+}

@@ -1,0 +1,75 @@
+//! The two-person rule: an irrevocable decision about a step that declares `approval` needs a second person, unless the
+//! amount is known to be below the threshold. Steps of descendants count like the run's own.
+
+use super::family::{Descendants, Member};
+use crate::{OperatorClient, is_sensitive};
+use saga_engine::ClientError;
+use saga_model::decide::left;
+use saga_model::journal::{Action, Discrepancy, Reason};
+use saga_model::run::CallNumber;
+use saga_store::ListedReview;
+use std::collections::BTreeMap;
+
+/// Returns whether two people are needed to undo or abandon the effects of these calls and all effects of these
+/// descendants. The amounts of each step are summed over the family.
+pub(crate) fn needs_two_for(top: &Member, calls: &[CallNumber], descendants: &Descendants) -> bool {
+    // For each step: its sum, if all its amounts are known, and its threshold.
+    let mut sums: BTreeMap<&str, (Option<u64>, Option<u64>)> = BTreeMap::new();
+    let below = descendants.members.iter().map(|(_, member)| (member, left(&member.run)));
+    for (member, calls) in std::iter::once((top, calls.to_vec())).chain(below) {
+        for (call, step) in calls.into_iter().filter_map(|call| Some((call, member.run.step(call)?))) {
+            let promise = member.definition.as_ref().and_then(|definition| definition.step(&step.step));
+            if promise.is_some_and(|promise| promise.two_people) {
+                let above = member.values.step_notes.get(&step.step).and_then(|notes| notes.two_people_above);
+                let (sum, threshold) = sums.entry(&step.step).or_insert((Some(0), above));
+                *sum = sum.zip(member.run.amount(call)).map(|(sum, amount)| sum.saturating_add(amount.units));
+                *threshold = above.min(*threshold);
+            }
+        }
+    }
+    sums.values().any(|(sum, above)| sum.zip(*above).is_none_or(|(sum, above)| sum > above))
+        || descendants.unknown.iter().any(|call| may_need_approval(top, *call))
+}
+
+/// Returns whether the definition allows a step with `approval` in the family under this call.
+pub(crate) fn may_need_approval(member: &Member, call: CallNumber) -> bool {
+    member.run.step(call).is_some_and(|step| member.values.approvals.contains(&step.step))
+}
+
+impl OperatorClient {
+    /// Returns whether a decision needs a second person. It does if its step, child or signal requires one. A decision
+    /// about the whole run does if any step of the family requires one.
+    pub(crate) async fn needs_two(&self, row: &ListedReview, action: Action) -> Result<bool, ClientError> {
+        let review = &row.review;
+        let Some(definition) = self.definition(&row.definition).await?.filter(|_| is_sensitive(action)) else {
+            return Ok(false);
+        };
+        let step = review.step.as_ref().filter(|_| action != Action::Abandon);
+        let affected = || definition.steps.iter().filter(|promise| step.is_none_or(|step| *step == promise.step));
+        if review.reason != Reason::AnswerWanted && !affected().any(|promise| promise.two_people || promise.child) {
+            return Ok(false);
+        }
+        let values = self.values(&row.definition).await?.unwrap_or_default();
+        if review.reason == Reason::AnswerWanted {
+            return Ok(step.and_then(|signal| values.signal_notes.get(signal)).is_some_and(|notes| notes.two_people));
+        }
+        if !affected().any(|promise| promise.two_people || values.approvals.contains(&promise.step)) {
+            return Ok(false);
+        }
+        let has_a_threshold =
+            |step: &String| values.step_notes.get(step).is_some_and(|notes| notes.two_people_above.is_some());
+        // The remote service's amount may be the one above the threshold.
+        let is_disputed = review.last.code.as_deref() == Some(Discrepancy::AmountDiffers.name());
+        if is_disputed || affected().any(|promise| promise.two_people && !has_a_threshold(&promise.step)) {
+            return Ok(true);
+        }
+        let member = match self.member(review.run).await {
+            Ok(member) => member,
+            Err(error @ ClientError::Store(_)) => return Err(error),
+            Err(_) => return Ok(true),
+        };
+        let calls = review.call.filter(|_| step.is_some()).map_or_else(|| left(&member.run), |call| vec![call]);
+        let descendants = self.descendants(&member.run, |call| calls.contains(&call)).await?;
+        Ok(needs_two_for(&member, &calls, &descendants))
+    }
+}

@@ -1,0 +1,131 @@
+//! The family of a run. Previews and the two-person rule must also count the effects of descendants.
+
+use crate::OperatorClient;
+use saga_engine::ClientError;
+use saga_model::contract::Reversibility;
+use saga_model::decide::{Plan, Planned, preview};
+use saga_model::definition::{StoredDefinition, Values};
+use saga_model::journal::{Run, RunPhase};
+use saga_model::run::{CallNumber, RunId};
+use saga_store::{Refused, rules};
+use std::collections::VecDeque;
+use std::sync::Arc;
+
+/// A run together with its registered definition.
+pub(crate) struct Member {
+    pub(crate) run: Run,
+    pub(crate) definition: Option<Arc<StoredDefinition>>,
+    pub(crate) values: Values,
+}
+
+/// The descendants of a run, each with the call of that run under which it was started.
+#[derive(Default)]
+pub(crate) struct Descendants {
+    pub(crate) members: Vec<(CallNumber, Member)>,
+    /// The calls with a descendant that was removed from the store, or cannot be read.
+    pub(crate) unknown: Vec<CallNumber>,
+}
+
+impl Member {
+    /// Returns what undoing this run would do to each of its own calls.
+    pub(crate) fn plan(&self) -> Vec<Planned> {
+        preview(&self.run, |step| self.definition.as_ref()?.step(step).map(|promise| promise.reversibility))
+    }
+
+    /// Returns the effects that an earlier undo, such as that of a losing branch, has kept. No plan includes them.
+    pub(crate) fn already_kept(&self) -> impl Iterator<Item = Planned> {
+        let may_stay = |step: &str| {
+            let promise = self.definition.as_ref().and_then(|definition| definition.step(step));
+            promise.is_some_and(|promise| promise.reversibility == Reversibility::Kept)
+        };
+        let kept = self.run.steps().filter(move |(call, step)| {
+            // The outcome of such a step may be left unknown.
+            let may_exist =
+                step.kept || step.output().is_none() && step.first_unknown.is_some() && step.settled.is_some();
+            may_exist && may_stay(&step.step) && !self.run.is_rewound(*call)
+        });
+        kept.map(|(call, step)| Planned { call, step: step.step.clone(), plan: Plan::Keep })
+    }
+
+    /// Returns the `may_stay` steps that the run or a new child of it may still send before it is recalled.
+    fn may_still_keep(&self) -> impl Iterator<Item = &String> {
+        let is_running = self.run.phase == RunPhase::Forward && self.run.held.is_none();
+        let own = self.definition.iter().flat_map(|definition| &definition.steps);
+        let own = own.filter(|promise| promise.reversibility == Reversibility::Kept).map(|promise| &promise.step);
+        own.chain(&self.values.staying_in_children).filter(move |_| is_running)
+    }
+}
+
+impl Descendants {
+    /// Adds the effects that descendants would keep to the plan of their ancestor, each after the call of its child.
+    pub(crate) fn add_kept_effects(&self, plan: &mut Vec<Planned>) {
+        for (call, member) in &self.members {
+            let stays =
+                member.plan().into_iter().filter(|planned| planned.plan == Plan::Keep).chain(member.already_kept());
+            let index = plan.iter().rposition(|planned| planned.call == *call).map_or(plan.len(), |last| last + 1);
+            plan.splice(index..index, stays.map(|planned| Planned { call: *call, ..planned }));
+            for step in member.may_still_keep() {
+                let planned = Planned { call: *call, step: step.clone(), plan: Plan::Keep };
+                if !plan.contains(&planned) {
+                    plan.insert(index, planned);
+                }
+            }
+        }
+    }
+}
+
+impl OperatorClient {
+    pub(crate) async fn member(&self, run: RunId) -> Result<Member, ClientError> {
+        let definition = self.definition_row(run).await?;
+        Ok(Member {
+            run: self.client.inspect(run).await?,
+            definition: self.definition(&definition).await?,
+            values: self.values(&definition).await?.unwrap_or_default(),
+        })
+    }
+
+    /// Loads the children that the `wanted` calls of a run have started, and all their descendants.
+    pub(crate) async fn descendants(
+        &self,
+        run: &Run,
+        wanted: impl Fn(CallNumber) -> bool,
+    ) -> Result<Descendants, ClientError> {
+        let children = |run: &Run| -> Vec<(CallNumber, RunId)> {
+            // A child that a rewind has recalled counts until it is undone.
+            let steps = run.steps().filter(|(call, step)| !run.is_rewound(*call) || step.may_have_an_effect());
+            steps.filter_map(|(call, step)| Some((call, step.child?.run))).collect()
+        };
+        let mut queue: VecDeque<_> = children(run).into_iter().filter(|(call, _)| wanted(*call)).collect();
+        let mut found = Descendants::default();
+        while let Some((call, child)) = queue.pop_front() {
+            match self.member(child).await {
+                Ok(member) => {
+                    queue.extend(children(&member.run).into_iter().map(|(_, grandchild)| (call, grandchild)));
+                    found.members.push((call, member));
+                }
+                Err(error @ ClientError::Store(_)) => return Err(error),
+                Err(_) => found.unknown.push(call),
+            }
+        }
+        Ok(found)
+    }
+
+    /// Returns the open turn of the endless saga that this ended turn belongs to.
+    pub(crate) async fn current_turn(&self, earlier: RunId) -> Result<Option<RunId>, ClientError> {
+        let Some(row) = self.store.run(earlier).await? else { return Ok(None) };
+        let current = self.store.find(&row.tenant, rules::original_key(&row.key, earlier)).await?;
+        let Some(current) = current.filter(|current| !current.state.is_terminal()) else { return Ok(None) };
+        let firsts = (self.client.first_turn_of(earlier).await?, self.client.first_turn_of(current.run).await?);
+        let is_another_saga =
+            current.definition.saga != row.definition.saga || matches!(firsts, (Some(a), Some(b)) if a != b);
+        Ok((!is_another_saga).then_some(current.run))
+    }
+
+    /// Loads a run, or returns `None` if it was removed from the store.
+    pub(crate) async fn inspect_if_stored(&self, run: RunId) -> Result<Option<Run>, ClientError> {
+        match self.client.inspect(run).await {
+            Err(ClientError::Refused(Refused::NoSuchRun(_))) => Ok(None),
+            other => other.map(Some),
+        }
+    }
+}

@@ -1,0 +1,7 @@
+//! Checks that both actions and views need.
+
+pub(crate) mod approval;
+pub(crate) mod family;
+mod keys;
+pub(crate) mod retry;
+pub(crate) mod validation;

@@ -1,0 +1,89 @@
+//! Validation of the values that operators enter, before anything is stored. Messages say what is expected, and never
+//! quote the value.
+
+use crate::refusal::Checked;
+use crate::{OperatorClient, Refusal};
+use saga_engine::{ClientError, codec};
+use saga_model::journal::{Decision, Reason};
+use saga_model::run::RunId;
+use saga_model::shape::JsonShape;
+use saga_store::{DefinitionRow, ListedReview, StoredEntry, limits};
+
+/// The length in bytes above which an example no longer helps.
+const MAX_EXAMPLE_LENGTH: usize = 500;
+
+impl OperatorClient {
+    /// Returns the name and the shape of the value that a review accepts.
+    pub(crate) async fn output_shape(&self, row: &ListedReview) -> Result<Option<(String, JsonShape)>, ClientError> {
+        let Some(step) = row.review.step.clone() else { return Ok(None) };
+        let values = self.values(&row.definition).await?.unwrap_or_default();
+        let (mut shapes, name) = match row.review.reason {
+            Reason::AnswerWanted => (values.signals.unwrap_or_default(), "the answer".to_owned()),
+            _ => (values.outputs, format!("the result of `{step}`")),
+        };
+        Ok(Some((name, shapes.remove(&step).unwrap_or_default())))
+    }
+
+    pub(crate) async fn check_input(&self, definition: &DefinitionRow, input: &str) -> Checked<()> {
+        let parsed = serde_json::from_str::<std::collections::BTreeMap<String, serde::de::IgnoredAny>>(input);
+        let syntax_error = parsed.err().map(|error| {
+            format!("the input is no JSON object of parameters: {}", saga_model::payload::unreadable(&error))
+        });
+        let shape = self.values(definition).await?.map(|values| values.input).unwrap_or_default();
+        let mismatch = || Some(shape.misfit(input.as_bytes()).err()?.words("the input"));
+        let Some(mut message) = syntax_error.or_else(mismatch).or_else(|| shape.mistake(input.as_bytes(), "the input"))
+        else {
+            return Ok(Ok(()));
+        };
+        let example = shape.example().to_string();
+        if shape != JsonShape::Any && example.len() <= MAX_EXAMPLE_LENGTH {
+            message = format!("{message}. An input of this saga looks like {example}");
+        }
+        Ok(Err(Refusal::InvalidInput(message)))
+    }
+
+    /// Checks the output that a decision supplies, if it has one.
+    pub(crate) async fn check_output(&self, row: &ListedReview, decision: &Decision) -> Checked<()> {
+        let Decision::MarkApplied { output } = decision else { return Ok(Ok(())) };
+        let mut output = output.clone();
+        // A payload that cannot be decoded here is left for the worker to check.
+        drop(self.client.seal.open(&mut output));
+        let (Ok(text), Some((name, shape))) = (output.plain(), self.output_shape(row).await?) else {
+            return Ok(Ok(()));
+        };
+        Ok(check_value(&shape, text, &name))
+    }
+
+    /// Returns whether a run's payloads are encoded and this client has no codec. It would then store a value as plain
+    /// text beside them.
+    pub(crate) async fn lacks_codec(&self, run: RunId) -> Result<bool, ClientError> {
+        if self.client.seal.has_codec() {
+            return Ok(false);
+        }
+        let Some(row) = self.store.run(run).await? else { return Ok(false) };
+        // The input alone is not conclusive: it may be in the blob store, or come from a start in SQL.
+        let workers_encode = self.values(&row.definition).await?.map(|values| values.is_coded);
+        if workers_encode == Some(true) {
+            return Ok(true);
+        }
+        let payload = |stored: &StoredEntry| codec::decode(stored, &self.client.seal).ok()?.payload_mut().cloned();
+        match self.store.journal(run, 0, 1).await?.first().and_then(payload) {
+            Some(input) if input.coded().is_some() => Ok(true),
+            Some(input) if input.plain().is_err() => {
+                let entries = self.store.journal(run, 1, limits::LONGEST_BATCH).await?;
+                Ok(workers_encode.is_none() || entries.iter().filter_map(payload).any(|value| value.coded().is_some()))
+            }
+            _ => Ok(false),
+        }
+    }
+}
+
+/// Checks that `text` is JSON of this shape. Messages call the value `name`.
+pub(crate) fn check_value(shape: &JsonShape, text: &[u8], name: &str) -> Result<(), Refusal> {
+    let message = match (serde_json::from_slice::<serde::de::IgnoredAny>(text), shape) {
+        (Err(_), JsonShape::Any) => Some(format!("{name} is not JSON: a string needs quotes, such as `\"...\"`")),
+        (Err(_), shape) => Some(format!("{name} is not JSON: it has to be {shape}")),
+        (Ok(_), shape) => shape.refusal(text, name).or_else(|| shape.mistake(text, name)),
+    };
+    message.map_or(Ok(()), |message| Err(Refusal::InvalidInput(message)))
+}

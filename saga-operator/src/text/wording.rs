@@ -1,0 +1,105 @@
+//! Descriptions of decisions, undo plans and step contracts.
+
+use crate::ReviewView;
+use saga_engine::Status;
+use saga_model::contract::{Idempotency, Reversibility};
+use saga_model::decide::Plan;
+use saga_model::definition::Promise;
+use saga_model::journal::{Action, Reason};
+
+/// The wording of a decision.
+#[derive(Debug, Clone, Copy)]
+#[non_exhaustive]
+pub struct DecisionText {
+    /// A short label, as on a button.
+    pub label: &'static str,
+    /// The consequences, in full sentences.
+    pub description: &'static str,
+}
+
+/// Describes a decision about a review. `is_cancelled` is whether the run is being cancelled.
+pub fn decision(review: &ReviewView, action: Action, is_cancelled: bool) -> DecisionText {
+    let (is_about_run, is_about_undo) =
+        (review.call.is_none(), matches!(review.reason, Reason::UndoFailed | Reason::UndoRefused));
+    let (label, description) = match action {
+        Action::MarkApplied if review.reason == Reason::AnswerWanted => {
+            ("Answer", "The run continues with the answer.")
+        }
+        Action::MarkUndone if review.reason == Reason::Discrepancy => (
+            "Mark as corrected",
+            "The discrepancy is corrected or explained. Closes the review without changing the run.",
+        ),
+        Action::Retry if is_about_run => ("Try the run again", "A worker continues the run where it stopped."),
+        Action::Retry if is_about_undo => ("Try to undo it again", "Retries the undo under the same key."),
+        Action::Retry => {
+            ("Send the step again", "Retries the step under the same key, so an existing effect is not repeated.")
+        }
+        Action::Verify => ("Look it up", "Asks the remote service whether the effect exists. Changes nothing."),
+        Action::Compensate if is_about_run => ("Undo the whole run", "Undoes all effects of the run, and ends it."),
+        Action::Compensate if is_cancelled => ("Undo it", "Undoes the effect if it exists, and then the earlier ones."),
+        Action::Compensate => ("Undo it", "Undoes the effect if it exists. The saga sees the step as failed."),
+        Action::MarkApplied if is_cancelled => (
+            "It is applied",
+            "The effect exists. The run was cancelled: it undoes this effect too, unless its step lets it stay.",
+        ),
+        Action::MarkApplied => {
+            ("It is applied", "The effect exists. The run continues with the result that you enter.")
+        }
+        Action::MarkNotApplied if is_cancelled => (
+            "It is not applied",
+            "The effect does not exist. The run was cancelled: it undoes its other effects, and ends.",
+        ),
+        Action::MarkNotApplied => (
+            "It is not applied",
+            "The effect does not exist. The saga sees the step as failed, and may undo earlier steps. Past its pivot, the run retries the step.",
+        ),
+        Action::MarkUndone => ("It was undone by hand", "The effect no longer exists."),
+        Action::Escalate => ("Escalate", "Passes the review to another owner. It stays open."),
+        Action::Abandon => ("Abandon the run", "Ends the run as it is. Its effects remain, and are never undone."),
+    };
+    DecisionText { label, description }
+}
+
+/// Returns the name of a decision as the audit log has it, such as `mark_corrected`.
+pub fn decision_name(review: &ReviewView, action: Action) -> &'static str {
+    crate::actions::decision_name(review.review, action)
+}
+
+/// Describes what an undo does to an effect, as a phrase that follows the name of its step.
+pub fn undo(plan: Plan) -> String {
+    match plan {
+        Plan::Undo => "is undone",
+        Plan::UndoInCase => "may be there: its undo runs in any case",
+        Plan::FindOutFirst => "may be there: a worker checks, and then undoes it",
+        Plan::UndoChild { child } => return format!("is undone by its child, run {child}"),
+        Plan::Keep => "stays, as its step declares",
+        Plan::CannotUndo => "cannot be undone",
+        Plan::NotKnown => "may be there: no worker has registered whether it can be undone",
+    }
+    .to_owned()
+}
+
+/// Summarizes the contract that a step declares.
+pub fn step_contract(promise: &Promise) -> String {
+    let reversibility = match promise.reversibility {
+        Reversibility::Compensable { .. } => "compensable",
+        Reversibility::Kept => "may stay",
+        Reversibility::Irreversible => "irreversible",
+        Reversibility::ReadOnly => "read only",
+    };
+    let idempotency = match promise.idempotency {
+        Idempotency::Idempotent => "idempotent",
+        Idempotency::ByKey => "idempotent by key",
+        Idempotency::NotIdempotent => "not idempotent",
+        Idempotency::Transactional => "transactional",
+    };
+    let verifiable = if promise.verifiable { ", verifiable" } else { "" };
+    let two_people = if promise.two_people { ", needs two people" } else { "" };
+    format!("{reversibility}{verifiable}, {idempotency}{two_people}")
+}
+
+/// Returns the reason why a run is not progressing. For a quarantined run, `Status::why` keeps an older wording that
+/// programs rely on.
+pub fn stall_reason(status: &Status) -> Option<String> {
+    status.quarantined.as_ref().map(|cause| format!("quarantined: {cause}")).or_else(|| status.why.clone())
+}

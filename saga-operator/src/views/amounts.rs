@@ -1,0 +1,184 @@
+//! The monetary value of effects, and their links into remote systems. Lists read journals only for sagas that declare
+//! an amount.
+
+use super::run::{RunPage, StepPage};
+use crate::{Amounts, Operator, ReviewView};
+use saga_engine::{ClientError, Status, amounts, codec};
+use saga_model::decide::State;
+use saga_model::definition::Values;
+use saga_model::journal::{Amount, Run};
+use saga_model::key::KeyForm;
+use saga_model::run::{CallNumber, RunId};
+use saga_store::RunFilter;
+use serde::Serialize;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// The amount and the link of a step, which supplement its [`StepPage`].
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+pub struct StepFacts {
+    /// The value of the effect, if the step declares one.
+    pub amount: Option<Amount>,
+    /// The URL of the effect in the remote system, from the step's `link`.
+    pub link: Option<String>,
+    /// The amount above which a decision about the step needs two people.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub two_people_above: Option<Amount>,
+}
+
+/// A [`RunPage`] together with the amounts of the run and its steps. See [`Operator::run_details`].
+#[derive(Debug, Clone, Serialize)]
+#[non_exhaustive]
+pub struct RunDetails {
+    /// The state, steps, reviews and history of the run.
+    #[serde(flatten)]
+    pub page: RunPage,
+    /// The amounts that the run holds, has in doubt or has left behind.
+    #[serde(skip_serializing_if = "Amounts::is_empty")]
+    pub amounts: Amounts,
+    /// The amounts and links of the steps that have any.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub step_facts: BTreeMap<CallNumber, StepFacts>,
+}
+
+impl Operator {
+    /// Returns the saga name and the value metadata of each registered definition.
+    pub(crate) async fn all_values(&self) -> Result<Vec<(String, Values)>, ClientError> {
+        let rows = self.client.store.machines().await?.into_iter();
+        Ok(rows.filter_map(|row| Some((row.definition.saga, Values::read(&row.machine)?))).collect())
+    }
+
+    /// Returns the names of the sagas that have a step with an amount.
+    ///
+    /// # Errors
+    /// Fails if the store is unavailable.
+    pub async fn sagas_with_amounts(&self) -> Result<BTreeSet<String>, ClientError> {
+        let has_amounts = |(_, values): &(String, Values)| values.step_notes.values().any(|notes| notes.has_worth);
+        Ok(self.all_values().await?.into_iter().filter(has_amounts).map(|(saga, _)| saga).collect())
+    }
+
+    /// Sums, by saga, the amounts that the matching runs hold, have in doubt or have left behind. This reads the
+    /// journal of every matching run that is open or abandoned.
+    ///
+    /// # Errors
+    /// Fails if the store is unavailable.
+    pub async fn amounts(&self, filter: RunFilter) -> Result<Vec<(String, Amounts)>, ClientError> {
+        let mut sums = Vec::new();
+        for saga in self.sagas_with_amounts().await? {
+            if filter.saga.as_ref().is_none_or(|wanted| *wanted == saga) {
+                let filter = RunFilter { saga: Some(saga.clone()), ..filter.clone() };
+                sums.push((saga, amounts::total(&*self.client.store, self.seal(), &filter).await?));
+            }
+        }
+        Ok(sums)
+    }
+
+    /// Returns the amounts of the given runs. Runs without amounts are omitted.
+    ///
+    /// # Errors
+    /// Fails if the store is unavailable.
+    pub async fn amounts_of(&self, runs: &[Status]) -> Result<BTreeMap<RunId, Amounts>, ClientError> {
+        let (sagas, store) = (self.sagas_with_amounts().await?, &*self.client.store);
+        let counts =
+            |run: &&Status| sagas.contains(&run.saga) && (!run.state.is_terminal() || run.state == State::Abandoned);
+        let mut rows = Vec::new();
+        for run in runs.iter().filter(counts) {
+            rows.extend(store.run(run.run).await?);
+        }
+        let mut found: BTreeMap<RunId, Amounts> = BTreeMap::new();
+        for rows in rows.chunks(codec::TOGETHER) {
+            for run in codec::load_many(store, self.seal(), rows).await?.iter().flatten() {
+                found.entry(run.id).or_default().add(run);
+            }
+        }
+        found.retain(|_, amounts| !amounts.is_empty());
+        Ok(found)
+    }
+
+    /// Returns the value of the effect under each review, keyed by run and review number.
+    ///
+    /// # Errors
+    /// Fails if the store is unavailable.
+    pub async fn amounts_in_review(
+        &self,
+        reviews: &[ReviewView],
+    ) -> Result<BTreeMap<(RunId, u32), Amount>, ClientError> {
+        let (sagas, mut found) = (self.sagas_with_amounts().await?, BTreeMap::new());
+        for review in reviews.iter().filter(|review| sagas.contains(&review.saga)) {
+            let Some(call) = review.call else { continue };
+            match self.engine().inspect(review.run).await {
+                Ok(run) => found.extend(run.amount(call).map(|amount| ((review.run, review.review), amount.clone()))),
+                Err(error @ ClientError::Store(_)) => return Err(error),
+                // An unreadable journal must not hide the review about it.
+                Err(_) => {}
+            }
+        }
+        Ok(found)
+    }
+
+    /// Returns the amounts and links of the given steps. Steps with neither are omitted.
+    ///
+    /// # Errors
+    /// Fails if the store is unavailable.
+    pub async fn step_facts(
+        &self,
+        run: RunId,
+        steps: &[StepPage],
+    ) -> Result<BTreeMap<CallNumber, StepFacts>, ClientError> {
+        let values = self.client.values_of(run).await?;
+        let folded = if values.step_notes.is_empty() { None } else { self.engine().inspect(run).await.ok() };
+        Ok(step_facts(&values, run, folded.as_ref(), steps))
+    }
+
+    /// Like [`Operator::run`], but adds amounts and links without reading the journal again.
+    ///
+    /// # Errors
+    /// Fails if the run does not exist or the store is unavailable.
+    pub async fn run_details(&self, run: RunId, whole: bool) -> Result<RunDetails, ClientError> {
+        let (page, folded) = self.load_run(run, whole).await?;
+        let mut amounts = Amounts::default();
+        folded.iter().for_each(|run| amounts.add(run));
+        let step_facts = step_facts(&self.client.values_of(run).await?, run, folded.as_ref(), &page.steps);
+        Ok(RunDetails { page, amounts, step_facts })
+    }
+}
+
+fn step_facts(
+    values: &Values,
+    run: RunId,
+    folded: Option<&Run>,
+    steps: &[StepPage],
+) -> BTreeMap<CallNumber, StepFacts> {
+    let facts = |step: &StepPage| {
+        let notes = values.step_notes.get(&step.view.step);
+        let amount = folded.and_then(|run| run.amount(step.view.call)).cloned();
+        let link = notes.and_then(|notes| link(notes.link.as_ref()?, run, step));
+        let threshold = notes.and_then(|notes| notes.two_people_above);
+        let two_people_above =
+            threshold.zip(amount.as_ref()).map(|(units, amount)| Amount::new(units, &amount.currency));
+        (step.view.call, StepFacts { amount, link, two_people_above })
+    };
+    steps.iter().map(facts).filter(|(_, facts)| *facts != StepFacts::default()).collect()
+}
+
+/// Expands a step's `link` template. Returns `None` while a reference that it needs is unknown.
+fn link(pattern: &str, run: RunId, step: &StepPage) -> Option<String> {
+    let reference = step.tries.iter().rev().find_map(|attempt| attempt.failure.as_ref()?.reference.as_deref());
+    // The template comes from the store, so anyone with write access could have changed its scheme.
+    if !pattern.starts_with("https://") && !pattern.starts_with("http://")
+        || pattern.contains("{reference}") && reference.is_none()
+    {
+        return None;
+    }
+    let link = pattern.replace("{reference}", &percent_encode(reference.unwrap_or_default()));
+    let keys = [("{key}", KeyForm::Long), ("{short_key}", KeyForm::Short), ("{uuid_key}", KeyForm::Uuid)];
+    Some(keys.into_iter().fold(link, |link, (name, form)| link.replace(name, &percent_encode(&step.key_in(run, form)))))
+}
+
+/// Percent-encodes everything but the unreserved characters of RFC 3986.
+fn percent_encode(text: &str) -> String {
+    let is_unreserved = |byte: u8| byte.is_ascii_alphanumeric() || b"-._~".contains(&byte);
+    text.bytes()
+        .map(|byte| if is_unreserved(byte) { char::from(byte).into() } else { format!("%{byte:02X}") })
+        .collect()
+}

@@ -1,0 +1,83 @@
+//! Forms and hints for the values that operators enter: signals, answers, inputs and step outputs.
+
+use crate::{Form, Operator};
+use saga_engine::ClientError;
+use saga_model::definition::Values;
+use saga_model::journal::{CallState, WaitKind, side};
+use saga_model::run::RunId;
+use saga_model::shape::JsonShape;
+use serde::Serialize;
+
+/// A hint about the value that an operator should enter.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+pub struct Expected {
+    /// A description of the type, such as ``a text in quotes, such as `"..."` ``.
+    pub words: String,
+    /// An example, as JSON.
+    pub example: String,
+}
+
+impl Expected {
+    fn of(shape: &JsonShape) -> Option<Expected> {
+        (*shape != JsonShape::Any).then(|| Expected { words: shape.to_string(), example: shape.example().to_string() })
+    }
+}
+
+fn signal_form(values: &Values, signal: &str) -> Option<Form> {
+    let docs = values.signal_notes.get(signal).map_or(&[][..], |notes| &notes.docs);
+    Some(Form::new(signal, values.signals.as_ref()?.get(signal)?, docs))
+}
+
+impl Operator {
+    /// Returns a form for each signal that the saga of a run can wait for.
+    ///
+    /// # Errors
+    /// Fails if the run does not exist or the store is unavailable.
+    pub async fn signal_forms(&self, run: RunId) -> Result<Vec<Form>, ClientError> {
+        let values = self.client.values_of(run).await?;
+        Ok(values.signals.iter().flatten().filter_map(|(signal, _)| signal_form(&values, signal)).collect())
+    }
+
+    /// Returns the form for the answer to a review, if the review asks for a signal.
+    ///
+    /// # Errors
+    /// Fails if the run does not exist or the store is unavailable.
+    pub async fn answer_form(&self, run: RunId, review: u32) -> Result<Option<Form>, ClientError> {
+        let signal = self.client.review(run, review).await?.and_then(|row| row.review.step);
+        let (Some(call), Some(signal)) = (side::asked_by(review), signal) else { return Ok(None) };
+        let values = self.client.values_of(run).await?;
+        let Some(form) = signal_form(&values, &signal) else { return Ok(None) };
+        let Some(field) = values.signal_notes.get(&signal).and_then(|notes| notes.matching.as_ref()) else {
+            return Ok(Some(form));
+        };
+        // The name of a wait that matches on a field ends with the expected value of that field.
+        let chosen = match self.engine().inspect(run).await?.calls.get(call.0 as usize) {
+            Some(CallState::Wait(wait)) if let WaitKind::Signal { name, .. } = &wait.kind => {
+                name.strip_prefix(&signal).and_then(|rest| serde_json::from_str::<[serde_json::Value; 1]>(rest).ok())
+            }
+            _ => None,
+        };
+        Ok(Some(match chosen {
+            Some([value]) => form.with_given(field, value),
+            None => form,
+        }))
+    }
+
+    /// Describes the input of a run's saga, or returns `None` if its type is unknown.
+    ///
+    /// # Errors
+    /// Fails if the run does not exist or the store is unavailable.
+    pub async fn expected_input(&self, run: RunId) -> Result<Option<Expected>, ClientError> {
+        Ok(Expected::of(&self.client.values_of(run).await?.input))
+    }
+
+    /// Describes the output of the step under review, or returns `None` if its type is unknown.
+    ///
+    /// # Errors
+    /// Fails if the store is unavailable.
+    pub async fn expected_output(&self, run: RunId, review: u32) -> Result<Option<Expected>, ClientError> {
+        let Some(row) = self.client.review(run, review).await? else { return Ok(None) };
+        Ok(self.client.output_shape(&row).await?.and_then(|(_, shape)| Expected::of(&shape)))
+    }
+}

@@ -1,0 +1,183 @@
+//! Paginated lists. The `_after` methods use keyset pagination, so concurrent changes move no row between pages.
+
+use crate::{Operator, ReviewView};
+use saga_engine::{ClientError, Status, status::Around};
+use saga_model::run::{RunId, Timestamp};
+use saga_store::limits::LONGEST_BATCH;
+use saga_store::{
+    BatchRow, ListedReview, Page, Quarantined, Refused, ReviewFilter, RunFilter, RunRow, UndeliveredRow, after, rules,
+};
+use std::cmp::Reverse;
+use std::time::Duration;
+use uuid::Uuid;
+
+/// The position of a message in the list of undelivered messages. It stays valid after the message has left the list.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct UndeliveredPlace {
+    /// The time when the message became a dead letter, if it is one.
+    pub dead_since: Option<Timestamp>,
+    /// The time when the message was written to the outbox.
+    pub written: Timestamp,
+    /// The ID of the message.
+    pub message: Uuid,
+}
+
+impl UndeliveredPlace {
+    /// Returns the position of a message.
+    pub fn of(row: &UndeliveredRow) -> UndeliveredPlace {
+        UndeliveredPlace { dead_since: row.dead_since, written: row.written, message: row.message }
+    }
+
+    fn key(self) -> (Timestamp, Timestamp, Uuid) {
+        (self.dead_since.unwrap_or(Timestamp::LATEST), self.written, self.message)
+    }
+}
+
+impl Operator {
+    /// Lists runs, newest first. Use [`Operator::runs_after`] for the next page, because offsets shift as runs start
+    /// and end.
+    ///
+    /// # Errors
+    /// Fails if the store is unavailable.
+    pub async fn runs(&self, filter: RunFilter, page: Page) -> Result<Vec<Status>, ClientError> {
+        self.statuses(self.client.store.list(filter, page).await?).await
+    }
+
+    /// Lists up to `limit` runs that follow `run`, newest first.
+    ///
+    /// # Errors
+    /// Fails if the run does not exist or the store is unavailable.
+    pub async fn runs_after(&self, filter: RunFilter, run: RunId, limit: u32) -> Result<Vec<Status>, ClientError> {
+        let store = &self.client.store;
+        let last = store.run(run).await?.ok_or(Refused::NoSuchRun(run))?;
+        let before =
+            last.created.plus(Duration::from_micros(1)).min(filter.created_before.unwrap_or(Timestamp::LATEST));
+        let filter = RunFilter { created_before: Some(before), ..filter };
+        let key = |row: &RunRow| Reverse((row.created, row.run));
+        self.statuses(after(|page| store.list(filter.clone(), page), key, &key(&last), limit).await?).await
+    }
+
+    async fn statuses(&self, rows: Vec<RunRow>) -> Result<Vec<Status>, ClientError> {
+        let context = Around::of(&*self.client.store).await?;
+        Ok(rows.into_iter().map(|row| Status::seen(row, Some(&context))).collect())
+    }
+
+    /// Lists reviews, oldest first. Use [`Operator::reviews_after`] for the next page, because offsets shift as reviews
+    /// are settled.
+    ///
+    /// # Errors
+    /// Fails if the store is unavailable.
+    pub async fn reviews(&self, filter: ReviewFilter, page: Page) -> Result<Vec<ReviewView>, ClientError> {
+        self.review_views(self.client.store.questions(filter, page).await?).await
+    }
+
+    /// Lists up to `limit` reviews that follow the given one, oldest first. That review may have been settled since.
+    ///
+    /// # Errors
+    /// Fails if the review does not exist or the store is unavailable.
+    pub async fn reviews_after(
+        &self,
+        filter: ReviewFilter,
+        run: RunId,
+        review: u32,
+        limit: u32,
+    ) -> Result<Vec<ReviewView>, ClientError> {
+        let last = self.client.review(run, review).await?;
+        let last = last.ok_or_else(|| Refused::Rejected(format!("run {run} has no review {review}")))?;
+        let key = |row: &ListedReview| (row.review.opened, row.review.run, row.review.review);
+        let store = &self.client.store;
+        let rows = after(|page| store.questions(filter.clone(), page), key, &key(&last), limit).await?;
+        self.review_views(rows).await
+    }
+
+    /// Lists up to `limit` open reviews with another person's proposal, oldest first.
+    ///
+    /// # Errors
+    /// Fails if the store is unavailable.
+    pub async fn reviews_awaiting_approval(
+        &self,
+        filter: ReviewFilter,
+        limit: u32,
+    ) -> Result<Vec<ReviewView>, ClientError> {
+        let (filter, mut page) = (ReviewFilter { settled: false, ..filter }, Page::first(LONGEST_BATCH));
+        let is_of_another =
+            |row: &ListedReview| row.proposal.as_ref().is_some_and(|proposal| !self.is_self(&proposal.by));
+        let mut found: Vec<ListedReview> = Vec::new();
+        while found.len() < limit as usize
+            && let rows = self.client.store.questions(filter.clone(), page).await?
+            && !rows.is_empty()
+        {
+            page.skip += rows.len() as u64;
+            found.extend(rows.into_iter().filter(is_of_another));
+        }
+        found.truncate(limit as usize);
+        self.review_views(found).await
+    }
+
+    async fn review_views(&self, rows: Vec<ListedReview>) -> Result<Vec<ReviewView>, ClientError> {
+        let mut reviews = Vec::new();
+        for row in rows {
+            reviews.push(self.review_view(row).await?);
+        }
+        Ok(reviews)
+    }
+
+    /// Lists quarantined runs, and runs whose row cannot be read. Use [`Operator::quarantined_after`] for the next
+    /// page.
+    ///
+    /// # Errors
+    /// Fails if the store is unavailable.
+    pub async fn quarantined(&self, page: Page) -> Result<Vec<Quarantined>, ClientError> {
+        Ok(self.client.store.quarantined(page).await?)
+    }
+
+    /// Lists up to `limit` quarantined runs that follow the one with this [`Quarantined::run`].
+    ///
+    /// # Errors
+    /// Fails if the store is unavailable.
+    pub async fn quarantined_after(&self, run: &str, limit: u32) -> Result<Vec<Quarantined>, ClientError> {
+        let key = |row: &Quarantined| row.run.clone();
+        Ok(after(|page| self.client.store.quarantined(page), key, &run.to_owned(), limit).await?)
+    }
+
+    /// Lists batches, newest first. Use [`Operator::batches_after`] for the next page.
+    ///
+    /// # Errors
+    /// Fails if the store is unavailable.
+    pub async fn batches(&self, page: Page) -> Result<Vec<BatchRow>, ClientError> {
+        Ok(self.client.store.batches(page).await?)
+    }
+
+    /// Lists up to `limit` batches that follow `batch`, newest first.
+    ///
+    /// # Errors
+    /// Fails if the batch does not exist or the store is unavailable.
+    pub async fn batches_after(&self, batch: Uuid, limit: u32) -> Result<Vec<BatchRow>, ClientError> {
+        let store = &self.client.store;
+        let last = store.batch(batch).await?.ok_or_else(|| rules::no_such_batch(batch))?;
+        let key = |row: &BatchRow| Reverse((row.at, row.frozen.batch));
+        Ok(after(|page| store.batches(page), key, &key(&last), limit).await?)
+    }
+
+    /// Lists undelivered outbox messages: first the dead letters, then those that a relay still retries, each oldest
+    /// first. Use [`Operator::undelivered_after`] for the next page, because offsets shift as messages leave the list.
+    ///
+    /// # Errors
+    /// Fails if the store is unavailable.
+    pub async fn undelivered(&self, page: Page) -> Result<Vec<UndeliveredRow>, ClientError> {
+        Ok(self.client.store.undelivered_messages(page).await?)
+    }
+
+    /// Lists up to `limit` undelivered messages that follow `place`.
+    ///
+    /// # Errors
+    /// Fails if the store is unavailable.
+    pub async fn undelivered_after(
+        &self,
+        place: UndeliveredPlace,
+        limit: u32,
+    ) -> Result<Vec<UndeliveredRow>, ClientError> {
+        let read = |page| self.client.store.undelivered_messages(page);
+        Ok(after(read, |row| UndeliveredPlace::of(row).key(), &place.key(), limit).await?)
+    }
+}

@@ -1,0 +1,28 @@
+//! Read-only views of runs, reviews and the store.
+
+mod amounts;
+mod effects;
+mod export;
+mod forms;
+mod history;
+mod lists;
+mod overview;
+mod reviews;
+mod rewind;
+mod run;
+#[cfg(feature = "schedules")]
+mod schedules;
+mod search;
+
+pub use amounts::{RunDetails, StepFacts};
+pub use effects::{Effect, EffectDetails, EffectState, Effects};
+pub use export::Export;
+pub use forms::Expected;
+pub use history::{AttemptView, HistoryEntry};
+pub use lists::UndeliveredPlace;
+pub use overview::Overview;
+pub use reviews::{Consequences, Offer, Proposed, ReviewView};
+pub(crate) use rewind::{PendingRewind, RewindTarget};
+pub use rewind::{RewindPreview, RewindProposal};
+pub use run::{RunPage, StepPage};
+pub use search::SearchResult;

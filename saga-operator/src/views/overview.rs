@@ -1,0 +1,76 @@
+//! The state of the store as a whole: health, counts, definitions and warnings.
+
+use crate::{Operator, ReviewView};
+use saga_engine::ClientError;
+use saga_model::decide::State;
+use saga_model::definition::StoredDefinition;
+use saga_model::run::Timestamp;
+use saga_store::{DescriptionRow, Health, Page, PausedRow, ReviewFilter, RunFilter, WorkerRow};
+use std::sync::Arc;
+
+/// A summary of the store and its workers.
+#[derive(Debug, Clone)]
+pub struct Overview {
+    /// Counts of runs, reviews and workers.
+    pub health: Health,
+    /// The oldest open review.
+    pub oldest: Option<ReviewView>,
+    /// The running workers.
+    pub workers: Vec<WorkerRow>,
+    /// The paused sagas, whose runs no worker claims.
+    pub paused: Vec<PausedRow>,
+    /// The time on the store's clock.
+    pub now: Timestamp,
+}
+
+impl Operator {
+    /// Returns a summary of the store and its workers.
+    ///
+    /// # Errors
+    /// Fails if the store is unavailable.
+    pub async fn overview(&self) -> Result<Overview, ClientError> {
+        let store = &self.client.store;
+        Ok(Overview {
+            health: store.health().await?,
+            oldest: self.reviews(ReviewFilter::default(), Page::first(1)).await?.pop(),
+            workers: store.workers().await?,
+            paused: store.paused().await?,
+            now: store.now().await?,
+        })
+    }
+
+    /// Counts the runs that match the filter, by state. States without runs are omitted.
+    ///
+    /// # Errors
+    /// Fails if the store is unavailable.
+    pub async fn count(&self, filter: RunFilter) -> Result<Vec<(State, u64)>, ClientError> {
+        Ok(self.client.store.count(filter).await?)
+    }
+
+    /// Lists the definitions that workers have registered.
+    ///
+    /// # Errors
+    /// Fails if the store is unavailable.
+    pub async fn definitions(&self) -> Result<Vec<(DescriptionRow, Option<Arc<StoredDefinition>>)>, ClientError> {
+        let mut definitions = Vec::new();
+        for row in self.client.store.machines().await? {
+            let definition = self.client.definition(&row.definition).await?;
+            definitions.push((row, definition));
+        }
+        Ok(definitions)
+    }
+
+    /// Returns warnings about the store itself, such as a file that keeps growing, each with its remedy.
+    ///
+    /// # Errors
+    /// Fails if the store is unavailable.
+    pub async fn warnings(&self) -> Result<Vec<String>, ClientError> {
+        let trouble = self.client.store.trouble().await?;
+        let warnings = trouble.into_iter().chain(self.client.store.warnings().await?);
+        #[cfg(feature = "schedules")]
+        let warnings = warnings.chain(
+            self.stuck_schedules().await.unwrap_or_else(|error| vec![format!("cannot read the schedules: {error}")]),
+        );
+        Ok(warnings.collect())
+    }
+}

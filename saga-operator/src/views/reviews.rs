@@ -1,0 +1,236 @@
+//! Reviews, with the decisions that they offer to a principal and the consequences of each.
+
+use super::history::{PREVIEW_BYTES, PayloadFilter, readable};
+use crate::{Answer, CarriedOut, Operator, Right, is_sensitive};
+use saga_engine::authoring::FailureReport;
+use saga_engine::{ClientError, codec, view::MASK};
+use saga_model::decide::{Command, Plan, Planned};
+use saga_model::definition::StoredDefinition;
+use saga_model::journal::{Action, Decision, Entry, Reason, side};
+use saga_model::run::{CallNumber, RunId, Timestamp};
+use saga_store::{ListedReview, Proposal, limits};
+use serde::Serialize;
+
+/// A review: a request for a person's decision, with its evidence and the decisions that it offers.
+#[derive(Debug, Clone, PartialEq, Serialize)]
+pub struct ReviewView {
+    /// The run under review.
+    pub run: RunId,
+    /// The tenant of the run; empty for none.
+    pub tenant: String,
+    /// The key of the run.
+    pub key: String,
+    /// The name of the run's saga.
+    pub saga: String,
+    /// The number of the review within the run.
+    pub review: u32,
+    /// The call under review; `None` if the review is about the whole run.
+    pub call: Option<CallNumber>,
+    /// The name of the step or signal under review.
+    pub step: Option<String>,
+    /// The reason why the review was opened.
+    pub reason: Reason,
+    /// The team or person that has to decide.
+    pub owner: String,
+    /// The number of times that the review was escalated.
+    pub level: u32,
+    /// The person that the review is assigned to.
+    pub assignee: Option<String>,
+    /// The last response of the remote service.
+    pub last: FailureReport,
+    /// The first error, if there was an earlier one.
+    pub first: Option<FailureReport>,
+    /// The time when the review was opened.
+    #[serde(serialize_with = "saga_model::run::as_text")]
+    pub opened: Timestamp,
+    /// The length of the run's journal. Pass it as `seen` to refuse a decision if the run has progressed since.
+    pub length: u64,
+    /// The accepted decision, even if no worker has carried it out yet.
+    pub decided: Option<Answer>,
+    /// The proposed decision that waits for a second person.
+    pub proposed: Option<Proposed>,
+    /// The possible decisions, in the order in which a person should consider them.
+    pub offers: Vec<Offer>,
+}
+
+/// What a decision does to the effects of its run.
+#[derive(Debug, Clone, PartialEq, Serialize)]
+#[non_exhaustive]
+pub enum Consequences {
+    /// No consequence is known in advance.
+    None,
+    /// The run undoes its effects, in this order.
+    Undoes(Vec<Planned>),
+    /// The saga sees the step as failed, and may then undo these effects in this order.
+    MayUndo(Vec<Planned>),
+    /// These effects, certain or possible, remain and are never undone.
+    Leaves(Vec<Planned>),
+}
+
+impl ReviewView {
+    /// Returns what a decision does to the effects of the run. `plan` is the result of [`Operator::preview`].
+    pub fn consequences(&self, action: Action, mut plan: Vec<Planned>) -> Consequences {
+        match action {
+            Action::Compensate => Consequences::Undoes(plan),
+            Action::MarkNotApplied => {
+                plan.retain(|planned| Some(planned.call) != self.call);
+                Consequences::MayUndo(plan)
+            }
+            Action::Abandon => Consequences::Leaves(plan),
+            _ => Consequences::None,
+        }
+    }
+}
+
+/// A proposed decision that waits for a second person.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+pub struct Proposed {
+    /// The proposed decision.
+    pub action: Action,
+    /// The ID of the person who proposed it.
+    pub by: String,
+    /// The time of the proposal, which also identifies it.
+    #[serde(serialize_with = "saga_model::run::as_text")]
+    pub at: Timestamp,
+    /// The reason that the proposer gave.
+    pub why: String,
+    /// For [`Action::MarkApplied`], the step's output as JSON text, masked and truncated as needed. An approval
+    /// confirms this output too.
+    pub output: Option<String>,
+}
+
+/// One decision that a review offers.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+pub struct Offer {
+    /// The offered decision.
+    pub action: Action,
+    /// Whether the decision is irrevocable, and therefore needs a reason.
+    pub sensitive: bool,
+    /// Whether a second person has to agree.
+    pub two_people: bool,
+    /// The message of the refusal, if the principal cannot make this decision.
+    pub refused: Option<String>,
+}
+
+impl Operator {
+    /// Returns what undoing the whole run would do to each effect, in order. An effect that a child would keep is
+    /// listed under the call of that child.
+    ///
+    /// # Errors
+    /// Fails if the run does not exist, its journal is damaged, or the store is unavailable.
+    pub async fn preview(&self, run: RunId) -> Result<Vec<Planned>, ClientError> {
+        let member = self.client.member(run).await?;
+        let mut plan = member.plan();
+        let is_undone = |call| plan.iter().any(|planned| planned.call == call && planned.plan != Plan::CannotUndo);
+        self.client.descendants(&member.run, is_undone).await?.add_kept_effects(&mut plan);
+        Ok(plan)
+    }
+
+    /// Returns the progress of a decision that was accepted when the journal had the length `seen`.
+    ///
+    /// # Errors
+    /// Fails if the store is unavailable.
+    pub async fn carried_out(&self, run: RunId, review: u32, seen: u64) -> Result<CarriedOut, ClientError> {
+        for stored in self.client.store.journal(run, seen, limits::LONGEST_BATCH).await? {
+            match codec::decode(&stored, self.seal()) {
+                Ok(Entry::ReviewSettled { review: settled, decision, .. }) if settled == review => {
+                    return Ok(CarriedOut::Yes { action: decision.action() });
+                }
+                Ok(Entry::DecisionRefused { review: refused, why, .. }) if refused == review => {
+                    return Ok(CarriedOut::No { why });
+                }
+                _ => {}
+            }
+        }
+        let settled = self.client.review(run, review).await?.and_then(|row| row.review.settled);
+        let action = match settled.as_ref().map(|(decision, ..)| decision.as_str()) {
+            Some(side::CORRECTED) => Some(Action::MarkUndone),
+            // The store escalates a discrepancy itself, without a worker.
+            None if side::is_discrepancy(review) => Some(Action::Escalate),
+            decision => decision.and_then(Action::named),
+        };
+        Ok(action.map_or(CarriedOut::NotYet, |action| CarriedOut::Yes { action }))
+    }
+
+    pub(super) async fn review_view(&self, row: ListedReview) -> Result<ReviewView, ClientError> {
+        let (definition, mut need_two) = (self.client.definition(&row.definition).await?, Vec::new());
+        for action in row.review.actions.iter().filter(|_| row.review.settled.is_none()) {
+            need_two.extend(self.client.needs_two(&row, *action).await?.then_some(*action));
+        }
+        Ok(self.with_offers(row, definition.as_deref(), &need_two))
+    }
+
+    fn with_offers(&self, row: ListedReview, definition: Option<&StoredDefinition>, need_two: &[Action]) -> ReviewView {
+        let ListedReview { review, tenant, key, length, assignee, proposal, .. } = row;
+        let decided = match (&review.settled, &review.requested) {
+            (Some((what, by, at)), _) => Some(Answer::Already { by: by.clone(), at: *at, what: what.clone() }),
+            (None, Some((by, at))) => {
+                Some(Answer::Already { by: by.clone(), at: *at, what: "a decision that is on its way".to_owned() })
+            }
+            (None, None) => None,
+        };
+        let offer = |action: &Action| Offer {
+            action: *action,
+            sensitive: is_sensitive(*action),
+            two_people: need_two.contains(action),
+            refused: decided.as_ref().map(Answer::to_string).or_else(|| self.may_not(Right::of(*action))),
+        };
+        let proposed = proposal.filter(|_| review.settled.is_none() || !side::is_side(review.review)).map(
+            |Proposal { by, at, action, note, body }| {
+                let output = self.proposed_output(&body, definition, review.step.as_deref());
+                Proposed { action, by, at, why: note, output }
+            },
+        );
+        let offers = if review.settled.is_some() { Vec::new() } else { review.actions.iter().map(offer).collect() };
+        ReviewView {
+            run: review.run,
+            tenant,
+            key,
+            saga: review.saga,
+            review: review.review,
+            call: review.call,
+            step: review.step,
+            reason: review.reason,
+            owner: review.owner,
+            level: review.level,
+            assignee,
+            last: review.last,
+            first: review.first,
+            opened: review.opened,
+            length,
+            decided,
+            proposed,
+            offers,
+        }
+    }
+
+    fn proposed_output(
+        &self,
+        body: &[u8],
+        definition: Option<&StoredDefinition>,
+        step: Option<&str>,
+    ) -> Option<String> {
+        let Ok(Command::Decide { decision: Decision::MarkApplied { mut output }, .. }) = serde_json::from_slice(body)
+        else {
+            return None;
+        };
+        // A name without a step is a signal. Its value is never masked, because the approver has to read it.
+        let is_visible = step
+            .zip(definition)
+            .is_some_and(|(step, known)| known.step(step).is_none_or(|promise| promise.shows("output")));
+        let filter = PayloadFilter { definition, payloads: self.principal.payloads, max_bytes: PREVIEW_BYTES };
+        let is_decoded = self.seal().open(&mut output).is_ok();
+        Some(filter.text(if is_visible && is_decoded { readable(&output) } else { MASK.to_owned() }))
+    }
+
+    /// Marks the review's retry as refused if it is unsafe. Lists skip this, because it reads the run.
+    pub(super) async fn disable_unsafe_retry(&self, review: &mut ReviewView) -> Result<(), ClientError> {
+        if let Some(offer) =
+            review.offers.iter_mut().find(|offer| offer.action == Action::Retry && offer.refused.is_none())
+        {
+            let checked = self.client.check_retry(review.run, review.call, review.reason).await?;
+            offer.refused = checked.err().map(|refusal| refusal.to_string());
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,184 @@
+//! The preview of a rewind, and the proposals that wait for a second person.
+
+use crate::Operator;
+use crate::rules::approval::{may_need_approval, needs_two_for};
+use crate::rules::family::{Descendants, Member};
+use saga_engine::ClientError;
+use saga_model::decide::rewind::{self, UndoRules};
+use saga_model::decide::{Plan, Planned};
+use saga_model::journal::Amount;
+use saga_model::run::{CallNumber, RunId, Timestamp};
+use saga_store::{ReviewFilter, RunRow};
+use serde::Serialize;
+
+/// The effect that rewinding a run to a step would have.
+#[derive(Debug, Clone, PartialEq, Serialize)]
+#[non_exhaustive]
+pub struct RewindPreview {
+    /// The run to rewind.
+    pub run: RunId,
+    /// The first call that is repeated.
+    pub to: CallNumber,
+    /// The name of that call's step.
+    pub step: String,
+    /// The number of calls that the run has made. The rewind happens only if it makes no further call first.
+    pub calls: u32,
+    /// The treatment of each effect from that call on, in order. An effect that a child keeps, and that the new child
+    /// will repeat, is listed under the call of that child. So is one that a running child may still have.
+    pub plan: Vec<Planned>,
+    /// The value of the effects that are undone in the run and its descendants: one sum for each currency.
+    pub amounts: Vec<Amount>,
+    /// Whether a second person has to agree.
+    pub two_people: bool,
+    /// The proposal of this rewind that waits for a second person.
+    pub proposed: Option<RewindProposal>,
+    /// The reason why the run cannot be rewound to that call, if any.
+    pub refused: Option<String>,
+}
+
+/// A request to rewind a run, which waits for a second person.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+pub struct RewindProposal {
+    /// The ID of the person who proposed the rewind.
+    pub by: String,
+    /// The time of the proposal.
+    #[serde(serialize_with = "saga_model::run::as_text")]
+    pub at: Timestamp,
+    /// The reason that the proposer gave.
+    pub why: String,
+}
+
+/// The identity of a rewind. It includes the number of calls, so a proposal lapses when the run makes another call.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct RewindTarget {
+    pub(crate) run: RunId,
+    pub(crate) to: CallNumber,
+    pub(crate) step: String,
+    pub(crate) calls: u32,
+}
+
+/// A stored proposal that has not been withdrawn. It may have lapsed.
+#[derive(Debug)]
+pub(crate) struct PendingRewind {
+    pub(crate) target: RewindTarget,
+    pub(crate) proposal: RewindProposal,
+}
+
+impl RewindPreview {
+    pub(crate) fn target(&self) -> RewindTarget {
+        RewindTarget { run: self.run, to: self.to, step: self.step.clone(), calls: self.calls }
+    }
+}
+
+/// Returns the reason why a family cannot be rewound to this call of its topmost run, if any.
+fn refusal(top: &Member, to: CallNumber, descendants: &Descendants) -> Option<String> {
+    let rules = |member: &Member| Some(UndoRules::described(member.definition.as_deref()?, &member.values));
+    let unknown = |member: &Member| format!("no worker has registered the definition of `{}`", member.run.saga);
+    let Some(own) = rules(top) else {
+        return Some("no worker has registered the definition of its saga".to_owned());
+    };
+    rewind::refusal(&top.run, to, &own).or_else(|| {
+        descendants.members.iter().find_map(|(_, child)| {
+            rules(child).map_or_else(|| Some(unknown(child)), |rules| rewind::refusal_for_child(&child.run, &rules))
+        })
+    })
+}
+
+/// Sums the amounts that the plan of a run, and the plans of these descendants, undo.
+fn undone_amounts(top: &Member, plan: &[Planned], descendants: &Descendants) -> Vec<Amount> {
+    let below = descendants.members.iter().map(|(_, member)| (member, member.plan()));
+    let mut sums: Vec<Amount> = Vec::new();
+    for (member, plan) in std::iter::once((top, plan.to_vec())).chain(below) {
+        let undone = plan.iter().filter(|planned| planned.plan != Plan::Keep);
+        for amount in undone.filter_map(|planned| member.run.amount(planned.call)) {
+            match sums.iter_mut().find(|sum| sum.currency == amount.currency) {
+                Some(sum) => sum.units = sum.units.saturating_add(amount.units),
+                None => sums.push(amount.clone()),
+            }
+        }
+    }
+    sums
+}
+
+impl Operator {
+    /// Returns the calls that a rewind can name, each with the name of its step.
+    ///
+    /// # Errors
+    /// Fails if the run does not exist, its journal cannot be read, or the store is unavailable.
+    pub async fn rewind_targets(&self, run: RunId) -> Result<Vec<(CallNumber, String)>, ClientError> {
+        let run = self.engine().inspect(run).await?;
+        Ok(run.steps().filter(|(call, _)| !run.has_lost(*call)).map(|(call, step)| (call, step.step.clone())).collect())
+    }
+
+    /// Returns what rewinding a run to a call would do, and changes nothing.
+    ///
+    /// # Errors
+    /// Fails if the run does not exist, its journal cannot be read, or the store is unavailable.
+    pub async fn preview_rewind(&self, run: RunId, to: CallNumber) -> Result<RewindPreview, ClientError> {
+        let member = self.client.member(run).await?;
+        let folded = &member.run;
+        let descendants = self.client.descendants(folded, |call| call >= to).await?;
+        let mut plan = member.plan();
+        plan.retain(|planned| planned.call >= to);
+        let affected: Vec<CallNumber> = plan.iter().map(|planned| planned.call).collect();
+        let amounts = undone_amounts(&member, &plan, &descendants);
+        plan.extend(member.already_kept().filter(|planned| planned.call >= to));
+        descendants.add_kept_effects(&mut plan);
+        let is_cancelled = self.client.store.run(run).await?.is_some_and(|row| row.cancel_requested);
+        let refused =
+            refusal(&member, to, &descendants).or_else(|| is_cancelled.then(|| "a cancel was accepted".into()));
+        // A running child may reach a step with `approval` before it is recalled.
+        let may_grow = folded
+            .open_steps()
+            .any(|(call, step)| call >= to && step.child.is_some() && may_need_approval(&member, call));
+        let mut preview = RewindPreview {
+            run,
+            to,
+            step: folded.step(to).map(|step| step.step.clone()).unwrap_or_default(),
+            calls: u32::try_from(folded.calls.len()).unwrap_or(u32::MAX),
+            plan,
+            amounts,
+            two_people: may_grow || needs_two_for(&member, &affected, &descendants),
+            proposed: None,
+            refused: refused.map(|reason| format!("the run cannot go back there: {reason}")),
+        };
+        if preview.two_people && preview.refused.is_none() {
+            let (target, pending) = (preview.target(), self.load_rewind_proposals(Some(run)).await?);
+            preview.proposed = pending.into_iter().find(|pending| pending.target == target).map(|found| found.proposal);
+        }
+        Ok(preview)
+    }
+
+    /// Lists the rewinds that other people have proposed, each with its run. Only the newest 100 proposals are
+    /// considered.
+    ///
+    /// The filter's `owner` is compared with the owner of the run. A filter by review reason or assignee matches no
+    /// rewind.
+    ///
+    /// # Errors
+    /// Fails if the store is unavailable.
+    pub async fn rewinds_awaiting_approval(
+        &self,
+        filter: &ReviewFilter,
+    ) -> Result<Vec<(RunRow, RewindPreview)>, ClientError> {
+        let mut found = Vec::new();
+        if filter.reason.is_some() || filter.assignee.is_some() {
+            return Ok(found);
+        }
+        for PendingRewind { target, proposal } in self.load_rewind_proposals(filter.run).await? {
+            if !self.is_self(&proposal.by)
+                && let Some(row) = self.client.store.run(target.run).await?
+                && !row.state.is_terminal()
+                && filter.saga.as_ref().is_none_or(|saga| *saga == row.definition.saga)
+                && filter.owner.as_ref().is_none_or(|owner| *owner == row.owner)
+                && let Ok(preview) = self.preview_rewind(target.run, target.to).await
+                && preview.proposed.is_some()
+                && preview.target() == target
+            {
+                found.push((row, preview));
+            }
+        }
+        Ok(found)
+    }
+}

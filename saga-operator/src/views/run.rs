@@ -1,0 +1,228 @@
+//! The full view of one run. If its journal is damaged, the view has the parts that can be read.
+
+use super::history::{AttemptView, HistoryEntry, PREVIEW_BYTES, PayloadFilter, attempts, history, readable};
+use super::reviews::ReviewView;
+use crate::Operator;
+use saga_engine::view::{self, MASK, StepView};
+use saga_engine::{ClientError, Status, codec, key_of};
+use saga_model::definition::{Fingerprint, Promise, StoredDefinition};
+use saga_model::journal::{End, Entry, Phase, Run};
+use saga_model::key::{KeyForm, KeyTarget};
+use saga_model::run::{RunId, Timestamp};
+use saga_store::audit::{AuditFilter, Recorded};
+use saga_store::{Page, Refused, ReviewFilter, Store, StoredEntry, limits};
+use serde::Serialize;
+use std::sync::Arc;
+
+/// The state, steps, reviews and history of one run.
+#[derive(Debug, Clone, Serialize)]
+pub struct RunPage {
+    /// The state of the run, and the reason why it is not progressing.
+    pub status: Status,
+    /// The default owner of the run's reviews.
+    pub owner: String,
+    /// The fingerprint of its definition.
+    pub fingerprint: Fingerprint,
+    /// The definition of the saga, if a worker has registered it.
+    #[serde(skip)]
+    pub blueprint: Option<Arc<StoredDefinition>>,
+    /// The error if the journal cannot be read. The fields below then contain only what can be read.
+    pub broken: Option<String>,
+    /// The parent, if the run is a child.
+    pub parent: Option<RunId>,
+    /// The time until which the run may go forward.
+    #[serde(serialize_with = "saga_model::run::maybe_as_text")]
+    pub deadline: Option<Timestamp>,
+    /// The input as JSON text, masked and truncated as needed.
+    pub inputs: Option<String>,
+    /// The output or the error of a run that has ended, in the same form.
+    pub result: Option<String>,
+    /// The steps, in call order.
+    pub steps: Vec<StepPage>,
+    /// The open and the settled reviews.
+    pub questions: Vec<ReviewView>,
+    /// The journal entries, oldest first.
+    pub moments: Vec<HistoryEntry>,
+    /// The audit records about the run, oldest first.
+    pub deeds: Vec<Recorded>,
+}
+
+impl RunPage {
+    /// Returns the labels of the run, each as `name = value`.
+    pub fn labels(&self) -> impl Iterator<Item = &str> {
+        self.moments.iter().filter(|entry| entry.kind == "labelled").map(|entry| entry.words.as_str())
+    }
+
+    /// Returns the trace ID of the run, if it has one.
+    pub fn trace_id(&self) -> Option<&str> {
+        self.moments.iter().find(|entry| entry.kind == "traced")?.words.rsplit(' ').next()
+    }
+
+    /// Returns the latest state that the saga published with `show_state`, as JSON text, masked and truncated as
+    /// needed.
+    pub fn shown_state(&self) -> Option<&str> {
+        self.moments.iter().rfind(|entry| sets_state(entry))?.payload.as_deref()
+    }
+
+    /// Returns the related runs other than the parent and the children, each with its relation: `previous turn`,
+    /// `next turn` or `started by this run`.
+    pub fn related(&self) -> Vec<(&'static str, RunId)> {
+        let related = |entry: &HistoryEntry| {
+            let relation = match entry.kind.as_str() {
+                "turn_began" => "previous turn",
+                "began_again" => "next turn",
+                "detached" => "started by this run",
+                _ => return None,
+            };
+            // The descriptions of these entries end with the run ID.
+            Some((relation, entry.words.rsplit(' ').next()?.parse().ok()?))
+        };
+        self.moments.iter().filter_map(related).collect()
+    }
+}
+
+/// Returns whether this entry can change the published state.
+fn sets_state(entry: &HistoryEntry) -> bool {
+    matches!(entry.kind.as_str(), "state_shown" | "state_carried_over" | "went_back")
+}
+
+/// One step of a run.
+#[derive(Debug, Clone, Serialize)]
+pub struct StepPage {
+    /// The state, inputs and output of the call.
+    #[serde(flatten)]
+    pub view: StepView,
+    /// The contract of the step, if its definition is registered.
+    pub promise: Option<Promise>,
+    /// The idempotency key under which the step was sent.
+    pub key: String,
+    /// The attempts of the step, of its check and of its undo.
+    pub tries: Vec<AttemptView>,
+}
+
+impl StepPage {
+    /// Returns its key in this form. `run` is the run of the step. The journal does not know which form the step sends.
+    pub fn key_in(&self, run: RunId, form: KeyForm) -> String {
+        KeyTarget::effect(run, self.view.call).key_in(&self.key, form)
+    }
+}
+
+impl Operator {
+    /// Returns the full view of a run. Values longer than 4 KiB are truncated, unless `whole` is `true`.
+    ///
+    /// # Errors
+    /// Fails if the run does not exist or the store is unavailable.
+    pub async fn run(&self, run: RunId, whole: bool) -> Result<RunPage, ClientError> {
+        Ok(self.load_run(run, whole).await?.0)
+    }
+
+    /// Also returns the folded journal, if it can be read.
+    pub(crate) async fn load_run(&self, run: RunId, whole: bool) -> Result<(RunPage, Option<Run>), ClientError> {
+        let store = &*self.client.store;
+        let row = store.run(run).await?.ok_or(Refused::NoSuchRun(run))?;
+        let definition = self.client.definition(&row.definition).await?;
+        let (owner, fingerprint) = (row.owner.clone(), row.definition.fingerprint);
+        let status = Status::of(store, row).await?;
+        let entries = journal(store, run).await?;
+        let seal = self.seal();
+        let max_bytes = if whole { usize::MAX } else { PREVIEW_BYTES };
+        let filter = PayloadFilter { definition: definition.as_deref(), payloads: self.principal.payloads, max_bytes };
+        let (folded, broken) = match codec::fold(None, run, &entries, seal) {
+            Ok(folded) => (folded, None),
+            Err(broken) => (None, Some(broken.to_string())),
+        };
+        let redacts = definition.as_ref().is_none_or(|known| known.redacts);
+        let value = |payload| filter.text(if redacts { MASK.to_owned() } else { readable(payload) });
+        let reviews = ReviewFilter { settled: true, run: Some(run), ..ReviewFilter::default() };
+        let records = AuditFilter { run: Some(run), ..AuditFilter::default() };
+        let records = store.audit(records, 0, limits::LONGEST_BATCH).await?;
+        let mut reviews = self.reviews(reviews, Page::first(limits::LONGEST_BATCH)).await?;
+        for review in &mut reviews {
+            self.disable_unsafe_retry(review).await?;
+        }
+        let mut moments = history(&entries, seal, filter);
+        // A rewind entry has no payload, so show the state that it restored.
+        if let Some(last) = moments.iter_mut().rfind(|entry| sets_state(entry)).filter(|last| last.kind == "went_back")
+        {
+            last.payload = folded.as_ref().and_then(Run::shown_state).map(value);
+        }
+        let page = RunPage {
+            status,
+            owner,
+            fingerprint,
+            broken,
+            parent: folded.as_ref().and_then(|run| run.parent).map(|parent| parent.run),
+            deadline: folded.as_ref().and_then(|run| run.deadline),
+            inputs: folded.as_ref().map(|run| value(&run.inputs)),
+            result: match folded.as_ref().filter(|run| run.next_turn.is_none()).and_then(Run::ended) {
+                Some(End::Completed { output }) => Some(value(output)),
+                Some(End::Refused { error }) => Some(value(error)),
+                _ => None,
+            },
+            steps: folded.as_ref().map_or_else(Vec::new, |run| steps(run, &entries, seal, filter)),
+            questions: reviews,
+            moments,
+            deeds: records.into_iter().map(|entry| entry.recorded).collect(),
+            blueprint: definition,
+        };
+        Ok((page, folded))
+    }
+
+    /// Returns the latest entry of `page` in which a worker rejected a decision about this review.
+    ///
+    /// # Errors
+    /// Fails if the store is unavailable.
+    pub async fn last_failed_decision<'a>(
+        &self,
+        page: &'a RunPage,
+        review: u32,
+    ) -> Result<Option<&'a HistoryEntry>, ClientError> {
+        for entry in page.moments.iter().rev() {
+            if entry.kind == "decision_refused"
+                && let Some(stored) =
+                    self.client.store.journal(page.status.run, entry.sequence.saturating_sub(1), 1).await?.first()
+                && let Ok(Entry::DecisionRefused { review: refused, .. }) = codec::decode(stored, self.seal())
+                && refused == review
+            {
+                return Ok(Some(entry));
+            }
+        }
+        Ok(None)
+    }
+}
+
+fn steps(
+    run: &Run,
+    entries: &[StoredEntry],
+    seal: &saga_engine::seal::Seal,
+    filter: PayloadFilter<'_>,
+) -> Vec<StepPage> {
+    let mut tries = attempts(entries, seal);
+    let page = |mut step: StepView| {
+        step.inputs = step.inputs.into_iter().map(|(name, text)| (name, filter.text(text))).collect();
+        step.output = step.output.map(|output| filter.text(output));
+        StepPage {
+            promise: filter.definition.and_then(|known| known.step(&step.step)).cloned(),
+            key: run
+                .step(step.call)
+                .and_then(|known| known.key.clone())
+                .unwrap_or_else(|| key_of(run.id, step.call, &step.step, Phase::Forward)),
+            tries: tries.remove(&step.call).unwrap_or_default(),
+            view: step,
+        }
+    };
+    view::steps(run, filter.definition).into_iter().map(page).collect()
+}
+
+async fn journal(store: &dyn Store, run: RunId) -> Result<Vec<StoredEntry>, ClientError> {
+    let mut entries: Vec<StoredEntry> = Vec::new();
+    loop {
+        let after = entries.last().map_or(0, |last| last.sequence);
+        let page = store.journal(run, after, limits::LONGEST_BATCH).await?;
+        let is_last = page.len() < limits::LONGEST_BATCH as usize;
+        entries.extend(page);
+        if is_last {
+            return Ok(entries);
+        }
+    }
+}

@@ -1,0 +1,116 @@
+//! Lookup and search of runs. Text search is limited to recent and open runs, so that it stays fast with a million
+//! runs.
+
+use crate::{Operator, open_states};
+use saga_engine::{ClientError, Status, status::Around};
+use saga_model::run::{RunId, Timestamp};
+use saga_store::{Page, RunFilter, RunRow};
+use serde::Serialize;
+use std::collections::BTreeSet;
+
+/// The number of newest runs that a text search scans, and the limit for open runs.
+const SCAN_LIMIT: u64 = 20_000;
+
+const MAX_RESULTS: u32 = 50;
+
+/// The runs that a search found, and the range that it covered.
+#[derive(Debug, Clone, Serialize)]
+#[non_exhaustive]
+pub struct SearchResult {
+    /// At most 50 runs: first the one with this ID or key, then the newest.
+    pub runs: Vec<Status>,
+    /// Ended runs that started before this time were searched only by ID and keys. `None` if the search was complete.
+    #[serde(serialize_with = "saga_model::run::maybe_as_text")]
+    pub since: Option<Timestamp>,
+    /// Whether that limit also applied to open runs, because there are too many.
+    pub many_open: bool,
+}
+
+impl Operator {
+    /// Searches open and ended runs by ID, key, label, the idempotency key of a step, or the remote reference in a
+    /// review. Also matches text within the key, the last error and the reason why the run is not progressing.
+    ///
+    /// # Errors
+    /// Fails if the store is unavailable.
+    pub async fn search(&self, text: &str) -> Result<SearchResult, ClientError> {
+        let (store, text) = (&self.client.store, text.trim());
+        let mut found: Vec<RunRow> = Vec::new();
+        let (mut since, mut many_open) = (None, false);
+        if !text.is_empty() {
+            if let Some(run) = self.run_named("", text).await? {
+                found.extend(store.run(run).await?);
+            }
+            // A condition such as `customer=C-17`, or the value of any label.
+            let labels: BTreeSet<String> =
+                self.all_values().await?.into_iter().flat_map(|(_, values)| values.labels).collect();
+            let conditions = labels.iter().map(|label| format!("{label}={text}")).chain([text.to_owned()]);
+            for condition in conditions.filter_map(|condition| condition.parse().ok()) {
+                found.extend(store.list(RunFilter::default().label(condition), Page::first(MAX_RESULTS)).await?);
+            }
+            since = store
+                .list(RunFilter::default(), Page { skip: SCAN_LIMIT, limit: 1 })
+                .await?
+                .pop()
+                .map(|row| row.created);
+            let mut parts = vec![RunFilter { created_from: since, ..RunFilter::default() }];
+            if since.is_some() {
+                let open = RunFilter { states: open_states(), ..RunFilter::default() };
+                many_open = store.count(open.clone()).await?.iter().map(|(_, count)| count).sum::<u64>() > SCAN_LIMIT;
+                parts.extend((!many_open).then_some(RunFilter { created_before: since, ..open }));
+            }
+            for part in parts {
+                let with_text = RunFilter { text: Some(text.to_owned()), ..part.clone() };
+                let with_reference = RunFilter { reference: Some(text.to_owned()), ..part };
+                found.extend(store.list(with_reference, Page::first(MAX_RESULTS)).await?);
+                found.extend(store.list(with_text, Page::first(MAX_RESULTS)).await?);
+            }
+        }
+        let mut rows: Vec<RunRow> = Vec::new();
+        for row in found {
+            if rows.len() < MAX_RESULTS as usize && rows.iter().all(|known| known.run != row.run) {
+                rows.push(row);
+            }
+        }
+        let context = Around::of(&**store).await?;
+        let runs = rows.into_iter().map(|row| Status::seen(row, Some(&context))).collect();
+        Ok(SearchResult { runs, since, many_open })
+    }
+
+    /// Looks up a run by its ID, its key, `tenant/key`, or the idempotency key of one of its steps or undos in any
+    /// [form](saga_model::key::KeyForm). `tenant` is the tenant of the key, or empty for none.
+    ///
+    /// # Errors
+    /// Fails if the store is unavailable.
+    pub async fn run_named(&self, tenant: &str, name: &str) -> Result<Option<RunId>, ClientError> {
+        let store = &self.client.store;
+        let parse_id = |text: &str| text.parse::<RunId>().ok();
+        if let Some(run) = parse_id(name)
+            && store.run(run).await?.is_some()
+        {
+            return Ok(Some(run));
+        }
+        let mut found = store.find(tenant, name).await?;
+        // Lists print keys as `tenant/key`.
+        if let Some((tenant, key)) = name.split_once('/').filter(|_| found.is_none() && tenant.is_empty()) {
+            found = store.find(tenant, key).await?;
+        }
+        if let Some(run) = name.split_once(':').and_then(|(run, _)| parse_id(run)).filter(|_| found.is_none()) {
+            found = store.run(run).await?;
+        }
+        if found.is_none()
+            && let Some(key) = self.resolve_key(name).await?
+        {
+            found = store.run(key.target.run).await?;
+        }
+        Ok(found.map(|row| row.run))
+    }
+
+    /// Like [`Operator::run_named`] without a tenant, but also accepts the ID of a purged run, whose audit records
+    /// remain.
+    ///
+    /// # Errors
+    /// Fails if the store is unavailable.
+    pub async fn resolve_run(&self, name: &str) -> Result<Option<RunId>, ClientError> {
+        Ok(self.run_named("", name).await?.or_else(|| name.parse().ok()))
+    }
+}
