@@ -1,4 +1,5 @@
-//! Finds the store, the person, the run and the review that the arguments name. Opens stores that exist; only `migrate` creates or changes one.
+//! Finds the store, the person, the run and the review that the arguments name. Opens stores that exist; only `migrate`
+//! creates or changes one.
 
 use crate::arguments::{Arguments, Asked, Named};
 use crate::exit::Exit;
@@ -163,18 +164,20 @@ fn person(arguments: &Arguments, name: String, payloads: bool) -> Principal {
 /// The run that somebody names: see [`Operator::run_named`].
 pub(crate) async fn run(operator: &Operator, named: &Named) -> Result<RunId, Exit> {
     let Named { run: name, tenant } = named;
-    let whose = if tenant.is_empty() { String::new() } else { format!(" of the tenant `{tenant}`") };
-    let found = operator.run_named(tenant, name).await?.ok_or_else(|| {
-        Exit::Refused(format!(
-            "no run{whose} has the ID or the key `{name}`: see `saga run find` and `saga run list --all`"
-        ))
-    })?;
-    match operator.desk().store().run(found).await? {
+    let found = operator.run_named(tenant, name).await?.ok_or_else(|| no_such_run(name, tenant))?;
+    match operator.client().store().run(found).await? {
         Some(row) if !tenant.is_empty() && row.tenant != *tenant => {
             Err(Exit::Refused(format!("run {found} does not belong to the tenant `{tenant}`")))
         }
         _ => Ok(found),
     }
+}
+
+pub(crate) fn no_such_run(name: &str, tenant: &str) -> Exit {
+    let whose = if tenant.is_empty() { String::new() } else { format!(" of the tenant `{tenant}`") };
+    Exit::Refused(format!(
+        "no run{whose} has the ID or the key `{name}`: see `saga run find` and `saga run list --all`"
+    ))
 }
 
 /// The review that somebody names: by its number, or the open one.

@@ -4,6 +4,7 @@ use crate::exit::Exit;
 use crate::words::{inert, inert_json};
 use clap::ValueEnum;
 use comfy_table::{ContentArrangement, Table, presets};
+use saga_operator::text::csv_row;
 use serde::Serialize;
 use std::io::{BufRead, IsTerminal, Read, Write};
 
@@ -49,7 +50,7 @@ impl Screen {
             Form::Csv => {
                 let names =
                     names.iter().map(|name| name.to_lowercase().replace(' ', "_").replace('#', "number")).collect();
-                write_csv([names].into_iter().chain(rows.iter().map(line)).map(Ok))
+                write_csv([names].into_iter().chain(rows.iter().map(line)).map(Ok), &[])
             }
             Form::Text if rows.is_empty() => {
                 eprintln!("{empty}");
@@ -143,37 +144,19 @@ pub(crate) fn prompt(words: &str) -> Result<String, Exit> {
     }
 }
 
-/// RFC 4180. Every text has quotes, so that a spreadsheet which splits at semicolons finds no formula in the middle of one.
-pub(crate) fn write_csv(rows: impl Iterator<Item = Result<Vec<String>, Exit>>) -> Result<(), Exit> {
-    write_csv_with_numbers(rows, &[])
-}
-
-/// The same, but the columns `numbers` are written as they are, so that a negative amount stays a number. They must have no text of a user.
-pub(crate) fn write_csv_with_numbers(
-    rows: impl Iterator<Item = Result<Vec<String>, Exit>>,
-    numbers: &[usize],
-) -> Result<(), Exit> {
-    let cell = |(column, cell): (usize, String)| if numbers.contains(&column) { cell } else { as_text(&cell) };
-    let mut builder = csv::WriterBuilder::new();
-    builder.quote_style(csv::QuoteStyle::NonNumeric).terminator(csv::Terminator::CRLF);
-    let mut writer = builder.from_writer(std::io::stdout().lock());
+/// Prints CSV. See [`csv_row`] for `numeric`.
+pub(crate) fn write_csv(rows: impl Iterator<Item = Result<Vec<String>, Exit>>, numeric: &[usize]) -> Result<(), Exit> {
+    let mut out = std::io::BufWriter::new(std::io::stdout().lock());
     for row in rows {
-        writer.write_record(row?.into_iter().enumerate().map(cell)).map_err(|error| match error.into_kind() {
-            csv::ErrorKind::Io(error) => error.into(),
-            other => Exit::Failed(format!("cannot write this as CSV: {other:?}")),
-        })?;
+        let row = csv_row(row?, numeric);
+        write!(out, "{}\r\n", inert(row.strip_suffix("\r\n").unwrap_or(&row)))?;
     }
-    Ok(writer.flush()?)
+    Ok(out.flush()?)
 }
 
-/// A spreadsheet computes no cell that begins with an apostrophe.
-fn as_text(cell: &str) -> String {
-    let is_formula = cell.starts_with(['\t', '\r']) || cell.trim_start().starts_with(['=', '+', '-', '@']);
-    format!("{}{}", if is_formula { "'" } else { "" }, inert(cell))
-}
-
-fn json<T: Serialize + ?Sized>(value: &T) -> Result<String, Exit> {
+pub(crate) fn json<T: Serialize + ?Sized>(value: &T) -> Result<String, Exit> {
     let text =
         serde_json::to_string(value).map_err(|error| Exit::Failed(format!("cannot write this as JSON: {error}")))?;
-    Ok(inert_json(&text))
+    // Most lines have nothing to escape, and there may be a million of them.
+    Ok(if text.bytes().all(|byte| byte < 0x7f) { text } else { inert_json(&text) })
 }

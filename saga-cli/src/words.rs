@@ -1,9 +1,5 @@
 //! Makes texts from a store safe and readable on a terminal: escape codes are shown, and not obeyed.
 
-use saga_core::journal::{Action, Reason};
-use saga_core::{Status, Timestamp};
-use std::time::Duration;
-
 /// Letters that a terminal would obey, or that would turn a line around, as `\u{..}`.
 pub(crate) fn inert(text: &str) -> String {
     let is_harmless = |letter: char| letter == '\n' || !obeyed(letter);
@@ -19,7 +15,8 @@ fn obeyed(letter: char) -> bool {
     letter.is_control() || matches!(letter, '\u{200e}' | '\u{200f}' | '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}')
 }
 
-/// A text from outside within a page of ours: what follows its first line is marked, so that it cannot pass for a line of the page.
+/// A text from outside within a page of ours: what follows its first line is marked, so that it cannot pass for a line
+/// of the page.
 pub(crate) fn quoted(text: &str) -> String {
     text.replace('\n', "\n    | ")
 }
@@ -32,23 +29,9 @@ pub(crate) fn inert_json(text: &str) -> String {
     text.chars().map(escaped).collect()
 }
 
-/// Why a run is not moving, for people. JSON keeps the word `set aside`, which programs know.
-pub(crate) fn why(status: &Status) -> Option<String> {
-    status.quarantined.as_ref().map(|cause| format!("quarantined: {cause}")).or_else(|| status.why.clone())
-}
-
 /// The key of a run, as lists show it.
 pub(crate) fn key(tenant: &str, key: &str) -> String {
     if tenant.is_empty() { key.to_owned() } else { format!("{tenant}/{key}") }
-}
-
-/// A decision about a review with this reason, in a word or two.
-pub(crate) fn decision(reason: Reason, action: Action) -> String {
-    match (reason, action) {
-        (Reason::AnswerWanted, Action::MarkApplied) => "answer".to_owned(),
-        (Reason::Discrepancy, Action::MarkUndone) => "mark corrected".to_owned(),
-        _ => action.name().replace('_', " "),
-    }
 }
 
 /// On one line, and not longer than that.
@@ -58,17 +41,6 @@ pub(crate) fn line(text: &str, most: usize) -> String {
         Some((end, _)) => format!("{}\u{2026}", &text[..end]),
         None => text,
     }
-}
-
-/// How long ago something was, in the two largest units.
-pub(crate) fn ago(now: Timestamp, at: Timestamp) -> String {
-    span(now.since(at))
-}
-
-/// A span in the two largest units.
-pub(crate) fn span(span: Duration) -> String {
-    let text = humantime::format_duration(Duration::from_secs(span.as_secs())).to_string();
-    text.split(' ').take(2).collect::<Vec<_>>().join(" ")
 }
 
 #[cfg(test)]
@@ -85,8 +57,7 @@ mod tests {
     }
 
     #[test]
-    fn ages_have_two_units() {
-        assert_eq!(span(Duration::from_secs(93_784)), "1day 2h");
+    fn a_line_is_joined_and_truncated() {
         assert_eq!(line("a\nb\nc", 3), "a b\u{2026}");
     }
 }

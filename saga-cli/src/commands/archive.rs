@@ -1,6 +1,8 @@
-//! `saga store archive`. Decides that a run is removed only after a file with all of it is durable, and which runs stay.
+//! `saga store archive`. Decides that a run is removed only after a file with all of it is durable, and which runs
+//! stay.
 
-use super::{Intent, answered, dry_run, hindrance};
+use super::request::{Confirm, Request};
+use super::{Count, answered};
 use crate::archive_files::{self, NewFile};
 use crate::arguments::Archive;
 use crate::exit::Exit;
@@ -8,7 +10,7 @@ use crate::screen::{Screen, tell};
 use indicatif::ProgressBar;
 use saga_core::decide::State;
 use saga_core::journal::Reason;
-use saga_core::operator::{Export, Operator, Right};
+use saga_core::operator::{Export, Operator, OperatorAction};
 use saga_core::store::{ExportedRun, RunFilter};
 use saga_core::{RunId, Timestamp};
 use serde::Serialize;
@@ -17,11 +19,6 @@ use std::path::PathBuf;
 
 /// A file ends with the batch that brings it to so many runs.
 const RUNS_IN_A_FILE: usize = 1_000;
-
-#[derive(Serialize)]
-struct Count {
-    count: u64,
-}
 
 /// What one pass did.
 #[derive(Default, Serialize)]
@@ -41,7 +38,7 @@ fn is_zero(count: &u64) -> bool {
 }
 
 pub(super) async fn perform(operator: &Operator, asked: &Archive, screen: Screen) -> Result<(), Exit> {
-    let before = operator.desk().now().await?.minus(asked.ended_for);
+    let before = operator.client().now().await?.minus(asked.ended_for);
     let count: u64 = operator.count(ended(asked, before)).await?.iter().map(|(_, count)| count).sum();
     let what =
         format!("archive up to {count} runs that ended before {before} to {}, and remove them", asked.to.display());
@@ -50,24 +47,24 @@ pub(super) async fn perform(operator: &Operator, asked: &Archive, screen: Screen
     if let Some(every) = asked.every {
         text.push_str(&format!(" The command repeats this every {}.", humantime::format_duration(every)));
     }
-    let refused = hindrance(operator, Right::Purge, &asked.reason.why);
-    if screen.dry_run {
-        return dry_run(screen, refused, Intent::same(what), Count { count }, text);
+    let action = OperatorAction::Archive { runs: Vec::new(), file: asked.to.to_string_lossy().into_owned() };
+    let request = Request::new(operator, action, &asked.reason.why, what)
+        .await?
+        .confirmed(Confirm::Typed(count.to_string()), text);
+    if !request.review(screen, Count { count })? {
+        return Ok(());
     }
-    if refused.is_some() {
-        // For the audit record of the refusal, before any file is written.
-        if let Err(answer) = operator.remove(Vec::new(), &asked.to.to_string_lossy(), &asked.reason.why).await? {
-            return answered(screen, &answer);
-        }
+    if request.refusal().is_some() {
+        // Audits the refusal and ends the command, before any file is written.
+        request.apply(screen).await?;
     }
-    screen.confirm_typed(&format!("This will {what}. {text}"), &count.to_string())?;
     let first = pass(operator, asked, before, screen).await;
     let Some(every) = asked.every else { return first };
     // A mistake in the command shows in the first pass. Later, a store or a disk that fails may come back.
     first?;
     loop {
         tokio::time::sleep(every).await;
-        let next = async { pass(operator, asked, operator.desk().now().await?.minus(asked.ended_for), screen).await };
+        let next = async { pass(operator, asked, operator.client().now().await?.minus(asked.ended_for), screen).await };
         match next.await {
             Err(Exit::Failed(why)) => tell(&format!("saga: {why}; the next pass tries again")),
             ended => ended?,
@@ -95,7 +92,7 @@ async fn pass(operator: &Operator, asked: &Archive, before: Timestamp, screen: S
     };
     archive_files::prepare(&asked.to)?;
     let (mut done, progress) = (Archived::default(), ProgressBar::new_spinner());
-    while let Some((file, runs)) = write(&mut export, asked, operator.desk().now().await?, &mut done).await? {
+    while let Some((file, runs)) = write(&mut export, asked, operator.client().now().await?, &mut done).await? {
         for batch in runs.chunks(asked.batch.into()) {
             match operator.remove(batch.to_vec(), &file.to_string_lossy(), why).await? {
                 Ok(removed) => done.archived += removed.len() as u64,

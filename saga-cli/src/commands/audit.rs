@@ -1,8 +1,8 @@
 //! `saga audit ..`
 
 use super::{answered, more};
-use crate::arguments::{Arguments, AuditCommand, Named};
-use crate::connect::{reader, run};
+use crate::arguments::{Arguments, AuditCommand};
+use crate::connect::{no_such_run, reader};
 use crate::exit::Exit;
 use crate::screen::Screen;
 
@@ -18,11 +18,7 @@ pub(super) async fn perform(arguments: &Arguments, command: &AuditCommand, scree
         AuditCommand::List { filter, newest_first, after, limit } => {
             let about = match &filter.run {
                 None => None,
-                Some(named) => match run(&operator, &Named { run: named.clone(), tenant: String::new() }).await {
-                    Ok(run) => Some(run),
-                    // The records about a run that was purged stay.
-                    Err(end) => Some(named.parse().map_err(|_| end)?),
-                },
+                Some(name) => Some(operator.resolve_run(name).await?.ok_or_else(|| no_such_run(name, ""))?),
             };
             let filter = AuditFilter {
                 run: about,
@@ -102,7 +98,7 @@ async fn walk(operator: &Operator, mut each: impl FnMut(&AuditEntry) -> Result<(
 
 fn listed(recorded: &Recorded, screen: Screen) -> Vec<String> {
     let deed = &recorded.deed;
-    let what = if deed.detail.is_empty() {
+    let what = if deed.detail.is_empty() || deed.detail == deed.action.replace('_', " ") {
         deed.action.clone()
     } else {
         format!("{} ({})", deed.action, screen.cell(&deed.detail, 80))

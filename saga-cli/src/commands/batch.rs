@@ -1,13 +1,14 @@
 //! `saga batch ..`
 
-use super::{Intent, answered, dry_run, hindrance, more, not_in_vain};
+use super::request::{Confirm, Request};
+use super::{Intent, dry_run, more};
 use crate::arguments::{Arguments, BatchCommand, Each, Named};
 use crate::connect::{operator, reader, run};
 use crate::exit::Exit;
 use crate::screen::{Screen, tell};
 use indicatif::{ProgressBar, ProgressStyle};
 use saga_core::RunId;
-use saga_core::operator::{Answer, BatchAction, Operator};
+use saga_core::operator::{ActionOutcome, Answer, BatchAction, Operator, OperatorAction};
 use saga_core::store::{BatchRow, Page};
 use serde::Serialize;
 use std::collections::BTreeMap;
@@ -20,7 +21,7 @@ pub(super) async fn perform(arguments: &Arguments, command: &BatchCommand, scree
     match command {
         BatchCommand::Start { action, filter, runs, to, pause, reason } => {
             let action = action_of(*action, to.clone())?;
-            let now = operator.desk().store().now().await?;
+            let now = operator.client().store().now().await?;
             let (items, left_out) = if runs.is_empty() {
                 (operator.matching(filter.runs(now)?, &action).await?, 0)
             } else {
@@ -34,29 +35,27 @@ pub(super) async fn perform(arguments: &Arguments, command: &BatchCommand, scree
             let sample: Vec<RunId> = items.iter().take(5).map(|(run, _)| *run).collect();
             let named = sample.iter().map(RunId::to_string).collect::<Vec<_>>().join("\n  ");
             let text = if sample.is_empty() { String::new() } else { format!("For example:\n  {named}") };
-            let refused = hindrance(&operator, action.right(), &reason.why);
-            if screen.dry_run {
-                let none =
-                    (items.is_empty() && left_out > 0).then(|| format!("no chosen run allows {}", action.name()));
-                return dry_run(
-                    screen,
-                    refused.or(none),
-                    Intent::same(what),
-                    Would { count: items.len(), sample },
-                    text,
-                )
-                .and_then(partly);
-            }
-            if items.is_empty() {
-                let name = action.name();
+            let (name, would) = (action.name(), Would { count: items.len(), sample });
+            let request = Request::new(
+                &operator,
+                OperatorAction::CreateBatch { action: action.clone(), items },
+                &reason.why,
+                what,
+            )
+            .await?;
+            if would.count == 0 && (left_out > 0 || !screen.dry_run) {
                 let which = if runs.is_empty() { "no run matches these filters and" } else { "no chosen run" };
-                return Err(Exit::Refused(format!("{which} allows {name}")));
+                let empty = format!("{which} allows {name}");
+                return match screen.dry_run {
+                    true => dry_run(screen, request.refusal().or(Some(empty)), &request.intent, would, &text),
+                    false => Err(Exit::Refused(empty)),
+                };
             }
-            not_in_vain(screen, refused)?;
-            screen.confirm_typed(&format!("This will {what}. {text}"), &items.len().to_string())?;
-            match operator.freeze(items, &action, &reason.why).await? {
-                Ok(batch) => work_off(&operator, batch, *pause, screen).await.and_then(partly),
-                Err(answer) => answered(screen, &answer),
+            match request.confirmed(Confirm::Typed(would.count.to_string()), text).submit(screen, would).await? {
+                Some(ActionOutcome::BatchCreated { batch, .. }) => {
+                    work_off(&operator, batch, *pause, screen).await.and_then(partly)
+                }
+                _ => partly(()),
             }
         }
         BatchCommand::List { limit, after } => {
@@ -97,18 +96,16 @@ pub(super) async fn perform(arguments: &Arguments, command: &BatchCommand, scree
             if screen.dry_run {
                 let left = row.left();
                 let what = Intent::new(format!("go on with {left} runs"), format!("work off {left} runs"));
-                return dry_run(screen, None, what, Left { left }, String::new());
+                let refused = operator.authorize_batch(&row).err().map(|refusal| refusal.to_string());
+                return dry_run(screen, refused, &what, Left { left }, "");
             }
             let action = in_words(&Shown::of(&row).what);
             screen.confirm(&format!("This will go on with {} runs: {action}.", row.left()))?;
             work_off(&operator, *batch, *pause, screen).await
         }
         BatchCommand::Stop { batch, reason } => {
-            if screen.dry_run {
-                let what = Intent::same(format!("stop batch {batch}"));
-                return dry_run(screen, None, what, super::Nothing {}, String::new());
-            }
-            answered(screen, &operator.stop_batch(*batch, &reason.why).await?)
+            let action = OperatorAction::StopBatch { batch: *batch };
+            Request::new(&operator, action, &reason.why, format!("stop batch {batch}")).await?.run(screen).await
         }
     }
 }
@@ -206,7 +203,7 @@ async fn work_off(operator: &Operator, batch: Uuid, pause: Duration, screen: Scr
         bar.set_style(style);
     }
     let mut proposed = 0;
-    let row = operator.work_off(batch, pause, |progress| {
+    let row = operator.run_batch(batch, pause, |progress| {
         proposed += u64::from(matches!(progress.answer, Answer::Proposed { .. }));
         bar.set_length(progress.of as u64);
         bar.set_position(progress.done as u64);

@@ -1,14 +1,12 @@
 //! `saga definition ..`
 
-use super::{Intent, Nothing, answered, dry_run, hindrance, not_in_vain};
+use super::Intent;
+use super::request::{Confirm, Request};
 use crate::arguments::{Arguments, DefinitionCommand};
 use crate::connect::{operator, reader};
 use crate::exit::Exit;
 use crate::screen::Screen;
-use saga_core::contract::{Idempotency, Needs, Reversibility};
-use saga_core::definition::Promise;
-use saga_core::operator::Right;
-use saga_core::store::DescriptionRow;
+use saga_core::operator::OperatorAction;
 use serde::Serialize;
 
 pub(super) async fn perform(arguments: &Arguments, command: &DefinitionCommand, screen: Screen) -> Result<(), Exit> {
@@ -16,8 +14,8 @@ pub(super) async fn perform(arguments: &Arguments, command: &DefinitionCommand, 
     let operator = if reads { reader(arguments, false).await? } else { operator(arguments, false).await? };
     match command {
         DefinitionCommand::List => {
-            let paused = operator.desk().store().paused().await?;
-            let workers = operator.desk().store().workers().await?;
+            let paused = operator.client().store().paused().await?;
+            let workers = operator.client().store().workers().await?;
             let rows: Vec<Known> = operator
                 .definitions()
                 .await?
@@ -57,28 +55,16 @@ pub(super) async fn perform(arguments: &Arguments, command: &DefinitionCommand, 
                 format!("pause {saga} v{version}: workers take up none of its runs until somebody resumes it"),
                 format!("have no worker take up runs of {saga} v{version}"),
             );
-            let known = operator.definitions().await?;
-            let is_this = |row: &DescriptionRow| (&row.definition.saga, row.definition.version) == (saga, *version);
-            let unknown = || {
-                (!known.iter().any(|(row, _)| is_this(row))).then(|| format!("no worker ever had {saga} v{version}"))
-            };
-            let refused = hindrance(&operator, Right::Pause, &reason.why).or_else(unknown);
-            if screen.dry_run {
-                return dry_run(screen, refused, what, Nothing {}, String::new());
-            }
-            not_in_vain(screen, refused)?;
-            screen.confirm(&format!("This will {}.", what.text))?;
-            answered(screen, &operator.pause(saga, *version, &reason.why).await?)
+            let action = OperatorAction::PauseSaga { saga: saga.clone(), version: *version };
+            Request::new(&operator, action, &reason.why, what).await?.confirmed(Confirm::Yes, "").run(screen).await
         }
         DefinitionCommand::Resume { saga, version, reason } => {
-            if screen.dry_run {
-                let what = Intent::new(
-                    format!("resume {saga} v{version}: workers take up its runs again"),
-                    format!("have workers take up runs of {saga} v{version}"),
-                );
-                return dry_run(screen, operator.may_not(Right::Pause), what, Nothing {}, String::new());
-            }
-            answered(screen, &operator.resume(saga, *version, &reason.why).await?)
+            let what = Intent::new(
+                format!("resume {saga} v{version}: workers take up its runs again"),
+                format!("have workers take up runs of {saga} v{version}"),
+            );
+            let action = OperatorAction::ResumeSaga { saga: saga.clone(), version: *version };
+            Request::new(&operator, action, &reason.why, what).await?.run(screen).await
         }
     }
 }
@@ -91,23 +77,4 @@ struct Known {
     open: u64,
     workers: usize,
     paused: Option<String>,
-}
-
-/// What a step declares, in a few words.
-pub(super) fn class(promise: &Promise) -> String {
-    let reversibility = match promise.reversibility {
-        Reversibility::Compensable { needs: Needs::Nothing } => "compensable",
-        Reversibility::Compensable { needs: Needs::Output } => "compensable with its output",
-        Reversibility::Kept => "may stay",
-        Reversibility::Irreversible => "irreversible",
-        Reversibility::ReadOnly => "read only",
-    };
-    let idempotency = match promise.idempotency {
-        Idempotency::Idempotent => "idempotent",
-        Idempotency::ByKey => "idempotent by key",
-        Idempotency::NotIdempotent => "not idempotent",
-        Idempotency::Transactional => "transactional",
-    };
-    let verifiable = if promise.verifiable { ", verifiable" } else { "" };
-    format!("{reversibility}{verifiable}, {idempotency}")
 }

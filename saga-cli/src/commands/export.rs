@@ -1,13 +1,14 @@
 //! `saga run journal --open` and `saga run import`: runs leave a store as lines of JSON, and come back for viewing.
 
-use super::{Intent, dry_run};
+use super::request::Request;
+use super::{Count, dry_run};
 use crate::archive_files;
 use crate::arguments::{Arguments, Import, Journal};
 use crate::connect::{operator, principal};
 use crate::exit::Exit;
 use crate::screen::Screen;
 use crate::words::inert_json;
-use saga_core::operator::{Right, open_states};
+use saga_core::operator::{OperatorAction, Right, open_states};
 use saga_core::store::audit::AuditRecord;
 use saga_core::store::{Change, ExportedRun, OperatorStore, RunFilter};
 use saga_sqlite::{SqliteOptions, SqliteStore};
@@ -21,17 +22,6 @@ const TOGETHER: usize = 100;
 /// An import writes a batch early when its entries reach this many bytes.
 const LARGEST_BATCH: usize = 32 << 20;
 
-#[derive(Serialize)]
-struct Count {
-    count: u64,
-}
-
-/// Why the role does not do, if so.
-fn lacks_role(arguments: &Arguments, what: &str) -> Option<String> {
-    let (role, least) = (arguments.role, Right::Purge.least());
-    (role < least).then(|| format!("as {role} you may not {what}: that takes the role {least}"))
-}
-
 pub(super) async fn open_runs(arguments: &Arguments, asked: &Journal, screen: Screen) -> Result<(), Exit> {
     let operator = operator(arguments, true).await?;
     let (saga, tenant) = (asked.saga.clone(), asked.tenant.clone());
@@ -43,12 +33,16 @@ pub(super) async fn open_runs(arguments: &Arguments, asked: &Journal, screen: Sc
     {
         return Err(Exit::Refused(format!("no worker has registered this saga: `{saga}`; see `saga definition list`")));
     }
+    let reason = asked.reason.as_deref().unwrap_or_default();
     if screen.dry_run {
-        let count = operator.count(filter).await?.iter().map(|(_, count)| count).sum();
-        let what = Intent::same(format!("export {count} open runs, with no value masked"));
-        return dry_run(screen, lacks_role(arguments, "export runs"), what, Count { count }, String::new());
+        let count = operator.count(filter.clone()).await?.iter().map(|(_, count)| count).sum();
+        let (action, what) = (
+            OperatorAction::Export { filter: Box::new(filter) },
+            format!("export {count} open runs, with no value masked"),
+        );
+        return Request::new(&operator, action, reason, what).await?.run_with(screen, Count { count }).await;
     }
-    let mut export = match operator.export(filter, asked.reason.as_deref().unwrap_or_default()).await? {
+    let mut export = match operator.export(filter, reason).await? {
         Ok(export) => export,
         Err(answer) => return Exit::of(&answer),
     };
@@ -79,7 +73,7 @@ pub(super) async fn import(arguments: &Arguments, asked: &Import, screen: Screen
     let is_there = std::fs::metadata(&asked.into).is_ok_and(|file| file.len() > 0);
     let options = SqliteOptions::file(&asked.into).readers(1);
     let there = is_there.then(|| options.clone().existing().open()).transpose()?;
-    let mut refused = lacks_role(arguments, "import runs");
+    let mut refused = who.role.require(Right::Purge, "import runs").err().map(|refusal| refusal.to_string());
     if let (None, Some(store)) = (&refused, &there) {
         refused = store.import_refused().await?.map(|refused| format!("{into}: {refused}"));
     }
@@ -88,8 +82,8 @@ pub(super) async fn import(arguments: &Arguments, asked: &Import, screen: Screen
         for file in &files {
             archive_files::read(file)?.try_for_each(|run| run.map(|_| count += 1))?;
         }
-        let what = Intent::same(format!("read {count} runs into {into}, except those that it has"));
-        return dry_run(screen, refused, what, Count { count }, String::new());
+        let what = format!("read {count} runs into {into}, except those that it has");
+        return dry_run(screen, refused, &what.into(), Count { count }, "");
     }
     let deed = |detail| AuditRecord {
         actor: who.actor,

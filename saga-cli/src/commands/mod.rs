@@ -9,6 +9,7 @@ mod definition;
 mod export;
 pub(crate) mod outbox;
 mod reconcile;
+mod request;
 mod review;
 mod run;
 mod run_list;
@@ -24,7 +25,7 @@ use crate::screen::Screen;
 use clap::CommandFactory;
 use saga_core::Timestamp;
 use saga_core::decide::State;
-use saga_core::operator::{Answer, Operator, Right, open_states};
+use saga_core::operator::{Answer, open_states};
 use saga_core::store::RunFilter;
 use saga_core::store::limits::LONGEST_BATCH;
 use serde::Serialize;
@@ -63,9 +64,10 @@ impl Intent {
     fn new(text: impl Into<String>, json: impl Into<String>) -> Intent {
         Intent { text: text.into(), json: json.into() }
     }
+}
 
-    fn same(words: impl Into<String>) -> Intent {
-        let text = words.into();
+impl From<String> for Intent {
+    fn from(text: String) -> Intent {
         Intent { json: text.clone(), text }
     }
 }
@@ -80,52 +82,26 @@ fn answered(screen: Screen, answer: &Answer) -> Result<(), Exit> {
 
 /// What a command would do, for programs.
 #[derive(Serialize)]
-struct DryRun<T> {
+struct DryRun<'a, T> {
     dry_run: bool,
-    would: String,
+    would: &'a str,
     refused: Option<String>,
     #[serde(flatten)]
     more: T,
 }
 
-/// Prints what the command would do, and ends as the command would: `refused` is the reason why the store would refuse it.
+/// Prints what the command would do, and ends as the command would: `refused` is the reason why the store would refuse
+/// it.
 fn dry_run<T: Serialize>(
     screen: Screen,
     refused: Option<String>,
-    would: Intent,
+    would: &Intent,
     more: T,
-    text: String,
+    text: &str,
 ) -> Result<(), Exit> {
     let text = format!("This would {}.{}{text}", would.text, if text.is_empty() { "" } else { "\n" });
-    screen.one(&DryRun { dry_run: true, would: would.json, refused: refused.clone(), more }, || text)?;
+    screen.one(&DryRun { dry_run: true, would: &would.json, refused: refused.clone(), more }, || text)?;
     refused.map_or(Ok(()), |why| Err(Exit::Refused(format!("this would be refused: {why}"))))
-}
-
-/// Why this person may not do something; also where the reason is missing. What is refused for certain is refused at once: nobody confirms it first.
-fn hindrance(operator: &Operator, right: Right, why: &str) -> Option<String> {
-    let unsaid = || why.trim().is_empty().then(|| "say why: `--reason`".to_owned());
-    operator.may_not(right).or_else(unsaid)
-}
-
-/// Nobody has to confirm what would be refused anyway.
-fn not_in_vain(screen: Screen, refused: Option<String>) -> Result<(), Exit> {
-    let refused = refused.filter(|_| !screen.yes);
-    refused.map_or(Ok(()), |why| Err(Exit::Refused(format!("refused: {why}"))))
-}
-
-/// Has an action confirmed. One that is `certain` to be refused, such as for a role, goes on unconfirmed, so that the audit records get the try.
-/// One that is only `refused` for now must not: it might be accepted a moment later.
-fn confirmed(
-    screen: Screen,
-    certain: Option<String>,
-    refused: Option<String>,
-    confirm: impl FnOnce() -> Result<(), Exit>,
-) -> Result<(), Exit> {
-    if certain.is_some() {
-        return Ok(());
-    }
-    not_in_vain(screen, refused)?;
-    confirm()
 }
 
 /// Says how to go on where a list may be longer than its page.
@@ -138,6 +114,12 @@ fn more(rows: usize, limit: u32, next: Option<String>) {
 /// For a dry run that has no more to say.
 #[derive(Serialize)]
 struct Nothing {}
+
+/// For a dry run that counts runs.
+#[derive(Serialize)]
+struct Count {
+    count: u64,
+}
 
 impl Filter {
     fn runs(&self, now: Timestamp) -> Result<RunFilter, Exit> {

@@ -1,17 +1,18 @@
-//! `saga reconcile`: shows the progress of [`saga_reconcile`], and ends with 4 if the statement and the journals differ.
+//! `saga reconcile`: shows the progress of [`saga_reconcile`], and ends with 4 if the statement and the journals
+//! differ.
 
 mod ask;
 mod data;
 mod text;
 
-use super::hindrance;
+use super::request::explain;
 use crate::arguments::{Arguments, Reconcile};
 use crate::connect::{operator, reader};
 use crate::exit::Exit;
 use crate::screen::{Form, Screen};
 use data::Opening;
 use indicatif::{ProgressBar, ProgressFinish, ProgressStyle};
-use saga_core::operator::{Operator, Right};
+use saga_core::operator::{Operator, OperatorAction};
 use saga_reconcile::{Error, Progress, Reconciliation, Stage, Statement};
 
 pub(super) async fn perform(arguments: &Arguments, command: &Reconcile, screen: Screen) -> Result<(), Exit> {
@@ -20,7 +21,7 @@ pub(super) async fn perform(arguments: &Arguments, command: &Reconcile, screen: 
     let operator =
         if command.open_reviews { operator(arguments, payloads).await? } else { reader(arguments, payloads).await? };
     // Nobody should wait for a long file, and answer questions, only to hear of a mistyped step.
-    let now = operator.desk().now().await?;
+    let now = operator.client().now().await?;
     operator.effects(&command.step, now..now, None).await?.map_err(Exit::Usage)?;
     // Errors about one of several files name it themselves.
     let prefix = if let [file] = &command.files[..] { format!("{}: ", file.display()) } else { String::new() };
@@ -66,7 +67,18 @@ async fn open(
     screen: Screen,
 ) -> Result<Opening, Exit> {
     let (count, why) = (found.summary().disputable(), &command.reason.why);
-    let refused = found.mismatch().or_else(|| hindrance(operator, Right::Act, why)).filter(|_| count > 0);
+    // The checks do not depend on the finding, so one plan stands for all of them.
+    let dispute = found.findings().flatten().find_map(|finding| {
+        Some(OperatorAction::Dispute {
+            kind: finding.kind.discrepancy()?,
+            effect: Box::new(finding.effect?),
+            message: finding.words,
+        })
+    });
+    let mut refused = found.mismatch().filter(|_| count > 0);
+    if let (None, Some(dispute)) = (&refused, dispute) {
+        refused = operator.plan(dispute).await?.check(why).err().as_ref().map(explain);
+    }
     if screen.dry_run {
         return Ok(Opening::Would { dry_run: true, count, refused });
     }

@@ -1,18 +1,20 @@
 //! `saga review ..`
 
-use super::decide::{cancelled, consequences, decide, ended, in_words};
-use super::{Intent, Nothing, answered, dry_run, more, not_in_vain};
+use super::decide::{cancelled, consequences, decide, ended};
+use super::request::{Confirm, Request};
+use super::{Intent, Nothing, more};
 use crate::arguments::{Arguments, Resolution, ReviewCommand};
 use crate::connect::{operator, question, question_for, question_where, reader};
 use crate::exit::Exit;
 use crate::screen::{Form, Screen};
-use crate::words::{self, ago, key, line, quoted};
+use crate::words::{key, line, quoted};
 use saga_core::journal::{Action, Decision, Reason};
-use saga_core::operator::{Expected, Offer, Operator, ReviewView, Right};
+use saga_core::operator::{Expected, Operator, OperatorAction, ReviewView};
 use saga_core::store::audit::{AuditFilter, AuditRecord, Recorded};
 use saga_core::store::limits::LONGEST_BATCH;
 use saga_core::store::{Page, ReviewFilter};
 use saga_core::{Payload, Timestamp};
+use saga_operator::text::{age, decision, decision_name};
 use serde::Serialize;
 
 pub(super) async fn perform(arguments: &Arguments, command: &ReviewCommand, screen: Screen) -> Result<(), Exit> {
@@ -23,7 +25,7 @@ pub(super) async fn perform(arguments: &Arguments, command: &ReviewCommand, scre
         // Whoever agrees to a result has to read it.
         operator(arguments, matches!(command, ReviewCommand::Approve { .. })).await?
     };
-    let now = operator.desk().store().now().await?;
+    let now = operator.client().store().now().await?;
     match command {
         ReviewCommand::List { all, to_approve, owner, assignee, saga, question, limit, after, skip } => {
             let filter = ReviewFilter {
@@ -38,8 +40,8 @@ pub(super) async fn perform(arguments: &Arguments, command: &ReviewCommand, scre
                 return super::to_approve::list(&operator, filter, *limit, screen).await;
             }
             let rows = match *after {
-                Some((run, review)) => operator.questions_after(filter, run, review, *limit).await?,
-                None => operator.questions(filter, Page { skip: *skip, limit: *limit }).await?,
+                Some((run, review)) => operator.reviews_after(filter, run, review, *limit).await?,
+                None => operator.reviews(filter, Page { skip: *skip, limit: *limit }).await?,
             };
             if screen.form == Form::Csv {
                 let names = [
@@ -77,20 +79,15 @@ pub(super) async fn perform(arguments: &Arguments, command: &ReviewCommand, scre
         }
         ReviewCommand::Assign { question: asked, to } => {
             let ReviewView { run, review, .. } = question(&operator, asked).await?;
-            if screen.dry_run {
-                let to = to.as_deref().unwrap_or("nobody");
-                return dry_run(
-                    screen,
-                    operator.may_not(Right::Arrange),
-                    Intent::new(
-                        format!("assign review {review} of run {run} to {to}"),
-                        format!("give question {review} of run {run} to {to}"),
-                    ),
-                    Nothing {},
-                    String::new(),
-                );
-            }
-            answered(screen, &operator.assign(run, review, to.as_deref()).await?)
+            let name = to.as_deref().unwrap_or("nobody");
+            let what = Intent::new(
+                format!("assign review {review} of run {run} to {name}"),
+                format!("give question {review} of run {run} to {name}"),
+            );
+            Request::new(&operator, OperatorAction::Assign { run, review, to: to.clone() }, "", what)
+                .await?
+                .run(screen)
+                .await
         }
         ReviewCommand::Escalate { question: asked, to, reason } => {
             let question = question(&operator, asked).await?;
@@ -98,19 +95,14 @@ pub(super) async fn perform(arguments: &Arguments, command: &ReviewCommand, scre
         }
         ReviewCommand::Note { question: asked, text } => {
             let ReviewView { run, review, .. } = question(&operator, asked).await?;
-            if screen.dry_run {
-                return dry_run(
-                    screen,
-                    operator.may_not(Right::Arrange),
-                    Intent::new(
-                        format!("add a note to review {review} of run {run}"),
-                        format!("write a note about question {review} of run {run}"),
-                    ),
-                    Nothing {},
-                    String::new(),
-                );
-            }
-            answered(screen, &operator.note(run, Some(review), text).await?)
+            let what = Intent::new(
+                format!("add a note to review {review} of run {run}"),
+                format!("write a note about question {review} of run {run}"),
+            );
+            Request::new(&operator, OperatorAction::Note { run, review: Some(review) }, text, what)
+                .await?
+                .run(screen)
+                .await
         }
         ReviewCommand::Resolve { question: asked, decision, result, reason } => {
             let result = result.as_deref().map(crate::files::typed).transpose()?;
@@ -133,48 +125,38 @@ pub(super) async fn perform(arguments: &Arguments, command: &ReviewCommand, scre
             };
             let with = if question.reason == Reason::AnswerWanted { "with" } else { "with the result" };
             let output = proposed.output.as_ref().map_or_else(String::new, |output| format!(" {with} {output}"));
-            let (action, why) = (words::decision(question.reason, proposed.action), quoted(&proposed.why));
-            let ReviewView { run, review, .. } = &question;
+            let (action, why) = (decision_name(&question, proposed.action).replace('_', " "), quoted(&proposed.why));
+            let ReviewView { run, review, length, .. } = question;
             let by = &proposed.by;
             let what = Intent::new(
                 format!("decide review {review} of run {run}: {action}{output}. {by} proposed this: {why}"),
                 format!("{action}{output}: question {review} of run {run}, as {by} proposed: {why}"),
             );
-            let refused = operator.may_not(Right::Approve);
             // All that the first person saw.
             let (_, mut effects) = consequences(&operator, &question, proposed.action).await?;
-            if let Some(cancelled) = cancelled(&operator, *run).await? {
+            if let Some(cancelled) = cancelled(&operator, run).await? {
                 effects = format!("{cancelled}\n{effects}");
             }
             for note in notes(&operator, &question).await? {
                 effects = format!("{}\n{}", effects.trim_end(), note_text(&note));
             }
-            if screen.dry_run {
-                return dry_run(screen, refused, what, Nothing {}, effects);
-            }
-            not_in_vain(screen, refused)?;
-            screen.confirm_typed(&format!("This will {}\n{effects}", what.text), &question.key)?;
-            let answer = operator
-                .approve(question.run, question.review, proposed.at, &reason.why, Some(question.length))
-                .await?;
-            ended(&operator, &question, &answer, screen).await
+            let approve = OperatorAction::Approve { run, review, proposed_at: proposed.at, seen: Some(length) };
+            let request = Request::new(&operator, approve, &reason.why, what)
+                .await?
+                .confirmed(Confirm::Typed(question.key.clone()), effects);
+            ended(&operator, &question, request.submit(screen, Nothing {}).await?, screen).await
         }
         ReviewCommand::Withdraw { question: asked, reason } => {
             let ReviewView { run, review, .. } =
                 question_where(&operator, asked, |question| question.proposed.is_some()).await?;
-            if screen.dry_run {
-                return dry_run(
-                    screen,
-                    operator.may_not(Right::Arrange),
-                    Intent::new(
-                        format!("withdraw the decision that somebody proposed about review {review} of run {run}"),
-                        format!("take back what waits about question {review} of run {run}"),
-                    ),
-                    Nothing {},
-                    String::new(),
-                );
-            }
-            answered(screen, &operator.withdraw(run, review, &reason.why).await?)
+            let what = Intent::new(
+                format!("withdraw the decision that somebody proposed about review {review} of run {run}"),
+                format!("take back what waits about question {review} of run {run}"),
+            );
+            Request::new(&operator, OperatorAction::Withdraw { run, review }, &reason.why, what)
+                .await?
+                .run(screen)
+                .await
         }
     }
 }
@@ -258,7 +240,7 @@ fn decision_of(resolution: Resolution, result: Option<&str>) -> Result<Decision,
 
 fn listed(row: &ReviewView, now: Timestamp) -> Vec<String> {
     let waits = row.proposed.as_ref().map_or_else(String::new, |proposed| {
-        format!("[{} proposes {}] ", proposed.by, named(row.reason, proposed.action))
+        format!("[{} proposes {}] ", proposed.by, decision_name(row, proposed.action))
     });
     vec![
         row.run.to_string(),
@@ -266,7 +248,7 @@ fn listed(row: &ReviewView, now: Timestamp) -> Vec<String> {
         key(&row.tenant, &row.key),
         row.step.clone().unwrap_or_else(|| "-".to_owned()),
         row.reason.name().to_owned(),
-        ago(now, row.opened),
+        age(now, row.opened),
         if row.level > 0 { format!("{} (escalated {}x)", row.owner, row.level) } else { row.owner.clone() },
         row.assignee.clone().unwrap_or_else(|| "-".to_owned()),
         format!("{waits}{}", line(&row.last.message, 120)),
@@ -291,11 +273,6 @@ fn in_full(row: &ReviewView) -> Vec<String> {
     ]
 }
 
-/// A decision as the audit records name it.
-fn named(reason: Reason, action: Action) -> String {
-    words::decision(reason, action).replace(' ', "_")
-}
-
 pub(super) fn shown(question: &ReviewView, is_cancelled: bool, now: Timestamp) -> String {
     let about = question.step.as_ref().map_or_else(|| "the run".to_owned(), |step| format!("`{step}`"));
     let mut text = format!(
@@ -303,7 +280,7 @@ pub(super) fn shown(question: &ReviewView, is_cancelled: bool, now: Timestamp) -
         question.review,
         question.reason.name(),
         question.owner,
-        ago(now, question.opened)
+        age(now, question.opened)
     );
     let mut fact = |name: &str, value: Option<String>| {
         if let Some(value) = value.filter(|value| !value.is_empty()) {
@@ -327,7 +304,7 @@ pub(super) fn shown(question: &ReviewView, is_cancelled: bool, now: Timestamp) -
         question.proposed.as_ref().map(|proposed| {
             format!(
                 "{} by {} at {}: {}",
-                named(question.reason, proposed.action),
+                decision_name(question, proposed.action),
                 proposed.by,
                 proposed.at,
                 proposed.why
@@ -337,13 +314,15 @@ pub(super) fn shown(question: &ReviewView, is_cancelled: bool, now: Timestamp) -
     for offer in &question.offers {
         let two = if offer.two_people { " (needs two people)" } else { "" };
         let refused = if offer.refused.is_some() { " (not allowed for you, or not now)" } else { "" };
-        let what = in_words(question, offer.action, is_cancelled);
-        text.push_str(&format!("    {:<14}{what}{two}{refused}\n", offered(question.reason, offer)));
+        let what = decision(question, offer.action, is_cancelled).description;
+        // The name is what `saga review resolve --with` takes.
+        let name = decision_name(question, offer.action).trim_start_matches("mark_").replace('_', "-");
+        let command = match name.as_str() {
+            "answer" => " Use `saga run answer`.",
+            "escalate" => " Use `saga review escalate`.",
+            _ => "",
+        };
+        text.push_str(&format!("    {name:<14}{what}{command}{two}{refused}\n"));
     }
     text
-}
-
-/// A decision as `saga review resolve --with` takes it; `answer` and `escalate` are commands of their own.
-fn offered(reason: Reason, offer: &Offer) -> String {
-    named(reason, offer.action).trim_start_matches("mark_").replace('_', "-")
 }

@@ -1,40 +1,32 @@
 //! `saga run ..`
 
 use super::decide::{decide, preview, text_of_plan};
-use super::send::Begun;
-use super::{Intent, Nothing, answered, dry_run, export, hindrance, not_in_vain, run_list, send, steer};
+use super::request::{Confirm, Request};
+use super::{Intent, Nothing, dry_run, export, run_list, send, steer};
 use crate::arguments::{Arguments, Asked, Journal, Named, RunCommand};
 use crate::connect::{operator, question_for, reader, run};
 use crate::exit::Exit;
 use crate::screen::Screen;
-use crate::words::{ago, inert, quoted, why};
+use crate::words::{inert, quoted};
 use saga_core::journal::Decision;
-use saga_core::operator::{Amounts, Operator, Right, RunPage, StepFacts, StepPage};
+use saga_core::operator::{Operator, OperatorAction, RunDetails, StepFacts, StepPage};
 use saga_core::store::Page;
 use saga_core::store::audit::Recorded;
-use saga_core::{CallNumber, KeyForm, RunId, Timestamp};
+use saga_core::{KeyForm, RunId, Timestamp};
+use saga_operator::text::{age, stall_reason, step_contract};
 use serde::Serialize;
-use std::collections::BTreeMap;
 
 pub(super) async fn perform(arguments: &Arguments, command: &RunCommand, screen: Screen) -> Result<(), Exit> {
-    let operator = match command {
-        RunCommand::Send(command) => return send::perform(arguments, command, screen).await,
-        RunCommand::Steer(command) => return steer::perform(arguments, command, screen).await,
-        RunCommand::Import(asked) => return export::import(arguments, asked, screen).await,
-        RunCommand::Journal(asked) if asked.open => return export::open_runs(arguments, asked, screen).await,
-        RunCommand::Show { payloads, .. } | RunCommand::Journal(Journal { payloads, .. }) => {
-            reader(arguments, *payloads).await?
-        }
-        RunCommand::List { .. } | RunCommand::Count { .. } | RunCommand::Amounts { .. } => {
-            reader(arguments, false).await?
-        }
-        _ => operator(arguments, false).await?,
-    };
-    let now = operator.desk().store().now().await?;
+    let (reader, writer) =
+        (async |payloads| reader(arguments, payloads).await, async || operator(arguments, false).await);
     match command {
-        // These have returned above.
-        RunCommand::Send(_) | RunCommand::Steer(_) | RunCommand::Import(_) => Ok(()),
+        RunCommand::Send(command) => send::perform(arguments, command, screen).await,
+        RunCommand::Steer(command) => steer::perform(arguments, command, screen).await,
+        RunCommand::Import(asked) => export::import(arguments, asked, screen).await,
+        RunCommand::Journal(asked) if asked.open => export::open_runs(arguments, asked, screen).await,
         RunCommand::List { filter, limit, after, skip } => {
+            let operator = reader(false).await?;
+            let now = operator.client().now().await?;
             let after = match after {
                 Some(last) => Some(run(&operator, &Named { run: last.clone(), tenant: String::new() }).await?),
                 None => None,
@@ -42,7 +34,8 @@ pub(super) async fn perform(arguments: &Arguments, command: &RunCommand, screen:
             run_list::list(&operator, filter.runs(now)?, after, Page { skip: *skip, limit: *limit }, screen).await
         }
         RunCommand::Amounts { filter } => {
-            let mut runs = filter.runs(now)?;
+            let operator = reader(false).await?;
+            let mut runs = filter.runs(operator.client().now().await?)?;
             // Abandoned runs have ended, and count here.
             if filter.state.is_empty() {
                 runs.states.clear();
@@ -50,6 +43,7 @@ pub(super) async fn perform(arguments: &Arguments, command: &RunCommand, screen:
             run_list::amounts(&operator, runs, screen).await
         }
         RunCommand::Find { text } => {
+            let operator = writer().await?;
             let found = operator.search(text).await?;
             run_list::print(&operator, &found.runs, "nothing found", screen).await?;
             if let Some(since) = found.since {
@@ -62,20 +56,21 @@ pub(super) async fn perform(arguments: &Arguments, command: &RunCommand, screen:
             Ok(())
         }
         RunCommand::Count { filter } => {
-            let rows: Vec<Counted> = operator.count(filter.runs(now)?).await?.into_iter().map(Counted::from).collect();
-            screen.list(&rows, &["STATE", "RUNS"], "no runs match; `--all` includes ended runs", |row| {
-                vec![row.state.to_string(), row.runs.to_string()]
-            })
+            let operator = reader(false).await?;
+            let filter = filter.runs(operator.client().now().await?)?;
+            let empty = run_list::no_match(&filter);
+            let rows: Vec<Counted> =
+                operator.count(filter).await?.into_iter().map(|(state, runs)| Counted { state, runs }).collect();
+            screen.list(&rows, &["STATE", "RUNS"], empty, |row| vec![row.state.to_string(), row.runs.to_string()])
         }
-        RunCommand::Show { run: named, whole, .. } => {
-            let page = operator.run(run(&operator, named).await?, *whole).await?;
-            let run = page.status.run;
-            let amounts =
-                operator.amounts_of(std::slice::from_ref(&page.status)).await?.remove(&run).unwrap_or_default();
-            let shown = Shown { step_facts: operator.step_facts(run, &page.steps).await?, amounts, page };
-            screen.one(&shown, || text_of(&shown, now))
+        RunCommand::Show { run: named, whole, payloads } => {
+            let operator = reader(*payloads).await?;
+            let (details, now) =
+                (operator.run_details(run(&operator, named).await?, *whole).await?, operator.client().now().await?);
+            screen.one(&details, || text_of(&details, now))
         }
-        RunCommand::Journal(Journal { run: name, tenant, .. }) => {
+        RunCommand::Journal(Journal { run: name, tenant, payloads, .. }) => {
+            let operator = reader(*payloads).await?;
             let named = &Named { run: name.clone().unwrap_or_default(), tenant: tenant.clone().unwrap_or_default() };
             let page = operator.run(run(&operator, named).await?, true).await?;
             let names = ["#", "AT", "STEP", "WHAT HAPPENED", "VALUE"];
@@ -91,88 +86,69 @@ pub(super) async fn perform(arguments: &Arguments, command: &RunCommand, screen:
                 ]
             })
         }
-        RunCommand::Cancel { run: named, reason } => cancel(&operator, named, &reason.why, screen).await,
-        RunCommand::Retry { run, reason } => about(&operator, run, Decision::Retry, &reason.why, screen).await,
-        RunCommand::Verify { run, reason } => about(&operator, run, Decision::Verify, &reason.why, screen).await,
+        RunCommand::Cancel { run, reason } => cancel(&writer().await?, run, &reason.why, screen).await,
+        RunCommand::Retry { run, reason } => about(&writer().await?, run, Decision::Retry, &reason.why, screen).await,
+        RunCommand::Verify { run, reason } => about(&writer().await?, run, Decision::Verify, &reason.why, screen).await,
         RunCommand::Compensate { run, reason } => {
-            about(&operator, run, Decision::Compensate, &reason.why, screen).await
+            about(&writer().await?, run, Decision::Compensate, &reason.why, screen).await
         }
-        RunCommand::StartAgain { run: named, input, new_key, reason } => {
-            let run = run(&operator, named).await?;
-            let input = crate::files::typed(input)?;
-            let what = Intent::new(
-                format!("start a new run of the same saga as run {run}, with another input"),
-                format!("start run {run} anew with another input"),
-            );
-            let mut refused = hindrance(&operator, Right::Act, &reason.why);
-            if refused.is_none() {
-                refused = operator.input_refused(run, &input).await?;
-            }
-            // Whoever gives the new run a key says which one is meant.
-            if refused.is_none() && new_key.is_none() {
-                let twice = operator.restarted_with(run, &input).await?;
-                refused = twice.map(|there| {
-                    let (by, at, run) = (there.by, there.at, there.run);
-                    format!("{by} started it again with this input at {at}, as run {run}. To start another one, give it a key: `--new-key`")
-                });
-            }
-            let status = operator.run(run, false).await?.status;
-            let beside = if status.state.is_terminal() {
-                ""
-            } else {
-                "\nThe old run has not ended, and goes on beside the new one."
-            };
-            if screen.dry_run {
-                return dry_run(screen, refused, what, Nothing {}, beside.trim_start().to_owned());
-            }
-            not_in_vain(screen, refused)?;
-            let restarts = operator.restarts(run).await?;
-            let there = restarts
-                .iter()
-                .map(|there| format!("\n{} started it again at {}, as run {}.", there.by, there.at, there.run));
-            let there: String = there.collect();
-            screen.confirm(&format!("This will {}.{beside}{there}", what.text))?;
-            if screen.yes && !there.is_empty() {
-                eprintln!("{}", inert(there.trim_start()));
-            }
-            match operator.start_again_once(run, &input, new_key.as_deref(), &reason.why, restarts.len()).await? {
-                Ok(run) => screen.one(&Begun { run }, || run.to_string()),
-                Err(answer) => answered(screen, &answer),
-            }
+        RunCommand::StartAgain { run, input, new_key, reason } => {
+            restart(&writer().await?, run, input, new_key.clone(), &reason.why, screen).await
         }
         RunCommand::Note { run: named, text } => {
+            let operator = writer().await?;
             let run = run(&operator, named).await?;
-            if screen.dry_run {
-                let refused = operator.may_not(Right::Arrange);
-                let what = Intent::new(format!("add a note to run {run}"), format!("write a note about run {run}"));
-                return dry_run(screen, refused, what, Nothing {}, String::new());
-            }
-            answered(screen, &operator.note(run, None, text).await?)
+            let what = Intent::new(format!("add a note to run {run}"), format!("write a note about run {run}"));
+            Request::new(&operator, OperatorAction::Note { run, review: None }, text, what).await?.run(screen).await
         }
     }
+}
+
+async fn restart(
+    operator: &Operator,
+    named: &Named,
+    input: &str,
+    key: Option<String>,
+    why: &str,
+    screen: Screen,
+) -> Result<(), Exit> {
+    let (run, input) = (run(operator, named).await?, crate::files::typed(input)?);
+    let what = Intent::new(
+        format!("start a new run of the same saga as run {run}, with another input"),
+        format!("start run {run} anew with another input"),
+    );
+    let (restarts, status) = (operator.restarts(run).await?, operator.run(run, false).await?.status);
+    let earlier: String = restarts
+        .iter()
+        .map(|restart| format!("{} started it again at {}, as run {}.\n", restart.by, restart.at, restart.run))
+        .collect();
+    let beside =
+        if status.state.is_terminal() { "" } else { "The old run has not ended, and goes on beside the new one.\n" };
+    let repeated = if key.is_none() { operator.restarted_with(run, &input).await? } else { None };
+    let action = OperatorAction::Restart { run, input, key, seen_restarts: Some(restarts.len()) };
+    let request =
+        Request::new(operator, action, why, what).await?.confirmed(Confirm::Yes, format!("{beside}{earlier}"));
+    // The same input without a key is probably a repeated command, so it needs `--yes`.
+    if let Some(first) = repeated.filter(|_| request.refusal().is_none() && (screen.dry_run || !screen.yes)) {
+        let message = format!(
+            "{} started it again with this input at {}, as run {}. To start another one, give it a key: `--new-key`",
+            first.by, first.at, first.run
+        );
+        return match screen.dry_run {
+            true => dry_run(screen, Some(message), &request.intent, Nothing {}, &request.notes),
+            false => Err(Exit::Refused(format!("refused: {message}"))),
+        };
+    }
+    if screen.yes && !earlier.is_empty() {
+        eprint!("{}", inert(&earlier));
+    }
+    request.run(screen).await
 }
 
 #[derive(Serialize)]
 struct Counted {
     state: saga_core::decide::State,
     runs: u64,
-}
-
-impl From<(saga_core::decide::State, u64)> for Counted {
-    fn from((state, runs): (saga_core::decide::State, u64)) -> Counted {
-        Counted { state, runs }
-    }
-}
-
-#[derive(Serialize)]
-struct Shown {
-    #[serde(flatten)]
-    page: RunPage,
-    #[serde(skip_serializing_if = "Amounts::is_empty")]
-    amounts: Amounts,
-    /// Amounts and links, by the number of the call.
-    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
-    step_facts: BTreeMap<CallNumber, StepFacts>,
 }
 
 /// Decides the open review of a run.
@@ -185,22 +161,14 @@ async fn about(operator: &Operator, run: &Named, decision: Decision, why: &str, 
 async fn cancel(operator: &Operator, named: &Named, why: &str, screen: Screen) -> Result<(), Exit> {
     let run = run(operator, named).await?;
     let plan = preview(operator, run).await?;
-    let text = text_of_plan(&plan);
-    let status = operator.run(run, false).await?.status;
-    let refused = hindrance(operator, Right::Act, why)
-        .or_else(|| (!status.cancellable).then(|| format!("it cannot be cancelled any more: {status}")));
-    if screen.dry_run {
-        return dry_run(screen, refused, Intent::same(format!("cancel run {run}")), plan, text);
-    }
-    not_in_vain(screen, refused)?;
-    screen.confirm(&format!("This will cancel run {run}.\n{text}"))?;
-    answered(screen, &operator.cancel(run, why).await?)
+    let request = Request::new(operator, OperatorAction::Cancel { run }, why, format!("cancel run {run}")).await?;
+    request.confirmed(Confirm::Yes, text_of_plan(&plan)).run_with(screen, plan).await
 }
 
-fn text_of(Shown { page, amounts, step_facts }: &Shown, now: Timestamp) -> String {
+fn text_of(RunDetails { page, amounts, step_facts, .. }: &RunDetails, now: Timestamp) -> String {
     let status = &page.status;
     let mut readable = status.clone();
-    readable.why = why(status);
+    readable.why = stall_reason(status);
     let mut text = format!("{}\n\n", quoted(&readable.to_string()));
     let mut fact = |name: &str, value: &str| {
         if !value.is_empty() {
@@ -211,8 +179,8 @@ fn text_of(Shown { page, amounts, step_facts }: &Shown, now: Timestamp) -> Strin
     fact("tenant", &status.tenant);
     fact("owner", &page.owner);
     fact("amount", &amounts.to_string());
-    fact("created", &format!("{} ({} ago)", status.created, ago(now, status.created)));
-    fact("updated", &format!("{} ({} ago)", status.updated, ago(now, status.updated)));
+    fact("created", &format!("{} ({} ago)", status.created, age(now, status.created)));
+    fact("updated", &format!("{} ({} ago)", status.updated, age(now, status.updated)));
     fact("deadline", &page.deadline.map(|at| at.to_string()).unwrap_or_default());
     fact("parent", &page.parent.map(|parent| parent.to_string()).unwrap_or_default());
     for (what, run) in page.related() {
@@ -252,8 +220,7 @@ pub(super) fn deed(recorded: &Recorded) -> String {
 
 fn step_text(run: RunId, step: &StepPage, facts: Option<&StepFacts>) -> String {
     let view = &step.view;
-    let promise =
-        step.promise.as_ref().map_or_else(String::new, |promise| format!(" ({})", super::definition::class(promise)));
+    let promise = step.promise.as_ref().map_or_else(String::new, |promise| format!(" ({})", step_contract(promise)));
     let mut text = format!("\n{} {}: {}{promise}\n", view.call, view.step, view.state);
     let inputs: Vec<String> = view.inputs.iter().map(|(name, value)| format!("{name}: {value}")).collect();
     if !inputs.is_empty() {

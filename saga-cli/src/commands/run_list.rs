@@ -3,11 +3,12 @@
 use super::more;
 use crate::exit::Exit;
 use crate::screen::{Form, Screen};
-use crate::words::{ago, key, line, why};
+use crate::words::{key, line};
 use saga_core::operator::{Amounts, Operator, Sums};
 use saga_core::store::limits::LONGEST_BATCH;
 use saga_core::store::{Page, RunFilter};
 use saga_core::{Amount, RunId, Status, Timestamp};
+use saga_operator::text::{age, stall_reason};
 use serde::Serialize;
 
 /// Prints a part of a list, which may be longer than a page of the store.
@@ -28,11 +29,15 @@ pub(super) async fn list(
         let is_last = next.len() < limit as usize;
         runs.extend(next);
         if is_last || runs.len() >= page.limit as usize {
-            print(operator, &runs, "no runs match; `--all` includes ended runs", screen).await?;
+            print(operator, &runs, no_match(&filter), screen).await?;
             more(runs.len(), page.limit, runs.last().filter(|_| !is_last).map(|last| last.run.to_string()));
             return Ok(());
         }
     }
+}
+
+pub(super) fn no_match(filter: &RunFilter) -> &'static str {
+    if filter.states.is_empty() { "no runs match" } else { "no runs match; `--all` includes ended runs" }
 }
 
 #[derive(Serialize)]
@@ -44,7 +49,7 @@ struct Listed<'a> {
 }
 
 pub(super) async fn print(operator: &Operator, runs: &[Status], empty: &str, screen: Screen) -> Result<(), Exit> {
-    let (now, mut amounts) = (operator.desk().now().await?, operator.amounts_of(runs).await?);
+    let (now, mut amounts) = (operator.client().now().await?, operator.amounts_of(runs).await?);
     let has_amounts = !amounts.is_empty();
     let listed = |status| Listed { status, amounts: amounts.remove(&status.run).unwrap_or_default() };
     let rows: Vec<Listed<'_>> = runs.iter().map(listed).collect();
@@ -63,7 +68,7 @@ fn in_short(Listed { status, amounts }: &Listed<'_>, has_amounts: bool, now: Tim
         format!("{} v{}", status.saga, status.version),
         key(&status.tenant, &status.key),
         state(status),
-        ago(now, status.created),
+        age(now, status.created),
     ];
     cells.extend(has_amounts.then(|| amounts.to_string()));
     cells.push(line(&trouble(status), 160));
@@ -92,7 +97,7 @@ fn state(status: &Status) -> String {
 }
 
 fn trouble(status: &Status) -> String {
-    why(status).or_else(|| status.error.clone()).unwrap_or_default()
+    stall_reason(status).or_else(|| status.error.clone()).unwrap_or_default()
 }
 
 #[derive(Serialize)]

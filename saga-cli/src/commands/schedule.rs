@@ -1,13 +1,14 @@
 //! `saga schedule ..`
 
-use super::{Intent, Nothing, answered, dry_run, more};
+use super::more;
+use super::request::{Confirm, Request};
 use crate::arguments::{Arguments, OfSchedule, ScheduleCommand};
 use crate::connect::operator;
 use crate::exit::Exit;
 use crate::screen::Screen;
 use crate::words::{line, quoted};
 use saga_core::ScheduleStatus;
-use saga_core::operator::Operator;
+use saga_core::operator::{Operator, OperatorAction};
 use saga_core::schedule::ScheduleAction;
 
 pub(super) async fn perform(arguments: &Arguments, command: &ScheduleCommand, screen: Screen) -> Result<(), Exit> {
@@ -27,24 +28,19 @@ pub(super) async fn perform(arguments: &Arguments, command: &ScheduleCommand, sc
         }
     };
     let OfSchedule { name, reason } = schedule;
-    let preview = operator.preview_schedule(name, action, &reason.why).await?;
-    let (what, needs_a_yes) = match (action, &preview) {
-        (ScheduleAction::Pause, _) => (format!("pause the schedule {name}"), false),
-        (ScheduleAction::Resume, _) => (format!("resume the schedule {name}"), false),
-        (ScheduleAction::RunNow, _) => (format!("start one run of the schedule {name}"), false),
-        (ScheduleAction::Delete, _) => (format!("delete the schedule {name} and its backlog"), true),
-        (_, Ok(times)) => {
-            (format!("backfill {times} times of the schedule {name}, except those that have a run"), true)
-        }
-        (_, Err(_)) => (format!("backfill the schedule {name}"), true),
+    let change = OperatorAction::ChangeSchedule { name: name.clone(), change: action };
+    let mut request = Request::new(&operator, change, &reason.why, String::new()).await?;
+    let times = request.plan.details.schedule_times;
+    let (what, confirm) = match action {
+        ScheduleAction::Pause => (format!("pause the schedule {name}"), Confirm::No),
+        ScheduleAction::Resume => (format!("resume the schedule {name}"), Confirm::No),
+        ScheduleAction::RunNow => (format!("start one run of the schedule {name}"), Confirm::No),
+        ScheduleAction::Delete => (format!("delete the schedule {name} and its backlog"), Confirm::Yes),
+        _ if request.refusal().is_some() => (format!("backfill the schedule {name}"), Confirm::Yes),
+        _ => (format!("backfill {times} times of the schedule {name}, except those that have a run"), Confirm::Yes),
     };
-    if screen.dry_run {
-        return dry_run(screen, preview.err(), Intent::same(what), Nothing {}, String::new());
-    }
-    if needs_a_yes && preview.is_ok() {
-        screen.confirm(&format!("This will {what}."))?;
-    }
-    answered(screen, &operator.change_schedule(name, action, &reason.why).await?)
+    (request.intent, request.confirm) = (what.into(), confirm);
+    request.run(screen).await
 }
 
 async fn list(operator: &Operator, after: &str, limit: u32, screen: Screen) -> Result<(), Exit> {

@@ -1,16 +1,15 @@
 //! `saga run answer`, `send` and `start`: a person gives a value, which is checked before it is sent.
 
 use super::decide::ended;
-use super::{Intent, answered, confirmed, dry_run, hindrance};
+use super::request::{Confirm, Request};
 use crate::arguments::{Arguments, Asked, Given, Named, SendCommand, Start};
 use crate::connect::{operator, run};
 use crate::exit::Exit;
 use crate::form;
 use crate::screen::{Screen, prompt, tell};
 use crate::words::quoted;
-use saga_core::journal::{Action, Decision, Reason};
-use saga_core::operator::{Form, NewStart, Operator, ReviewView, Right};
-use saga_core::{Payload, RunId};
+use saga_core::journal::{Action, Reason};
+use saga_core::operator::{Form, NewStart, Operator, OperatorAction, ReviewView};
 use serde::Serialize;
 
 pub(super) async fn perform(arguments: &Arguments, command: &SendCommand, screen: Screen) -> Result<(), Exit> {
@@ -26,24 +25,24 @@ pub(super) async fn perform(arguments: &Arguments, command: &SendCommand, screen
     }
 }
 
-/// A value, and the reason for it.
-struct Filled {
-    value: String,
-    why: String,
-    /// Why this person may not send it.
-    hindrance: Option<String>,
-}
-
-/// Nobody fills a form in that they may not send. Without a form there is no value, and the operator client says why.
-fn filled(operator: &Operator, right: Right, form: Option<&Form>, given: &Given, why: &str) -> Result<Filled, Exit> {
+/// Returns the value and the reason. `action` builds the action from a value.
+///
+/// Without a form or without the right, the value stays empty and nothing is asked: the plan then has the refusal.
+fn fill(
+    operator: &Operator,
+    action: impl Fn(&str) -> OperatorAction,
+    form: Option<&Form>,
+    given: &Given,
+    why: &str,
+) -> Result<(String, String), Exit> {
     let (mut value, mut why) = (String::new(), why.to_owned());
-    if let Some(form) = form.filter(|_| operator.may_not(right).is_none()) {
+    if let Some(form) = form.filter(|_| operator.authorize(&action("")).is_ok()) {
         value = form::value(form, given)?.trim().to_owned();
         while form::is_interactive(given) && why.trim().is_empty() {
             why = prompt("\nYour reason, for the audit records: ")?;
         }
     }
-    Ok(Filled { hindrance: hindrance(operator, right, &why), value, why })
+    Ok((value, why))
 }
 
 #[derive(Serialize)]
@@ -85,19 +84,13 @@ async fn answer(operator: &Operator, asked: &Asked, given: &Given, why: &str, sc
     if form.is_some() && form::is_interactive(given) {
         tell(&format!("Run {run} ({}) of {} asks {}:", quoted(key), question.saga, quoted(&question.owner)));
     }
-    let Filled { value, why, hindrance } = filled(operator, Right::Decide, form.as_ref(), given, why)?;
-    let decision = Decision::MarkApplied { output: Payload::from_bytes(value.as_bytes()) };
-    let certain = question.decided.as_ref().map(ToString::to_string).or(hindrance);
-    let misfit = operator.output_refused(*run, *review, &decision).await?;
+    let action = |value: &str| OperatorAction::Answer { run: *run, review: *review, value: value.to_owned() };
+    let (value, why) = fill(operator, action, form.as_ref(), given, why)?;
     let two_people = question.offers.iter().any(|offer| offer.action == Action::MarkApplied && offer.two_people);
     let two = if two_people { "A second person has to agree, with `saga review approve`." } else { "" };
     let what = format!("answer run {run} ({key}) with {value}");
-    if screen.dry_run {
-        let would = Would { value: &value, two_people };
-        return dry_run(screen, certain.or(misfit), Intent::same(what), would, two.to_owned());
-    }
-    confirmed(screen, certain, misfit, || screen.confirm(format!("This will {what}.\n{two}").trim_end()))?;
-    ended(operator, &question, &operator.answer(*run, *review, &value, &why).await?, screen).await
+    let request = Request::new(operator, action(&value), &why, what).await?.confirmed(Confirm::Yes, two);
+    ended(operator, &question, request.submit(screen, Would { value: &value, two_people }).await?, screen).await
 }
 
 async fn send(
@@ -120,47 +113,25 @@ async fn send(
         }
     };
     let form = forms.iter().find(|form| form.title == signal);
-    let Filled { value, why, hindrance } = filled(operator, Right::Decide, form, given, why)?;
-    let refused = operator.signal_refused(run, signal, &value).await?;
-    let what = format!("send `{signal}` to run {run}: {value}");
-    if screen.dry_run {
-        let would = Would { value: &value, two_people: false };
-        return dry_run(screen, hindrance.or(refused), Intent::same(what), would, String::new());
-    }
-    confirmed(screen, hindrance, refused, || screen.confirm(&format!("This will {what}")))?;
-    answered(screen, &operator.send(run, signal, &value, &why).await?)
-}
-
-#[derive(Serialize)]
-pub(super) struct Begun {
-    pub(super) run: RunId,
+    let action = |value: &str| OperatorAction::Signal { run, signal: signal.to_owned(), value: value.to_owned() };
+    let (value, why) = fill(operator, action, form, given, why)?;
+    let request =
+        Request::new(operator, action(&value), &why, format!("send `{signal}` to run {run}: {value}")).await?;
+    request.confirmed(Confirm::Yes, "").run_with(screen, Would { value: &value, two_people: false }).await
 }
 
 async fn start(operator: &Operator, asked: &Start, screen: Screen) -> Result<(), Exit> {
     let form = operator.start_form(&asked.saga, asked.version).await?.ok();
-    let Filled { value, why, hindrance } =
-        filled(operator, Right::Act, form.as_ref(), &asked.value, &asked.reason.why)?;
-    let mut new = NewStart::new(&asked.saga, &value);
-    (new.version, new.tenant, new.key) = (asked.version, asked.tenant.clone(), asked.key.clone());
-    let preview = operator.preview_start(&new).await?;
-    // The version that somebody confirms is the one that starts.
-    new.version = preview.as_ref().map_or(new.version, |definition| Some(definition.version));
-    let version = new.version.map_or_else(String::new, |version| format!(" v{version}"));
-    let whose = if new.tenant.is_empty() { String::new() } else { format!(" for the tenant `{}`", new.tenant) };
-    let what = format!("start a run of {}{version}{whose} with {value}", new.saga);
-    let mut refused = preview.err();
-    if let (None, Some(key)) = (&refused, &new.key) {
-        let there = operator.desk().store().find(&new.tenant, key).await?;
-        refused = there
-            .map(|there| format!("the key `{key}` belongs to run {}: for a second run, choose another key", there.run));
-    }
-    if screen.dry_run {
-        let would = Would { value: &value, two_people: false };
-        return dry_run(screen, hindrance.or(refused), Intent::same(what), would, String::new());
-    }
-    confirmed(screen, hindrance, refused, || screen.confirm(&format!("This will {what}.")))?;
-    match operator.start(&new, &why).await? {
-        Ok(run) => screen.one(&Begun { run }, || run.to_string()),
-        Err(answer) => answered(screen, &answer),
-    }
+    let action = |input: &str| {
+        let mut start = NewStart::new(&asked.saga, input);
+        (start.version, start.tenant, start.key) = (asked.version, asked.tenant.clone(), asked.key.clone());
+        OperatorAction::Start(start)
+    };
+    let (value, why) = fill(operator, action, form.as_ref(), &asked.value, &asked.reason.why)?;
+    let mut request = Request::new(operator, action(&value), &why, String::new()).await?.confirmed(Confirm::Yes, "");
+    let version =
+        request.plan.details.version.or(asked.version).map_or_else(String::new, |version| format!(" v{version}"));
+    let whose = if asked.tenant.is_empty() { String::new() } else { format!(" for the tenant `{}`", asked.tenant) };
+    request.intent = format!("start a run of {}{version}{whose} with {value}", asked.saga).into();
+    request.run_with(screen, Would { value: &value, two_people: false }).await
 }

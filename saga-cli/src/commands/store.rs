@@ -1,16 +1,16 @@
 //! `saga store ..`
 
-use super::{Intent, answered, dry_run, hindrance, not_in_vain};
+use super::request::{Confirm, Request};
+use super::{Count, Intent, dry_run};
 use crate::arguments::{Arguments, StoreCommand};
 use crate::connect::{StoreAddress, operator, reader};
 use crate::exit::Exit;
 use crate::screen::Screen;
-use crate::words::ago;
-use saga_core::RunId;
 use saga_core::decide::State;
-use saga_core::operator::{Operator, Overview, Right};
+use saga_core::operator::{ActionOutcome, Operator, OperatorAction, Overview, Right};
 use saga_core::store::limits::LONGEST_BATCH;
 use saga_core::store::{Page, RunFilter};
+use saga_operator::text::age;
 use saga_postgres::PgStore;
 use serde::Serialize;
 use std::collections::BTreeMap;
@@ -28,7 +28,7 @@ pub(super) async fn perform(arguments: &Arguments, command: &StoreCommand, scree
                 "make the store, or bring it to the newest schema: older workers can then not use it",
             );
             if screen.dry_run {
-                return dry_run(screen, None, what, super::Nothing {}, String::new());
+                return dry_run(screen, None, &what, super::Nothing {}, "");
             }
             screen.confirm(&format!("This will {}.", what.text))?;
             address.open(arguments, true).await?;
@@ -62,8 +62,7 @@ fn backup(arguments: &Arguments, file: &Path, screen: Screen) -> Result<(), Exit
         "this copies SQLite stores. Back PostgreSQL up with `pg_dump --format=custom --file=sagas.dump DATABASE`";
     let store = &file_of(arguments, instead)?;
     if screen.dry_run {
-        let what = Intent::same(format!("copy {store} into {}", file.display()));
-        return dry_run(screen, None, what, super::Nothing {}, String::new());
+        return dry_run(screen, None, &format!("copy {store} into {}", file.display()).into(), super::Nothing {}, "");
     }
     saga_sqlite::backup(store, file)?;
     screen.one(&BackedUp { file }, || format!("{} has all that {store} had a moment ago", file.display()))
@@ -77,12 +76,11 @@ struct Restored {
 fn restore(arguments: &Arguments, file: &Path, screen: Screen) -> Result<(), Exit> {
     let instead = "this restores SQLite stores. Restore PostgreSQL with `pg_restore --exit-on-error --dbname=DATABASE sagas.dump`";
     let store = &file_of(arguments, instead)?;
-    let (role, least) = (arguments.role, Right::Purge.least());
-    let refused = (role < least).then(|| format!("as {role} you may not replace a store: that takes the role {least}"));
-    let what = Intent::same(format!("replace {store} by the backup {}", file.display()));
+    let refused = arguments.role.require(Right::Purge, "replace a store").err().map(|refusal| refusal.to_string());
+    let what = Intent::from(format!("replace {store} by the backup {}", file.display()));
     let later = "Runs then know nothing of what happened after the backup: read \"Backup and restore\" in the book before you start workers.";
     if screen.dry_run {
-        return dry_run(screen, refused, what, super::Nothing {}, later.to_owned());
+        return dry_run(screen, refused, &what, super::Nothing {}, later);
     }
     if let Some(why) = refused {
         return Err(Exit::Refused(format!("refused: {why}")));
@@ -125,7 +123,7 @@ struct Aside {
 
 async fn check(operator: &Operator, screen: Screen) -> Result<(), Exit> {
     let Overview { health, oldest, workers, paused, now } = operator.overview().await?;
-    let aside = operator.set_aside(Page::first(100)).await?;
+    let aside = operator.quarantined(Page::first(100)).await?;
     // They come first in the list.
     let undelivered = operator.undelivered(Page::first(LONGEST_BATCH)).await?;
     let dead = undelivered.iter().filter(|message| message.dead_since.is_some());
@@ -154,7 +152,7 @@ async fn check(operator: &Operator, screen: Screen) -> Result<(), Exit> {
         let states = State::ALL.iter().filter_map(|state| Some((state, checked.runs.get(state.name())?)));
         let states: Vec<String> =
             states.filter(|(_, count)| **count > 0).map(|(state, count)| format!("{count} {state}")).collect();
-        let age = oldest.map_or_else(String::new, |oldest| format!(", the oldest for {}", ago(now, oldest.opened)));
+        let age = oldest.map_or_else(String::new, |oldest| format!(", the oldest for {}", age(now, oldest.opened)));
         let mut text = String::new();
         let mut fact = |name: &str, value: String| text.push_str(&format!("{name:<16}{value}\n"));
         fact("runs", if states.is_empty() { "none".to_owned() } else { states.join(", ") });
@@ -197,29 +195,22 @@ struct Purged {
     removed: u64,
 }
 
-#[derive(Serialize)]
-struct Count {
-    count: u64,
-}
-
 async fn purge(operator: &Operator, ended_for: Duration, why: &str, screen: Screen) -> Result<(), Exit> {
-    let before = operator.desk().store().now().await?.minus(ended_for);
+    let before = operator.client().store().now().await?.minus(ended_for);
     let ended = State::ALL.into_iter().filter(|state| state.is_terminal()).collect();
     let filter = RunFilter { states: ended, still_since: Some(before), ..RunFilter::default() };
     let count: u64 = operator.count(filter).await?.iter().map(|(_, count)| count).sum();
     let what = format!("remove {count} runs that ended before {before}, and their keys with them");
-    let refused = hindrance(operator, Right::Purge, why);
-    if screen.dry_run {
-        return dry_run(screen, refused, Intent::same(what), Count { count }, String::new());
+    let request = Request::new(operator, OperatorAction::Purge { ended_for }, why, what)
+        .await?
+        .confirmed(Confirm::Typed(count.to_string()), "");
+    if !request.review(screen, Count { count })? {
+        return Ok(());
     }
-    not_in_vain(screen, refused)?;
-    screen.confirm_typed(&format!("This will {what}."), &count.to_string())?;
     let mut removed = 0;
     loop {
-        let gone: Vec<RunId> = match operator.purge(ended_for, why).await? {
-            Ok(gone) => gone,
-            Err(answer) => return answered(screen, &answer),
-        };
+        let gone =
+            if let ActionOutcome::Removed { runs, .. } = request.apply(screen).await? { runs } else { Vec::new() };
         removed += gone.len() as u64;
         // What ended meanwhile is for the next time.
         if gone.is_empty() || removed >= count {

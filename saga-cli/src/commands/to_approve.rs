@@ -2,9 +2,10 @@
 
 use crate::exit::Exit;
 use crate::screen::Screen;
-use crate::words::{decision, key};
+use crate::words::key;
 use saga_core::operator::{Operator, ReviewView, RewindPreview};
 use saga_core::store::ReviewFilter;
+use saga_operator::text::decision_name;
 use serde::Serialize;
 
 #[derive(Serialize)]
@@ -22,22 +23,10 @@ enum Waiting {
 }
 
 pub(super) async fn list(operator: &Operator, filter: ReviewFilter, limit: u32, screen: Screen) -> Result<(), Exit> {
-    let reviews = operator.awaiting_agreement(filter.clone(), limit.saturating_add(1)).await?;
+    let reviews = operator.reviews_awaiting_approval(filter.clone(), limit.saturating_add(1)).await?;
     let mut rows: Vec<Waiting> = reviews.into_iter().map(|review| Waiting::Review(Box::new(review))).collect();
-    // A way back is no review: it has neither a reason for one, nor an assignee.
-    if filter.reason.is_none() && filter.assignee.is_none() {
-        for way in operator.ways_back_awaiting_agreement().await? {
-            let Some(run) = operator.desk().store().run(way.run).await? else { continue };
-            let fits = |wanted: &Option<String>, text: &str| wanted.as_ref().is_none_or(|wanted| wanted == text);
-            if fits(&filter.saga, &run.definition.saga) && fits(&filter.owner, &run.owner) {
-                rows.push(Waiting::Rewind {
-                    tenant: run.tenant,
-                    key: run.key,
-                    saga: run.definition.saga,
-                    way: Box::new(way),
-                });
-            }
-        }
+    for (run, way) in operator.rewinds_awaiting_approval(&filter).await? {
+        rows.push(Waiting::Rewind { tenant: run.tenant, key: run.key, saga: run.definition.saga, way: Box::new(way) });
     }
     let has_more = rows.len() > limit as usize;
     rows.truncate(limit as usize);
@@ -46,7 +35,9 @@ pub(super) async fn list(operator: &Operator, filter: ReviewFilter, limit: u32, 
         let (key, what, proposed, command) = match row {
             Waiting::Review(review) => {
                 let proposed = review.proposed.as_ref();
-                let what = proposed.map(|proposed| decision(review.reason, proposed.action)).unwrap_or_default();
+                let what = proposed
+                    .map(|proposed| decision_name(review, proposed.action).replace('_', " "))
+                    .unwrap_or_default();
                 (
                     key(&review.tenant, &review.key),
                     format!("{}: {what}", review.step.as_deref().unwrap_or("the run")),

@@ -115,6 +115,8 @@ async fn an_answer_for_two_people_waits_in_the_list_of_the_second() {
     assert_eq!(saga.data("review list --to-approve"), json!([]));
     saga.tells(0, "--as carl review list --to-approve", &["Goodwill: answer", "sorry", "saga review approve "]);
     saga.tells(3, "review approve c --yes", &["a second person"]);
+    saga.tells(3, "--as \u{ff21}NNA review approve c --dry-run", &["you proposed it"]);
+    assert_eq!(saga.data("--as ANNA review list --to-approve"), json!([]));
     saga.tells(2, "--as carl review approve c", &[r#"answer with {"cents":900}"#]);
     saga.says(0, "--as carl review approve c --yes");
     assert_eq!(shop.result("c").await, "900");
@@ -187,7 +189,7 @@ async fn a_discrepancy_is_corrected_beside_an_open_question_and_keeps_its_run_fr
     }
     saga.says(0, "run answer ended --value Ship --reason x --yes");
     shop.result("ended").await;
-    saga.tells(0, "review show ended", &["differs     not in the statement", "corrected     somebody put"]);
+    saga.tells(0, "review show ended", &["differs     not in the statement", "corrected     The discrepancy is"]);
     let archived = saga.data(&format!("store archive --ended-for 0s --to {} --reason x --yes", shop.path("old")));
     assert_eq!(
         archived,

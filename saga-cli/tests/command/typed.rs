@@ -104,7 +104,7 @@ async fn typed(store: Arc<dyn Store>, url: String, folder: &Path) {
         assert_eq!((&shown["proposed"], &shown["result"]["example"]), (&Value::Null, &Value::from("\"...\"")));
         assert_eq!(shown["notes"][0]["deed"]["why"], "they call back");
         let (_, shown, _) = saga.ends(&["review", "show", "r0"]);
-        for words in ["they call back", "send `register` again, under the same key", "has to be a text in quotes"] {
+        for words in ["they call back", "Retries the step under the same key", "has to be a text in quotes"] {
             assert!(shown.contains(words), "{words}: {shown}");
         }
         // Nobody has to confirm what is refused anyway.

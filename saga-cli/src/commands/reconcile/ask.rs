@@ -3,7 +3,6 @@
 use crate::exit::Exit;
 use crate::words::line;
 use saga_reconcile::{Options, Question, Setting};
-use std::io::{IsTerminal, Write};
 
 /// `prefix` names the file.
 pub(super) fn settle(prefix: &str, question: &Question, options: &mut Options) -> Result<(), Exit> {
@@ -18,7 +17,7 @@ pub(super) fn settle(prefix: &str, question: &Question, options: &mut Options) -
             |(answer, meaning): &(String, String)| line(format!("{}  {meaning}", name(answer)).trim_end(), 200);
         question.choices.iter().map(|one| format!("\n  {}", choice(one))).collect()
     };
-    if !std::io::stdin().is_terminal() {
+    if !crate::screen::has_terminal() {
         return Err(Exit::Usage(if question.choices.is_empty() {
             format!("{text}. Add `{flag}`, for example `{flag} {example}`")
         } else {
@@ -27,14 +26,15 @@ pub(super) fn settle(prefix: &str, question: &Question, options: &mut Options) -
     }
     eprintln!("{text}.{}", choices(&str::to_owned));
     loop {
-        if question.choices.is_empty() {
-            eprint!("Type it, for example {example}: ");
+        let hint = if question.choices.is_empty() {
+            format!("Type it, for example {example}: ")
         } else {
-            eprint!("Type one of these: ");
-        }
-        std::io::stderr().flush()?;
-        let typed = crate::screen::typed_line()?;
-        let typed = typed.trim();
+            "Type one of these: ".to_owned()
+        };
+        // The end of the input counts as no answer.
+        let typed = crate::screen::prompt(&hint)
+            .or_else(|exit| if let Exit::Refused(_) = exit { Ok(String::new()) } else { Err(exit) })?;
+        let typed = typed.as_str();
         if typed.is_empty() {
             return Err(Exit::Usage(format!("no answer, so nothing was compared: answer, or add `{flag}`")));
         }

@@ -1,8 +1,8 @@
-//! Prints a reconciliation for programs and spreadsheets. JSON and CSV have all findings, and are written piece by piece.
+//! Prints a reconciliation for programs and spreadsheets. JSON and CSV have all findings, and are written piece by
+//! piece.
 
 use crate::exit::Exit;
-use crate::screen::{Form, Screen, write_csv_with_numbers};
-use crate::words::inert_json;
+use crate::screen::{Form, Screen, json as encoded, write_csv};
 use saga_core::operator::Effect;
 use saga_reconcile::{Error, Finding, Matched, Money, Place, Reconciliation, Reviews, Summary};
 use serde::Serialize;
@@ -90,10 +90,7 @@ pub(super) fn csv(found: &Reconciliation, with_matched: bool) -> Result<(), Exit
         Ok(csv_row("matched", &effect.key, Some(&effect), &[place], amount.as_slice(), ""))
     });
     let amounts: Vec<usize> = (0..CSV_HEADER.len()).filter(|column| CSV_HEADER[*column].ends_with("_amount")).collect();
-    write_csv_with_numbers(
-        [Ok(CSV_HEADER.map(str::to_owned).to_vec())].into_iter().chain(findings).chain(matched),
-        &amounts,
-    )
+    write_csv([Ok(CSV_HEADER.map(str::to_owned).to_vec())].into_iter().chain(findings).chain(matched), &amounts)
 }
 
 /// One line of JSON lines.
@@ -158,11 +155,4 @@ fn field<T: Serialize>(
         write!(out, "{}{}", if place == 0 { "" } else { "," }, encoded(&value?)?)?;
     }
     Ok(write!(out, "]")?)
-}
-
-fn encoded(value: &impl Serialize) -> Result<String, Exit> {
-    let text =
-        serde_json::to_string(value).map_err(|error| Exit::Failed(format!("cannot write this as JSON: {error}")))?;
-    // Most lines have nothing to escape, and there may be a million of them.
-    Ok(if text.bytes().all(|byte| byte < 0x7f) { text } else { inert_json(&text) })
 }

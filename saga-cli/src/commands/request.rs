@@ -1,0 +1,100 @@
+//! The one path of a command that changes something: plan, then print a dry run or ask for confirmation, then apply.
+
+use super::{Intent, Nothing, answered, dry_run};
+use crate::exit::Exit;
+use crate::screen::Screen;
+use saga_core::operator::{ActionOutcome, ActionPlan, Answer, Operator, OperatorAction, Refusal};
+use serde::Serialize;
+
+/// The confirmation that an action needs.
+pub(super) enum Confirm {
+    No,
+    Yes,
+    /// The person has to type this text.
+    Typed(String),
+}
+
+/// A planned action, with what the command says about it.
+pub(super) struct Request<'a> {
+    operator: &'a Operator,
+    reason: &'a str,
+    pub(super) plan: ActionPlan,
+    pub(super) intent: Intent,
+    /// Further lines for the dry run and the confirmation.
+    pub(super) notes: String,
+    pub(super) confirm: Confirm,
+}
+
+/// Returns the message of a refusal, with the flag that would avoid it.
+pub(super) fn explain(refusal: &Refusal) -> String {
+    if *refusal == Refusal::ReasonRequired { format!("{refusal} with `--reason`") } else { refusal.to_string() }
+}
+
+impl<'a> Request<'a> {
+    pub(super) async fn new(
+        operator: &'a Operator,
+        action: OperatorAction,
+        reason: &'a str,
+        intent: impl Into<Intent>,
+    ) -> Result<Request<'a>, Exit> {
+        let plan = operator.plan(action).await?;
+        Ok(Request { operator, reason, plan, intent: intent.into(), notes: String::new(), confirm: Confirm::No })
+    }
+
+    pub(super) fn confirmed(self, confirm: Confirm, notes: impl Into<String>) -> Request<'a> {
+        Request { confirm, notes: notes.into(), ..self }
+    }
+
+    pub(super) fn refusal(&self) -> Option<String> {
+        self.plan.check(self.reason).err().as_ref().map(explain)
+    }
+
+    /// Prints the dry run, with `more` in its JSON, or asks for confirmation. Returns whether the plan should be
+    /// applied.
+    pub(super) fn review(&self, screen: Screen, more: impl Serialize) -> Result<bool, Exit> {
+        if screen.dry_run {
+            return dry_run(screen, self.refusal(), &self.intent, more, &self.notes).map(|()| false);
+        }
+        let question = format!("This will {}.\n{}", self.intent.text, self.notes);
+        match &self.confirm {
+            // A refused plan is never carried out. It is applied without confirmation, so that the attempt is audited.
+            _ if self.refusal().is_some() => {}
+            Confirm::No => {}
+            Confirm::Yes => screen.confirm(question.trim_end())?,
+            Confirm::Typed(text) => screen.confirm_typed(question.trim_end(), text)?,
+        }
+        Ok(true)
+    }
+
+    /// Applies the plan. A refusal becomes the command's error.
+    pub(super) async fn apply(&self, screen: Screen) -> Result<ActionOutcome, Exit> {
+        self.operator.apply(&self.plan, self.reason).await?.map_err(|refusal| {
+            let answer = if refusal == Refusal::ReasonRequired {
+                Answer::Refused { why: explain(&refusal) }
+            } else {
+                refusal.clone().into()
+            };
+            answered(screen, &answer).err().unwrap_or_else(|| Exit::Refused(explain(&refusal)))
+        })
+    }
+
+    /// Reviews and applies the plan. Returns `None` after a dry run.
+    pub(super) async fn submit(&self, screen: Screen, more: impl Serialize) -> Result<Option<ActionOutcome>, Exit> {
+        if self.review(screen, more)? { self.apply(screen).await.map(Some) } else { Ok(None) }
+    }
+
+    /// Like [`Request::submit`], and prints the outcome.
+    pub(super) async fn run_with(&self, screen: Screen, more: impl Serialize) -> Result<(), Exit> {
+        match self.submit(screen, more).await? {
+            Some(ActionOutcome::Started { run, .. }) => {
+                screen.one(&serde_json::json!({ "run": run }), || run.to_string())
+            }
+            Some(outcome) => answered(screen, &outcome.into()),
+            None => Ok(()),
+        }
+    }
+
+    pub(super) async fn run(&self, screen: Screen) -> Result<(), Exit> {
+        self.run_with(screen, Nothing {}).await
+    }
+}
