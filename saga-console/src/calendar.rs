@@ -1,8 +1,10 @@
-//! The days and hours that people name, in their time zone. Decides that the last day of a period belongs to it, and that no zone means UTC.
+//! The days and hours that people name, in their time zone. Decides that the last day of a period belongs to it, and
+//! that no zone means UTC.
 
-use jiff::civil::{Date, DateTime, Time};
+use jiff::civil::DateTime;
 use jiff::tz::TimeZone;
 use saga_core::Timestamp;
+use saga_operator::text::{period_end, period_start};
 
 /// The zone with this name of IANA, such as `Europe/Berlin`.
 pub(crate) fn zone(name: &str) -> Option<TimeZone> {
@@ -26,21 +28,18 @@ pub(crate) fn text(clock: DateTime) -> String {
 
 /// Where a period begins: at `2026-03-01T14:00`, or with the day `2026-03-01`.
 pub(crate) fn start(text: &str, zone: &TimeZone) -> Option<Timestamp> {
-    read(text, zone, Some)
+    period_start(text, zone).filter(|_| fits_a_control(text))
 }
 
 /// Where a period ends: at `2026-03-01T14:00`, or after the day `2026-03-01`.
 pub(crate) fn end(text: &str, zone: &TimeZone) -> Option<Timestamp> {
-    read(text, zone, |day| day.tomorrow().ok())
+    // A time is exclusive, so that the lists of two adjacent bars of a chart do not overlap.
+    if text.contains('T') { start(text, zone) } else { period_end(text, zone).filter(|_| fits_a_control(text)) }
 }
 
-fn read(text: &str, zone: &TimeZone, shift: impl Fn(Date) -> Option<Date>) -> Option<Timestamp> {
-    let clock = match Date::strptime("%Y-%m-%d", text) {
-        Ok(day) => shift(day)?.to_datetime(Time::midnight()),
-        Err(_) => DateTime::strptime("%Y-%m-%dT%H:%M", text).ok()?,
-    };
-    // `26-03-01` is no day of the year 26.
-    instant(clock, zone).filter(|_| clock.year() >= 1_000)
+/// A browser's date control drops any other format, and the filter with it.
+fn fits_a_control(text: &str) -> bool {
+    text.len() == if text.contains('T') { "2026-03-01T14:00".len() } else { "2026-03-01".len() }
 }
 
 #[cfg(test)]

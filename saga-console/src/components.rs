@@ -1,10 +1,12 @@
-//! Pieces that several pages show alike: filters, the way to the next page, what was answered, fields of a form. Decides their looks alone.
+//! Pieces that several pages show alike: filters, the way to the next page, what was answered, fields of a form.
+//! Decides their looks alone.
 
 use crate::context::RequestContext;
+use crate::error::PageError;
 use crate::fields::Fields;
 use axum::http::StatusCode;
 use maud::{Markup, html};
-use saga_core::operator::{Answer, Operator};
+use saga_core::operator::{ActionOutcome, OperatorAction, Refusal};
 use std::fmt::Display;
 use uuid::Uuid;
 
@@ -20,12 +22,22 @@ pub(crate) struct FormError {
 }
 
 impl FormError {
-    pub(crate) fn answered(operator: &Operator, answer: &Answer, typed: Fields) -> FormError {
-        FormError {
-            status: crate::error::status(operator, answer),
-            words: crate::error::sentence(operator, answer),
-            typed,
-        }
+    pub(crate) fn refused(context: &RequestContext, refusal: &Refusal, typed: Fields) -> FormError {
+        let status = if let Refusal::Forbidden { .. } = refusal { StatusCode::FORBIDDEN } else { StatusCode::CONFLICT };
+        let words = match refusal {
+            Refusal::AlreadyDone { by, at, what } => {
+                // A decision that needed two people names both.
+                let were = if by.contains(" and ") { "were" } else { "was" };
+                let who = if context.operator.is_self(by) {
+                    "you did this already".to_owned()
+                } else {
+                    format!("{by} {were} first")
+                };
+                format!("Nothing was done: {who} ({}, {}).", crate::words::plain(what), crate::words::instant(*at))
+            }
+            refusal => format!("Nothing was done: {refusal}."),
+        };
+        FormError { status, words, typed }
     }
 
     /// The form itself was not filled in as it must be.
@@ -44,13 +56,29 @@ impl FormError {
     }
 }
 
+/// Performs the action of a form, with the reason in its field `why`. `word` is the confirmation that the person must
+/// have typed, if any.
+pub(crate) async fn submit(
+    context: &RequestContext,
+    action: &OperatorAction,
+    word: Option<&str>,
+    form: &Fields,
+) -> Result<Result<ActionOutcome, FormError>, PageError> {
+    // A forbidden action needs no confirmation: it is refused and audited at once.
+    if let Some(word) = word.filter(|word| context.forbidden(action).is_none() && !is_confirmed(form, word)) {
+        return Ok(Err(FormError::unconfirmed(word, form.clone())));
+    }
+    let outcome = context.operator.perform(action, &form.written("why")).await?;
+    Ok(outcome.map_err(|refusal| FormError::refused(context, &refusal, form.clone())))
+}
+
 /// What was answered, above everything else.
 pub(crate) fn form_error(form_error: Option<&FormError>) -> Markup {
     html! { @if let Some(form_error) = form_error { p.notice.bad role="alert" { (form_error.words) } } }
 }
 
-/// The ways to the pages before and after this one. Takes the line off that was only asked for to know. `key` names a line for
-/// [`Query::part`](crate::query::Query::part).
+/// The ways to the pages before and after this one. Takes the line off that was only asked for to know. `key` names a
+/// line for [`Query::part`](crate::query::Query::part).
 pub(crate) fn turn<T>(context: &RequestContext, lines: &mut Vec<T>, key: impl Fn(&T) -> String) -> Markup {
     let there_is_more = lines.len() > LINES as usize;
     lines.truncate(LINES as usize);

@@ -1,4 +1,5 @@
-//! What the path of a page names. Decides that a run may be named by its key as well, and that whatever is not there has a page that says so.
+//! What the path of a page names. Decides that a run may be named by its key as well, and that whatever is not there
+//! has a page that says so.
 
 use crate::context::RequestContext;
 use crate::error::PageError;
@@ -30,12 +31,8 @@ async fn names<S: Send + Sync>(parts: &mut Parts, state: &S) -> Names {
 
 async fn run(parts: &Parts, names: &Names) -> Result<RunId, PageError> {
     let name = names.get("run").map(String::as_str).unwrap_or_default();
-    // A key in the UUID form looks like the ID of a run.
-    if let (Ok(run), None) = (name.parse(), saga_core::KeyForm::of(name)) {
-        return Ok(run);
-    }
     let found = match parts.extensions.get::<RequestContext>() {
-        Some(context) => context.operator.run_named("", name).await?,
+        Some(context) => context.operator.resolve_run(name).await?,
         None => None,
     };
     found.ok_or_else(|| PageError::missing(&format!("run: none has the ID or the key \u{201c}{name}\u{201d}")))

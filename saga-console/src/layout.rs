@@ -36,7 +36,7 @@ const KEYS: [(&str, &str); 7] = [
 
 /// A page with everything around it.
 pub(crate) fn page(context: &RequestContext, title: &str, content: &Markup) -> Markup {
-    let who = context.operator.who();
+    let who = context.operator.principal();
     let is_here = |way: &str| match way {
         "/questions" => &*context.path == "/" || context.path.contains("/questions"),
         "/runs" if matches!(&*context.path, "/amounts" | "/failures") => true,

@@ -1,12 +1,11 @@
-//! Each form is good once. Decides what somebody is told whose form comes a second time, by a double click, a reload or the way back: what the first
-//! one did. A form that was changed meanwhile is another one.
+//! Each form is good once. Decides what somebody is told whose form comes a second time, by a double click, a reload or
+//! the way back: what the first one did. A form that was changed meanwhile is another one.
 
 use crate::context::RequestContext;
 use crate::error::PageError;
 use crate::fields::Fields;
 use crate::layout;
 use crate::sent_forms::{Answered, Form, LONGEST, What};
-use crate::words;
 use axum::Extension;
 use axum::body::{Body, Bytes, to_bytes};
 use axum::extract::{FromRequest, Request};
@@ -14,6 +13,7 @@ use axum::http::{Method, StatusCode, header};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
 use maud::html;
+use saga_operator::text::duration;
 use sha2::{Digest, Sha256};
 use std::time::Instant;
 use tokio::sync::watch;
@@ -30,7 +30,7 @@ pub(crate) async fn once(Extension(context): Extension<RequestContext>, request:
     };
     let has_key = Fields::of(&body).get("once").is_some();
     let form: Form = Sha256::new()
-        .chain_update(format!("{:?} {}\n", context.operator.who(), parts.uri))
+        .chain_update(format!("{:?} {}\n", context.operator.principal(), parts.uri))
         .chain_update(&body)
         .finalize()
         .into();
@@ -65,7 +65,8 @@ pub(crate) async fn once(Extension(context): Extension<RequestContext>, request:
     }
 }
 
-/// Gives an answer on, and to whoever waits for it; and says whether it is good for longer. A store that did not answer is asked again.
+/// Gives an answer on, and to whoever waits for it; and says whether it is good for longer. A store that did not answer
+/// is asked again.
 async fn answered(response: Response, sender: &watch::Sender<Option<Answered>>) -> (Response, bool) {
     let (parts, body) = response.into_parts();
     // Pages are made whole, so there is nothing that could fail.
@@ -87,7 +88,7 @@ async fn answered(response: Response, sender: &watch::Sender<Option<Answered>>) 
 fn again(context: &RequestContext, Answered { at, what }: Answered) -> Response {
     match what {
         What::Done(to) => {
-            let ago = words::span(at.elapsed());
+            let ago = duration(at.elapsed());
             let content = html! {
                 h1 { "Done already" }
                 p.notice.warn role="alert" {

@@ -1,13 +1,14 @@
-//! What is remembered of batches between two requests: the lists that people looked at, and the batches that this server works off. Decides that what is
-//! frozen is what was seen.
+//! What is remembered of batches between two requests: the lists that people looked at, and the batches that this
+//! server works off. Decides that what is frozen is what was seen.
 
 use saga_core::RunId;
-use saga_core::operator::BatchAction;
+use saga_core::operator::{BatchAction, Operator};
 use std::collections::{BTreeSet, VecDeque};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use uuid::Uuid;
 
-/// How many lists are remembered between the look at them and the word that confirms them. Whoever comes too late looks once more.
+/// How many lists are remembered between the look at them and the word that confirms them. Whoever comes too late looks
+/// once more.
 const REMEMBERED: usize = 16;
 
 pub(crate) type Items = Vec<(RunId, Option<u32>)>;
@@ -38,8 +39,8 @@ impl Prepared {
     }
 
     /// A list stays until a batch has it: whoever mistypes a word confirms the same runs.
-    pub(crate) fn seen(&self, id: Uuid, by: &str) -> Option<List> {
-        self.lists().iter().find(|list| list.id == id && list.by == by).cloned()
+    pub(crate) fn seen(&self, id: Uuid, operator: &Operator) -> Option<List> {
+        self.lists().iter().find(|list| list.id == id && operator.is_self(&list.by)).cloned()
     }
 
     /// Whether it was still there: of two who send the same list, one is first.

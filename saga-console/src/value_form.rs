@@ -1,9 +1,10 @@
-//! The fields of a signal or of a saga's input. Decides which control stands for which field, and its name; [`Form`] reads and checks what was typed.
+//! The fields of a signal or of a saga's input. Decides which control stands for which field, and its name; [`Form`]
+//! reads and checks what was typed.
 
 use crate::components::FormError;
 use crate::fields::Fields;
 use maud::{Markup, html};
-use saga_core::operator::{Field, FieldError, FieldKind, Form, Operator, Right};
+use saga_core::operator::{Field, FieldError, FieldKind, Form, Operator, OperatorAction};
 
 /// The name of a control. No field of a user's type can have the name of the form's own, such as `why`.
 fn name(path: &str) -> String {
@@ -14,15 +15,17 @@ fn fill(form: &Form, typed: &Fields) -> Result<String, Vec<FieldError>> {
     form.fill(|path| Some(typed.written(&name(path))))
 }
 
-/// The value that was typed, as JSON. Without a form, or without the right, it is empty: the operator API then refuses the request, and records it.
+/// Builds an action from the typed value, which `action` gets as JSON. Without a form or without the right, the value
+/// is empty: the operator API then refuses the action and audits it.
 pub(crate) fn read(
     operator: &Operator,
-    right: Right,
+    action: impl Fn(String) -> OperatorAction,
     form: Option<&Form>,
     typed: &Fields,
-) -> Result<String, FormError> {
-    let Some(form) = form.filter(|_| operator.may_not(right).is_none()) else { return Ok(String::new()) };
-    fill(form, typed).map_err(|errors| {
+) -> Result<OperatorAction, FormError> {
+    let blank = action(String::new());
+    let Some(form) = form.filter(|_| operator.authorize(&blank).is_ok()) else { return Ok(blank) };
+    fill(form, typed).map(action).map_err(|errors| {
         let fields = if errors.len() == 1 { "field".to_owned() } else { format!("{} fields", errors.len()) };
         FormError::unready(format!("Nothing was done: correct the marked {fields}."), typed.clone())
     })
@@ -47,7 +50,8 @@ struct Sent<'a> {
 }
 
 impl Sent<'_> {
-    /// `is_needed` says whether what is around the field has to be filled in. If not, the browser must not insist on the field.
+    /// `is_needed` says whether what is around the field has to be filled in. If not, the browser must not insist on
+    /// the field.
     fn field(&self, field: &Field, is_needed: bool) -> Markup {
         let caption = html! { (field.label()) @if field.optional { " " small { "optional" } } };
         let help = html! { @if !field.help.is_empty() { small.help { (field.help) } } };

@@ -52,7 +52,7 @@ async fn nobody_agrees_to_a_result_that_they_may_not_read() {
     let form = [("proposed", &*seen.hidden("proposed")), ("confirm", "agree")];
     let blind = post(&app, "carl approver", &path(&question, "/approve"), &form).await;
     assert_eq!(blind.status, StatusCode::CONFLICT, "the server decides, not the page");
-    assert!(blind.text.contains("somebody who may read them has to"), "{}", blind.text);
+    assert!(blind.text.contains("requires the right to read payloads"), "{}", blind.text);
     post(&shop.app, "carl approver", &path(&question, "/approve"), &form).await.to();
 }
 

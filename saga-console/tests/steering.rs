@@ -65,6 +65,8 @@ async fn a_large_amount_goes_back_when_an_approver_agrees() {
     let form = [("to", "1"), ("seen", &*seen), ("why", "<script>wrong card"), ("confirm", "go back")];
     assert_eq!(post(&shop.app, "anna approver", &to, &form).await.to(), preview);
     assert_eq!(post(&shop.app, "anna approver", &to, &form).await.status, StatusCode::CONFLICT);
+    assert!(get(&shop.app, "Anna approver", &preview).await.text.contains("This proposal is yours"));
+    assert!(get(&shop.app, "Anna approver", "/questions?agreement=yes").await.text.contains("Nothing waits"));
     assert_eq!(post(&shop.app, "carl operator", &to, &form).await.status, StatusCode::FORBIDDEN);
 
     let withdraw = [("to", "1"), ("seen", &*seen), ("withdraw", "yes")];

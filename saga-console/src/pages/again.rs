@@ -1,7 +1,6 @@
-//! Starts a new run of the same saga with another input. Decides what the form asks for, and that it names those who had the same idea before; the
-//! operator API decides that the same form starts one run.
+//! Starts a new run of the same saga with another input. Decides what the form asks for, and that it names those who
+//! had the same idea before; the operator API decides that the same form starts one run.
 
-use super::run::back;
 use crate::components::{self, FormError};
 use crate::context::RequestContext;
 use crate::error::PageError;
@@ -13,8 +12,13 @@ use axum::Extension;
 use axum::response::{IntoResponse, Redirect, Response};
 use maud::{Markup, html};
 use saga_core::decide::State;
-use saga_core::operator::{Expected, Restart, Right, RunPage};
+use saga_core::operator::{ActionOutcome, Expected, OperatorAction, Restart, RunPage};
 use saga_core::{RunId, Timestamp};
+
+/// The action of the empty form.
+pub(crate) fn blank(run: RunId) -> OperatorAction {
+    OperatorAction::Restart { run, input: String::new(), key: None, seen_restarts: None }
+}
 
 /// The form for the other input. It begins with the input of this run, if the person may read it.
 pub(crate) async fn form(
@@ -26,14 +30,14 @@ pub(crate) async fn form(
 
 async fn form_page(context: &RequestContext, run: RunId, form_error: Option<FormError>) -> Result<Response, PageError> {
     let page = context.operator.run(run, true).await?;
-    let (restarts, now) = (context.operator.restarts(run).await?, context.operator.desk().now().await?);
+    let (restarts, now) = (context.operator.restarts(run).await?, context.operator.client().now().await?);
     let expected = context.operator.expected_input(run).await?;
     let content = html! {
-        p.crumbs { a href=(context.to("/runs")) { "Runs" } " / " a href=(back(context, run)) { (page.status.saga) " " (page.status.key) } }
+        p.crumbs { a href=(context.to("/runs")) { "Runs" } " / " a href=(context.run_url(run)) { (page.status.saga) " " (page.status.key) } }
         div.title { h1 { "Start a new run with another input" } }
         (components::form_error(form_error.as_ref()))
         (there(context, &page, &restarts, now))
-        @match context.operator.may_not(Right::Act) {
+        @match context.forbidden(&blank(run)) {
             Some(why) => div.offer.off aria-disabled="true" { b { "Start a new run" } small { (why) } },
             None => (sheet(&page, restarts.len(), expected.as_ref(), form_error.as_ref())),
         }
@@ -47,7 +51,7 @@ fn there(context: &RequestContext, page: &RunPage, restarts: &[Restart], now: Ti
     let state = page.status.state;
     html! {
         @for Restart { run, by, at, .. } in restarts {
-            p.notice.warn { b { (by) } " started it again " (words::age(*at, now)) " ago, as " a href=(back(context, *run)) { "run " (run) } "." }
+            p.notice.warn { b { (by) } " started it again " (words::age(*at, now)) " ago, as " a href=(context.run_url(*run)) { "run " (run) } "." }
         }
         @if state == State::Completed { p.notice.warn { "This run completed. A new run does its work once more." } }
         @if !state.is_terminal() { p.notice.warn { "This run has not ended, and goes on beside the new one." } }
@@ -82,14 +86,15 @@ pub(crate) async fn again(
     OfRun(run): OfRun,
     form: Fields,
 ) -> Result<Response, PageError> {
-    let (inputs, key, why) = (form.written("inputs"), form.get("key"), form.written("why"));
-    let started = match form.seen("the number of runs that were started from this one")? {
-        Some(seen) => context.operator.start_again_once(run, &inputs, key, &why, seen).await?,
-        // A program that sends no more than it has to says so each time that it wants a run.
-        None => context.operator.start_again(run, &inputs, key, &why).await?,
+    let seen_restarts = form.seen("the number of runs that were started from this one")?;
+    let action = OperatorAction::Restart {
+        run,
+        input: form.written("inputs"),
+        key: form.get("key").map(str::to_owned),
+        seen_restarts,
     };
-    match started {
-        Ok(fresh) => Ok(Redirect::to(&back(&context, fresh)).into_response()),
-        Err(refused) => form_page(&context, run, Some(FormError::answered(&context.operator, &refused, form))).await,
+    match components::submit(&context, &action, None, &form).await? {
+        Ok(ActionOutcome::Started { run, .. }) => Ok(Redirect::to(&context.run_url(run)).into_response()),
+        other => form_page(&context, run, other.err()).await,
     }
 }

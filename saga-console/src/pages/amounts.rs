@@ -1,4 +1,5 @@
-//! What runs hold, have in doubt and have left behind. Decides that a list adds this up by itself only for few runs: a sum reads their journals.
+//! What runs hold, have in doubt and have left behind. Decides that a list adds this up by itself only for few runs: a
+//! sum reads their journals.
 
 use super::filter;
 use crate::context::RequestContext;
@@ -57,7 +58,7 @@ pub(crate) async fn totals(
 }
 
 pub(crate) async fn show(Extension(context): Extension<RequestContext>) -> Result<Response, PageError> {
-    let (query, now) = (&context.query, context.operator.desk().now().await?);
+    let (query, now) = (&context.query, context.operator.client().now().await?);
     let mut read = Query::of(query);
     let wanted = filter::runs(&mut read, now);
     let mut wanted = match read.done(wanted) {

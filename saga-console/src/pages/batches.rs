@@ -1,5 +1,5 @@
-//! Does the same to many runs: a preview, a fixed list, its progress, and how it continues after a server was lost. Decides that the list is
-//! exactly the one that somebody saw. The operator API handles each run once.
+//! Does the same to many runs: a preview, a fixed list, its progress, and how it continues after a server was lost.
+//! Decides that the list is exactly the one that somebody saw. The operator API handles each run once.
 
 use super::filter;
 use crate::components::{self, FormError, is_confirmed};
@@ -14,7 +14,7 @@ use axum::Extension;
 use axum::response::{IntoResponse, Redirect, Response};
 use maud::{Markup, html};
 use saga_core::decide::State;
-use saga_core::operator::BatchAction;
+use saga_core::operator::{ActionOutcome, BatchAction, OperatorAction};
 use saga_core::store::audit::AuditFilter;
 use saga_core::store::{BatchRow, Page, RunFilter};
 use saga_core::{RunId, Status, Timestamp};
@@ -30,7 +30,7 @@ pub(crate) async fn list(Extension(context): Extension<RequestContext>) -> Resul
     let behind = |batch, limit| operator.batches_after(batch, limit);
     let mut batches = part.read(behind, |page| operator.batches(page)).await?;
     let turn = components::turn(&context, &mut batches, |batch| batch.frozen.batch.to_string());
-    let now = context.operator.desk().now().await?;
+    let now = context.operator.client().now().await?;
     Ok(layout::page(
         &context,
         "Batches",
@@ -163,7 +163,7 @@ fn chooser(query: &Fields) -> Markup {
 
 async fn prepare_page(context: &RequestContext, form_error: Option<FormError>) -> Result<Response, PageError> {
     let query = &context.query.first_page();
-    let now = context.operator.desk().now().await?;
+    let now = context.operator.client().now().await?;
     let filter = ["do", "to", "chosen", "run"].iter().fold(query.clone(), |filter, name| filter.with(name, None));
     let filtered = context.to(format_args!("/runs{}", filter.link()));
     let (wanted, chosen) = match asked(query, now) {
@@ -203,11 +203,12 @@ async fn dry_run(
     now: Timestamp,
     form_error: Option<&FormError>,
 ) -> Result<Markup, PageError> {
-    let (may_not, name, me) =
-        (context.operator.may_not(action.right()), action.name(), &context.operator.who().actor.id);
+    let (name, me) = (action.name(), &context.operator.principal().actor.id);
+    let may_not = context.forbidden(&OperatorAction::CreateBatch { action: action.clone(), items: Vec::new() });
     let typed = |name: &str| form_error.and_then(|form_error| form_error.typed.get(name));
     // Whoever is shown the page again sees the list that they sent.
-    let sent = typed("list").and_then(|id| id.parse().ok()).and_then(|id| context.state.prepared.seen(id, me));
+    let sent =
+        typed("list").and_then(|id| id.parse().ok()).and_then(|id| context.state.prepared.seen(id, &context.operator));
     let list = match sent.filter(|list| list.action == action) {
         Some(list) => list,
         None => {
@@ -222,7 +223,7 @@ async fn dry_run(
             list
         }
     };
-    let (count, store) = (list.items.len(), context.operator.desk().store());
+    let (count, store) = (list.items.len(), context.operator.client().store());
     let mut shown = Vec::new();
     for (run, _) in list.items.iter().take(SHOWN) {
         if let Some(row) = store.run(*run).await? {
@@ -257,14 +258,17 @@ async fn dry_run(
 }
 
 pub(crate) async fn freeze(Extension(context): Extension<RequestContext>, form: Fields) -> Result<Response, PageError> {
-    let me = &context.operator.who().actor.id;
-    let list = form.get("list").and_then(|id| id.parse().ok()).and_then(|id| context.state.prepared.seen(id, me));
+    let list = form
+        .get("list")
+        .and_then(|id| id.parse().ok())
+        .and_then(|id| context.state.prepared.seen(id, &context.operator));
     let Some(list) = list else {
-        // The store records the refusal of a person who may not do this, with a list or without.
-        if context.operator.may_not(BatchAction::Cancel.right()).is_some()
-            && let Err(refused) = context.operator.freeze(Vec::new(), &BatchAction::Cancel, "").await?
+        // A forbidden attempt is audited, even without a list.
+        let empty = OperatorAction::CreateBatch { action: BatchAction::Cancel, items: Vec::new() };
+        if context.forbidden(&empty).is_some()
+            && let Err(refused) = components::submit(&context, &empty, None, &form).await?
         {
-            return Err(PageError::answered(&context.operator, &refused));
+            return Err(PageError::new(refused.status, refused.words));
         }
         let late = FormError::unready("Nothing was done: that preview is gone. Here is a new one.", form);
         return prepare_page(&context, Some(late)).await;
@@ -278,16 +282,17 @@ pub(crate) async fn freeze(Extension(context): Extension<RequestContext>, form: 
         return prepare_page(&context, Some(FormError::unready("Nothing was done: this list was sent already.", form)))
             .await;
     }
-    let frozen = context.operator.freeze(list.items.clone(), &list.action, &form.written("why")).await;
+    let action = OperatorAction::CreateBatch { action: list.action.clone(), items: list.items.clone() };
+    let frozen = components::submit(&context, &action, None, &form).await;
     if !matches!(frozen, Ok(Ok(_))) {
         context.state.prepared.keep(list);
     }
     match frozen? {
-        Ok(batch) => {
+        Ok(ActionOutcome::BatchCreated { batch, .. }) => {
             work_off(&context, batch, form.number("rate"));
             Ok(Redirect::to(&context.to(format_args!("/batches/{batch}"))).into_response())
         }
-        Err(refused) => prepare_page(&context, Some(FormError::answered(&context.operator, &refused, form))).await,
+        other => prepare_page(&context, other.err()).await,
     }
 }
 
@@ -299,7 +304,7 @@ fn work_off(context: &RequestContext, batch: Uuid, rate: Option<u64>) {
     let (operator, in_hand) = (context.operator.clone(), context.state.in_hand.clone());
     let pause = Duration::from_micros(1_000_000 / rate.unwrap_or(10).clamp(1, 1_000));
     tokio::spawn(async move {
-        if let Err(error) = operator.work_off(batch, pause, |_| {}).await {
+        if let Err(error) = operator.run_batch(batch, pause, |_| {}).await {
             tracing::warn!(%batch, %error, "a batch was interrupted: resume it in the console or with `saga batch resume`");
         }
         in_hand.batches().remove(&batch);
@@ -319,7 +324,7 @@ async fn batch_page(
     form_error: Option<FormError>,
 ) -> Result<Response, PageError> {
     let row = context.operator.batch(batch).await?.ok_or_else(|| PageError::missing("batch"))?;
-    let now = context.operator.desk().now().await?;
+    let now = context.operator.client().now().await?;
     let (all, left) = (row.frozen.items.len(), row.left());
     let to = |what: &str| context.to(format_args!("/batches/{batch}/{what}"));
     let (refused, became) = (refused(context, batch).await?, became(context, &row).await?);
@@ -391,11 +396,10 @@ pub(crate) async fn stop(
     OfBatch(batch): OfBatch,
     form: Fields,
 ) -> Result<Response, PageError> {
-    let answer = context.operator.stop_batch(batch, &form.written("why")).await?;
-    if answer.is_accepted() {
-        return Ok(Redirect::to(&context.to(format_args!("/batches/{batch}"))).into_response());
+    match components::submit(&context, &OperatorAction::StopBatch { batch }, None, &form).await? {
+        Ok(_) => Ok(Redirect::to(&context.to(format_args!("/batches/{batch}"))).into_response()),
+        Err(refused) => batch_page(&context, batch, Some(refused)).await,
     }
-    batch_page(&context, batch, Some(FormError::answered(&context.operator, &answer, form))).await
 }
 
 pub(crate) async fn resume(
@@ -403,11 +407,11 @@ pub(crate) async fn resume(
     OfBatch(batch): OfBatch,
 ) -> Result<Response, PageError> {
     let row = context.operator.batch(batch).await?.ok_or_else(|| PageError::missing("batch"))?;
-    let right = action(&row).map(|action| action.right());
-    if let Some(why) = right.and_then(|right| context.operator.may_not(right)) {
-        // Refused at once, and recorded.
-        let _ = context.operator.work_off(batch, Duration::ZERO, |_| {}).await;
-        return Err(PageError::new(axum::http::StatusCode::FORBIDDEN, why));
+    if let Err(refusal) = context.operator.authorize_batch(&row) {
+        // This audits the refusal.
+        let _ = context.operator.run_batch(batch, Duration::ZERO, |_| {}).await;
+        let refused = FormError::refused(&context, &refusal, Fields::default());
+        return Err(PageError::new(refused.status, refused.words));
     }
     work_off(&context, batch, None);
     Ok(Redirect::to(&context.to(format_args!("/batches/{batch}"))).into_response())

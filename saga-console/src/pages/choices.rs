@@ -1,14 +1,16 @@
-//! The decisions of a review: what each would do, and what waits for a second person. Decides what people type to confirm a decision that cannot be
-//! taken back. The operator API says which decisions there are.
+//! The decisions of a review: what each would do, and what waits for a second person. Decides what people type to
+//! confirm a decision that cannot be taken back. The operator API says which decisions there are.
 
 use crate::context::RequestContext;
 use crate::fields::Fields;
-use crate::words::{self, About};
 use crate::{components, value_form};
 use maud::{Markup, html};
 use saga_core::decide::Planned;
 use saga_core::journal::{Action, Reason};
-use saga_core::operator::{Consequences, Expected, Form, Offer, Proposed, ReviewView, Right, StepPage};
+use saga_core::operator::{
+    Consequences, Expected, Form, Offer, OperatorAction, Proposed, Refusal, ReviewView, StepPage,
+};
+use saga_operator::text::{self, DecisionText};
 
 /// A review, and what stands around it.
 pub(crate) struct Case<'a> {
@@ -25,6 +27,9 @@ pub(crate) struct Case<'a> {
     pub(crate) form: Option<&'a Form>,
     /// What somebody had typed whose form was refused.
     pub(crate) typed: &'a Fields,
+    /// The refusals that approving and withdrawing the proposal would get.
+    pub(crate) approval: Option<Refusal>,
+    pub(crate) withdrawal: Option<Refusal>,
 }
 
 impl Case<'_> {
@@ -32,17 +37,8 @@ impl Case<'_> {
         self.context.to(format_args!("/runs/{}/questions/{}/{what}", self.question.run, self.question.review))
     }
 
-    /// What it is about: the same decision does something else to a step, to its undo and to a whole run.
-    fn about(&self) -> About {
-        let is_undo = self.question.offers.iter().any(|offer| offer.action == Action::MarkUndone);
-        match (self.question.reason, self.question.call) {
-            (Reason::AnswerWanted, _) => About::Answer,
-            (Reason::Discrepancy, _) => About::Discrepancy,
-            (_, None) => About::Run,
-            _ if is_undo => About::Undo,
-            _ if self.cancelled => About::Cancelled,
-            _ => About::Step,
-        }
+    fn asks_for_answer(&self) -> bool {
+        self.question.reason == Reason::AnswerWanted
     }
 
     /// What a decision does to the effects of the run: the same for who proposes it and for who agrees.
@@ -64,7 +60,7 @@ impl Case<'_> {
 pub(crate) fn choices(case: &Case<'_>) -> Markup {
     let question = case.question;
     html! {
-        h2 { @if case.about() == About::Answer { "Your answer" } @else { "Decisions" } }
+        h2 { @if case.asks_for_answer() { "Your answer" } @else { "Decisions" } }
         @if question.offers.is_empty() { p { "This review is settled." } }
         @if let Some(proposed) = &question.proposed { (proposal(case, proposed)) }
         @for offer in &question.offers { (choice(case, offer)) }
@@ -74,9 +70,9 @@ pub(crate) fn choices(case: &Case<'_>) -> Markup {
 
 /// What waits for a second person, who sees all that the first one saw.
 fn proposal(case: &Case<'_>, proposed: &Proposed) -> Markup {
-    let context = case.context;
-    let own = proposed.by == context.operator.who().actor.id;
-    let (name, what) = words::action(proposed.action, case.about());
+    let own = case.context.operator.is_self(&proposed.by);
+    let DecisionText { label: name, description: what, .. } =
+        text::decision(case.question, proposed.action, case.cancelled);
     // Both forms have a reason; only the one that agrees has a word to confirm.
     let typed = |agrees: bool| {
         let is_this = case.typed.has("proposed") && case.typed.has("confirm") == agrees;
@@ -86,10 +82,10 @@ fn proposal(case: &Case<'_>, proposed: &Proposed) -> Markup {
         div.proposal {
             p { b { (proposed.by) } " proposes: " b { (name) } ". " small { (what) } }
             (components::said(&proposed.why))
-            @if let Some(output) = &proposed.output { p { @if case.about() == About::Answer { "The answer is " } @else { "The step returned " } (components::value(output)) } }
+            @if let Some(output) = &proposed.output { p { @if case.asks_for_answer() { "The answer is " } @else { "The step returned " } (components::value(output)) } }
             (case.consequences(proposed.action))
-            @match cannot_agree(context, proposed) {
-                Some(why) => p.hint { "A second person has to agree. " (why) }
+            @match &case.approval {
+                Some(refusal) => (cannot_agree(refusal)),
                 None => form method="post" action=(case.to("approve")) {
                     (components::once())
                     input type="hidden" name="seen" value=(case.question.length);
@@ -99,7 +95,7 @@ fn proposal(case: &Case<'_>, proposed: &Proposed) -> Markup {
                     button.grave type="submit" { "Agree, and do it" }
                 }
             }
-            @if context.operator.may_not(if own { Right::Arrange } else { Right::Approve }).is_none() {
+            @if case.withdrawal.is_none() {
                 form method="post" action=(case.to("withdraw")) {
                     (components::once())
                     input type="hidden" name="proposed" value=(proposed.at.0);
@@ -111,19 +107,14 @@ fn proposal(case: &Case<'_>, proposed: &Proposed) -> Markup {
     }
 }
 
-/// Why this person cannot agree to a proposal, if they cannot. The API refuses it; this page only says so before.
-fn cannot_agree(context: &RequestContext, proposed: &Proposed) -> Option<String> {
-    let who = context.operator.who();
-    let own = || (proposed.by == who.actor.id).then(|| "This proposal is yours.".to_owned());
-    let blind = || {
-        let is_blind = proposed.action == Action::MarkApplied && !who.payloads;
-        is_blind.then(|| "You may not read the result that it is about.".to_owned())
-    };
-    context.operator.may_not(Right::Approve).or_else(own).or_else(blind)
+/// Explains why this person cannot approve a proposal.
+pub(crate) fn cannot_agree(refusal: &Refusal) -> Markup {
+    html! { p.hint { "A second person has to agree. " @if *refusal == Refusal::OwnProposal { "This proposal is yours." } @else { (refusal) } } }
 }
 
 fn choice(case: &Case<'_>, offer: &Offer) -> Markup {
-    let (name, what) = words::action(offer.action, case.about());
+    let DecisionText { label: name, description: what, .. } =
+        text::decision(case.question, offer.action, case.cancelled);
     let two = if offer.two_people { " A second person has to agree." } else { "" };
     if let Some(why) = &offer.refused {
         return html! { div.offer.off aria-disabled="true" { b { (name) } small { (why) } } };
@@ -201,7 +192,7 @@ pub(crate) fn word(action: Action, reason: Reason) -> &'static str {
 
 /// What an undo does about one effect.
 pub(crate) fn effect(planned: &Planned) -> Markup {
-    html! { b { (planned.step) } " " (words::plan(planned.plan)) }
+    html! { b { (planned.step) } " " (text::undo(planned.plan)) }
 }
 
 /// What would be undone, in its order, and what would not.
@@ -227,19 +218,19 @@ fn left(plan: &[Planned]) -> Markup {
 
 fn arrange(case: &Case<'_>) -> Markup {
     let (context, question, typed) = (case.context, case.question, case.typed);
-    let me = &context.operator.who().actor.id;
+    let me = &context.operator.principal().actor.id;
     let assignee = question.assignee.as_deref().unwrap_or_default();
     let was = html! { (components::once()) input type="hidden" name="was" value=(assignee); };
     // Only what belongs to this form: the others have their own.
     let to = typed.get("to").filter(|_| typed.get("action").is_none());
     let note = typed.get("why").filter(|_| typed.get("note").is_some());
     html! {
-        @match context.operator.may_not(Right::Arrange) {
+        @match context.forbidden(&OperatorAction::Note { run: question.run, review: Some(question.review) }) {
             Some(why) => div.offer.off aria-disabled="true" { b { "Add a note, assign the review" } small { (why) } }
             None => div.arrange {
                 form method="post" action=(case.to("assign")) {
                     (was)
-                    @if assignee == me {
+                    @if context.operator.is_self(assignee) {
                         input type="hidden" name="to" value="";
                         button type="submit" { "Unassign me" }
                     } @else {

@@ -1,8 +1,9 @@
-//! Handles the forms of a review's page. Checks that people confirmed what cannot be taken back; the operator API decides everything else.
+//! Handles the forms of a review's page. Checks that people confirmed what cannot be taken back; the operator API
+//! decides everything else.
 
 use super::choices::word;
 use super::review::{back, page};
-use crate::components::{FormError, is_confirmed};
+use crate::components::{FormError, submit};
 use crate::context::RequestContext;
 use crate::error::PageError;
 use crate::extractors::OfReview;
@@ -11,7 +12,7 @@ use crate::value_form;
 use axum::Extension;
 use axum::response::{IntoResponse, Redirect, Response};
 use saga_core::journal::{Action, Decision};
-use saga_core::operator::{Answer, ReviewView, Right, is_sensitive};
+use saga_core::operator::{ActionOutcome, OperatorAction, ReviewView, is_sensitive};
 use saga_core::{Payload, RunId, Timestamp};
 
 pub(crate) async fn decide(
@@ -25,18 +26,12 @@ pub(crate) async fn decide(
         return page(&context, run, review, Some(form_error)).await;
     };
     let action = decision.action();
-    // Whoever may not do it at all is told so, and it is written down: not asked to type first.
-    let may = context.operator.may_not(Right::of(action)).is_none();
-    if may
-        && is_sensitive(action)
-        && let Some(word) = review_now(&context, run, review).await?.map(|question| word(action, question.reason))
-        && !is_confirmed(&form, word)
-    {
-        return page(&context, run, review, Some(FormError::unconfirmed(word, form))).await;
-    }
+    let word = review_now(&context, run, review)
+        .await?
+        .filter(|_| is_sensitive(action))
+        .map(|question| word(action, question.reason));
     let seen = seen(&form)?;
-    let answer = context.operator.decide(run, review, decision, &form.written("why"), seen).await?;
-    after(&context, run, review, answer, form, seen).await
+    act(&context, (run, review), OperatorAction::Decide { run, review, decision, seen }, word, &form, seen).await
 }
 
 pub(crate) async fn answer(
@@ -45,12 +40,15 @@ pub(crate) async fn answer(
     typed: Fields,
 ) -> Result<Response, PageError> {
     let (form, seen) = (context.operator.answer_form(run, review).await?, seen(&typed)?);
-    let value = match value_form::read(&context.operator, Right::Decide, form.as_ref(), &typed) {
-        Ok(value) => value,
-        Err(form_error) => return page(&context, run, review, Some(form_error)).await,
-    };
-    let answer = context.operator.answer(run, review, &value, &typed.written("why")).await?;
-    after(&context, run, review, answer, typed, seen).await
+    match value_form::read(
+        &context.operator,
+        |value| OperatorAction::Answer { run, review, value },
+        form.as_ref(),
+        &typed,
+    ) {
+        Ok(action) => act(&context, (run, review), action, None, &typed, seen).await,
+        Err(form_error) => page(&context, run, review, Some(form_error)).await,
+    }
 }
 
 pub(crate) async fn approve(
@@ -58,16 +56,11 @@ pub(crate) async fn approve(
     OfReview(run, review): OfReview,
     form: Fields,
 ) -> Result<Response, PageError> {
-    let may = context.operator.may_not(Right::Approve).is_none();
-    if may && !is_confirmed(&form, "agree") {
-        let form_error = FormError::unconfirmed("agree", form);
-        return page(&context, run, review, Some(form_error)).await;
-    }
     let seen = seen(&form)?;
     // The very proposal that the page showed.
-    let proposed = Timestamp(form.number("proposed").and_then(|at| i64::try_from(at).ok()).unwrap_or(0));
-    let answer = context.operator.approve(run, review, proposed, &form.written("why"), seen).await?;
-    after(&context, run, review, answer, form, seen).await
+    let proposed_at = Timestamp(form.number("proposed").and_then(|at| i64::try_from(at).ok()).unwrap_or(0));
+    act(&context, (run, review), OperatorAction::Approve { run, review, proposed_at, seen }, Some("agree"), &form, seen)
+        .await
 }
 
 pub(crate) async fn withdraw(
@@ -82,8 +75,7 @@ pub(crate) async fn withdraw(
             return page(&context, run, review, Some(FormError::late(words, form))).await;
         }
     }
-    let answer = context.operator.withdraw(run, review, &form.written("why")).await?;
-    after(&context, run, review, answer, form, None).await
+    act(&context, (run, review), OperatorAction::Withdraw { run, review }, None, &form, None).await
 }
 
 pub(crate) async fn assign(
@@ -107,8 +99,8 @@ pub(crate) async fn assign(
         );
         return page(&context, run, review, Some(FormError::unready(words, form))).await;
     }
-    let answer = context.operator.assign(run, review, to).await?;
-    after(&context, run, review, answer, form, None).await
+    let action = OperatorAction::Assign { run, review, to: to.map(str::to_owned) };
+    act(&context, (run, review), action, None, &form, None).await
 }
 
 pub(crate) async fn note(
@@ -116,8 +108,7 @@ pub(crate) async fn note(
     OfReview(run, review): OfReview,
     form: Fields,
 ) -> Result<Response, PageError> {
-    let answer = context.operator.note(run, Some(review), &form.written("why")).await?;
-    after(&context, run, review, answer, form, None).await
+    act(&context, (run, review), OperatorAction::Note { run, review: Some(review) }, None, &form, None).await
 }
 
 /// The review as it is now.
@@ -125,19 +116,19 @@ async fn review_now(context: &RequestContext, run: RunId, review: u32) -> Result
     Ok(context.operator.run(run, false).await?.questions.into_iter().find(|question| question.review == review))
 }
 
-/// Back to the review. A person whose request was refused sees the review as it is now.
-async fn after(
+/// Performs an action and returns to the review. After a refusal, the page shows the current state.
+async fn act(
     context: &RequestContext,
-    run: RunId,
-    review: u32,
-    answer: Answer,
-    form: Fields,
+    (run, review): (RunId, u32),
+    action: OperatorAction,
+    word: Option<&str>,
+    form: &Fields,
     seen: Option<u64>,
 ) -> Result<Response, PageError> {
-    match answer {
-        Answer::Done { .. } => Ok(Redirect::to(&back(context, run, review, seen)).into_response()),
-        Answer::Proposed { .. } => Ok(Redirect::to(&back(context, run, review, None)).into_response()),
-        refused => page(context, run, review, Some(FormError::answered(&context.operator, &refused, form))).await,
+    match submit(context, &action, word, form).await? {
+        Ok(ActionOutcome::Proposed { .. }) => Ok(Redirect::to(&back(context, run, review, None)).into_response()),
+        Ok(_) => Ok(Redirect::to(&back(context, run, review, seen)).into_response()),
+        Err(refused) => page(context, run, review, Some(refused)).await,
     }
 }
 

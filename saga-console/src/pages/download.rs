@@ -1,10 +1,10 @@
-//! The lists of runs and of reviews as CSV, page by page, however long they are. Decides the columns, and that no cell becomes a formula.
+//! The lists of runs and of reviews as CSV, page by page, however long they are. Decides the columns, and that no cell
+//! becomes a formula.
 
 use super::{amounts, filter, reviews};
 use crate::context::RequestContext;
 use crate::error::PageError;
 use crate::query::Query;
-use crate::words;
 use axum::Extension;
 use axum::body::Body;
 use axum::http::header;
@@ -14,6 +14,7 @@ use saga_core::journal::Amount;
 use saga_core::operator::{Amounts, Answer, Operator, ReviewView};
 use saga_core::store::{Page, ReviewFilter, RunFilter};
 use saga_core::{ClientError, RunId, Status, Timestamp};
+use saga_operator::text::stall_reason;
 
 /// So many lines are read at a time.
 const AT_ONCE: u32 = 500;
@@ -25,14 +26,14 @@ const OF_REVIEWS: &str = "run,review,tenant,key,saga,step,reason,message,referen
 type Lines<K> = Result<(String, Option<K>), ClientError>;
 
 pub(crate) async fn runs(Extension(context): Extension<RequestContext>) -> Result<Response, PageError> {
-    let (mut query, now) = (Query::of(&context.query), context.operator.desk().now().await?);
+    let (mut query, now) = (Query::of(&context.query), context.operator.client().now().await?);
     let wanted = filter::runs(&mut query, now);
     let (wanted, operator) = (query.done(wanted)?, context.operator.clone());
     file("runs", now, OF_RUNS, move |last| of_runs(operator.clone(), wanted.clone(), last)).await
 }
 
 pub(crate) async fn reviews(Extension(context): Extension<RequestContext>) -> Result<Response, PageError> {
-    let (mut query, now) = (Query::of(&context.query), context.operator.desk().now().await?);
+    let (mut query, now) = (Query::of(&context.query), context.operator.client().now().await?);
     let wanted = reviews::filter(&mut query);
     let (wanted, operator) = (query.done(wanted)?, context.operator.clone());
     file("reviews", now, OF_REVIEWS, move |last| of_reviews(operator.clone(), wanted.clone(), last)).await
@@ -64,7 +65,7 @@ fn of_run(run: &Status, worth: Option<&Amounts>) -> String {
         &run.version.to_string(),
         run.state.name(),
         run.step.as_deref().unwrap_or_default(),
-        &words::why(run).unwrap_or_default(),
+        &stall_reason(run).unwrap_or_default(),
         run.error.as_deref().unwrap_or_default(),
         &run.created.to_string(),
         &run.updated.to_string(),
@@ -76,8 +77,8 @@ fn of_run(run: &Status, worth: Option<&Amounts>) -> String {
 
 async fn of_reviews(operator: Operator, wanted: ReviewFilter, last: Option<(RunId, u32)>) -> Lines<(RunId, u32)> {
     let reviews = match last {
-        Some((run, review)) => operator.questions_after(wanted, run, review, AT_ONCE).await?,
-        None => operator.questions(wanted, Page::first(AT_ONCE)).await?,
+        Some((run, review)) => operator.reviews_after(wanted, run, review, AT_ONCE).await?,
+        None => operator.reviews(wanted, Page::first(AT_ONCE)).await?,
     };
     let worth = operator.amounts_in_review(&reviews).await?;
     let text = reviews.iter().map(|review| of_review(review, worth.get(&(review.run, review.review)))).collect();
@@ -110,7 +111,8 @@ fn of_review(review: &ReviewView, amount: Option<&Amount>) -> String {
     ])
 }
 
-/// The first lines are read before anything is answered, so that a store that is away gives an error page. A later error breaks the download off.
+/// The first lines are read before anything is answered, so that a store that is away gives an error page. A later
+/// error breaks the download off.
 async fn file<K, Read>(
     name: &'static str,
     now: Timestamp,
@@ -141,11 +143,5 @@ where
 }
 
 fn line(cells: &[&str]) -> String {
-    cells.iter().map(|text| cell(text)).collect::<Vec<_>>().join(",") + "\r\n"
-}
-
-/// A cell of RFC 4180. A spreadsheet computes one that begins like a formula, in quotes too; an apostrophe before it keeps it text.
-fn cell(text: &str) -> String {
-    let is_formula = text.starts_with(['\t', '\r']) || text.trim_start().starts_with(['=', '+', '-', '@']);
-    format!("\"{}{}\"", if is_formula { "'" } else { "" }, text.replace('"', "\"\""))
+    saga_operator::text::csv_row(cells, &[])
 }

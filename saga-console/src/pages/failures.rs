@@ -1,5 +1,5 @@
-//! Failures over time, and the open reviews by cause. Decides what counts as failed: a run that is in review or undoing, or has ended without
-//! completing. A run counts where it started, so that each bar is a list of runs.
+//! Failures over time, and the open reviews by cause. Decides what counts as failed: a run that is in review or
+//! undoing, or has ended without completing. A run counts where it started, so that each bar is a list of runs.
 
 use super::filter::{self, EVERY};
 use crate::context::RequestContext;
@@ -9,6 +9,7 @@ use crate::query::Query;
 use crate::{calendar, components, layout, words};
 use axum::Extension;
 use axum::response::{IntoResponse, Response};
+use futures_util::{StreamExt, TryStreamExt, stream};
 use jiff::civil::DateTime;
 use jiff::tz::TimeZone;
 use jiff::{Span, ToSpan};
@@ -48,7 +49,7 @@ impl Bar {
 
 pub(crate) async fn show(Extension(context): Extension<RequestContext>) -> Result<Response, PageError> {
     // All states are counted.
-    let (query, now) = (&context.query.with("state", None), context.operator.desk().now().await?);
+    let (query, now) = (&context.query.with("state", None), context.operator.client().now().await?);
     let mut read = Query::of(query);
     let wanted = filter::runs(&mut read, now);
     let daily =
@@ -120,11 +121,19 @@ async fn bars(
             created_before,
             ..wanted.clone()
         };
-        let counts = context.operator.count(filter).await?;
-        let of = |state| counts.iter().find(|(of, _)| *of == state).map_or(0, |(_, count)| *count);
-        bars.push(Bar { from, until, started: counts.iter().map(|(_, count)| count).sum(), failed: FAILED.map(of) });
+        bars.push(async move {
+            let counts = context.operator.count(filter).await?;
+            let of = |state| counts.iter().find(|(of, _)| *of == state).map_or(0, |(_, count)| *count);
+            Ok::<_, PageError>(Bar {
+                from,
+                until,
+                started: counts.iter().map(|(_, count)| count).sum(),
+                failed: FAILED.map(of),
+            })
+        });
     }
-    Ok(bars)
+    // A few at a time, so that one page does not take all connections of the pool.
+    stream::iter(bars).buffered(4).try_collect().await
 }
 
 /// The address of the runs of a bar.
@@ -165,7 +174,7 @@ fn chart(bars: &[Bar], daily: bool, summary: &str, when: impl Fn(&Bar) -> String
 /// The open reviews, by step and reason: many with one cause can be settled in one batch.
 async fn causes(context: &RequestContext, saga: Option<String>) -> Result<Markup, PageError> {
     let open = ReviewFilter { saga, ..ReviewFilter::default() };
-    let rows = context.operator.desk().store().questions(open, Page::first(LONGEST_BATCH)).await?;
+    let rows = context.operator.client().store().questions(open, Page::first(LONGEST_BATCH)).await?;
     let mut causes = BTreeMap::new();
     for review in rows.iter().map(|row| &row.review).filter(|review| review.reason != Reason::AnswerWanted) {
         causes.entry((&review.saga, &review.step, review.reason.name())).or_insert((0_u32, review)).0 += 1;

@@ -1,7 +1,7 @@
 //! The health of the store and its workers at a glance. Decides which numbers are a reason to worry.
 
 use super::{reviews, runs};
-use crate::components::{self, FormError, is_confirmed};
+use crate::components::{self, FormError};
 use crate::context::RequestContext;
 use crate::error::PageError;
 use crate::fields::Fields;
@@ -11,7 +11,8 @@ use axum::Extension;
 use axum::response::{IntoResponse, Redirect, Response};
 use maud::{Markup, html};
 use saga_core::journal::QUARANTINE_REVIEW;
-use saga_core::operator::Right;
+use saga_core::operator::{ActionOutcome, OperatorAction};
+use saga_operator::text::duration;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
@@ -27,8 +28,8 @@ async fn page(context: &RequestContext, form_error: Option<FormError>) -> Result
     let mut query = Query::of(&context.query).beside(&["removed"]);
     let part = query.part(|run| Some(run.to_owned()));
     let operator = &context.operator;
-    let behind = |run: String, limit| async move { operator.set_aside_after(&run, limit).await };
-    let mut aside = query.done(part)?.read(behind, |page| operator.set_aside(page)).await?;
+    let behind = |run: String, limit| async move { operator.quarantined_after(&run, limit).await };
+    let mut aside = query.done(part)?.read(behind, |page| operator.quarantined(page)).await?;
     let turn = components::turn(context, &mut aside, |run| run.run.clone());
     let known = context.operator.definitions().await?;
     let warnings = context.operator.warnings().await?;
@@ -121,8 +122,8 @@ async fn page(context: &RequestContext, form_error: Option<FormError>) -> Result
                             @if index > 0 { ", " } (definition.saga) " v" (definition.version)
                         } }
                         td data-label="Must report within"
-        { (words::span(worker.until.since(now))) }
-                        td data-label="Longest wait" { (words::span(worker.claims.waited)) }
+        { (duration(worker.until.since(now))) }
+                        td data-label="Longest wait" { (duration(worker.claims.waited)) }
                         td.number data-label="Runs taken over" { (worker.claims.taken_over) }
                     } } }
                 } }
@@ -136,7 +137,7 @@ async fn page(context: &RequestContext, form_error: Option<FormError>) -> Result
 /// Removes runs that ended long ago.
 fn cleaning(context: &RequestContext, form_error: Option<&FormError>) -> Markup {
     let typed = |name: &str| form_error.and_then(|form_error| form_error.typed.get(name));
-    if let Some(why) = context.operator.may_not(Right::Purge) {
+    if let Some(why) = context.forbidden(&OperatorAction::Purge { ended_for: Duration::MAX }) {
         return html! { div.offer.off aria-disabled="true" { b { "Remove runs that ended long ago" } small { (why) } } };
     }
     html! {
@@ -158,13 +159,15 @@ fn cleaning(context: &RequestContext, form_error: Option<&FormError>) -> Markup 
 
 pub(crate) async fn purge(Extension(context): Extension<RequestContext>, form: Fields) -> Result<Response, PageError> {
     let days = form.number("days");
-    if context.operator.may_not(Right::Purge).is_none() && (days.is_none() || !is_confirmed(&form, "remove")) {
-        let words = "Nothing was done: enter the number of days, and type \u{201c}remove\u{201d} to confirm.";
-        return page(&context, Some(FormError::unready(words, form))).await;
+    let action =
+        OperatorAction::Purge { ended_for: Duration::from_secs(days.unwrap_or(u64::MAX).saturating_mul(86_400)) };
+    if days.is_none() && context.forbidden(&action).is_none() {
+        return page(&context, Some(FormError::unready("Nothing was done: enter the number of days.", form))).await;
     }
-    let ended_for = Duration::from_secs(days.unwrap_or(u64::MAX).saturating_mul(86_400));
-    match context.operator.purge(ended_for, &form.written("why")).await? {
-        Ok(removed) => Ok(Redirect::to(&context.to(format_args!("/health?removed={}", removed.len()))).into_response()),
-        Err(refused) => page(&context, Some(FormError::answered(&context.operator, &refused, form))).await,
+    match components::submit(&context, &action, Some("remove"), &form).await? {
+        Ok(ActionOutcome::Removed { runs, .. }) => {
+            Ok(Redirect::to(&context.to(format_args!("/health?removed={}", runs.len()))).into_response())
+        }
+        other => page(&context, other.err()).await,
     }
 }

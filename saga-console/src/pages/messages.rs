@@ -1,4 +1,5 @@
-//! Messages of the outbox that could not be delivered: people retry or skip them here. Decides nothing about their order.
+//! Messages of the outbox that could not be delivered: people retry or skip them here. Decides nothing about their
+//! order.
 
 use crate::components::{self, FormError};
 use crate::context::RequestContext;
@@ -11,7 +12,7 @@ use axum::http::StatusCode;
 use axum::response::{IntoResponse, Redirect, Response};
 use maud::{Markup, html};
 use saga_core::Timestamp;
-use saga_core::operator::{Right, UndeliveredPlace};
+use saga_core::operator::{OperatorAction, UndeliveredPlace};
 use saga_core::store::UndeliveredRow;
 
 pub(crate) async fn list(Extension(context): Extension<RequestContext>) -> Result<Response, PageError> {
@@ -26,7 +27,7 @@ async fn page(context: &RequestContext, form_error: Option<FormError>) -> Result
         let UndeliveredPlace { dead_since, written, message } = UndeliveredPlace::of(message);
         format!("{}/{}/{message}", dead_since.map_or_else(String::new, |at| at.0.to_string()), written.0)
     });
-    let now = context.operator.desk().now().await?;
+    let now = context.operator.client().now().await?;
     let content = html! {
         div.title {
             h1 { "Messages" }
@@ -81,7 +82,7 @@ fn line(context: &RequestContext, message: &UndeliveredRow, now: Timestamp) -> M
 }
 
 fn decision(context: &RequestContext, message: &UndeliveredRow) -> Markup {
-    if let Some(why) = context.operator.may_not(Right::Act) {
+    if let Some(why) = context.forbidden(&OperatorAction::RetryMessage { message: message.message }) {
         return html! { small { (why) } };
     }
     html! {
@@ -107,17 +108,16 @@ pub(crate) async fn settle(Extension(context): Extension<RequestContext>, form: 
             "Nothing was done: the form does not name a message.",
         ));
     };
-    let why = form.written("why");
-    let answer = match form.get("action") {
-        Some("retry") => context.operator.retry_message(message, &why).await?,
-        Some("skip") => context.operator.skip_message(message, &why).await?,
+    let action = match form.get("action") {
+        Some("retry") => OperatorAction::RetryMessage { message },
+        Some("skip") => OperatorAction::SkipMessage { message },
         _ => {
             return page(&context, Some(FormError::unready("Nothing was done: choose to retry or to skip it.", form)))
                 .await;
         }
     };
-    if answer.is_accepted() {
-        return Ok(Redirect::to(&context.to("/messages")).into_response());
+    match components::submit(&context, &action, None, &form).await? {
+        Ok(_) => Ok(Redirect::to(&context.to("/messages")).into_response()),
+        Err(refused) => page(&context, Some(refused)).await,
     }
-    page(&context, Some(FormError::answered(&context.operator, &answer, form))).await
 }

@@ -1,5 +1,5 @@
-//! The audit records: what people did, and what the store refused. Shows them newest first, and exports them as JSON lines. Does not decide
-//! who may read them.
+//! The audit records: what people did, and what the store refused. Shows them newest first, and exports them as JSON
+//! lines. Does not decide who may read them.
 
 use crate::components;
 use crate::context::RequestContext;
@@ -9,7 +9,7 @@ use crate::query::{Misread, Query};
 use crate::{layout, words};
 use axum::Extension;
 use axum::body::Body;
-use axum::http::header;
+use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use futures_util::stream;
 use maud::{Markup, html};
@@ -26,8 +26,7 @@ async fn filter(
     let mut query = Query::of(&context.query);
     let run = query.text("run");
     let filter = AuditFilter {
-        // Those of runs that are gone are found by their identity.
-        run: run.as_ref().filter(|run| saga_core::KeyForm::of(run).is_none()).and_then(|run| run.parse().ok()),
+        run: None,
         batch: query.value("batch", "the whole ID of a batch", |batch| batch.parse().ok()),
         actor: query.text("actor"),
         action: query.text("action").map(|action| action.replace(' ', "_")),
@@ -35,7 +34,7 @@ async fn filter(
     };
     let before = query.value("before", "the number of a record", |number| number.parse().ok()).unwrap_or_default();
     let filter = match (query.done(filter), run) {
-        (Ok(filter), Some(run)) if filter.run.is_none() => match context.operator.run_named("", &run).await? {
+        (Ok(filter), Some(run)) => match context.operator.resolve_run(&run).await? {
             Some(run) => AuditFilter { run: Some(run), ..filter },
             None => return Ok(Err(Misread(format!("No run has the ID or the key \u{201c}{run}\u{201d}.")))),
         },
@@ -65,9 +64,9 @@ pub(crate) async fn list(Extension(context): Extension<RequestContext>) -> Resul
     };
     let mut entries = match context.operator.audit(filter, before, components::LINES + 1).await? {
         Ok(entries) => entries,
-        Err(refused) => return Err(PageError::answered(&context.operator, &refused)),
+        Err(refused) => return Err(PageError::new(StatusCode::FORBIDDEN, refused.to_string())),
     };
-    let now = context.operator.desk().now().await?;
+    let now = context.operator.client().now().await?;
     let has_older = entries.len() > components::LINES as usize;
     entries.truncate(components::LINES as usize);
     let older = entries.last().map(|last| last.recorded.number).filter(|_| has_older);
@@ -139,7 +138,7 @@ pub(crate) async fn export(Extension(context): Extension<RequestContext>) -> Res
     // The first page is read before anything is answered: who may not read it must not get a file.
     let first = match context.operator.audit(filter.clone(), 0, LONGEST_BATCH).await? {
         Ok(first) => first,
-        Err(refused) => return Err(PageError::answered(&context.operator, &refused)),
+        Err(refused) => return Err(PageError::new(StatusCode::FORBIDDEN, refused.to_string())),
     };
     let pages =
         stream::try_unfold((context.operator.clone(), filter, Some(first)), |(operator, filter, page)| async move {

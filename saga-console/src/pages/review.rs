@@ -1,4 +1,5 @@
-//! The page of one review. Decides which evidence stands beside the decisions, and what somebody has to know before they decide.
+//! The page of one review. Decides which evidence stands beside the decisions, and what somebody has to know before
+//! they decide.
 
 use super::choices::{Case, choices, undos};
 use super::reviews::{stands, title};
@@ -15,9 +16,12 @@ use axum::response::{IntoResponse, Response};
 use maud::{Markup, html};
 use saga_core::decide::Planned;
 use saga_core::journal::{Action, Reason};
-use saga_core::operator::{Amounts, CarriedOut, ReviewView, RunPage, StepFacts, StepPage};
+use saga_core::operator::{
+    Amounts, CarriedOut, HistoryEntry, OperatorAction, ReviewView, RunDetails, RunPage, StepFacts, StepPage,
+};
 use saga_core::store::audit::Recorded;
 use saga_core::{RunId, Timestamp};
+use saga_operator::text::duration;
 
 pub(crate) async fn show(
     Extension(context): Extension<RequestContext>,
@@ -26,29 +30,36 @@ pub(crate) async fn show(
     page(&context, run, review, None).await
 }
 
-/// The page, also as the answer to somebody whose decision was refused: then with the state as it is now, and with what they wrote.
+/// The page, also as the answer to somebody whose decision was refused: then with the state as it is now, and with what
+/// they wrote.
 pub(crate) async fn page(
     context: &RequestContext,
     run: RunId,
     review: u32,
     form_error: Option<FormError>,
 ) -> Result<Response, PageError> {
-    let all = context.operator.run(run, false).await?;
+    let RunDetails { page: all, amounts, mut step_facts, .. } = context.operator.run_details(run, false).await?;
     let Some(question) = all.questions.iter().find(|question| question.review == review) else {
         return Err(PageError::missing("review"));
     };
     // A journal that cannot be read has no preview; the review says why.
     let plan = context.operator.preview(run).await.unwrap_or_default();
-    let now = context.operator.desk().now().await?;
+    let now = context.operator.client().now().await?;
     let handed_in = match context.query.number("seen") {
         Some(seen) => Some(context.operator.carried_out(run, review, seen).await?),
         None => None,
     };
     let title = title(question);
     let step = question.call.and_then(|call| all.steps.iter().find(|step| step.view.call == call));
-    let facts = context.operator.step_facts(run, step.map(std::slice::from_ref).unwrap_or_default()).await?;
-    let facts = facts.into_values().next().unwrap_or_default();
-    let worth = context.operator.amounts_of(std::slice::from_ref(&all.status)).await?.remove(&run);
+    let facts = question.call.and_then(|call| step_facts.remove(&call)).unwrap_or_default();
+    let worth = Some(amounts).filter(|amounts| !amounts.is_empty());
+    let failed = context.operator.last_failed_decision(&all, review).await?;
+    let (mut approval, mut withdrawal) = (None, None);
+    if let Some(proposed) = &question.proposed {
+        let approve = OperatorAction::Approve { run, review, proposed_at: proposed.at, seen: None };
+        approval = context.operator.plan(approve).await?.refusal;
+        withdrawal = context.operator.plan(OperatorAction::Withdraw { run, review }).await?.refusal;
+    }
     let cancelled = all.status.cancel_requested && !all.status.state.is_terminal();
     let typed = form_error.as_ref().map(|form_error| form_error.typed.clone()).unwrap_or_default();
     let output = context.operator.expected_output(run, review).await?;
@@ -62,6 +73,8 @@ pub(crate) async fn page(
         output: output.as_ref(),
         form: form.as_ref(),
         typed: &typed,
+        approval,
+        withdrawal,
     };
     // What an open form is about: whoever writes in one is told when it changes.
     let proposed = question.proposed.as_ref().map_or(0, |proposed| proposed.at.0);
@@ -79,7 +92,7 @@ pub(crate) async fn page(
             (components::form_error(form_error.as_ref()))
             div #handed data-live { @if let Some(handed_in) = &handed_in { (became(context, question, handed_in)) } }
             div #outcome data-live { (outcome(step, handed_in.as_ref())) }
-            div #news data-live { (news(context, &all, question, &plan, now)) }
+            div #news data-live { (news(context, &all, question, &plan, failed, now)) }
             div.two {
                 div {
                     section #evidence data-live aria-label="What is known" { (evidence(&all, question, step, &facts, worth.as_ref(), now)) }
@@ -94,20 +107,24 @@ pub(crate) async fn page(
 }
 
 /// What somebody has to know before they decide: that the run is being cancelled, and what became of a decision before.
-fn news(context: &RequestContext, all: &RunPage, question: &ReviewView, plan: &[Planned], now: Timestamp) -> Markup {
+fn news(
+    context: &RequestContext,
+    all: &RunPage,
+    question: &ReviewView,
+    plan: &[Planned],
+    failed: Option<&HistoryEntry>,
+    now: Timestamp,
+) -> Markup {
     let about = |recorded: &&Recorded| recorded.refused.is_none() && recorded.deed.review == Some(question.review);
-    let me = &context.operator.who().actor.id;
+    let is_mine = |recorded: &Recorded| context.operator.is_self(&recorded.deed.actor.id);
     let cancel = all.deeds.iter().rfind(|recorded| recorded.deed.action == "cancel" && recorded.refused.is_none());
     let is_open = !question.offers.is_empty();
-    let failed = all.moments.iter().rfind(|entry| entry.refused_review() == Some(question.review));
-    let mine = all
-        .deeds
-        .iter()
-        .filter(about)
-        .rfind(|recorded| recorded.deed.action == "propose" && recorded.deed.actor.id == *me);
+    let mine = all.deeds.iter().filter(about).rfind(|recorded| recorded.deed.action == "propose" && is_mine(recorded));
     let given_up = mine.filter(|_| is_open && question.proposed.is_none()).and_then(|mine| {
-        let ended = |recorded: &&Recorded| recorded.number > mine.number && recorded.deed.gave_up_proposal_of(me);
-        all.deeds.iter().filter(about).find(ended).filter(|recorded| recorded.deed.actor.id != *me)
+        let ended = |recorded: &&Recorded| {
+            recorded.number > mine.number && recorded.deed.gave_up_proposal_of(&mine.deed.actor.id)
+        };
+        all.deeds.iter().filter(about).find(ended).filter(|recorded| !is_mine(recorded))
     });
     html! {
         @if is_open && all.status.cancel_requested && !matches!(question.reason, Reason::AnswerWanted | Reason::Discrepancy) {
@@ -202,7 +219,7 @@ fn evidence(
                     @for attempt in &step.tries {
                         div {
                             (phase(attempt.phase)) (attempt.attempt) ": " (attempt.outcome)
-                            @if let Some(ended) = attempt.ended { small { " after " (words::span(ended.since(attempt.began))) } }
+                            @if let Some(ended) = attempt.ended { small { " after " (duration(ended.since(attempt.began))) } }
                             @if let Some(worker) = &attempt.worker { (words::by_worker(worker)) }
                             @if let Some(failure) = &attempt.failure { small { ", " (failure.message) } }
                         }

@@ -31,10 +31,10 @@ pub(crate) async fn list(Extension(context): Extension<RequestContext>) -> Resul
         return agreements(&context, wanted, &form).await;
     }
     let (operator, all) = (&context.operator, || wanted.clone());
-    let behind = |(run, review), limit| operator.questions_after(all(), run, review, limit);
-    let mut questions = part.read(behind, |page| operator.questions(all(), page)).await?;
+    let behind = |(run, review), limit| operator.reviews_after(all(), run, review, limit);
+    let mut questions = part.read(behind, |page| operator.reviews(all(), page)).await?;
     let turn = components::turn(&context, &mut questions, |question| format!("{}/{}", question.run, question.review));
-    let now = context.operator.desk().now().await?;
+    let now = context.operator.client().now().await?;
     let worth = operator.amounts_in_review(&questions).await?;
     let is_narrow = query.first_page().filled().next().is_some();
     Ok(layout::page(
@@ -63,21 +63,15 @@ pub(crate) async fn list(Extension(context): Extension<RequestContext>) -> Resul
 /// What others have proposed: decisions, answers, and ways back.
 async fn agreements(context: &RequestContext, wanted: ReviewFilter, form: &Markup) -> Result<Response, PageError> {
     let operator = &context.operator;
-    let mut ways = Vec::new();
-    // A way back has no owner, no reason and no assignee.
-    if wanted.owner.is_none() && wanted.reason.is_none() && wanted.assignee.is_none() {
-        for way in operator.ways_back_awaiting_agreement().await? {
-            let row = operator.desk().store().run(way.run).await?;
-            let row = row.filter(|row| wanted.saga.as_ref().is_none_or(|saga| *saga == row.definition.saga));
-            ways.extend(
-                row.map(|row| way_back::notice(context, &way, &format!("{} {}", row.definition.saga, row.key))),
-            );
-        }
-    }
-    let mut questions = operator.awaiting_agreement(wanted, LINES + 1).await?;
+    let rewinds = operator.rewinds_awaiting_approval(&wanted).await?;
+    let ways: Vec<Markup> = rewinds
+        .iter()
+        .map(|(row, way)| way_back::notice(context, way, &format!("{} {}", row.definition.saga, row.key)))
+        .collect();
+    let mut questions = operator.reviews_awaiting_approval(wanted, LINES + 1).await?;
     let has_more = questions.len() > LINES as usize;
     questions.truncate(LINES as usize);
-    let (worth, now) = (operator.amounts_in_review(&questions).await?, operator.desk().now().await?);
+    let (worth, now) = (operator.amounts_in_review(&questions).await?, operator.client().now().await?);
     let content = html! {
         div.title { h1 { "Reviews" } p { "What others have proposed, and a second person has to agree to." } }
         (components::folded(&context.query, form))
@@ -93,7 +87,7 @@ async fn agreements(context: &RequestContext, wanted: ReviewFilter, form: &Marku
 }
 
 fn form(context: &RequestContext) -> Markup {
-    let (query, me) = (&context.query, &context.operator.who().actor.id);
+    let (query, me) = (&context.query, &context.operator.principal().actor.id);
     let is_set = |name: &str| query.get(name).and_then(yes_or_no) == Some(true);
     html! {
         form.filter data-filter {

@@ -7,7 +7,7 @@ use maud::{Markup, html};
 use saga_core::operator::Right;
 
 pub(crate) async fn show(Extension(context): Extension<RequestContext>) -> Markup {
-    let who = context.operator.who();
+    let who = context.operator.principal();
     layout::page(
         &context,
         "What you may do",

@@ -7,15 +7,16 @@ use crate::components::{self, FormError, off};
 use crate::context::RequestContext;
 use crate::error::PageError;
 use crate::extractors::OfRun;
-use crate::fields::{Fields, part};
 use crate::layout;
 use crate::words;
 use axum::Extension;
 use axum::response::{IntoResponse, Response};
 use maud::{Markup, html};
 use saga_core::decide::Planned;
-use saga_core::operator::{Amounts, HistoryEntry, Right, RunPage};
-use saga_core::{RunId, Timestamp};
+use saga_core::operator::{Amounts, HistoryEntry, OperatorAction, RunDetails, RunPage};
+use saga_core::store::ReviewFilter;
+use saga_core::{CallNumber, RunId, Timestamp};
+use saga_operator::text::{duration, stall_reason};
 use std::collections::BTreeMap;
 use std::time::Duration;
 
@@ -38,10 +39,12 @@ pub(crate) async fn page(
     form_error: Option<FormError>,
 ) -> Result<Response, PageError> {
     let whole = context.query.get("whole").is_some();
-    let page = context.operator.run(run, whole).await?;
-    let now = context.operator.desk().now().await?;
+    let RunDetails { page, amounts, step_facts: facts, .. } = context.operator.run_details(run, whole).await?;
+    let now = context.operator.client().now().await?;
     let status = &page.status;
-    let plan = if status.cancellable { context.operator.preview(run).await.unwrap_or_default() } else { Vec::new() };
+    let cannot_cancel = context.refusal(OperatorAction::Cancel { run }).await?;
+    let plan =
+        if cannot_cancel.is_none() { context.operator.preview(run).await.unwrap_or_default() } else { Vec::new() };
     let title = format!("{} {}", status.saga, status.key);
     // What has ended does not change: nobody needs to look again.
     let is_alive = !status.state.is_terminal();
@@ -49,10 +52,11 @@ pub(crate) async fn page(
     let has_signals = is_alive && !operator.signal_forms(run).await?.is_empty();
     // A journal that cannot be read does not say; the page says why.
     let is_paused = is_alive && operator.is_paused(run).await.unwrap_or_default();
-    let worth = operator.amounts_of(std::slice::from_ref(status)).await?.remove(&run);
-    let facts = operator.step_facts(run, &page.steps).await?;
-    let has_proposals = is_alive && page.deeds.iter().any(|recorded| recorded.deed.action == "propose_going_back");
-    let ways = if has_proposals { operator.ways_back_awaiting_agreement().await? } else { Vec::new() };
+    let switch = if is_paused { OperatorAction::ResumeRun { run } } else { OperatorAction::PauseRun { run } };
+    let cannot_switch = if is_alive { context.refusal(switch).await? } else { None };
+    let worth = Some(amounts).filter(|amounts| !amounts.is_empty());
+    let of_run = ReviewFilter { run: Some(run), ..ReviewFilter::default() };
+    let ways = if is_alive { operator.rewinds_awaiting_approval(&of_run).await? } else { Vec::new() };
     let content = html! {
         p.crumbs {
             a href=(context.to("/runs")) { "Runs" } " / "
@@ -64,7 +68,7 @@ pub(crate) async fn page(
         }
         (components::form_error(form_error.as_ref()))
         div #stands data-live[is_alive] {
-            @for way in ways.iter().filter(|way| way.run == run) { (way_back::notice(context, way, "this run")) }
+            @for (_, way) in &ways { (way_back::notice(context, way, "this run")) }
             (stands(context, &page, worth.as_ref(), now))
         }
         section #questions data-live[is_alive] { (asked(context, &page, now)) }
@@ -80,8 +84,8 @@ pub(crate) async fn page(
                 section #time data-live[is_alive] { h2 { "Timeline" } (timeline::draw(&page, now)) }
                 section #doings data-live[is_alive] {
                     h2 { "Actions" }
-                    @if is_alive { (steering(context, &page, has_signals, is_paused, form_error.as_ref())) }
-                    (doings(context, &page, &plan, form_error.as_ref()))
+                    @if is_alive { (steering(context, &page, has_signals, is_paused, cannot_switch, form_error.as_ref())) }
+                    (doings(context, &page, &plan, cannot_cancel, form_error.as_ref()))
                 }
                 @if !page.deeds.is_empty() {
                     section #deeds data-live[is_alive] {
@@ -107,7 +111,7 @@ pub(crate) async fn page(
 fn stands(context: &RequestContext, page: &RunPage, worth: Option<&Amounts>, now: Timestamp) -> Markup {
     let status = &page.status;
     html! {
-        @if let Some(why) = words::why(status) {
+        @if let Some(why) = stall_reason(status) {
             p.why { b { "Why it is not moving: " } (why) @if let Some(until) = status.until { small { " until " (words::time(until)) } } }
         }
         @if let Some(broken) = &page.broken { p.notice.bad { "The journal is damaged, or does not fit the code. This page shows what can be read. " (broken) } }
@@ -153,10 +157,12 @@ fn steering(
     page: &RunPage,
     has_signals: bool,
     is_paused: bool,
+    cannot_switch: Option<String>,
     form_error: Option<&FormError>,
 ) -> Markup {
-    let to = |what: &str| context.to(format_args!("/runs/{}/{what}", page.status.run));
-    let leads = |what: &str, name: &str, does: &str| match context.operator.may_not(Right::Decide) {
+    let run = page.status.run;
+    let to = |what: &str| context.to(format_args!("/runs/{run}/{what}"));
+    let leads = |action: OperatorAction, what: &str, name: &str, does: &str| match context.forbidden(&action) {
         Some(why) => off(name, &why),
         None => html! { a.offer href=(to(what)) { b { (name) } small { (does) } } },
     };
@@ -167,8 +173,8 @@ fn steering(
     };
     let typed = form_error.map(|form_error| &form_error.typed).filter(|typed| typed.get("what") == Some(what));
     html! {
-        @if has_signals { (leads("signal", "Send a signal", "Any that the saga can wait for")) }
-        @match context.operator.may_not(Right::Act) {
+        @if has_signals { (leads(super::signal::blank(run), "signal", "Send a signal", "Any that the saga can wait for")) }
+        @match cannot_switch {
             Some(why) => (off(name, &why)),
             None => details.offer name="doing" id=(what) open[typed.is_some()] {
                 summary { b { (name) } small { (does) } }
@@ -181,31 +187,26 @@ fn steering(
                 }
             }
         }
-        @if !page.steps.is_empty() { (leads("back", way_back::TITLE, "Undo from there on, and do it again")) }
+        @if !page.steps.is_empty() { (leads(OperatorAction::Rewind { run, to: CallNumber(0), seen_calls: None }, "back", way_back::TITLE, "Undo from there on, and do it again")) }
     }
 }
 
 /// What may be done to the run as a whole.
-fn doings(context: &RequestContext, page: &RunPage, plan: &[Planned], form_error: Option<&FormError>) -> Markup {
+fn doings(
+    context: &RequestContext,
+    page: &RunPage,
+    plan: &[Planned],
+    cannot_cancel: Option<String>,
+    form_error: Option<&FormError>,
+) -> Markup {
     let status = &page.status;
     let to = |what: &str| context.to(format_args!("/runs/{}/{what}", status.run));
-    let may_not_cancel = context.operator.may_not(Right::Act).or_else(|| {
-        let why = match () {
-            () if status.state.is_terminal() => "it has ended",
-            () if status.cancel_requested => "somebody has cancelled it already",
-            () if !status.cancellable => {
-                "it is undoing its effects already, or is past its pivot and can only go forward"
-            }
-            () => return None,
-        };
-        Some(why.to_owned())
-    });
     let typed =
         |what: &str| form_error.map(|form_error| &form_error.typed).filter(|typed| typed.get("what") == Some(what));
     let (cancel, note) = (typed("cancel"), typed("note").and_then(|typed| typed.get("why")).unwrap_or_default());
     html! {
         div.offers {
-            @match may_not_cancel {
+            @match cannot_cancel {
                 Some(why) => (off("Cancel the run", &why)),
                 None => details.offer name="doing" id="cancel" open[cancel.is_some()] {
                     summary { b { "Cancel the run" } small { "It stops, and undoes its effects" } }
@@ -219,11 +220,11 @@ fn doings(context: &RequestContext, page: &RunPage, plan: &[Planned], form_error
                     }
                 }
             }
-            @match context.operator.may_not(Right::Act) {
+            @match context.forbidden(&super::again::blank(status.run)) {
                 Some(why) => (off("Start a new run with another input", &why)),
                 None => a.offer href=(to("again")) { b { "Start a new run with another input" } small { "This run stays as it is" } }
             }
-            @match context.operator.may_not(Right::Arrange) {
+            @match context.forbidden(&OperatorAction::Note { run: status.run, review: None }) {
                 Some(why) => (off("Add a note", &why)),
                 None => form.note method="post" action=(to("note")) {
                     (components::once())
@@ -251,7 +252,7 @@ fn journal(context: &RequestContext, page: &RunPage, run: RunId) -> Markup {
             ol.journal {
                 @for (index, entry) in shown.iter().enumerate() {
                     @if let Some(silence) = before(index).map(|before| entry.at.since(before)).filter(|silence| *silence >= SILENCE) {
-                        li.silence { (words::span(silence)) " later, " time datetime=(entry.at) data-local="day" { (entry.at.to_string().get(..10).unwrap_or_default()) } }
+                        li.silence { (duration(silence)) " later, " time datetime=(entry.at) data-local="day" { (entry.at.to_string().get(..10).unwrap_or_default()) } }
                     }
                     (journal_line(entry))
                 }
@@ -271,9 +272,4 @@ fn journal_line(entry: &HistoryEntry) -> Markup {
             }
         }
     }
-}
-
-/// Where a run is.
-pub(crate) fn back(context: &RequestContext, run: RunId) -> String {
-    context.to(format_args!("/runs/{}{}", part(&run.to_string()), Fields::default().link()))
 }

@@ -1,7 +1,8 @@
-//! Actions on a whole run: cancel it, pause and resume it, add a note. Decides what the forms ask for; the operator API decides whether it happens.
+//! Actions on a whole run: cancel it, pause and resume it, add a note. Decides what the forms ask for; the operator API
+//! decides whether it happens.
 
-use super::run::{back, page};
-use crate::components::{FormError, is_confirmed};
+use super::run::page;
+use crate::components::submit;
 use crate::context::RequestContext;
 use crate::error::PageError;
 use crate::extractors::OfRun;
@@ -9,18 +10,14 @@ use crate::fields::Fields;
 use axum::Extension;
 use axum::response::{IntoResponse, Redirect, Response};
 use saga_core::RunId;
-use saga_core::operator::{Answer, Right};
+use saga_core::operator::OperatorAction;
 
 pub(crate) async fn cancel(
     Extension(context): Extension<RequestContext>,
     OfRun(run): OfRun,
     form: Fields,
 ) -> Result<Response, PageError> {
-    if context.operator.may_not(Right::Act).is_none() && !is_confirmed(&form, "cancel") {
-        return page(&context, run, Some(FormError::unconfirmed("cancel", form))).await;
-    }
-    let answer = context.operator.cancel(run, &form.written("why")).await?;
-    after(&context, run, &answer, form).await
+    act(&context, run, OperatorAction::Cancel { run }, Some("cancel"), &form).await
 }
 
 pub(crate) async fn pause(
@@ -28,8 +25,7 @@ pub(crate) async fn pause(
     OfRun(run): OfRun,
     form: Fields,
 ) -> Result<Response, PageError> {
-    let answer = context.operator.pause_run(run, &form.written("why")).await?;
-    after(&context, run, &answer, form).await
+    act(&context, run, OperatorAction::PauseRun { run }, None, &form).await
 }
 
 pub(crate) async fn resume(
@@ -37,8 +33,7 @@ pub(crate) async fn resume(
     OfRun(run): OfRun,
     form: Fields,
 ) -> Result<Response, PageError> {
-    let answer = context.operator.resume_run(run, &form.written("why")).await?;
-    after(&context, run, &answer, form).await
+    act(&context, run, OperatorAction::ResumeRun { run }, None, &form).await
 }
 
 pub(crate) async fn note(
@@ -46,13 +41,18 @@ pub(crate) async fn note(
     OfRun(run): OfRun,
     form: Fields,
 ) -> Result<Response, PageError> {
-    let answer = context.operator.note(run, None, &form.written("why")).await?;
-    after(&context, run, &answer, form).await
+    act(&context, run, OperatorAction::Note { run, review: None }, None, &form).await
 }
 
-async fn after(context: &RequestContext, run: RunId, answer: &Answer, form: Fields) -> Result<Response, PageError> {
-    if answer.is_accepted() {
-        return Ok(Redirect::to(&back(context, run)).into_response());
+async fn act(
+    context: &RequestContext,
+    run: RunId,
+    action: OperatorAction,
+    word: Option<&str>,
+    form: &Fields,
+) -> Result<Response, PageError> {
+    match submit(context, &action, word, form).await? {
+        Ok(_) => Ok(Redirect::to(&context.run_url(run)).into_response()),
+        Err(refused) => page(context, run, Some(refused)).await,
     }
-    page(context, run, Some(FormError::answered(&context.operator, answer, form))).await
 }

@@ -13,14 +13,15 @@ use axum::Extension;
 use axum::response::{IntoResponse, Response};
 use maud::{Markup, html};
 use saga_core::decide::State;
-use saga_core::operator::{Amounts, Right};
+use saga_core::operator::{Amounts, BatchAction, OperatorAction};
 use saga_core::store::RunFilter;
 use saga_core::{RunId, Status, Timestamp};
+use saga_operator::text::stall_reason;
 use std::collections::BTreeMap;
 
 pub(crate) async fn list(Extension(context): Extension<RequestContext>) -> Result<Response, PageError> {
     let query = &context.query;
-    let now = context.operator.desk().now().await?;
+    let now = context.operator.client().now().await?;
     let mut read = Query::of(query);
     let (wanted, part) = (filter::runs(&mut read, now), read.part(|run| run.parse().ok()));
     let (wanted, part) = match read.done((wanted, part)) {
@@ -35,7 +36,8 @@ pub(crate) async fn list(Extension(context): Extension<RequestContext>) -> Resul
     let open: u64 = counts.iter().filter(|(state, _)| !state.is_terminal()).map(|(_, count)| count).sum();
     let others: u64 = counts.iter().map(|(_, count)| count).sum();
     let (worth, totals) = (operator.amounts_of(&runs).await?, amounts::totals(&context, &wanted, &counts).await?);
-    let ticks = operator.may_not(Right::Act).is_none() && runs.iter().any(|run| !run.state.is_terminal());
+    let batch = OperatorAction::CreateBatch { action: BatchAction::Cancel, items: Vec::new() };
+    let ticks = context.forbidden(&batch).is_none() && runs.iter().any(|run| !run.state.is_terminal());
     let beside = |page: &str, query: Fields| context.to(format_args!("{page}{}", query.first_page().link()));
     Ok(layout::page(
         &context,
@@ -133,7 +135,7 @@ fn lines(
 }
 
 fn cells(context: &RequestContext, run: &Status, now: Timestamp) -> Markup {
-    let why = words::why(run).or_else(|| run.error.clone());
+    let why = stall_reason(run).or_else(|| run.error.clone());
     html! {
         td.age data-label="Started" { (words::age(run.created, now)) }
         td.what { a href=(context.to(format_args!("/runs/{}", run.run))) title=(run.key) { (run.key) } }

@@ -1,7 +1,8 @@
-//! The sagas that workers have registered: their definitions, how many runs are open, and whether they are paused. Decides nothing.
+//! The sagas that workers have registered: their definitions, how many runs are open, and whether they are paused.
+//! Decides nothing.
 
 use super::{drawing, runs};
-use crate::components::{self, FormError, is_confirmed};
+use crate::components::{self, FormError};
 use crate::context::RequestContext;
 use crate::error::PageError;
 use crate::extractors::OfSaga;
@@ -11,8 +12,9 @@ use axum::Extension;
 use axum::response::{IntoResponse, Redirect, Response};
 use maud::{Markup, html};
 use saga_core::definition::StoredDefinition;
-use saga_core::operator::Right;
+use saga_core::operator::{NewStart, OperatorAction};
 use saga_core::store::PausedRow;
+use saga_operator::text::step_contract;
 
 pub(crate) async fn list(Extension(context): Extension<RequestContext>) -> Result<Markup, PageError> {
     let known = context.operator.definitions().await?;
@@ -90,11 +92,12 @@ async fn page(
     let around = context.operator.overview().await?;
     let paused = paused(&around.paused, saga, version);
     let (title, now) = (format!("{saga} v{version}"), around.now);
+    let refusal = context.refusal(switch(saga, version, paused.is_none())).await?;
     let content = html! {
         p.crumbs { a href=(context.to("/sagas")) { "Sagas" } }
         div.title { h1 { (title) } p { a href=(runs::of_saga(context, saga, version)) { "Its open runs" } } }
         (components::form_error(form_error.as_ref()))
-        @match context.operator.may_not(Right::Act) {
+        @match context.forbidden(&OperatorAction::Start(NewStart::new(saga, ""))) {
             Some(why) => (components::off("Start a run", &why)),
             None => a.offer href={ (link(context, saga, version)) "/start" } { b { "Start a run" } small { "With an input that you enter" } }
         }
@@ -102,7 +105,7 @@ async fn page(
             @if let Some(paused) = paused {
                 p.notice.warn { "Paused by " (paused.by) " " (words::age(paused.at, now)) " ago: " (paused.why) ". Workers take up none of its runs." }
             }
-            (pausing(context, saga, version, paused.is_some(), form_error.as_ref()))
+            (pausing(context, saga, version, paused.is_some(), refusal, form_error.as_ref()))
         }
         @for (row, blueprint) in &machines {
             section {
@@ -123,10 +126,11 @@ fn pausing(
     saga: &str,
     version: u32,
     is_paused: bool,
+    refusal: Option<String>,
     form_error: Option<&FormError>,
 ) -> Markup {
     let name = if is_paused { "Resume the saga" } else { "Pause the saga" };
-    if let Some(why) = context.operator.may_not(Right::Pause) {
+    if let Some(why) = refusal {
         return html! { div.offer.off aria-disabled="true" { b { (name) } small { (why) } } };
     }
     html! {
@@ -152,7 +156,7 @@ fn promises(blueprint: &StoredDefinition) -> Markup {
             thead { tr { th { "Step" } th { "Declares" } th { "Owner" } th { "Secret values" } } }
             tbody { @for promise in &blueprint.steps { tr {
                 td.name { b { (promise.step) } }
-                td.long { (words::class(promise)) }
+                td.long { (step_contract(promise)) }
                 td data-label="Owner" { (promise.owner.as_deref().unwrap_or(&blueprint.owner)) }
                 td data-label="Secret values" { @if promise.masked { "all" }
     @else { (promise.redacted.join(", ")) } }
@@ -172,17 +176,13 @@ pub(crate) async fn resume(Extension(context): Extension<RequestContext>, form: 
 async fn change(context: &RequestContext, form: Fields, pauses: bool) -> Result<Response, PageError> {
     let saga = form.get("saga").unwrap_or_default().to_owned();
     let version = form.get("version").and_then(crate::query::version).unwrap_or_default();
-    if pauses && context.operator.may_not(Right::Pause).is_none() && !is_confirmed(&form, "pause") {
-        return page(context, &saga, version, Some(FormError::unconfirmed("pause", form))).await;
+    match components::submit(context, &switch(&saga, version, pauses), pauses.then_some("pause"), &form).await? {
+        Ok(_) => Ok(Redirect::to(&link(context, &saga, version)).into_response()),
+        Err(refused) => page(context, &saga, version, Some(refused)).await,
     }
-    let why = form.written("why");
-    let answer = if pauses {
-        context.operator.pause(&saga, version, &why).await?
-    } else {
-        context.operator.resume(&saga, version, &why).await?
-    };
-    if answer.is_accepted() {
-        return Ok(Redirect::to(&link(context, &saga, version)).into_response());
-    }
-    page(context, &saga, version, Some(FormError::answered(&context.operator, &answer, form))).await
+}
+
+fn switch(saga: &str, version: u32, pauses: bool) -> OperatorAction {
+    let saga = saga.to_owned();
+    if pauses { OperatorAction::PauseSaga { saga, version } } else { OperatorAction::ResumeSaga { saga, version } }
 }

@@ -6,9 +6,9 @@ use crate::error::PageError;
 use crate::fields::{Fields, part};
 use crate::layout;
 use axum::Extension;
-use axum::http::StatusCode;
 use axum::response::{IntoResponse, Redirect, Response};
 use maud::{Markup, html};
+use saga_core::operator::OperatorAction;
 use saga_core::schedule::ScheduleAction;
 use saga_core::{ClientError, ScheduleStatus};
 
@@ -75,7 +75,7 @@ fn page(context: &RequestContext, schedule: &ScheduleStatus, form_error: Option<
         html! {
             details.offer open[is_open] {
                 summary { b { (title) } small { (hint) } }
-                @if let Some(why) = context.operator.may_not_change_schedule(like) { p { small { (why) } } } @else {
+                @if let Some(why) = context.forbidden(&OperatorAction::ChangeSchedule { name: schedule.name.clone(), change: like }) { p { small { (why) } } } @else {
                     form method="post" action=(link(context, &schedule.name)) {
                         (components::once()) (fields) (components::why("Reason", true, typed.get("why").filter(|_| is_open)))
                         button type="submit" name="action" value=(name) { (title) }
@@ -140,7 +140,8 @@ pub(crate) async fn change(Extension(context): Extension<RequestContext>, form: 
         Ok(action) => action,
         Err(why) => return again(FormError::unready(format!("Nothing was done: {why}."), form)),
     };
-    match (action, operator.preview_schedule(&schedule.name, action, &why).await?.map(|times| times.to_string())) {
+    let plan = operator.plan(OperatorAction::ChangeSchedule { name: schedule.name.clone(), change: action }).await?;
+    match (action, plan.check(&why).map(|()| plan.details.schedule_times.to_string())) {
         (ScheduleAction::Delete, Ok(_)) if !components::is_confirmed(&form, "delete") => {
             return again(FormError::unconfirmed("delete", form));
         }
@@ -150,11 +151,8 @@ pub(crate) async fn change(Extension(context): Extension<RequestContext>, form: 
         }
         _ => {}
     }
-    let answer = operator.change_schedule(&schedule.name, action, &why).await?;
-    if !answer.is_accepted() {
-        let error = FormError::answered(operator, &answer, form);
-        let status = operator.may_not_change_schedule(action).map_or(error.status, |_| StatusCode::FORBIDDEN);
-        return again(FormError { status, ..error });
+    if let Err(refusal) = operator.apply(&plan, &why).await? {
+        return again(FormError::refused(&context, &refusal, form));
     }
     let to = if action == ScheduleAction::Delete { context.to("/schedules") } else { link(&context, &schedule.name) };
     Ok(Redirect::to(&to).into_response())

@@ -14,7 +14,7 @@ pub(crate) async fn show(Extension(context): Extension<RequestContext>) -> Resul
     let text = query.text("text");
     let text = query.done(text)?.unwrap_or_default();
     let found = context.operator.search(&text).await?;
-    let now = context.operator.desk().now().await?;
+    let now = context.operator.client().now().await?;
     let all = |filter: &str| {
         let link = Fields::default().with("state", Some("all")).with(filter, Some(&text)).link();
         context.to(format_args!("/runs{link}"))

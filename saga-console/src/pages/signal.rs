@@ -1,21 +1,27 @@
-//! Sends any signal to a run. Decides what the page says before; the operator API checks the value, and who may send it.
+//! Sends any signal to a run. Decides what the page says before; the operator API checks the value, and who may send
+//! it.
 
 use super::reviews;
-use super::run::back;
 use crate::components::{self, FormError};
 use crate::context::RequestContext;
 use crate::error::PageError;
 use crate::extractors::OfRun;
 use crate::fields::Fields;
-use crate::{layout, value_form, words};
+use crate::{layout, value_form};
 use axum::Extension;
 use axum::response::{IntoResponse, Redirect, Response};
 use maud::{Markup, html};
 use saga_core::RunId;
 use saga_core::journal::Reason;
-use saga_core::operator::{Form, Right};
+use saga_core::operator::{Form, OperatorAction, Refusal};
+use saga_operator::text::stall_reason;
 
 const TITLE: &str = "Send a signal";
+
+/// The action of the empty form.
+pub(crate) fn blank(run: RunId) -> OperatorAction {
+    OperatorAction::Signal { run, signal: String::new(), value: String::new() }
+}
 
 pub(crate) async fn form(
     Extension(context): Extension<RequestContext>,
@@ -29,15 +35,18 @@ async fn page(context: &RequestContext, run: RunId, form_error: Option<FormError
     let status = &page.status;
     let asking =
         page.questions.iter().filter(|review| review.reason == Reason::AnswerWanted && review.decided.is_none());
-    let may_not = context
-        .operator
-        .may_not(Right::Decide)
-        .or_else(|| status.state.is_terminal().then(|| "the run has ended".to_owned()));
+    // The signal and its value are not chosen yet, so only refusals that apply to all signals count.
+    let signal = forms.first().map(|form| form.title.clone()).unwrap_or_default();
+    let plan = context.operator.plan(OperatorAction::Signal { run, signal, value: String::new() }).await?;
+    let may_not = plan
+        .refusal
+        .filter(|refusal| matches!(refusal, Refusal::Forbidden { .. } | Refusal::Store(_)))
+        .map(|refusal| refusal.to_string());
     let content = html! {
-        p.crumbs { a href=(context.to("/runs")) { "Runs" } " / " a href=(back(context, run)) { (status.saga) " " (status.key) } }
+        p.crumbs { a href=(context.to("/runs")) { "Runs" } " / " a href=(context.run_url(run)) { (status.saga) " " (status.key) } }
         div.title { h1 { (TITLE) } p { "A signal that comes early is kept until the run waits for it." } }
         (components::form_error(form_error.as_ref()))
-        @if let Some(why) = words::why(status) { p.why { b { "Why it is not moving: " } (why) } }
+        @if let Some(why) = stall_reason(status) { p.why { b { "Why it is not moving: " } (why) } }
         @for review in asking {
             p.notice { "A review asks " b { (review.owner) } " for an answer: " a href=(reviews::link(context, review)) { (reviews::title(review)) } }
         }
@@ -74,13 +83,17 @@ pub(crate) async fn send(
 ) -> Result<Response, PageError> {
     let (operator, signal) = (&context.operator, typed.written("signal"));
     let form = operator.signal_forms(run).await?.into_iter().find(|form| form.title == signal);
-    let value = match value_form::read(operator, Right::Decide, form.as_ref(), &typed) {
-        Ok(value) => value,
-        Err(form_error) => return page(&context, run, Some(form_error)).await,
+    let outcome = match value_form::read(
+        operator,
+        |value| OperatorAction::Signal { run, signal: signal.clone(), value },
+        form.as_ref(),
+        &typed,
+    ) {
+        Ok(action) => components::submit(&context, &action, None, &typed).await?,
+        Err(form_error) => Err(form_error),
     };
-    let answer = operator.send(run, &signal, &value, &typed.written("why")).await?;
-    if answer.is_accepted() {
-        return Ok(Redirect::to(&back(&context, run)).into_response());
+    match outcome {
+        Ok(_) => Ok(Redirect::to(&context.run_url(run)).into_response()),
+        Err(form_error) => page(&context, run, Some(form_error)).await,
     }
-    page(&context, run, Some(FormError::answered(operator, &answer, typed))).await
 }

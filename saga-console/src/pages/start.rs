@@ -1,6 +1,6 @@
-//! Starts a run of any saga from its typed input. Decides what the form asks for besides the input; the operator API checks all of it.
+//! Starts a run of any saga from its typed input. Decides what the form asks for besides the input; the operator API
+//! checks all of it.
 
-use super::run::back;
 use super::sagas;
 use crate::components::{self, FormError};
 use crate::context::RequestContext;
@@ -12,7 +12,7 @@ use axum::Extension;
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Redirect, Response};
 use maud::html;
-use saga_core::operator::{NewStart, Right};
+use saga_core::operator::{ActionOutcome, NewStart, OperatorAction};
 
 pub(crate) async fn form(
     Extension(context): Extension<RequestContext>,
@@ -36,7 +36,7 @@ async fn page(
         p.crumbs { a href=(context.to("/sagas")) { "Sagas" } " / " a href=(sagas::link(context, saga, version)) { (saga) " v" (version) } }
         div.title { h1 { (title) } }
         (components::form_error(form_error.as_ref()))
-        @match context.operator.may_not(Right::Act) {
+        @match context.forbidden(&OperatorAction::Start(NewStart::new(saga, ""))) {
             Some(why) => (components::off("Start a run", &why)),
             None => form.sheet #start method="post" {
                 (components::once())
@@ -64,14 +64,18 @@ pub(crate) async fn start(
 ) -> Result<Response, PageError> {
     let operator = &context.operator;
     let form = operator.start_form(&saga, Some(version)).await?.ok();
-    let mut start = match value_form::read(operator, Right::Act, form.as_ref(), &typed) {
-        Ok(input) => NewStart::new(&saga, input),
-        Err(form_error) => return page(&context, &saga, version, Some(form_error)).await,
+    let action = |input| {
+        let mut start = NewStart::new(&saga, input);
+        (start.version, start.tenant, start.key) =
+            (Some(version), typed.written("tenant"), typed.get("key").map(str::to_owned));
+        OperatorAction::Start(start)
     };
-    (start.version, start.tenant, start.key) =
-        (Some(version), typed.written("tenant"), typed.get("key").map(str::to_owned));
-    match operator.start(&start, &typed.written("why")).await? {
-        Ok(run) => Ok(Redirect::to(&back(&context, run)).into_response()),
-        Err(refused) => page(&context, &saga, version, Some(FormError::answered(operator, &refused, typed))).await,
+    let outcome = match value_form::read(operator, action, form.as_ref(), &typed) {
+        Ok(action) => components::submit(&context, &action, None, &typed).await?,
+        Err(form_error) => Err(form_error),
+    };
+    match outcome {
+        Ok(ActionOutcome::Started { run, .. }) => Ok(Redirect::to(&context.run_url(run)).into_response()),
+        other => page(&context, &saga, version, other.err()).await,
     }
 }

@@ -1,4 +1,5 @@
-//! The steps of a run as a table: what each declares, what is known of its effect, and every attempt. Decides nothing else.
+//! The steps of a run as a table: what each declares, what is known of its effect, and every attempt. Decides nothing
+//! else.
 
 use crate::components;
 use crate::context::RequestContext;
@@ -7,6 +8,7 @@ use maud::{Markup, html};
 use saga_core::definition::Promise;
 use saga_core::operator::{AttemptView, RunPage, StepFacts, StepPage};
 use saga_core::{CallNumber, FailureReport, KeyForm, RunId, Timestamp};
+use saga_operator::text::{duration, step_contract};
 use std::collections::BTreeMap;
 
 pub(crate) fn table(
@@ -39,7 +41,7 @@ pub(crate) fn colour(state: &str) -> &'static str {
 
 /// What a step declares, with the sum above which it needs two people.
 pub(crate) fn declares(promise: &Promise, facts: Option<&StepFacts>) -> Markup {
-    html! { (words::class(promise)) @if let Some(above) = facts.and_then(|facts| facts.two_people_above.as_ref()) { " above " (above) } }
+    html! { (step_contract(promise)) @if let Some(above) = facts.and_then(|facts| facts.two_people_above.as_ref()) { " above " (above) } }
 }
 
 /// The link to an effect in the other side's system. The operator API gives only addresses with `http` and `https`.
@@ -96,10 +98,10 @@ fn tried(attempt: &AttemptView, now: Timestamp) -> Markup {
         div {
             small { (words::time(attempt.began)) } br;
             (phase(attempt.phase)) (attempt.attempt) ": " (attempt.outcome)
-            small { " after " (words::span(attempt.ended.unwrap_or(now).since(attempt.began))) }
+            small { " after " (duration(attempt.ended.unwrap_or(now).since(attempt.began))) }
             @if let Some(worker) = &attempt.worker { (words::by_worker(worker)) }
             @if let Some(report) = &attempt.failure { div.failure { (failure(report)) } }
-            @if let Some(again) = attempt.again.filter(|again| *again > now) { small { " again in " (words::span(again.since(now))) } }
+            @if let Some(again) = attempt.again.filter(|again| *again > now) { small { " again in " (duration(again.since(now))) } }
         }
     }
 }

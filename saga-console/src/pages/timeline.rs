@@ -1,11 +1,11 @@
-//! When a run did what, as a picture: a row for each step, a bar for each attempt. Decides that long silences are folded, so that seconds of
-//! work are seen beside days of waiting.
+//! When a run did what, as a picture: a row for each step, a bar for each attempt. Decides that long silences are
+//! folded, so that seconds of work are seen beside days of waiting.
 
-use crate::words;
 use maud::{Markup, html};
 use saga_core::Timestamp;
 use saga_core::journal::Phase;
 use saga_core::operator::{AttemptView, RunPage};
+use saga_operator::text::duration;
 use std::time::Duration;
 
 const NAMES: i32 = 130;
@@ -48,7 +48,7 @@ pub(crate) fn draw(page: &RunPage, now: Timestamp) -> Markup {
                 role="img" aria-label="Attempts in time; idle time is folded" {
                 @for fold in stretches.iter().filter(|stretch| stretch.folded) {
                     rect.fold x=(fold.x) y="0" width=(fold.width) height=(height) {}
-                    text.fold x=(fold.x + fold.width / 2) y="14" { (words::span(fold.to.since(fold.from))) }
+                    text.fold x=(fold.x + fold.width / 2) y="14" { (duration(fold.to.since(fold.from))) }
                 }
                 @for (row, step) in steps.iter().enumerate() {
                     @let y = TOP + ROW * i32::try_from(row).unwrap_or_default();
@@ -59,7 +59,7 @@ pub(crate) fn draw(page: &RunPage, now: Timestamp) -> Markup {
                         rect class={ "bar " (colour(attempt)) } x=(from) y=(y + 5) width=((to - from).max(4)) height=(ROW - 10) rx="2" {
                             title {
                                 (what(attempt.phase)) (attempt.attempt) ": " (attempt.outcome) ", "
-                                (words::span(end(attempt).since(attempt.began)))
+                                (duration(end(attempt).since(attempt.began)))
                             }
                         }
                     }

@@ -1,7 +1,8 @@
-//! Takes a run back to a step. Decides that nobody does it without the preview, and that a second person sees the same one.
+//! Takes a run back to a step. Decides that nobody does it without the preview, and that a second person sees the same
+//! one.
 
-use super::choices::effect;
-use crate::components::{self, FormError, is_confirmed};
+use super::choices::{cannot_agree, effect};
+use crate::components::{self, FormError};
 use crate::context::RequestContext;
 use crate::error::PageError;
 use crate::extractors::OfRun;
@@ -13,15 +14,11 @@ use axum::http::StatusCode;
 use axum::response::{IntoResponse, Redirect, Response};
 use maud::{Markup, html};
 use saga_core::journal::Amount;
-use saga_core::operator::{Answer, RewindPreview, Right};
+use saga_core::operator::{ActionOutcome, OperatorAction, Refusal, RewindPreview, RunDetails};
 use saga_core::{CallNumber, RunId, Timestamp};
 
 pub(crate) const TITLE: &str = "Go back to a step";
 const WORD: &str = "go back";
-
-fn back(context: &RequestContext, run: RunId) -> String {
-    context.to(format_args!("/runs/{run}"))
-}
 
 /// The address of the preview.
 pub(crate) fn link(context: &RequestContext, run: RunId, to: CallNumber) -> String {
@@ -56,15 +53,18 @@ async fn page(
     form_error: Option<FormError>,
 ) -> Result<Response, PageError> {
     let operator = &context.operator;
-    let (page, steps) = (operator.run(run, false).await?, operator.steps_to_go_back_to(run).await?);
-    let (facts, now) = (operator.step_facts(run, &page.steps).await?, operator.desk().now().await?);
+    let RunDetails { page, step_facts: facts, .. } = operator.run_details(run, false).await?;
+    let (steps, now) = (operator.rewind_targets(run).await?, operator.client().now().await?);
     let way = match to {
-        Some(to) => Some(operator.way_back(run, to).await?),
+        Some(to) => {
+            let plan = operator.plan(OperatorAction::Rewind { run, to, seen_calls: None }).await?;
+            Some((operator.preview_rewind(run, to).await?, plan.refusal))
+        }
         None => None,
     };
     let typed = form_error.as_ref().and_then(|form_error| form_error.typed.get("why"));
     let content = html! {
-        p.crumbs { a href=(context.to("/runs")) { "Runs" } " / " a href=(back(context, run)) { (page.status.saga) " " (page.status.key) } }
+        p.crumbs { a href=(context.to("/runs")) { "Runs" } " / " a href=(context.run_url(run)) { (page.status.saga) " " (page.status.key) } }
         div.title { h1 { (TITLE) } p { "The run undoes that step and all after it, and then does them again under new keys." } }
         (components::form_error(form_error.as_ref()))
         @if steps.is_empty() { p.empty { "The run has called no step yet." } }
@@ -72,7 +72,7 @@ async fn page(
             a href=(link(context, run, *call)) aria-current=[(to == Some(*call)).then_some("true")] { small { "call " (call.0) } " " (step) }
         } }
         @match &way {
-            Some(way) => (preview(context, way, |call| facts.get(&call)?.amount.clone(), typed, now)),
+            Some((way, refusal)) => (preview(context, way, refusal.as_ref(), |call| facts.get(&call)?.amount.clone(), typed, now)),
             None => p.hint { "Choose a step to see what would be undone. This changes nothing yet." }
         }
     };
@@ -83,6 +83,7 @@ async fn page(
 fn preview(
     context: &RequestContext,
     way: &RewindPreview,
+    refusal: Option<&Refusal>,
     amount: impl Fn(CallNumber) -> Option<Amount>,
     typed: Option<&str>,
     now: Timestamp,
@@ -91,10 +92,6 @@ fn preview(
         return html! { p.notice.warn { "Not possible: " (why) "." } };
     }
     let operator = &context.operator;
-    let may_not = operator.may_not(Right::Decide).or_else(|| {
-        let is_own = way.proposed.as_ref()?.by == operator.who().actor.id;
-        is_own.then(|| "This proposal is yours.".to_owned()).or_else(|| operator.may_not(Right::Approve))
-    });
     html! {
         form.sheet #back method="post" action=(context.to(format_args!("/runs/{}/back", way.run))) {
             h2 { "Preview: back to " (way.step) }
@@ -107,10 +104,11 @@ fn preview(
             @if let Some(first) = &way.proposed {
                 div.proposal { b { (first.by) } " proposed this " (words::age(first.at, now)) " ago: " (components::said(&first.why)) }
             }
-            @if way.two_people { p.hint { "A second person has to agree." } }
-            @match may_not {
-                Some(why) => p.hint { (why) }
+            @match refusal {
+                Some(refusal) if way.two_people => (cannot_agree(refusal)),
+                Some(refusal) => p.hint { (refusal) }
                 None => {
+                    @if way.two_people { p.hint { "A second person has to agree." } }
                     (components::once())
                     input type="hidden" name="to" value=(way.to.0);
                     input type="hidden" name="seen" value=(way.calls);
@@ -128,7 +126,7 @@ fn preview(
                 input type="hidden" name="to" value=(way.to.0);
                 input type="hidden" name="seen" value=(way.calls);
                 button type="submit" name="withdraw" value="yes" {
-                    @if first.by == operator.who().actor.id { "Withdraw the proposal" } @else { "Turn it down" }
+                    @if operator.is_self(&first.by) { "Withdraw the proposal" } @else { "Turn it down" }
                 }
             }
         }
@@ -140,7 +138,6 @@ pub(crate) async fn go_back(
     OfRun(run): OfRun,
     form: Fields,
 ) -> Result<Response, PageError> {
-    let operator = &context.operator;
     let to = form.get("to").and_then(|to| to.parse().ok()).map(CallNumber);
     let Some((to, calls)) = to.zip(form.seen("the number of calls that the preview saw")?) else {
         return Err(PageError::new(
@@ -148,20 +145,13 @@ pub(crate) async fn go_back(
             "Nothing was done: choose a step, and look at its preview first.",
         ));
     };
-    if form.get("withdraw").is_some() {
-        return match operator.withdraw_way_back(run, to, "").await? {
-            Answer::Done { .. } => Ok(Redirect::to(&back(&context, run)).into_response()),
-            refused => page(&context, run, Some(to), Some(FormError::answered(operator, &refused, form))).await,
-        };
-    }
-    if operator.may_not(Right::Decide).is_none() && !is_confirmed(&form, WORD) {
-        return page(&context, run, Some(to), Some(FormError::unconfirmed(WORD, form))).await;
-    }
-    let mut seen = operator.way_back(run, to).await?;
-    seen.calls = calls;
-    match operator.go_back(&seen, &form.written("why")).await? {
-        Answer::Done { .. } => Ok(Redirect::to(&back(&context, run)).into_response()),
-        Answer::Proposed { .. } => Ok(Redirect::to(&link(&context, run, to)).into_response()),
-        refused => page(&context, run, Some(to), Some(FormError::answered(operator, &refused, form))).await,
+    let (action, word) = match form.get("withdraw") {
+        Some(_) => (OperatorAction::WithdrawRewind { run, to }, None),
+        None => (OperatorAction::Rewind { run, to, seen_calls: Some(calls) }, Some(WORD)),
+    };
+    match components::submit(&context, &action, word, &form).await? {
+        Ok(ActionOutcome::Proposed { .. }) => Ok(Redirect::to(&link(&context, run, to)).into_response()),
+        Ok(_) => Ok(Redirect::to(&context.run_url(run)).into_response()),
+        Err(refused) => page(&context, run, Some(to), Some(refused)).await,
     }
 }

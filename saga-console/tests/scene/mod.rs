@@ -179,7 +179,7 @@ impl Play {
         };
         let asking = start("Lind", 85_000, Reason::AnswerWanted).await;
         let going_back = start("Sato", 260_000, Reason::AnswerWanted).await;
-        let way = bert.way_back(going_back.run, CallNumber(0)).await.unwrap();
+        let way = bert.preview_rewind(going_back.run, CallNumber(0)).await.unwrap();
         assert!(
             bert.go_back(&way, "They want the garden room, and pay with another card.").await.unwrap().is_accepted()
         );

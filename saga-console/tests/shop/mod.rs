@@ -227,7 +227,7 @@ impl TestShop {
     pub async fn question(&self, run: RunId) -> ReviewView {
         let filter = ReviewFilter { run: Some(run), ..ReviewFilter::default() };
         let anna = self.operator("anna", Role::Operator);
-        let open = async || anna.questions(filter.clone(), Page::first(9)).await.unwrap();
+        let open = async || anna.reviews(filter.clone(), Page::first(9)).await.unwrap();
         wait_for!(open().await.into_iter().find(|question| question.decided.is_none()), seconds = 10)
     }
 
