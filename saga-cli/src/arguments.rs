@@ -1,28 +1,28 @@
 //! The arguments of the command. People learn the command from the help texts here.
 
 mod dates;
-mod named;
 mod outbox;
 mod reconcile;
 mod retention;
+mod run_control;
 mod schedule;
-mod steer;
+mod selectors;
 
-pub(crate) use named::{Asked, Deeds, Filter, Named, Wanted, Why};
 pub(crate) use outbox::OutboxCommand;
 pub(crate) use reconcile::Reconcile;
 pub(crate) use retention::{Archive, Import, Journal};
+pub(crate) use run_control::{Given, SendCommand, Start, SteerCommand};
 pub(crate) use schedule::{OfSchedule, ScheduleCommand};
-pub(crate) use steer::{Given, SendCommand, Start, SteerCommand};
+pub(crate) use selectors::{Asked, Deeds, Filter, Named, Wanted, Why};
 
 use crate::screen::Form;
 use clap::{Parser, Subcommand, ValueEnum};
 use clap_complete::Shell;
-use named::{ending_with_to, place, reason, role, version};
 use saga_console::Proxy;
 use saga_core::RunId;
 use saga_core::journal::Reason;
 use saga_core::operator::{OperatorClient, Role};
+use selectors::{ending_with_to, place, reason, role, version};
 use std::fmt;
 use std::net::SocketAddr;
 use std::path::PathBuf;
@@ -389,7 +389,7 @@ pub(crate) enum BatchCommand {
         #[command(flatten)]
         filter: Filter,
         /// A run that you choose by hand, in place of filters: its ID or its key; can be repeated
-        #[arg(long = "run", value_name = "RUN", conflicts_with_all = named::FILTERS)]
+        #[arg(long = "run", value_name = "RUN", conflicts_with_all = selectors::FILTERS)]
         runs: Vec<String>,
         /// The new owner; only with `escalate`
         #[arg(long)]

@@ -30,7 +30,7 @@ impl Exit {
             Exit::Partly(words) => (4, words),
             Exit::Unread => return ExitCode::SUCCESS,
         };
-        eprintln!("saga: {}", crate::words::inert(&words));
+        eprintln!("saga: {}", crate::escape::inert(&words));
         ExitCode::from(code)
     }
 

@@ -134,7 +134,7 @@ fn describe(field: &Field, text: &mut String) {
         let flag = if field.path.is_empty() { "--value ..".to_owned() } else { format!("--field {}=..", field.path) };
         let optional = if field.optional { "; may be left out" } else { "" };
         let line = format!("{flag}  {}{optional}. {}", field.expected(), field.help);
-        text.push_str(&format!("    {}\n", crate::words::line(line.trim_end(), 400)));
+        text.push_str(&format!("    {}\n", crate::escape::line(line.trim_end(), 400)));
     }
     if let FieldKind::Group(fields) | FieldKind::Choice(fields) = &field.kind {
         fields.iter().for_each(|field| describe(field, text));

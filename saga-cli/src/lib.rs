@@ -22,12 +22,12 @@ mod archive_files;
 mod archive_lines;
 mod arguments;
 mod commands;
-mod connect;
+mod connection;
+mod escape;
 mod exit;
 mod files;
 mod form;
 mod screen;
-mod words;
 
 use arguments::{Arguments, Prepare};
 use clap::Parser;

@@ -1,7 +1,7 @@
 //! Prints tables for people and JSON for programs. Asks for confirmation, and never takes silence for a yes.
 
+use crate::escape::{inert, inert_json};
 use crate::exit::Exit;
-use crate::words::{inert, inert_json};
 use clap::ValueEnum;
 use comfy_table::{ContentArrangement, Table, presets};
 use saga_operator::text::csv_row;
@@ -73,7 +73,7 @@ impl Screen {
 
     /// A long text in a list: a table cuts it, and CSV has all of it.
     pub(crate) fn cell(&self, text: &str, most: usize) -> String {
-        if self.form == Form::Csv { text.to_owned() } else { crate::words::line(text, most) }
+        if self.form == Form::Csv { text.to_owned() } else { crate::escape::line(text, most) }
     }
 
     /// One value.

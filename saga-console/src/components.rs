@@ -33,7 +33,7 @@ impl FormError {
                 } else {
                     format!("{by} {were} first")
                 };
-                format!("Nothing was done: {who} ({}, {}).", crate::words::plain(what), crate::words::instant(*at))
+                format!("Nothing was done: {who} ({}, {}).", crate::display::plain(what), crate::display::instant(*at))
             }
             refusal => format!("Nothing was done: {refusal}."),
         };
@@ -131,7 +131,7 @@ pub(crate) fn choice<'a, T: Display>(
     }
 }
 
-/// The key of a form, which is good once: see [`crate::once`].
+/// The key of a form, which is good once: see [`crate::duplicate_forms`].
 pub(crate) fn once() -> Markup {
     html! { input type="hidden" name="once" value=(Uuid::new_v4()); }
 }

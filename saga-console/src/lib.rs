@@ -22,24 +22,24 @@
 //!
 //! If you have no login, use [`Served`]: people log in with a token.
 
+mod batch_state;
 mod calendar;
 mod components;
 mod context;
+mod display;
+mod duplicate_forms;
 mod error;
 mod extractors;
 mod fields;
 mod layout;
 mod middleware;
-mod once;
 mod pages;
-mod prepared;
 mod query;
 mod routes;
 mod sent_forms;
 mod serve;
 mod state;
 mod value_form;
-mod words;
 
 pub use routes::Console;
 pub use serve::{NotAProxy, NotPeople, People, Person, Proxy, Served, fresh_token};

@@ -1,11 +1,11 @@
 //! The console as a router: which page is where, and what every request passes. Knows no page's content.
 
-use crate::once::once;
+use crate::batch_state::{InHand, Prepared};
+use crate::duplicate_forms::once;
 use crate::pages::{
-    again, amounts, batches, decide, download, failures, health, messages, record, review, reviews, rights, run,
-    run_acts, runs, sagas, schedules, search, signal, start, way_back,
+    amounts, audit, batches, download, failures, health, messages, restart, review, review_actions, reviews, rewind,
+    rights, run, run_actions, runs, sagas, schedules, search, signal, start,
 };
-use crate::prepared::{InHand, Prepared};
 use crate::sent_forms::SentForms;
 use crate::state::ConsoleState;
 use crate::{layout, middleware};
@@ -61,20 +61,20 @@ impl Console {
             .route("/failures", get(failures::show))
             .route("/search", get(search::show))
             .route("/runs/{run}", get(run::show))
-            .route("/runs/{run}/cancel", post(run_acts::cancel))
-            .route("/runs/{run}/pause", post(run_acts::pause))
-            .route("/runs/{run}/resume", post(run_acts::resume))
-            .route("/runs/{run}/back", get(way_back::form).post(way_back::go_back))
-            .route("/runs/{run}/note", post(run_acts::note))
-            .route("/runs/{run}/again", get(again::form).post(again::again))
+            .route("/runs/{run}/cancel", post(run_actions::cancel))
+            .route("/runs/{run}/pause", post(run_actions::pause))
+            .route("/runs/{run}/resume", post(run_actions::resume))
+            .route("/runs/{run}/back", get(rewind::form).post(rewind::go_back))
+            .route("/runs/{run}/note", post(run_actions::note))
+            .route("/runs/{run}/again", get(restart::form).post(restart::again))
             .route("/runs/{run}/signal", get(signal::form).post(signal::send))
             .route("/runs/{run}/questions/{review}", get(review::show))
-            .route("/runs/{run}/questions/{review}/answer", post(decide::answer))
-            .route("/runs/{run}/questions/{review}/decide", post(decide::decide))
-            .route("/runs/{run}/questions/{review}/approve", post(decide::approve))
-            .route("/runs/{run}/questions/{review}/withdraw", post(decide::withdraw))
-            .route("/runs/{run}/questions/{review}/assign", post(decide::assign))
-            .route("/runs/{run}/questions/{review}/note", post(decide::note))
+            .route("/runs/{run}/questions/{review}/answer", post(review_actions::answer))
+            .route("/runs/{run}/questions/{review}/decide", post(review_actions::decide))
+            .route("/runs/{run}/questions/{review}/approve", post(review_actions::approve))
+            .route("/runs/{run}/questions/{review}/withdraw", post(review_actions::withdraw))
+            .route("/runs/{run}/questions/{review}/assign", post(review_actions::assign))
+            .route("/runs/{run}/questions/{review}/note", post(review_actions::note))
             .route("/batches", get(batches::list).post(batches::freeze))
             .route("/batches/new", get(batches::prepare))
             .route("/batches/{batch}", get(batches::show))
@@ -90,8 +90,8 @@ impl Console {
             .route("/schedules/one", get(schedules::show).post(schedules::change))
             .route("/health", get(health::show))
             .route("/purge", post(health::purge))
-            .route("/record", get(record::list))
-            .route("/record.jsonl", get(record::export))
+            .route("/record", get(audit::list))
+            .route("/record.jsonl", get(audit::export))
             .route("/rights", get(rights::show))
             .fallback(middleware::nothing_here)
             .layer(from_fn(once))

@@ -1,6 +1,6 @@
 //! What all requests share: the operator client, the function that names the person behind a request, and what is remembered between two of them.
 
-use crate::prepared::{InHand, Prepared};
+use crate::batch_state::{InHand, Prepared};
 use crate::sent_forms::SentForms;
 use axum::http::request::Parts;
 use saga_core::operator::{OperatorClient, Principal};

@@ -138,7 +138,7 @@ async fn a_discrepancy_is_put_right_in_its_own_words() {
     );
     let review = shop.question(run.run()).await;
     let page = get(&shop.app, "anna operator", &path(&review, "")).await;
-    assert!(page.text.contains("It is put right") && page.text.contains("&lt;i&gt;not on"), "{}", page.text);
+    assert!(page.text.contains("Mark as corrected") && page.text.contains("&lt;i&gt;not on"), "{}", page.text);
     assert!(!page.text.contains("undone by hand"));
     let form = [
         ("action", "mark_undone"),

@@ -1,7 +1,7 @@
 //! The arguments of the commands that take runs out of a store, and read them back.
 
 use super::Why;
-use super::named::version;
+use super::selectors::version;
 use clap::Args;
 use clap::builder::NonEmptyStringValueParser as Filled;
 use std::path::PathBuf;

@@ -2,7 +2,7 @@
 
 use super::{answered, more};
 use crate::arguments::{Arguments, AuditCommand};
-use crate::connect::{no_such_run, reader};
+use crate::connection::{no_such_run, reader};
 use crate::exit::Exit;
 use crate::screen::Screen;
 

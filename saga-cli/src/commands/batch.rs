@@ -3,7 +3,7 @@
 use super::request::{Confirm, Request};
 use super::{Intent, dry_run, more};
 use crate::arguments::{Arguments, BatchCommand, Each, Named};
-use crate::connect::{operator, reader, run};
+use crate::connection::{operator, reader, run};
 use crate::exit::Exit;
 use crate::screen::{Screen, tell};
 use indicatif::{ProgressBar, ProgressStyle};
@@ -208,7 +208,7 @@ async fn work_off(operator: &Operator, batch: Uuid, pause: Duration, screen: Scr
         bar.set_length(progress.of as u64);
         bar.set_position(progress.done as u64);
         if let Answer::Refused { .. } | Answer::Already { .. } = &progress.answer {
-            let words = crate::words::line(&format!("{}: {}", progress.run, progress.answer), 300);
+            let words = crate::escape::line(&format!("{}: {}", progress.run, progress.answer), 300);
             if !screen.form.is_json() {
                 bar.suspend(|| eprintln!("{words}"))
             }

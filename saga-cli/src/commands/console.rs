@@ -1,7 +1,7 @@
 //! `saga console` and `saga token`.
 
 use crate::arguments::Arguments;
-use crate::connect::{client, name};
+use crate::connection::{client, name};
 use crate::exit::Exit;
 use crate::screen::{Form, Screen};
 use saga_console::{People, Person, Proxy, Served, fresh_token};

@@ -3,7 +3,7 @@
 use super::Intent;
 use super::request::{Confirm, Request};
 use crate::arguments::{Arguments, DefinitionCommand};
-use crate::connect::{operator, reader};
+use crate::connection::{operator, reader};
 use crate::exit::Exit;
 use crate::screen::Screen;
 use saga_core::operator::OperatorAction;

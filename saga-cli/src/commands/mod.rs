@@ -1,10 +1,11 @@
 //! Carries out each command: calls [`saga_core::operator`], and puts its answer into words.
 
+mod approvals;
 mod archive;
 mod audit;
 mod batch;
 mod console;
-mod decide;
+mod decision;
 mod definition;
 mod export;
 pub(crate) mod outbox;
@@ -12,12 +13,11 @@ mod reconcile;
 mod request;
 mod review;
 mod run;
+mod run_control;
+mod run_input;
 mod run_list;
 mod schedule;
-mod send;
-mod steer;
 mod store;
-mod to_approve;
 
 use crate::arguments::{Arguments, Command, Filter, Wanted};
 use crate::exit::Exit;

@@ -2,7 +2,7 @@
 
 use super::request::{Confirm, Request};
 use crate::arguments::{Arguments, OutboxCommand};
-use crate::connect::operator;
+use crate::connection::operator;
 use crate::exit::Exit;
 use crate::screen::Screen;
 use saga_core::operator::OperatorAction;

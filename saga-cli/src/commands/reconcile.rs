@@ -1,13 +1,13 @@
 //! `saga reconcile`: shows the progress of [`saga_reconcile`], and ends with 4 if the statement and the journals
 //! differ.
 
-mod ask;
 mod data;
+mod prompts;
 mod text;
 
 use super::request::explain;
 use crate::arguments::{Arguments, Reconcile};
-use crate::connect::{operator, reader};
+use crate::connection::{operator, reader};
 use crate::exit::Exit;
 use crate::screen::{Form, Screen};
 use data::Opening;
@@ -32,7 +32,7 @@ pub(super) async fn perform(arguments: &Arguments, command: &Reconcile, screen: 
         };
         match compared {
             Ok(found) => break found,
-            Err(Error::Ambiguous(question)) => ask::settle(&prefix, &question, &mut options)?,
+            Err(Error::Ambiguous(question)) => prompts::settle(&prefix, &question, &mut options)?,
             Err(error @ (Error::Line { .. } | Error::File(_))) => return Err(Exit::Usage(format!("{prefix}{error}"))),
             Err(error) => return Err(error.into()),
         }

@@ -1,13 +1,13 @@
 //! `saga review ..`
 
-use super::decide::{cancelled, consequences, decide, ended};
+use super::decision::{cancelled, consequences, decide, ended};
 use super::request::{Confirm, Request};
 use super::{Intent, Nothing, more};
 use crate::arguments::{Arguments, Resolution, ReviewCommand};
-use crate::connect::{operator, question, question_for, question_where, reader};
+use crate::connection::{operator, question, question_for, question_where, reader};
+use crate::escape::{key, line, quoted};
 use crate::exit::Exit;
 use crate::screen::{Form, Screen};
-use crate::words::{key, line, quoted};
 use saga_core::journal::{Action, Decision, Reason};
 use saga_core::operator::{Expected, Operator, OperatorAction, ReviewView};
 use saga_core::store::audit::{AuditFilter, AuditRecord, Recorded};
@@ -37,7 +37,7 @@ pub(super) async fn perform(arguments: &Arguments, command: &ReviewCommand, scre
                 assignee: assignee.clone(),
             };
             if *to_approve {
-                return super::to_approve::list(&operator, filter, *limit, screen).await;
+                return super::approvals::list(&operator, filter, *limit, screen).await;
             }
             let rows = match *after {
                 Some((run, review)) => operator.reviews_after(filter, run, review, *limit).await?,

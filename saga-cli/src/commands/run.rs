@@ -1,13 +1,13 @@
 //! `saga run ..`
 
-use super::decide::{decide, preview, text_of_plan};
+use super::decision::{decide, preview, text_of_plan};
 use super::request::{Confirm, Request};
-use super::{Intent, Nothing, dry_run, export, run_list, send, steer};
+use super::{Intent, Nothing, dry_run, export, run_control, run_input, run_list};
 use crate::arguments::{Arguments, Asked, Journal, Named, RunCommand};
-use crate::connect::{operator, question_for, reader, run};
+use crate::connection::{operator, question_for, reader, run};
+use crate::escape::{inert, quoted};
 use crate::exit::Exit;
 use crate::screen::Screen;
-use crate::words::{inert, quoted};
 use saga_core::journal::Decision;
 use saga_core::operator::{Operator, OperatorAction, RunDetails, StepFacts, StepPage};
 use saga_core::store::Page;
@@ -20,8 +20,8 @@ pub(super) async fn perform(arguments: &Arguments, command: &RunCommand, screen:
     let (reader, writer) =
         (async |payloads| reader(arguments, payloads).await, async || operator(arguments, false).await);
     match command {
-        RunCommand::Send(command) => send::perform(arguments, command, screen).await,
-        RunCommand::Steer(command) => steer::perform(arguments, command, screen).await,
+        RunCommand::Send(command) => run_input::perform(arguments, command, screen).await,
+        RunCommand::Steer(command) => run_control::perform(arguments, command, screen).await,
         RunCommand::Import(asked) => export::import(arguments, asked, screen).await,
         RunCommand::Journal(asked) if asked.open => export::open_runs(arguments, asked, screen).await,
         RunCommand::List { filter, limit, after, skip } => {

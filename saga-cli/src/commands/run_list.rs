@@ -1,9 +1,9 @@
 //! Lists of runs, and what their effects are worth.
 
 use super::more;
+use crate::escape::{key, line};
 use crate::exit::Exit;
 use crate::screen::{Form, Screen};
-use crate::words::{key, line};
 use saga_core::operator::{Amounts, Operator, Sums};
 use saga_core::store::limits::LONGEST_BATCH;
 use saga_core::store::{Page, RunFilter};

@@ -3,10 +3,10 @@
 use super::more;
 use super::request::{Confirm, Request};
 use crate::arguments::{Arguments, OfSchedule, ScheduleCommand};
-use crate::connect::operator;
+use crate::connection::operator;
+use crate::escape::{line, quoted};
 use crate::exit::Exit;
 use crate::screen::Screen;
-use crate::words::{line, quoted};
 use saga_core::ScheduleStatus;
 use saga_core::operator::{Operator, OperatorAction};
 use saga_core::schedule::ScheduleAction;

@@ -3,7 +3,7 @@
 use super::request::{Confirm, Request};
 use super::{Count, Intent, dry_run};
 use crate::arguments::{Arguments, StoreCommand};
-use crate::connect::{StoreAddress, operator, reader};
+use crate::connection::{StoreAddress, operator, reader};
 use crate::exit::Exit;
 use crate::screen::Screen;
 use saga_core::decide::State;

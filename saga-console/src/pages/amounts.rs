@@ -76,7 +76,7 @@ pub(crate) async fn show(Extension(context): Extension<RequestContext>) -> Resul
     };
     let content = html! {
         p.crumbs { a href={ (context.to("/runs")) (query.link()) } { "Runs" } }
-        div.title { h1 { "Amounts" } p { "What the effects of open and abandoned runs are worth, as of " (crate::words::time(now)) "." } }
+        div.title { h1 { "Amounts" } p { "What the effects of open and abandoned runs are worth, as of " (crate::display::time(now)) "." } }
         (components::folded(query, &filter::form(query)))
         section #amounts {
             @if sums.is_empty() { p.empty { "No saga of this filter has a step that says what its effect is worth." } }

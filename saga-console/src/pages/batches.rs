@@ -2,14 +2,14 @@
 //! Decides that the list is exactly the one that somebody saw. The operator API handles each run once.
 
 use super::filter;
+use crate::batch_state::List;
 use crate::components::{self, FormError, is_confirmed};
 use crate::context::RequestContext;
 use crate::error::PageError;
 use crate::extractors::OfBatch;
 use crate::fields::Fields;
-use crate::prepared::List;
 use crate::query::{Misread, Query, only_part};
-use crate::{layout, words};
+use crate::{display, layout};
 use axum::Extension;
 use axum::response::{IntoResponse, Redirect, Response};
 use maud::{Markup, html};
@@ -48,7 +48,7 @@ pub(crate) async fn list(Extension(context): Extension<RequestContext>) -> Resul
                         } }
                         tbody { @for batch in &batches {
                             tr data-row {
-                                td.age data-label="Started" { (words::age(batch.at, now)) }
+                                td.age data-label="Started" { (display::age(batch.at, now)) }
                                 td.what { a href=(context.to(format_args!("/batches/{}", batch.frozen.batch))) { (what(batch)) } }
                                 td data-label="By" { (batch.by) }
                                 td.long title=(batch.why) { (batch.why) }
@@ -339,9 +339,9 @@ async fn batch_page(
                 div { dt { "Accepted" } dd { (row.done) } }
                 div { dt { "Refused" } dd { (row.refused) } }
                 div { dt { "Left" } dd { (left) } }
-                div { dt { "By" } dd { (row.by) ", " (words::age(row.at, now)) " ago" } }
+                div { dt { "By" } dd { (row.by) ", " (display::age(row.at, now)) " ago" } }
                 div { dt { "Reason" } dd { (row.why) } }
-                @if let Some((by, at)) = &row.stopped { div { dt { "Stopped" } dd { "by " (by) ", " (words::age(*at, now)) " ago" } } }
+                @if let Some((by, at)) = &row.stopped { div { dt { "Stopped" } dd { "by " (by) ", " (display::age(*at, now)) " ago" } } }
             }
             @if left > 0 {
                 div.buttons {

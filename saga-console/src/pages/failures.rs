@@ -6,7 +6,7 @@ use crate::context::RequestContext;
 use crate::error::PageError;
 use crate::fields::Fields;
 use crate::query::Query;
-use crate::{calendar, components, layout, words};
+use crate::{calendar, components, display, layout};
 use axum::Extension;
 use axum::response::{IntoResponse, Response};
 use futures_util::{StreamExt, TryStreamExt, stream};
@@ -74,7 +74,7 @@ pub(crate) async fn show(Extension(context): Extension<RequestContext>) -> Resul
         }
         section #chart {
             div.drawing {
-                p.legend { b { (summary) } @for state in FAILED { " " (words::state(state)) } }
+                p.legend { b { (summary) } @for state in FAILED { " " (display::state(state)) } }
                 (chart(&bars, daily, &summary, when))
             }
             @if failed > 0 { details #numbers {
@@ -188,7 +188,7 @@ async fn causes(context: &RequestContext, saga: Option<String>) -> Result<Markup
                 thead { tr { th { "Cause" } th { "Saga" } th { "Reviews" } th { "What the oldest says" } } }
                 tbody { @for (count, review) in causes { tr data-row {
                     @let list = Fields::default().with("saga", Some(&review.saga)).with("reason", Some(review.reason.name()));
-                    td.what { a href={ (context.to("/questions")) (list.link()) } { (review.step.as_deref().unwrap_or("the run")) ": " (words::reason(review.reason)) } }
+                    td.what { a href={ (context.to("/questions")) (list.link()) } { (review.step.as_deref().unwrap_or("the run")) ": " (display::reason(review.reason)) } }
                     td { (review.saga) }
                     td.number data-label="Reviews" { (count) }
                     td.long title=(review.last.message) { (review.last.message) }

@@ -3,7 +3,7 @@
 use crate::components::{choice, field};
 use crate::fields::Fields;
 use crate::query::{Query, version};
-use crate::{calendar, words};
+use crate::{calendar, display};
 use jiff::tz::TimeZone;
 use maud::{Markup, html};
 use saga_core::Timestamp;
@@ -88,7 +88,7 @@ pub(crate) fn form(query: &Fields) -> Markup {
             @for condition in query.all("label").chain([""]) {
                 label { span { "Label" } input name="label" value=(condition) placeholder="name=value" autocomplete="off"; }
             }
-            (choice(query, "reason", "Review reason", "any", Reason::every().map(|reason| (reason.name(), words::reason(reason)))))
+            (choice(query, "reason", "Review reason", "any", Reason::every().map(|reason| (reason.name(), display::reason(reason)))))
             button type="submit" { "Show" }
             details.more open[is_open] {
                 summary { "More" }

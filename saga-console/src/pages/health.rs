@@ -6,7 +6,7 @@ use crate::context::RequestContext;
 use crate::error::PageError;
 use crate::fields::Fields;
 use crate::query::Query;
-use crate::{layout, words};
+use crate::{display, layout};
 use axum::Extension;
 use axum::response::{IntoResponse, Redirect, Response};
 use maud::{Markup, html};
@@ -50,7 +50,7 @@ async fn page(context: &RequestContext, form_error: Option<FormError>) -> Result
         &html! {
             div.title {
                 h1 { "Health" }
-                p { "The store's clock says " (words::time(now)) "." }
+                p { "The store's clock says " (display::time(now)) "." }
                 nav.aside aria-label="More figures" {
                     a href=(context.to("/failures")) data-zone { "Failures over time" }
                     @if has_amounts { a href=(context.to("/amounts")) { "Amounts" } }
@@ -73,7 +73,7 @@ async fn page(context: &RequestContext, form_error: Option<FormError>) -> Result
                     (figure("due", health.due, health.due > 0 && health.workers == 0, "runs that wait for a free worker"))
                 }
                 nav.counts aria-label="States" { @for (state, count) in &health.runs {
-                    a href={ (context.to("/runs")) "?state=" (state.name()) } .none[*count == 0] { (words::state(*state)) " " b { (count) } }
+                    a href={ (context.to("/runs")) "?state=" (state.name()) } .none[*count == 0] { (display::state(*state)) " " b { (count) } }
                 } }
             }
             @if let Some(oldest) = &overview.oldest {
@@ -97,14 +97,14 @@ async fn page(context: &RequestContext, form_error: Option<FormError>) -> Result
                 table.lines {
                     thead { tr { th { "Since" } th { "Run" } th { "Reason" } th { "Cause" } th { "Owner" } } }
                     tbody { @for run in &aside { tr data-row {
-                        td.age data-label="Since" { @if let Some(since) = run.since { (words::age(since, now)) } }
+                        td.age data-label="Since" { @if let Some(since) = run.since { (display::age(since, now)) } }
                         td.what {
                             @if run.since.is_some() {
                                 a href=(context.to(format_args!("/runs/{}/questions/{QUARANTINE_REVIEW}", run.run))) { code { (run.run) } }
                             }
                             @else { code { (run.run) } }
                         }
-                        td { (words::reason(run.reason)) }
+                        td { (display::reason(run.reason)) }
                         td.long title=(run.cause) { (run.cause) }
                         td data-label="Owner" { (run.owner) }
                     } } }

@@ -6,7 +6,7 @@ use crate::context::RequestContext;
 use crate::error::PageError;
 use crate::fields::Fields;
 use crate::query::only_part;
-use crate::{layout, words};
+use crate::{display, layout};
 use axum::Extension;
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Redirect, Response};
@@ -64,7 +64,7 @@ fn place(text: &str) -> Option<UndeliveredPlace> {
 fn line(context: &RequestContext, message: &UndeliveredRow, now: Timestamp) -> Markup {
     html! {
         tr data-row {
-            td.age data-label="Written" { (words::age(message.written, now)) }
+            td.age data-label="Written" { (display::age(message.written, now)) }
             td.what title=(message.message) { (message.topic) }
             td data-label="Key" { (message.key) }
             td.number data-label="Attempts" { (message.attempts) }
@@ -72,7 +72,7 @@ fn line(context: &RequestContext, message: &UndeliveredRow, now: Timestamp) -> M
             td { @match message.dead_since {
                 None => { "A relay tries again" }
                 Some(at) => {
-                    span.state.review { "dead" } " for " (words::age(at, now))
+                    span.state.review { "dead" } " for " (display::age(at, now))
                     @if message.holds_key { ", and its key waits" }
                 }
             } }

@@ -1,23 +1,24 @@
 //! The pages, and what several of them show alike.
 
-pub(crate) mod again;
 pub(crate) mod amounts;
+pub(crate) mod audit;
 pub(crate) mod batches;
-mod choices;
-pub(crate) mod decide;
+mod decision_forms;
+mod diagram;
 pub(crate) mod download;
-mod drawing;
 pub(crate) mod failures;
 mod filter;
-mod graph;
+mod graph_layout;
 pub(crate) mod health;
 pub(crate) mod messages;
-pub(crate) mod record;
+pub(crate) mod restart;
 pub(crate) mod review;
+pub(crate) mod review_actions;
 pub(crate) mod reviews;
+pub(crate) mod rewind;
 pub(crate) mod rights;
 pub(crate) mod run;
-pub(crate) mod run_acts;
+pub(crate) mod run_actions;
 pub(crate) mod runs;
 pub(crate) mod sagas;
 pub(crate) mod schedules;
@@ -26,4 +27,3 @@ pub(crate) mod signal;
 pub(crate) mod start;
 mod steps;
 mod timeline;
-pub(crate) mod way_back;

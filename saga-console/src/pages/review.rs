@@ -1,16 +1,16 @@
 //! The page of one review. Decides which evidence stands beside the decisions, and what somebody has to know before
 //! they decide.
 
-use super::choices::{Case, choices, undos};
+use super::decision_forms::{Case, choices, undos};
 use super::reviews::{stands, title};
 use super::steps::{failure, phase};
 use crate::components::{self, FormError};
 use crate::context::RequestContext;
+use crate::display;
 use crate::error::PageError;
 use crate::extractors::OfReview;
 use crate::fields::{Fields, part};
 use crate::layout;
-use crate::words;
 use axum::Extension;
 use axum::response::{IntoResponse, Response};
 use maud::{Markup, html};
@@ -130,14 +130,14 @@ fn news(
         @if is_open && all.status.cancel_requested && !matches!(question.reason, Reason::AnswerWanted | Reason::Discrepancy) {
             div.notice.warn {
                 @match cancel {
-                    Some(cancel) => { b { (cancel.deed.actor.name) } " cancelled this run " (words::age(cancel.at, now)) " ago: " (components::said(&cancel.deed.why)) }
+                    Some(cancel) => { b { (cancel.deed.actor.name) } " cancelled this run " (display::age(cancel.at, now)) " ago: " (components::said(&cancel.deed.why)) }
                     None => "This run is being cancelled."
                 }
                 " Once this review is decided, the run undoes its effects."
                 (undos(plan))
             }
         }
-        @if let Some(failed) = failed.filter(|_| is_open) { p.notice.warn { "A decision failed " (words::age(failed.at, now)) " ago: " (failed.words) } }
+        @if let Some(failed) = failed.filter(|_| is_open) { p.notice.warn { "A decision failed " (display::age(failed.at, now)) " ago: " (failed.words) } }
         @if let Some(by) = given_up {
             div.notice.warn { "What you proposed is no longer open. " b { (by.deed.actor.name) } ": " (by.deed.in_words()) " " (components::said(&by.deed.why)) }
         }
@@ -153,7 +153,7 @@ fn became(context: &RequestContext, question: &ReviewView, carried_out: &Carried
                 @match (action, question.reason) {
                     (Action::MarkApplied, Reason::AnswerWanted) => "The run has the answer. ",
                     (Action::MarkUndone, Reason::Discrepancy) => "Recorded: it is put right. ",
-                    _ => { "Carried out: " (words::plain(action.name())) ". " }
+                    _ => { "Carried out: " (display::plain(action.name())) ". " }
                 }
                 a href=(context.to("/questions")) { "Back to the reviews" }
                 " or " a href=(context.to(format_args!("/runs/{run}"))) { "see what the run did next" }
@@ -192,11 +192,11 @@ fn evidence(
             @match question.reason {
                 Reason::AnswerWanted => {
                     dt { "Asked" } dd.value { (question.last.message) }
-                    @if let Some(until) = all.status.until.filter(|_| question.decided.is_none()) { dt { "The run waits until" } dd { (words::time(until)) } }
+                    @if let Some(until) = all.status.until.filter(|_| question.decided.is_none()) { dt { "The run waits until" } dd { (display::time(until)) } }
                     @if let Some(inputs) = &all.inputs { dt { "Input of the run" } dd { (components::value(inputs)) } }
                     @if let Some(state) = all.shown_state() { dt { "The run shows" } dd { (components::value(state)) } }
                 }
-                Reason::Discrepancy => { dt { "What differs" } dd { (failure(&question.last)) } dt { "The run" } dd { (words::state_of(&all.status)) } }
+                Reason::Discrepancy => { dt { "What differs" } dd { (failure(&question.last)) } dt { "The run" } dd { (display::state_of(&all.status)) } }
                 _ => { dt { "Last answer" } dd { (failure(&question.last)) } }
             }
             @for label in all.labels() { dt { "Label" } dd { code.break { (label) } } }
@@ -205,9 +205,9 @@ fn evidence(
             @if let Some(worth) = worth { dt { "Amounts of the run" } dd { (super::amounts::brief(worth)) } }
             dt { "Owner" } dd {
                 (question.owner)
-                @if question.level > 0 { small { " escalated " (words::times(question.level)) } }
+                @if question.level > 0 { small { " escalated " (display::times(question.level)) } }
             }
-            dt { "Opened" } dd { (words::age(question.opened, now)) " ago" }
+            dt { "Opened" } dd { (display::age(question.opened, now)) " ago" }
             dt { "Assigned to" } dd { (question.assignee.as_deref().unwrap_or("nobody")) }
             @if !question.tenant.is_empty() { dt { "Tenant" } dd { (question.tenant) } }
             @if let Some(step) = step {
@@ -220,7 +220,7 @@ fn evidence(
                         div {
                             (phase(attempt.phase)) (attempt.attempt) ": " (attempt.outcome)
                             @if let Some(ended) = attempt.ended { small { " after " (duration(ended.since(attempt.began))) } }
-                            @if let Some(worker) = &attempt.worker { (words::by_worker(worker)) }
+                            @if let Some(worker) = &attempt.worker { (display::by_worker(worker)) }
                             @if let Some(failure) = &attempt.failure { small { ", " (failure.message) } }
                         }
                     }
@@ -235,7 +235,7 @@ fn evidence(
 fn notes(deeds: &[Recorded], review: u32, now: Timestamp) -> Markup {
     // What is about the run as a whole matters to each of its reviews.
     let about: Vec<&Recorded> = deeds.iter().filter(|deed| deed.deed.review.is_none_or(|of| of == review)).collect();
-    html! { @if !about.is_empty() { h2 { "Notes and actions" } (super::record::deeds(&about, now)) } }
+    html! { @if !about.is_empty() { h2 { "Notes and actions" } (super::audit::deeds(&about, now)) } }
 }
 
 /// The address of a review, after somebody did something about it.

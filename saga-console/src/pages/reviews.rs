@@ -1,13 +1,13 @@
 //! The list of reviews, oldest first: the first page that people see. Decides what stands on the line of each.
 
-use super::way_back;
+use super::rewind;
 use crate::components::{self, LINES};
 use crate::context::RequestContext;
+use crate::display;
 use crate::error::PageError;
 use crate::fields::Fields;
 use crate::layout;
 use crate::query::Query;
-use crate::words;
 use axum::Extension;
 use axum::response::{IntoResponse, Response};
 use maud::{Markup, html};
@@ -66,7 +66,7 @@ async fn agreements(context: &RequestContext, wanted: ReviewFilter, form: &Marku
     let rewinds = operator.rewinds_awaiting_approval(&wanted).await?;
     let ways: Vec<Markup> = rewinds
         .iter()
-        .map(|(row, way)| way_back::notice(context, way, &format!("{} {}", row.definition.saga, row.key)))
+        .map(|(row, way)| rewind::notice(context, way, &format!("{} {}", row.definition.saga, row.key)))
         .collect();
     let mut questions = operator.reviews_awaiting_approval(wanted, LINES + 1).await?;
     let has_more = questions.len() > LINES as usize;
@@ -91,7 +91,7 @@ fn form(context: &RequestContext) -> Markup {
     let is_set = |name: &str| query.get(name).and_then(yes_or_no) == Some(true);
     html! {
         form.filter data-filter {
-            (components::choice(query, "reason", "Reason", "any", Reason::every().map(|reason| (reason.name(), words::reason(reason)))))
+            (components::choice(query, "reason", "Reason", "any", Reason::every().map(|reason| (reason.name(), display::reason(reason)))))
             (components::field(query, "saga", "Saga"))
             (components::field(query, "owner", "Owner"))
             (components::field(query, "assignee", "Assigned to"))
@@ -127,7 +127,7 @@ pub(crate) fn table(
 fn cells(context: &RequestContext, question: &ReviewView, now: Timestamp) -> Markup {
     let last = &question.last;
     html! {
-        td.age data-label="Open for" { (words::age(question.opened, now)) }
+        td.age data-label="Open for" { (display::age(question.opened, now)) }
         td.what {
             a href=(link(context, question)) { (title(question)) }
         }
@@ -138,7 +138,7 @@ fn cells(context: &RequestContext, question: &ReviewView, now: Timestamp) -> Mar
         }
         td data-label="Owner" {
             (question.owner)
-            @if question.level > 0 { " " small { "escalated " (words::times(question.level)) } }
+            @if question.level > 0 { " " small { "escalated " (display::times(question.level)) } }
             @if let Some(assignee) = &question.assignee { " \u{2192} " b { (assignee) } }
         }
         td { (stands(question)) }
@@ -147,7 +147,7 @@ fn cells(context: &RequestContext, question: &ReviewView, now: Timestamp) -> Mar
 
 /// What a review is about, and why it was opened.
 pub(crate) fn title(question: &ReviewView) -> String {
-    format!("{}: {}", question.step.as_deref().unwrap_or("the run"), words::reason(question.reason))
+    format!("{}: {}", question.step.as_deref().unwrap_or("the run"), display::reason(question.reason))
 }
 
 /// The state of a review, by colour and by word.
@@ -156,11 +156,11 @@ pub(crate) fn stands(question: &ReviewView) -> Markup {
     html! {
         @match (&question.decided, &question.proposed) {
             (Some(Answer::Already { by, what, .. }), _) if question.offers.is_empty() => {
-                span.state.completed title={ "by " (by) } { (words::plain(what)) }
+                span.state.completed title={ "by " (by) } { (display::plain(what)) }
             }
             (Some(Answer::Already { by, .. }), _) => span.state.running title={ "decided by " (by) } { "being carried out"
     },
-            (_, Some(proposed)) => span.state.waiting title={ (words::plain(proposed.action.name())) ", proposed by " (proposed.by) } {
+            (_, Some(proposed)) => span.state.waiting title={ (display::plain(proposed.action.name())) ", proposed by " (proposed.by) } {
                 "needs a second person"
             }
             _ => span.state.review { "open" }

@@ -1,14 +1,14 @@
 //! One run: its state, its steps, its journal, and what people did about it. Decides the order on the page.
 
-use super::choices::undos;
+use super::decision_forms::undos;
 use super::reviews;
-use super::{amounts, drawing, steps, timeline, way_back};
+use super::{amounts, diagram, rewind, steps, timeline};
 use crate::components::{self, FormError, off};
 use crate::context::RequestContext;
+use crate::display;
 use crate::error::PageError;
 use crate::extractors::OfRun;
 use crate::layout;
-use crate::words;
 use axum::Extension;
 use axum::response::{IntoResponse, Response};
 use maud::{Markup, html};
@@ -64,11 +64,11 @@ pub(crate) async fn page(
         }
         div.title {
             h1 { (status.key) }
-            div #state data-live[is_alive] { (words::state_of(status)) @if is_paused { " " span.state.unwinding { "paused" } } }
+            div #state data-live[is_alive] { (display::state_of(status)) @if is_paused { " " span.state.unwinding { "paused" } } }
         }
         (components::form_error(form_error.as_ref()))
         div #stands data-live[is_alive] {
-            @for (_, way) in &ways { (way_back::notice(context, way, "this run")) }
+            @for (_, way) in &ways { (rewind::notice(context, way, "this run")) }
             (stands(context, &page, worth.as_ref(), now))
         }
         section #questions data-live[is_alive] { (asked(context, &page, now)) }
@@ -90,14 +90,14 @@ pub(crate) async fn page(
                 @if !page.deeds.is_empty() {
                     section #deeds data-live[is_alive] {
                         h2 { "Notes and actions" }
-                        (super::record::deeds(&page.deeds.iter().collect::<Vec<_>>(), now))
+                        (super::audit::deeds(&page.deeds.iter().collect::<Vec<_>>(), now))
                     }
                 }
             }
             section #machine data-live[is_alive] {
                 h2 { "Definition" }
                 @match &page.blueprint {
-                    Some(blueprint) => (drawing::draw(blueprint, Some(&page))),
+                    Some(blueprint) => (diagram::draw(blueprint, Some(&page))),
                     None => p.empty { "No worker has registered the definition of this saga." }
                 }
             }
@@ -112,16 +112,16 @@ fn stands(context: &RequestContext, page: &RunPage, worth: Option<&Amounts>, now
     let status = &page.status;
     html! {
         @if let Some(why) = stall_reason(status) {
-            p.why { b { "Why it is not moving: " } (why) @if let Some(until) = status.until { small { " until " (words::time(until)) } } }
+            p.why { b { "Why it is not moving: " } (why) @if let Some(until) = status.until { small { " until " (display::time(until)) } } }
         }
         @if let Some(broken) = &page.broken { p.notice.bad { "The journal is damaged, or does not fit the code. This page shows what can be read. " (broken) } }
         dl.facts.across {
-            div { dt { "Started" } dd { (words::time(status.created)) ", " (words::age(status.created, now)) " ago" } }
-            div { dt { "Updated" } dd { (words::age(status.updated, now)) " ago" } }
+            div { dt { "Started" } dd { (display::time(status.created)) ", " (display::age(status.created, now)) " ago" } }
+            div { dt { "Updated" } dd { (display::age(status.updated, now)) " ago" } }
             @if let Some(worth) = worth { div { dt { "Amounts" } dd { (amounts::brief(worth)) } } }
             @if let Some(step) = &status.step { div { dt { "At step" } dd { (step) } } }
             @if let Some(error) = &status.error { div { dt { "Last error" } dd.value { (error) } } }
-            @if let Some(deadline) = page.deadline.filter(|_| !status.state.is_terminal()) { div { dt { "Deadline" } dd { (words::time(deadline)) } } }
+            @if let Some(deadline) = page.deadline.filter(|_| !status.state.is_terminal()) { div { dt { "Deadline" } dd { (display::time(deadline)) } } }
             @if !status.tenant.is_empty() { div { dt { "Tenant" } dd { (status.tenant) } } }
             div { dt { "Owner" } dd { (page.owner) } }
             @if let Some(parent) = page.parent { div { dt { "Child of" } dd { a href=(context.to(format_args!("/runs/{parent}"))) { (parent) } } } }
@@ -187,7 +187,7 @@ fn steering(
                 }
             }
         }
-        @if !page.steps.is_empty() { (leads(OperatorAction::Rewind { run, to: CallNumber(0), seen_calls: None }, "back", way_back::TITLE, "Undo from there on, and do it again")) }
+        @if !page.steps.is_empty() { (leads(OperatorAction::Rewind { run, to: CallNumber(0), seen_calls: None }, "back", rewind::TITLE, "Undo from there on, and do it again")) }
     }
 }
 
@@ -220,7 +220,7 @@ fn doings(
                     }
                 }
             }
-            @match context.forbidden(&super::again::blank(status.run)) {
+            @match context.forbidden(&super::restart::blank(status.run)) {
                 Some(why) => (off("Start a new run with another input", &why)),
                 None => a.offer href=(to("again")) { b { "Start a new run with another input" } small { "This run stays as it is" } }
             }

@@ -4,11 +4,11 @@ use super::amounts;
 use super::filter::{self, EVERY};
 use crate::components;
 use crate::context::RequestContext;
+use crate::display;
 use crate::error::PageError;
 use crate::fields::Fields;
 use crate::layout;
 use crate::query::Query;
-use crate::words;
 use axum::Extension;
 use axum::response::{IntoResponse, Response};
 use maud::{Markup, html};
@@ -97,7 +97,7 @@ fn states(context: &RequestContext, counts: &[(State, u64)], wanted: &RunFilter)
             @for state in State::ALL {
                 @let count = of(state);
                 a href=(to(Some(state.name()))) aria-current=[here(wanted.states == [state])] .none[count == 0] {
-                    (words::state(state)) " " b { (count) }
+                    (display::state(state)) " " b { (count) }
                 }
             }
             a href=(to(Some(EVERY))) aria-current=[here(wanted.states.is_empty())] { "all " b { (all) } }
@@ -137,16 +137,16 @@ fn lines(
 fn cells(context: &RequestContext, run: &Status, now: Timestamp) -> Markup {
     let why = stall_reason(run).or_else(|| run.error.clone());
     html! {
-        td.age data-label="Started" { (words::age(run.created, now)) }
+        td.age data-label="Started" { (display::age(run.created, now)) }
         td.what { a href=(context.to(format_args!("/runs/{}", run.run))) title=(run.key) { (run.key) } }
         td {
             (run.saga) small { " v" (run.version) }
             @if !run.tenant.is_empty() { small { " for " (run.tenant) } }
         }
-        td { (words::state_of(run)) @if run.cancel_requested && !run.state.is_terminal() { small { " cancelling" } } }
+        td { (display::state_of(run)) @if run.cancel_requested && !run.state.is_terminal() { small { " cancelling" } } }
         td data-label="At step" { (run.step.as_deref().unwrap_or_default()) }
         td.long title=[&why] { (why.as_deref().unwrap_or_default()) }
-        td.age data-label="Updated" { (words::age(run.updated, now)) }
+        td.age data-label="Updated" { (display::age(run.updated, now)) }
     }
 }
 

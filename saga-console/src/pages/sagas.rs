@@ -1,13 +1,13 @@
 //! The sagas that workers have registered: their definitions, how many runs are open, and whether they are paused.
 //! Decides nothing.
 
-use super::{drawing, runs};
+use super::{diagram, runs};
 use crate::components::{self, FormError};
 use crate::context::RequestContext;
 use crate::error::PageError;
 use crate::extractors::OfSaga;
 use crate::fields::{Fields, part};
-use crate::{layout, words};
+use crate::{display, layout};
 use axum::Extension;
 use axum::response::{IntoResponse, Redirect, Response};
 use maud::{Markup, html};
@@ -103,7 +103,7 @@ async fn page(
         }
         section #pausing data-live {
             @if let Some(paused) = paused {
-                p.notice.warn { "Paused by " (paused.by) " " (words::age(paused.at, now)) " ago: " (paused.why) ". Workers take up none of its runs." }
+                p.notice.warn { "Paused by " (paused.by) " " (display::age(paused.at, now)) " ago: " (paused.why) ". Workers take up none of its runs." }
             }
             (pausing(context, saga, version, paused.is_some(), refusal, form_error.as_ref()))
         }
@@ -111,7 +111,7 @@ async fn page(
             section {
                 h2 { "Definition " code { (row.definition.fingerprint) } }
                 @match blueprint {
-                    Some(blueprint) => { (drawing::draw(blueprint, None)) (promises(blueprint)) }
+                    Some(blueprint) => { (diagram::draw(blueprint, None)) (promises(blueprint)) }
                     None => p.empty { "A newer version of this library has registered it, and this console cannot read it." }
                 }
             }

@@ -5,7 +5,7 @@ use crate::context::RequestContext;
 use crate::error::PageError;
 use crate::fields::Fields;
 use crate::query::Query;
-use crate::{layout, words};
+use crate::{display, layout};
 use axum::Extension;
 use maud::{Markup, html};
 
@@ -31,7 +31,7 @@ pub(crate) async fn show(Extension(context): Extension<RequestContext>) -> Resul
             @if let Some(since) = found.since {
                 p.hint {
                     @if found.many_open { "Runs" } @else { "Ended runs" }
-                    " that started before " (words::time(since)) " were searched by their ID and their keys alone. Search all of them by "
+                    " that started before " (display::time(since)) " were searched by their ID and their keys alone. Search all of them by "
                     a href=(all("text")) { "text" } " or by " a href=(all("reference")) { "reference" } ": this takes longer."
                 }
             }

@@ -3,7 +3,7 @@
 
 use crate::components;
 use crate::context::RequestContext;
-use crate::words;
+use crate::display;
 use maud::{Markup, html};
 use saga_core::definition::Promise;
 use saga_core::operator::{AttemptView, RunPage, StepFacts, StepPage};
@@ -96,10 +96,10 @@ pub(crate) fn other_key_forms(run: RunId, step: &StepPage) -> Markup {
 fn tried(attempt: &AttemptView, now: Timestamp) -> Markup {
     html! {
         div {
-            small { (words::time(attempt.began)) } br;
+            small { (display::time(attempt.began)) } br;
             (phase(attempt.phase)) (attempt.attempt) ": " (attempt.outcome)
             small { " after " (duration(attempt.ended.unwrap_or(now).since(attempt.began))) }
-            @if let Some(worker) = &attempt.worker { (words::by_worker(worker)) }
+            @if let Some(worker) = &attempt.worker { (display::by_worker(worker)) }
             @if let Some(report) = &attempt.failure { div.failure { (failure(report)) } }
             @if let Some(again) = attempt.again.filter(|again| *again > now) { small { " again in " (duration(again.since(now))) } }
         }

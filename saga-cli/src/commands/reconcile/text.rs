@@ -1,9 +1,9 @@
 //! Prints a reconciliation for people: how the files were read, the first findings of each kind, and the totals.
 
 use crate::arguments::Reconcile;
+use crate::escape::line;
 use crate::exit::Exit;
 use crate::screen::Screen;
-use crate::words::line;
 use saga_reconcile::{Decimal, Finding, Layout, Money, Place, Reconciliation, Summary};
 
 pub(super) fn print(screen: Screen, found: &Reconciliation, command: &Reconcile) -> Result<(), Exit> {

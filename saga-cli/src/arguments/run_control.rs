@@ -1,6 +1,6 @@
 //! The arguments of the commands that give a run a value, or change its way.
 
-use super::named::version;
+use super::selectors::version;
 use super::{Asked, Named, Why};
 use clap::builder::NonEmptyStringValueParser as Filled;
 use clap::{Args, Subcommand};

@@ -1,14 +1,14 @@
 //! Takes a run back to a step. Decides that nobody does it without the preview, and that a second person sees the same
 //! one.
 
-use super::choices::{cannot_agree, effect};
+use super::decision_forms::{cannot_agree, effect};
 use crate::components::{self, FormError};
 use crate::context::RequestContext;
 use crate::error::PageError;
 use crate::extractors::OfRun;
 use crate::fields::Fields;
 use crate::query::Query;
-use crate::{layout, words};
+use crate::{display, layout};
 use axum::Extension;
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Redirect, Response};
@@ -102,7 +102,7 @@ fn preview(
             }
             p { "Then the run goes on with " b { (way.step) } "." }
             @if let Some(first) = &way.proposed {
-                div.proposal { b { (first.by) } " proposed this " (words::age(first.at, now)) " ago: " (components::said(&first.why)) }
+                div.proposal { b { (first.by) } " proposed this " (display::age(first.at, now)) " ago: " (components::said(&first.why)) }
             }
             @match refusal {
                 Some(refusal) if way.two_people => (cannot_agree(refusal)),

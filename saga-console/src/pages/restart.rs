@@ -3,11 +3,11 @@
 
 use crate::components::{self, FormError};
 use crate::context::RequestContext;
+use crate::display;
 use crate::error::PageError;
 use crate::extractors::OfRun;
 use crate::fields::Fields;
 use crate::layout;
-use crate::words;
 use axum::Extension;
 use axum::response::{IntoResponse, Redirect, Response};
 use maud::{Markup, html};
@@ -51,7 +51,7 @@ fn there(context: &RequestContext, page: &RunPage, restarts: &[Restart], now: Ti
     let state = page.status.state;
     html! {
         @for Restart { run, by, at, .. } in restarts {
-            p.notice.warn { b { (by) } " started it again " (words::age(*at, now)) " ago, as " a href=(context.run_url(*run)) { "run " (run) } "." }
+            p.notice.warn { b { (by) } " started it again " (display::age(*at, now)) " ago, as " a href=(context.run_url(*run)) { "run " (run) } "." }
         }
         @if state == State::Completed { p.notice.warn { "This run completed. A new run does its work once more." } }
         @if !state.is_terminal() { p.notice.warn { "This run has not ended, and goes on beside the new one." } }

@@ -1,8 +1,8 @@
 //! `saga review list --to-approve`: what others have proposed, and what a second person types to agree.
 
+use crate::escape::key;
 use crate::exit::Exit;
 use crate::screen::Screen;
-use crate::words::key;
 use saga_core::operator::{Operator, ReviewView, RewindPreview};
 use saga_core::store::ReviewFilter;
 use saga_operator::text::decision_name;

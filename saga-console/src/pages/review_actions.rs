@@ -1,7 +1,7 @@
 //! Handles the forms of a review's page. Checks that people confirmed what cannot be taken back; the operator API
 //! decides everything else.
 
-use super::choices::word;
+use super::decision_forms::word;
 use super::review::{back, page};
 use crate::components::{FormError, submit};
 use crate::context::RequestContext;

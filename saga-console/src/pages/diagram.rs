@@ -1,6 +1,6 @@
-//! The definition of a saga as a picture, coloured by what a run did. Decides shapes and colours; where things lie is `graph`'s.
+//! The definition of a saga as a picture, coloured by what a run did. Decides shapes and colours; where things lie is `graph_layout`'s.
 
-use super::graph::{Edge, HEIGHT, lay_out};
+use super::graph_layout::{Edge, HEIGHT, lay_out};
 use super::steps::colour;
 use maud::{Markup, html};
 use saga_core::contract::Reversibility;

@@ -1,12 +1,12 @@
 //! `saga run pause`, `resume` and `back`.
 
-use super::decide::text_of_undos;
+use super::decision::text_of_undos;
 use super::request::{Confirm, Request};
 use crate::arguments::{Arguments, SteerCommand};
-use crate::connect::{operator, run};
+use crate::connection::{operator, run};
+use crate::escape::quoted;
 use crate::exit::Exit;
 use crate::screen::Screen;
-use crate::words::quoted;
 use saga_core::decide::Planned;
 use saga_core::operator::{Answer, Operator, OperatorAction, RewindProposal};
 use saga_core::{CallNumber, RunId};

@@ -6,7 +6,7 @@ use crate::context::RequestContext;
 use crate::error::PageError;
 use crate::fields::Fields;
 use crate::query::{Misread, Query};
-use crate::{layout, words};
+use crate::{display, layout};
 use axum::Extension;
 use axum::body::Body;
 use axum::http::{StatusCode, header};
@@ -96,10 +96,10 @@ fn line(context: &RequestContext, recorded: &Recorded, now: Timestamp) -> Markup
     let deed = &recorded.deed;
     html! {
         tr data-row {
-            td.age { (words::age(recorded.at, now)) }
+            td.age { (display::age(recorded.at, now)) }
             td title=(deed.actor.id) { (deed.actor.name) small { " " (deed.role) } }
             td.what {
-                b { (words::plain(&deed.action)) }
+                b { (display::plain(&deed.action)) }
                 @if let Some(saga) = &deed.saga { " " (saga) }
                 @if !deed.detail.is_empty() { small { " " (deed.detail) } }
             }
@@ -126,7 +126,7 @@ pub(crate) fn deeds(deeds: &[&Recorded], now: Timestamp) -> Markup {
                 b title=(deed.actor.id) { (deed.actor.name) } ": " (deed.in_words()) " "
                 @if !deed.why.is_empty() { (components::said(&deed.why)) " " }
                 @if let Some(why) = &recorded.refused { span.state.review { "refused" } " " small { (why) " " } }
-                small { (words::age(recorded.at, now)) " ago" }
+                small { (display::age(recorded.at, now)) " ago" }
             }
         } }
     }

@@ -1,7 +1,7 @@
 //! Asks what a statement leaves open. Without a terminal, it refuses, and names the flag that settles it.
 
+use crate::escape::line;
 use crate::exit::Exit;
-use crate::words::line;
 use saga_reconcile::{Options, Question, Setting};
 
 /// `prefix` names the file.

@@ -1,13 +1,13 @@
 //! `saga run answer`, `send` and `start`: a person gives a value, which is checked before it is sent.
 
-use super::decide::ended;
+use super::decision::ended;
 use super::request::{Confirm, Request};
 use crate::arguments::{Arguments, Asked, Given, Named, SendCommand, Start};
-use crate::connect::{operator, run};
+use crate::connection::{operator, run};
+use crate::escape::quoted;
 use crate::exit::Exit;
 use crate::form;
 use crate::screen::{Screen, prompt, tell};
-use crate::words::quoted;
 use saga_core::journal::{Action, Reason};
 use saga_core::operator::{Form, NewStart, Operator, OperatorAction, ReviewView};
 use serde::Serialize;
