@@ -1,4 +1,5 @@
-//! What runs hold, have in doubt and have left behind. Decides that a list adds this up by itself only for few runs: a sum reads their journals.
+//! What runs hold, have in doubt and have left behind. Decides that a list adds this up by itself only for few runs: a
+//! sum reads their journals.
 
 use super::filter;
 use crate::context::RequestContext;
@@ -57,7 +58,7 @@ pub(crate) async fn totals(
 }
 
 pub(crate) async fn show(Extension(context): Extension<RequestContext>) -> Result<Response, PageError> {
-    let (query, now) = (&context.query, context.operator.desk().now().await?);
+    let (query, now) = (&context.query, context.operator.client().now().await?);
     let mut read = Query::of(query);
     let wanted = filter::runs(&mut read, now);
     let mut wanted = match read.done(wanted) {
@@ -75,7 +76,7 @@ pub(crate) async fn show(Extension(context): Extension<RequestContext>) -> Resul
     };
     let content = html! {
         p.crumbs { a href={ (context.to("/runs")) (query.link()) } { "Runs" } }
-        div.title { h1 { "Amounts" } p { "What the effects of open and abandoned runs are worth, as of " (crate::words::time(now)) "." } }
+        div.title { h1 { "Amounts" } p { "What the effects of open and abandoned runs are worth, as of " (crate::display::time(now)) "." } }
         (components::folded(query, &filter::form(query)))
         section #amounts {
             @if sums.is_empty() { p.empty { "No saga of this filter has a step that says what its effect is worth." } }

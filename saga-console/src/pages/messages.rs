@@ -1,17 +1,18 @@
-//! Messages of the outbox that could not be delivered: people retry or skip them here. Decides nothing about their order.
+//! Messages of the outbox that could not be delivered: people retry or skip them here. Decides nothing about their
+//! order.
 
 use crate::components::{self, FormError};
 use crate::context::RequestContext;
 use crate::error::PageError;
 use crate::fields::Fields;
 use crate::query::only_part;
-use crate::{layout, words};
+use crate::{display, layout};
 use axum::Extension;
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Redirect, Response};
 use maud::{Markup, html};
 use saga_core::Timestamp;
-use saga_core::operator::{Right, UndeliveredPlace};
+use saga_core::operator::{OperatorAction, UndeliveredPlace};
 use saga_core::store::UndeliveredRow;
 
 pub(crate) async fn list(Extension(context): Extension<RequestContext>) -> Result<Response, PageError> {
@@ -26,7 +27,7 @@ async fn page(context: &RequestContext, form_error: Option<FormError>) -> Result
         let UndeliveredPlace { dead_since, written, message } = UndeliveredPlace::of(message);
         format!("{}/{}/{message}", dead_since.map_or_else(String::new, |at| at.0.to_string()), written.0)
     });
-    let now = context.operator.desk().now().await?;
+    let now = context.operator.client().now().await?;
     let content = html! {
         div.title {
             h1 { "Messages" }
@@ -63,7 +64,7 @@ fn place(text: &str) -> Option<UndeliveredPlace> {
 fn line(context: &RequestContext, message: &UndeliveredRow, now: Timestamp) -> Markup {
     html! {
         tr data-row {
-            td.age data-label="Written" { (words::age(message.written, now)) }
+            td.age data-label="Written" { (display::age(message.written, now)) }
             td.what title=(message.message) { (message.topic) }
             td data-label="Key" { (message.key) }
             td.number data-label="Attempts" { (message.attempts) }
@@ -71,7 +72,7 @@ fn line(context: &RequestContext, message: &UndeliveredRow, now: Timestamp) -> M
             td { @match message.dead_since {
                 None => { "A relay tries again" }
                 Some(at) => {
-                    span.state.review { "dead" } " for " (words::age(at, now))
+                    span.state.review { "dead" } " for " (display::age(at, now))
                     @if message.holds_key { ", and its key waits" }
                 }
             } }
@@ -81,7 +82,7 @@ fn line(context: &RequestContext, message: &UndeliveredRow, now: Timestamp) -> M
 }
 
 fn decision(context: &RequestContext, message: &UndeliveredRow) -> Markup {
-    if let Some(why) = context.operator.may_not(Right::Act) {
+    if let Some(why) = context.forbidden(&OperatorAction::RetryMessage { message: message.message }) {
         return html! { small { (why) } };
     }
     html! {
@@ -107,17 +108,16 @@ pub(crate) async fn settle(Extension(context): Extension<RequestContext>, form: 
             "Nothing was done: the form does not name a message.",
         ));
     };
-    let why = form.written("why");
-    let answer = match form.get("action") {
-        Some("retry") => context.operator.retry_message(message, &why).await?,
-        Some("skip") => context.operator.skip_message(message, &why).await?,
+    let action = match form.get("action") {
+        Some("retry") => OperatorAction::RetryMessage { message },
+        Some("skip") => OperatorAction::SkipMessage { message },
         _ => {
             return page(&context, Some(FormError::unready("Nothing was done: choose to retry or to skip it.", form)))
                 .await;
         }
     };
-    if answer.is_accepted() {
-        return Ok(Redirect::to(&context.to("/messages")).into_response());
+    match components::submit(&context, &action, None, &form).await? {
+        Ok(_) => Ok(Redirect::to(&context.to("/messages")).into_response()),
+        Err(refused) => page(&context, Some(refused)).await,
     }
-    page(&context, Some(FormError::answered(&context.operator, &answer, form))).await
 }

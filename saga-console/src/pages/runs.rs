@@ -4,23 +4,24 @@ use super::amounts;
 use super::filter::{self, EVERY};
 use crate::components;
 use crate::context::RequestContext;
+use crate::display;
 use crate::error::PageError;
 use crate::fields::Fields;
 use crate::layout;
 use crate::query::Query;
-use crate::words;
 use axum::Extension;
 use axum::response::{IntoResponse, Response};
 use maud::{Markup, html};
 use saga_core::decide::State;
-use saga_core::operator::{Amounts, Right};
+use saga_core::operator::{Amounts, BatchAction, OperatorAction};
 use saga_core::store::RunFilter;
 use saga_core::{RunId, Status, Timestamp};
+use saga_operator::text::stall_reason;
 use std::collections::BTreeMap;
 
 pub(crate) async fn list(Extension(context): Extension<RequestContext>) -> Result<Response, PageError> {
     let query = &context.query;
-    let now = context.operator.desk().now().await?;
+    let now = context.operator.client().now().await?;
     let mut read = Query::of(query);
     let (wanted, part) = (filter::runs(&mut read, now), read.part(|run| run.parse().ok()));
     let (wanted, part) = match read.done((wanted, part)) {
@@ -35,7 +36,8 @@ pub(crate) async fn list(Extension(context): Extension<RequestContext>) -> Resul
     let open: u64 = counts.iter().filter(|(state, _)| !state.is_terminal()).map(|(_, count)| count).sum();
     let others: u64 = counts.iter().map(|(_, count)| count).sum();
     let (worth, totals) = (operator.amounts_of(&runs).await?, amounts::totals(&context, &wanted, &counts).await?);
-    let ticks = operator.may_not(Right::Act).is_none() && runs.iter().any(|run| !run.state.is_terminal());
+    let batch = OperatorAction::CreateBatch { action: BatchAction::Cancel, items: Vec::new() };
+    let ticks = context.forbidden(&batch).is_none() && runs.iter().any(|run| !run.state.is_terminal());
     let beside = |page: &str, query: Fields| context.to(format_args!("{page}{}", query.first_page().link()));
     Ok(layout::page(
         &context,
@@ -95,7 +97,7 @@ fn states(context: &RequestContext, counts: &[(State, u64)], wanted: &RunFilter)
             @for state in State::ALL {
                 @let count = of(state);
                 a href=(to(Some(state.name()))) aria-current=[here(wanted.states == [state])] .none[count == 0] {
-                    (words::state(state)) " " b { (count) }
+                    (display::state(state)) " " b { (count) }
                 }
             }
             a href=(to(Some(EVERY))) aria-current=[here(wanted.states.is_empty())] { "all " b { (all) } }
@@ -133,18 +135,18 @@ fn lines(
 }
 
 fn cells(context: &RequestContext, run: &Status, now: Timestamp) -> Markup {
-    let why = words::why(run).or_else(|| run.error.clone());
+    let why = stall_reason(run).or_else(|| run.error.clone());
     html! {
-        td.age data-label="Started" { (words::age(run.created, now)) }
+        td.age data-label="Started" { (display::age(run.created, now)) }
         td.what { a href=(context.to(format_args!("/runs/{}", run.run))) title=(run.key) { (run.key) } }
         td {
             (run.saga) small { " v" (run.version) }
             @if !run.tenant.is_empty() { small { " for " (run.tenant) } }
         }
-        td { (words::state_of(run)) @if run.cancel_requested && !run.state.is_terminal() { small { " cancelling" } } }
+        td { (display::state_of(run)) @if run.cancel_requested && !run.state.is_terminal() { small { " cancelling" } } }
         td data-label="At step" { (run.step.as_deref().unwrap_or_default()) }
         td.long title=[&why] { (why.as_deref().unwrap_or_default()) }
-        td.age data-label="Updated" { (words::age(run.updated, now)) }
+        td.age data-label="Updated" { (display::age(run.updated, now)) }
     }
 }
 

@@ -5,7 +5,7 @@ use crate::context::RequestContext;
 use crate::error::PageError;
 use crate::fields::Fields;
 use crate::query::Query;
-use crate::{layout, words};
+use crate::{display, layout};
 use axum::Extension;
 use maud::{Markup, html};
 
@@ -14,7 +14,7 @@ pub(crate) async fn show(Extension(context): Extension<RequestContext>) -> Resul
     let text = query.text("text");
     let text = query.done(text)?.unwrap_or_default();
     let found = context.operator.search(&text).await?;
-    let now = context.operator.desk().now().await?;
+    let now = context.operator.client().now().await?;
     let all = |filter: &str| {
         let link = Fields::default().with("state", Some("all")).with(filter, Some(&text)).link();
         context.to(format_args!("/runs{link}"))
@@ -31,7 +31,7 @@ pub(crate) async fn show(Extension(context): Extension<RequestContext>) -> Resul
             @if let Some(since) = found.since {
                 p.hint {
                     @if found.many_open { "Runs" } @else { "Ended runs" }
-                    " that started before " (words::time(since)) " were searched by their ID and their keys alone. Search all of them by "
+                    " that started before " (display::time(since)) " were searched by their ID and their keys alone. Search all of them by "
                     a href=(all("text")) { "text" } " or by " a href=(all("reference")) { "reference" } ": this takes longer."
                 }
             }

@@ -9,7 +9,7 @@ use crate::{
     RelatedWrite, ReviewChange, ReviewRow, RunRow, Write, Written, limits,
 };
 use saga_model::decide::RunSummary;
-use saga_model::journal::{Reason, side};
+use saga_model::journal::{Reason, ReviewKind};
 use saga_model::run::{RunId, Timestamp};
 use std::time::Duration;
 
@@ -312,7 +312,7 @@ impl RunTable {
                 record.set_summary(head);
                 self.set_lease(run, None, None);
                 let open: Vec<u32> = self.reviews_of(run).map(|row| row.review).collect();
-                for review in open.into_iter().filter(|review| !side::is_discrepancy(*review)) {
+                for review in open.into_iter().filter(|review| !ReviewKind::of(*review).is_discrepancy()) {
                     self.settle(run, review, action, by, at);
                 }
                 // Abandoning a run starts no child, so nothing here can be refused.
