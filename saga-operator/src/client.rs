@@ -158,6 +158,6 @@ impl Operator {
     }
 
     pub(crate) fn encoding(&self) -> &Encoding {
-        &self.engine().encoding
+        self.engine().encoding()
     }
 }

@@ -11,7 +11,7 @@ use crate::statements::Statements;
 use crate::workers::span;
 use crate::write_back::{column, maybe};
 use saga_engine::ClientError;
-use saga_engine::inside::request::{JoinsTransactions, KnownRun, OpenTransaction, Request, no_transaction};
+use saga_engine::client::inside::request::{JoinsTransactions, KnownRun, OpenTransaction, Request, no_transaction};
 use saga_model::decide::State;
 use saga_model::run::{RunId, Timestamp};
 use saga_store::working::ItemKind;

@@ -10,7 +10,7 @@ use crate::writer::{Guard, alone};
 use crate::{operators, read};
 use rusqlite::{Connection, Transaction};
 use saga_engine::ClientError;
-use saga_engine::inside::request::{JoinsTransactions, KnownRun, OpenTransaction, Request, no_transaction};
+use saga_engine::client::inside::request::{JoinsTransactions, KnownRun, OpenTransaction, Request, no_transaction};
 use saga_model::decide::State;
 use saga_model::run::{RunId, Timestamp};
 use saga_store::backend::run_blocking;

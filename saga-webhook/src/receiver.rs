@@ -156,6 +156,6 @@ impl Receiver {
     }
 
     fn provider(&self) -> &str {
-        &self.operator.who().actor.id
+        &self.operator.principal().actor.id
     }
 }

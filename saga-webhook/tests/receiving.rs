@@ -137,7 +137,7 @@ impl Shop {
     }
 
     async fn reviews(&self) -> Vec<ReviewView> {
-        self.approver("anna").questions(ReviewFilter::default(), Page::first(10)).await.unwrap()
+        self.approver("anna").reviews(ReviewFilter::default(), Page::first(10)).await.unwrap()
     }
 
     /// Resolves the only open review, with the approval of a second person.

@@ -81,7 +81,7 @@ impl Harness {
     /// Returns the open reviews of a run.
     pub(crate) async fn reviews(&self, run: RunId) -> Vec<ReviewView> {
         let filter = ReviewFilter { run: Some(run), ..ReviewFilter::default() };
-        self.anna().questions(filter, Page::first(99)).await.unwrap()
+        self.anna().reviews(filter, Page::first(99)).await.unwrap()
     }
 
     /// Waits until the run has an open review, and returns the first.

@@ -62,7 +62,7 @@ async fn main() -> Result<(), Box<dyn Error>> {
     wait_for_state(&run, State::Waiting).await?;
 
     // ANCHOR: answer
-    let review = anna.questions(ReviewFilter::default(), Page::first(10)).await?.pop().ok_or("no review is open")?;
+    let review = anna.reviews(ReviewFilter::default(), Page::first(10)).await?.pop().ok_or("no review is open")?;
     assert_eq!((review.reason, review.owner.as_str()), (Reason::AnswerWanted, "editors"));
 
     let form = anna.answer_form(review.run, review.review).await?.ok_or("the review has no form")?;
@@ -82,7 +82,7 @@ async fn main() -> Result<(), Box<dyn Error>> {
     assert!(anna.send(id, "Verdict", r#""Approve""#, "agreed by telephone").await?.is_accepted());
     // ANCHOR_END: send
     assert_eq!(engine.run::<article>(id).await?.outcome().await?, RunOutcome::Completed(1));
-    assert!(anna.questions(ReviewFilter::default(), Page::first(10)).await?.is_empty());
+    assert!(anna.reviews(ReviewFilter::default(), Page::first(10)).await?.is_empty());
     Ok(())
 }
 

@@ -68,12 +68,12 @@ async fn main() -> Result<(), Box<dyn Error>> {
     // ANCHOR: rewind
     assert!(anna.pause_run(id, "the price list was wrong").await?.is_accepted());
 
-    let steps = anna.steps_to_go_back_to(id).await?;
+    let steps = anna.rewind_targets(id).await?;
     let (call, _) = steps.into_iter().find(|(_, step)| step == "price").ok_or("the run has not read a price")?;
-    let preview = anna.way_back(id, call).await?;
+    let preview = anna.preview_rewind(id, call).await?;
     assert!(preview.plan.iter().any(|planned| planned.step == "charge" && planned.plan == Plan::Undo));
 
-    assert!(anna.go_back(&preview, "the price list is corrected").await?.is_accepted());
+    assert!(anna.rewind(&preview, "the price list is corrected").await?.is_accepted());
     assert!(anna.resume_run(id, "").await?.is_accepted());
     // ANCHOR_END: rewind
     while gateway.sent().len() < 6 {

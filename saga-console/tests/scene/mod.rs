@@ -75,7 +75,7 @@ impl Play {
     async fn question(&self, run: RunId, reason: Reason) -> ReviewView {
         let filter = ReviewFilter { run: Some(run), reason: Some(reason), ..ReviewFilter::default() };
         let viewer = self.operator("eve", Role::Viewer);
-        wait_for!(viewer.questions(filter.clone(), Page::first(1)).await.unwrap().pop(), seconds = 10)
+        wait_for!(viewer.reviews(filter.clone(), Page::first(1)).await.unwrap().pop(), seconds = 10)
     }
 }
 
@@ -181,7 +181,7 @@ impl Play {
         let going_back = start("Sato", 260_000, Reason::AnswerWanted).await;
         let way = bert.preview_rewind(going_back.run, CallNumber(0)).await.unwrap();
         assert!(
-            bert.go_back(&way, "They want the garden room, and pay with another card.").await.unwrap().is_accepted()
+            bert.rewind(&way, "They want the garden room, and pay with another card.").await.unwrap().is_accepted()
         );
 
         let discount = engine.start(haggle()).key("discount-sato").await.unwrap().run();

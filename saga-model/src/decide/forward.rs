@@ -131,10 +131,10 @@ const SUSPEND: Next = Next::Suspend { until: None };
 /// The combined decisions for all open calls.
 #[derive(Default)]
 struct Branches {
-    /// The first that can go on.
     /// The first decision that makes progress.
-    /// The first that a person must decide about.
+    next: Option<Next>,
     /// The first decision that opens a review.
+    review: Option<Next>,
     suspended: usize,
     soonest: Option<Timestamp>,
     /// The attempts that wait for permits.

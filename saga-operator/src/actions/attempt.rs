@@ -147,7 +147,7 @@ impl Operator {
         mut command: Command,
         note: &str,
     ) -> Result<InboxPost, ClientError> {
-        let body = codec::encode_command(&mut command, self.encode())?;
+        let body = codec::encode_command(&mut command, self.encoding())?;
         // The deduplication ID posts a batch item once, even if the batch runs twice.
         let once = attempt.record.batch.map(|batch| format!("batch {batch}"));
         Ok(InboxPost { run, kind, body, by: self.id(), note: note.to_owned(), once })

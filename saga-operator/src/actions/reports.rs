@@ -183,7 +183,7 @@ impl Operator {
         let attempts = run.step(report.call).map_or(0, |step| step.forward.started);
         let id = format!("report {}", Payload::written(&(run.id, attempts, &report))?.digest());
         let item = self.engine().directive_item(run.id, &Directive::Report(report), &self.id())?;
-        let once = (!self.encode().has_codec()).then_some(id);
+        let once = (!self.encoding().has_codec()).then_some(id);
         Ok(InboxPost { once, note: record.why.clone(), ..item })
     }
 }

@@ -76,7 +76,7 @@ impl Operator {
         rules::propose(run, review, row.proposal.as_ref()).or_else(refuse)?;
         let record = AuditRecord { action: "propose".to_owned(), ..attempt.proceed()? };
         let mut command = Command::Decide { review, decision, by: self.id(), note: record.why.clone() };
-        let body = codec::encode_command(&mut command, self.encode()).map_err(ClientError::from)?;
+        let body = codec::encode_command(&mut command, self.encoding()).map_err(ClientError::from)?;
         // The store sets the time.
         let proposal = Proposal { by: self.id(), at: Timestamp(0), action, note: record.why.clone(), body };
         Ok(ActionOutcome::Proposed { at: self.commit(Change::Propose { run, review, proposal }, record).await? })

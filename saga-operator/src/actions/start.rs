@@ -143,7 +143,7 @@ impl Operator {
             None => Err(Refusal::InvalidState(
                 "a worker with an older version of the library has registered the saga: update that worker".to_owned(),
             )),
-            Some(values) if values.is_coded && !self.encode().has_codec() => Err(Refusal::CodecRequired),
+            Some(values) if values.is_coded && !self.encoding().has_codec() => Err(Refusal::CodecRequired),
             Some(_) => self.client.check_input(&definition, &start.input).await?,
         };
         let names =
@@ -224,7 +224,7 @@ impl Operator {
 
     async fn create_run(&self, spec: RunSpec<'_>, record: AuditRecord) -> Step {
         let run = spec.run;
-        match self.write(Change::Begin(Box::new(spec.into_new_run(self.encode())?)), record).await? {
+        match self.write(Change::Begin(Box::new(spec.into_new_run(self.encoding())?)), record).await? {
             Ok(at) => Ok(ActionOutcome::Started { run, at }),
             Err(Refused::KeyTaken { key, run, .. }) => Err(Stop::Final(self.key_taken(&key, run).await?)),
             Err(refused) => Err(Stop::by_store(refused)),
@@ -257,7 +257,7 @@ impl Operator {
             .journal(run, 0, 1)
             .await?
             .first()
-            .and_then(|first| codec::decode(first, self.encode()).ok()))
+            .and_then(|first| codec::decode(first, self.encoding()).ok()))
     }
 
     /// Returns the restarts from and to a run, each with its actor and time.

@@ -67,7 +67,7 @@ impl Operator {
         for saga in self.sagas_with_amounts().await? {
             if filter.saga.as_ref().is_none_or(|wanted| *wanted == saga) {
                 let filter = RunFilter { saga: Some(saga.clone()), ..filter.clone() };
-                sums.push((saga, amounts::total(&*self.client.store, self.encode(), &filter).await?));
+                sums.push((saga, amounts::total(&*self.client.store, self.encoding(), &filter).await?));
             }
         }
         Ok(sums)
@@ -87,7 +87,7 @@ impl Operator {
         }
         let mut found: BTreeMap<RunId, Amounts> = BTreeMap::new();
         for rows in rows.chunks(codec::LOAD_BATCH) {
-            for run in codec::load_many(store, self.encode(), rows).await?.iter().flatten() {
+            for run in codec::load_many(store, self.encoding(), rows).await?.iter().flatten() {
                 found.entry(run.id).or_default().add(run);
             }
         }

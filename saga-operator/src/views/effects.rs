@@ -132,7 +132,7 @@ impl Effects<'_> {
     /// # Errors
     /// Fails if the store is unavailable.
     pub async fn next_with_details(&mut self) -> Result<Option<Vec<EffectDetails>>, ClientError> {
-        let (store, encoding) = (&*self.operator.client.store, self.operator.encode());
+        let (store, encoding) = (&*self.operator.client.store, self.operator.encoding());
         let Some(walk) = self.walks.last_mut() else { return Ok(None) };
         let (mut rows, mut effects) = (walk.next(store).await?, Vec::new());
         if rows.is_empty() {

@@ -85,7 +85,7 @@ impl<'a> Export<'a> {
             return Some(true);
         }
         let mut found = Some(false);
-        for mut entry in run.journal.iter().filter_map(|stored| codec::decode(stored, self.operator.encode()).ok()) {
+        for mut entry in run.journal.iter().filter_map(|stored| codec::decode(stored, self.operator.encoding()).ok()) {
             match entry.payload_mut().filter(|payload| payload.coded().is_some()).map(|payload| payload.plain()) {
                 Some(Ok(text)) if run.is_blob_in(text) => return Some(true),
                 Some(Err(_)) => found = None,

@@ -3,7 +3,7 @@
 use crate::{Form, Operator};
 use saga_engine::ClientError;
 use saga_model::definition::Values;
-use saga_model::journal::{CallState, ReviewKind, WaitKind};
+use saga_model::journal::{CallState, ReviewKind, WaitKind, WaitName};
 use saga_model::run::RunId;
 use saga_model::shape::JsonShape;
 use serde::Serialize;
@@ -51,15 +51,14 @@ impl Operator {
         let Some(field) = values.signal_notes.get(&signal).and_then(|notes| notes.matching.as_ref()) else {
             return Ok(Some(form));
         };
-        // The name of a wait that matches on a field ends with the expected value of that field.
         let chosen = match self.engine().inspect(run).await?.calls.get(call.0 as usize) {
             Some(CallState::Wait(wait)) if let WaitKind::Signal { name, .. } = &wait.kind => {
-                name.strip_prefix(&signal).and_then(|rest| serde_json::from_str::<[serde_json::Value; 1]>(rest).ok())
+                WaitName(name).matching(&signal).and_then(|value| serde_json::from_str::<serde_json::Value>(value).ok())
             }
             _ => None,
         };
         Ok(Some(match chosen {
-            Some([value]) => form.with_given(field, value),
+            Some(value) => form.with_given(field, value),
             None => form,
         }))
     }

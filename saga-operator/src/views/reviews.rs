@@ -132,7 +132,7 @@ impl Operator {
     /// Fails if the store is unavailable.
     pub async fn carried_out(&self, run: RunId, review: u32, seen: u64) -> Result<CarriedOut, ClientError> {
         for stored in self.client.store.journal(run, seen, limits::LONGEST_BATCH).await? {
-            match codec::decode(&stored, self.encode()) {
+            match codec::decode(&stored, self.encoding()) {
                 Ok(Entry::ReviewSettled { review: settled, decision, .. }) if settled == review => {
                     return Ok(CarriedOut::Yes { action: decision.action() });
                 }
@@ -219,7 +219,7 @@ impl Operator {
             .zip(definition)
             .is_some_and(|(step, known)| known.step(step).is_none_or(|promise| promise.shows("output")));
         let filter = PayloadFilter { definition, payloads: self.principal.payloads, max_bytes: PREVIEW_BYTES };
-        let is_decoded = self.encode().open(&mut output).is_ok();
+        let is_decoded = self.encoding().decode(&mut output).is_ok();
         Some(filter.text(if is_visible && is_decoded { readable(&output) } else { MASK.to_owned() }))
     }
 

@@ -124,7 +124,7 @@ impl Operator {
         let (owner, fingerprint) = (row.owner.clone(), row.definition.fingerprint);
         let status = Status::of(store, row).await?;
         let entries = journal(store, run).await?;
-        let encoding = self.encode();
+        let encoding = self.encoding();
         let max_bytes = if whole { usize::MAX } else { PREVIEW_BYTES };
         let filter = PayloadFilter { definition: definition.as_deref(), payloads: self.principal.payloads, max_bytes };
         let (folded, broken) = match codec::fold(None, run, &entries, encoding) {
@@ -181,7 +181,7 @@ impl Operator {
             if entry.kind == "decision_refused"
                 && let Some(stored) =
                     self.client.store.journal(page.status.run, entry.sequence.saturating_sub(1), 1).await?.first()
-                && let Ok(Entry::DecisionRefused { review: refused, .. }) = codec::decode(stored, self.encode())
+                && let Ok(Entry::DecisionRefused { review: refused, .. }) = codec::decode(stored, self.encoding())
                 && refused == review
             {
                 return Ok(Some(entry));

@@ -16,12 +16,12 @@ pub(super) fn options(position: usize, run: &RunSnapshot) -> impl Iterator<Item 
 
 pub(super) async fn perform(stage: &Stage, runs: &Runs, run: &RunSnapshot, to: CallNumber) -> Result<(), ClientError> {
     let person = stage.person();
-    let preview = person.way_back(run.id, to).await?;
+    let preview = person.preview_rewind(run.id, to).await?;
     if preview.refused.is_some() {
         return Ok(());
     }
-    let answer = match person.go_back(&preview, "simulated").await? {
-        Answer::Proposed { .. } => stage.second_person().go_back(&preview, "simulated").await?,
+    let answer = match person.rewind(&preview, "simulated").await? {
+        Answer::Proposed { .. } => stage.second_person().rewind(&preview, "simulated").await?,
         answer => {
             if answer.is_accepted() {
                 approvals::check_single_actor(stage, runs, run, &|call| call >= to, "rewound");

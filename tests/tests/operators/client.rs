@@ -61,7 +61,7 @@ impl TestShop {
     async fn wait_for_review(&self, run: RunId) -> ReviewView {
         let filter = ReviewFilter { run: Some(run), ..ReviewFilter::default() };
         let anna = self.as_role("anna", Role::Operator);
-        let open = async || anna.questions(filter.clone(), Page::first(9)).await.unwrap();
+        let open = async || anna.reviews(filter.clone(), Page::first(9)).await.unwrap();
         wait_for!(open().await.into_iter().find(|review| review.decided.is_none()), seconds = 5)
     }
 
@@ -103,7 +103,7 @@ async fn a_viewer_can_only_read_and_refused_actions_are_audited() {
     assert!(refused(eve.resume("order", 1, "x").await.unwrap()));
     assert!(refused(eve.purge(Duration::ZERO, "x").await.unwrap().unwrap_err()));
     assert!(refused(eve.start_again(run, "{}", None, "x").await.unwrap().unwrap_err()));
-    assert!(refused(eve.freeze(vec![(run, None)], &BatchAction::Cancel, "x").await.unwrap().unwrap_err()));
+    assert!(refused(eve.create_batch(vec![(run, None)], &BatchAction::Cancel, "x").await.unwrap().unwrap_err()));
     assert!(refused(eve.audit(AuditFilter::default(), 0, 9).await.unwrap().unwrap_err()));
     let record = shop.audit_log().await;
     assert_eq!(record.len(), 12);
@@ -114,7 +114,7 @@ async fn a_viewer_can_only_read_and_refused_actions_are_audited() {
     assert!(page.steps.iter().flat_map(|step| &step.view.inputs).all(|(_, text)| text.starts_with('[')));
     assert_eq!(page.deeds.len(), 7, "one record for each refused action on this run");
     assert!(review.offers.iter().any(|offer| offer.action == Action::Retry && offer.refused.is_none()));
-    let seen = eve.questions(ReviewFilter::default(), Page::first(9)).await.unwrap().remove(0);
+    let seen = eve.reviews(ReviewFilter::default(), Page::first(9)).await.unwrap().remove(0);
     assert!(seen.offers.iter().all(|offer| offer.refused.is_some()));
 }
 
@@ -302,25 +302,25 @@ async fn a_batch_processes_its_snapshot_exactly_once_across_interruptions() {
     let all = RunFilter { states: open_states(), saga: Some("sleeper".to_owned()), ..RunFilter::default() };
     let items = anna.matching(all.clone(), &BatchAction::Cancel).await.unwrap();
     assert_eq!(items.len(), 10);
-    let batch = anna.freeze(items, &BatchAction::Cancel, "a mistake").await.unwrap().unwrap();
+    let batch = anna.create_batch(items, &BatchAction::Cancel, "a mistake").await.unwrap().unwrap();
     for number in 0..5 {
         shop.engine.start(sleeper(number)).key(format!("new-{number}")).await.unwrap();
     }
     // Interrupt the batch after about four runs.
     let interrupted = tokio::time::timeout(Duration::from_millis(350), async {
-        anna.work_off(batch, Duration::from_millis(100), |_| {}).await
+        anna.run_batch(batch, Duration::from_millis(100), |_| {}).await
     });
     assert!(interrupted.await.is_err());
     let half = anna.batch(batch).await.unwrap().unwrap();
     assert!((1..10).contains(&half.done), "{half:?}");
     let eve =
-        shop.as_role("eve", Role::Viewer).work_off(batch, Duration::ZERO, |_| panic!("a viewer made progress")).await;
+        shop.as_role("eve", Role::Viewer).run_batch(batch, Duration::ZERO, |_| panic!("a viewer made progress")).await;
     assert!(eve.unwrap_err().to_string().contains("as viewer you may not"));
     assert_eq!(anna.batch(batch).await.unwrap().unwrap(), half, "the viewer's attempt marked no item as refused");
     let mut last = 0;
-    let done = anna.work_off(batch, Duration::ZERO, |progress| last = progress.done).await.unwrap();
+    let done = anna.run_batch(batch, Duration::ZERO, |progress| last = progress.done).await.unwrap();
     assert_eq!((done.done, done.refused, done.left(), last), (10, 0, 0, 10));
-    anna.work_off(batch, Duration::ZERO, |_| panic!("the batch is already complete")).await.unwrap();
+    anna.run_batch(batch, Duration::ZERO, |_| panic!("the batch is already complete")).await.unwrap();
     let record = shop.audit_log().await;
     assert_eq!(record.len(), 12, "one record for the batch, one for each run, and one for the viewer");
     for row in anna.runs(all, Page::first(100)).await.unwrap() {
@@ -345,8 +345,8 @@ async fn a_retry_batch_matches_only_runs_with_an_open_review() {
     assert!(anna.matching(narrow("sleeper", "a"), &BatchAction::Retry).await.unwrap().is_empty());
     let ended = RunFilter { states: vec![State::Completed], ..RunFilter::default() };
     assert!(anna.matching(ended, &BatchAction::Retry).await.unwrap().is_empty());
-    let batch = anna.freeze(retryable().await, &BatchAction::Retry, "the bank is back").await.unwrap().unwrap();
-    assert_eq!(anna.work_off(batch, Duration::ZERO, |_| {}).await.unwrap().done, 2);
+    let batch = anna.create_batch(retryable().await, &BatchAction::Retry, "the bank is back").await.unwrap().unwrap();
+    assert_eq!(anna.run_batch(batch, Duration::ZERO, |_| {}).await.unwrap().done, 2);
     assert!(retryable().await.is_empty(), "decided reviews no longer match");
     for review in [first, second] {
         assert_eq!(shop.outcome(review.run).await, RunOutcome::Completed(7));
@@ -415,12 +415,12 @@ async fn a_retry_batch_requires_review_numbers_and_decides_once() {
     let shop = shop(&[Act::LoseReply]).await;
     let review = shop.start_in_review("a").await;
     let anna = shop.as_role("anna", Role::Operator);
-    let refused = anna.freeze(vec![(review.run, None)], &BatchAction::Retry, "x").await.unwrap().unwrap_err();
+    let refused = anna.create_batch(vec![(review.run, None)], &BatchAction::Retry, "x").await.unwrap().unwrap_err();
     assert!(refused.to_string().contains("the number of the question"), "{refused}");
     let (run, number) = (review.run, Some(review.review));
-    let batch = anna.freeze(vec![(run, number)], &BatchAction::Retry, "x").await.unwrap().unwrap();
+    let batch = anna.create_batch(vec![(run, number)], &BatchAction::Retry, "x").await.unwrap().unwrap();
     let (first, second) =
-        tokio::join!(anna.work_off(batch, Duration::ZERO, |_| {}), anna.work_off(batch, Duration::ZERO, |_| {}));
+        tokio::join!(anna.run_batch(batch, Duration::ZERO, |_| {}), anna.run_batch(batch, Duration::ZERO, |_| {}));
     assert_eq!((first.unwrap().done, second.unwrap().done), (1, 1));
     assert_eq!(shop.outcome(run).await, RunOutcome::Completed(7));
     assert_eq!(shop.audit_log().await.iter().filter(|line| *line == "anna retry").count(), 1);

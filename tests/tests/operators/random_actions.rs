@@ -110,7 +110,7 @@ impl Scenario {
     /// Answers each open review, and retries crash loops. Any other kind of review fails the test.
     async fn answer(&self) {
         let anna = self.operator(ActorKind::Person);
-        for review in anna.questions(ReviewFilter::default(), Page::first(99)).await.unwrap() {
+        for review in anna.reviews(ReviewFilter::default(), Page::first(99)).await.unwrap() {
             let answer = match review.reason {
                 Reason::AnswerWanted => anna.answer(review.run, review.review, "true", "x").await,
                 Reason::CrashLoop => anna.decide(review.run, review.review, Decision::Retry, "x", None).await,
@@ -124,9 +124,9 @@ impl Scenario {
         let anna = self.operator(ActorKind::Person);
         let (action, answer) = match self.random_below(40) {
             0..10 => {
-                let steps = anna.steps_to_go_back_to(run).await.unwrap();
+                let steps = anna.rewind_targets(run).await.unwrap();
                 let Some((to, _)) = steps.get(self.random_below(steps.len().max(1))) else { return };
-                ("back", anna.go_back(&anna.way_back(run, *to).await.unwrap(), "x").await)
+                ("back", anna.rewind(&anna.preview_rewind(run, *to).await.unwrap(), "x").await)
             }
             10..14 => ("pause", anna.pause_run(run, "x").await),
             14..24 => ("resume", anna.resume_run(run, "x").await),
@@ -187,7 +187,7 @@ async fn a_run_ends_with_all_of_its_effects_or_with_none() {
         let remote = &scenario.harness.remote;
         assert_eq!((remote.standing("hold"), remote.standing("ship")), if is_completed { (7, 1) } else { (0, 0) });
         let anna = scenario.operator(ActorKind::Person);
-        assert_eq!(anna.questions(ReviewFilter::default(), Page::first(9)).await.unwrap(), []);
+        assert_eq!(anna.reviews(ReviewFilter::default(), Page::first(9)).await.unwrap(), []);
         (accepted, completed) = (scenario.accepted, completed + u64::from(is_completed));
     }
     assert!(completed > 0 && accepted.len() == 5 && accepted.values().all(|times| *times > 0), "{accepted:?}");

@@ -162,9 +162,9 @@ async fn engine(harness: &Harness) -> Engine<FakeRemote> {
 
 async fn preview(harness: &Harness, run: RunId, step: &str) -> RewindPreview {
     let_workers_run().await;
-    let steps = harness.anna().steps_to_go_back_to(run).await.unwrap();
+    let steps = harness.anna().rewind_targets(run).await.unwrap();
     let (call, _): (CallNumber, _) = steps.into_iter().find(|(_, name)| name == step).unwrap();
-    harness.anna().way_back(run, call).await.unwrap()
+    harness.anna().preview_rewind(run, call).await.unwrap()
 }
 
 #[tokio::test(start_paused = true)]
@@ -180,7 +180,7 @@ async fn a_rewind_that_would_miss_or_double_an_effect_is_refused() {
         let engine = engine(&harness).await;
         let run = engine.start(parcel(fate)).await.unwrap();
         let rewind = preview(&harness, run.run(), step).await;
-        assert_refused(harness.anna().go_back(&rewind, "wrong data").await.unwrap(), reason);
+        assert_refused(harness.anna().rewind(&rewind, "wrong data").await.unwrap(), reason);
     }
 }
 
@@ -192,7 +192,7 @@ async fn a_step_in_flight_counts_as_applied() {
     let run = engine.start(parcel(Parcel::HandedOut)).await.unwrap();
     let rewind = preview(&harness, run.run(), "hand_out").await;
     assert_refused(
-        harness.anna().go_back(&rewind, "wrong data").await.unwrap(),
+        harness.anna().rewind(&rewind, "wrong data").await.unwrap(),
         "consumed an earlier effect, that of `wrap`",
     );
 }
@@ -204,7 +204,7 @@ async fn the_shown_state_follows_a_rewind() {
     let run = engine.start(parcel(Parcel::Unwrapped)).await.unwrap();
     let rewind = preview(&harness, run.run(), "reserve").await;
     assert_done(harness.anna().pause_run(run.run(), "x").await.unwrap());
-    assert_done(harness.anna().go_back(&rewind, "wrong data").await.unwrap());
+    assert_done(harness.anna().rewind(&rewind, "wrong data").await.unwrap());
     let_workers_run().await;
     assert_eq!(engine.inspect(run.run()).await.unwrap().shown.unwrap().text(), "1");
 }
@@ -215,7 +215,7 @@ async fn a_rewind_does_not_repeat_the_detached_run_of_a_grandchild() {
     let engine = engine(&harness).await;
     let run = engine.start(tour(vec![], true)).await.unwrap();
     let rewind = preview(&harness, run.run(), "reserve").await;
-    assert_refused(harness.anna().go_back(&rewind, "wrong data").await.unwrap(), "its child `agency` starts `deposit`");
+    assert_refused(harness.anna().rewind(&rewind, "wrong data").await.unwrap(), "its child `agency` starts `deposit`");
 }
 
 #[tokio::test(start_paused = true)]
@@ -230,7 +230,7 @@ async fn the_preview_and_approval_threshold_include_all_children() {
         assert_eq!(stays.map(|kept| (kept.call.0, &*kept.step)).collect::<Vec<_>>(), [(2, "remind"), (1, "remind")]);
         let amounts = serde_json::to_value(&rewind).unwrap()["amounts"].clone();
         assert_eq!(amounts, serde_json::json!([{ "units": 10_000 + u64::from(needs_two), "currency": "EUR" }]));
-        let answer = harness.anna().go_back(&rewind, "wrong data").await.unwrap();
+        let answer = harness.anna().rewind(&rewind, "wrong data").await.unwrap();
         assert_eq!(matches!(answer, Answer::Proposed { .. }), needs_two, "{answer}");
     }
 }
@@ -262,8 +262,8 @@ async fn a_childs_large_payment_still_needs_two_people_after_a_failed_undo() {
     let run = engine.start(tour(vec![50_000], false)).await.unwrap().run();
     let rewind = preview(&harness, run, "deposit").await;
     let child = engine.inspect(run).await.unwrap().steps().find_map(|(_, step)| step.child).unwrap().run;
-    assert!(matches!(ada.go_back(&rewind, "wrong data").await.unwrap(), Answer::Proposed { .. }));
-    assert_done(bob.go_back(&rewind, "wrong data").await.unwrap());
+    assert!(matches!(ada.rewind(&rewind, "wrong data").await.unwrap(), Answer::Proposed { .. }));
+    assert_done(bob.rewind(&rewind, "wrong data").await.unwrap());
 
     let review = harness.review(child).await.review;
     let proposed = ada.decide(child, review, Decision::Abandon, "the bank refuses", None).await.unwrap();
@@ -283,7 +283,7 @@ async fn a_child_with_after_undo_can_race_and_be_rewound() {
     let engine = harness.worker().saga::<seat_in_time>().saga::<seat>().saga::<apology>().start().await.unwrap();
     let run = engine.start(seat_in_time()).await.unwrap();
     let rewind = preview(&harness, run.run(), "seat").await;
-    assert_done(harness.anna().go_back(&rewind, "the wrong seat").await.unwrap());
+    assert_done(harness.anna().rewind(&rewind, "the wrong seat").await.unwrap());
     let_workers_run().await;
     assert_eq!((harness.remote.made("reserve"), harness.remote.count("remind")), (2, 1));
 }

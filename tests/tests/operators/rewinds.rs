@@ -27,7 +27,7 @@ async fn start_waiting_trip(harness: &Harness, cents: u64) -> (Engine<FakeRemote
 }
 
 async fn preview_rewind(harness: &Harness, run: &Handle<trip>, to: u32) -> RewindPreview {
-    harness.anna().way_back(run.run(), CallNumber(to)).await.unwrap()
+    harness.anna().preview_rewind(run.run(), CallNumber(to)).await.unwrap()
 }
 
 async fn assert_completes(run: &Handle<trip>) {
@@ -43,15 +43,15 @@ async fn a_rewind_undoes_in_reverse_and_repeats_with_new_keys() {
     let preview = preview_rewind(&harness, &run, 1).await;
     assert_eq!(preview.plan.iter().map(|planned| planned.step.as_str()).collect::<Vec<_>>(), ["reserve", "charge"]);
     assert_eq!(harness.remote.sent().len(), 3, "a preview changes nothing");
-    assert_done(harness.anna().go_back(&preview, "the wrong card").await.unwrap());
+    assert_done(harness.anna().rewind(&preview, "the wrong card").await.unwrap());
     let_workers_run().await;
     assert_eq!(harness.remote.sent()[3..], ["unreserve", "refund", "charge", "reserve"]);
     let keys = harness.remote.keys("charge");
     assert_ne!(keys[0], keys[1]);
-    assert_refused(harness.anna().go_back(&preview, "twice").await.unwrap(), "cannot go back");
+    assert_refused(harness.anna().rewind(&preview, "twice").await.unwrap(), "cannot go back");
 
     // A second rewind may go further back than the first.
-    assert_done(harness.anna().go_back(&preview_rewind(&harness, &run, 0).await, "all of it").await.unwrap());
+    assert_done(harness.anna().rewind(&preview_rewind(&harness, &run, 0).await, "all of it").await.unwrap());
     let_workers_run().await;
     assert_eq!(harness.remote.sent()[7..], ["unreserve", "refund", "unreserve", "reserve", "charge", "reserve"]);
     assert_completes(&run).await;
@@ -64,7 +64,7 @@ async fn a_rewind_survives_a_worker_crash_at_each_request() {
         let harness = Harness::new();
         let (engine, run) = start_waiting_trip(&harness, 5).await;
         harness.remote.script(lost_at, &[Act::Hang]);
-        assert_done(harness.anna().go_back(&preview_rewind(&harness, &run, 1).await, "x").await.unwrap());
+        assert_done(harness.anna().rewind(&preview_rewind(&harness, &run, 1).await, "x").await.unwrap());
         wait_until!(harness.remote.count(lost_at) == count);
         drop(engine);
         let engine = harness.worker().saga::<trip>().start().await.unwrap();
@@ -87,7 +87,7 @@ async fn a_rewind_survives_a_worker_crash_at_each_request() {
 async fn a_cancel_after_a_rewind_undoes_each_effect_once() {
     let harness = Harness::new();
     let (_engine, run) = start_waiting_trip(&harness, 5).await;
-    assert_done(harness.anna().go_back(&preview_rewind(&harness, &run, 1).await, "x").await.unwrap());
+    assert_done(harness.anna().rewind(&preview_rewind(&harness, &run, 1).await, "x").await.unwrap());
     let_workers_run().await;
     assert_done(harness.anna().cancel(run.run(), "x").await.unwrap());
     drop(outcome!(run));
@@ -100,7 +100,7 @@ async fn a_failed_undo_in_a_rewind_opens_a_review_before_any_repeat() {
     let harness = Harness::new();
     let (_engine, run) = start_waiting_trip(&harness, 5).await;
     harness.remote.script("refund", &[Act::Refuse]);
-    assert_done(harness.anna().go_back(&preview_rewind(&harness, &run, 1).await, "x").await.unwrap());
+    assert_done(harness.anna().rewind(&preview_rewind(&harness, &run, 1).await, "x").await.unwrap());
     let review = harness.review(run.run()).await;
     let_workers_run().await;
     assert_eq!((review.reason, harness.remote.count("charge")), (Reason::UndoRefused, 1));
@@ -117,9 +117,9 @@ async fn a_rewind_never_crosses_the_pivot_even_with_a_stale_preview() {
     harness.remote.always("ship", Act::Hold);
     run.send(Go).await.unwrap();
     let_workers_run().await;
-    assert!(!harness.anna().go_back(&early, "x").await.unwrap().is_accepted());
+    assert!(!harness.anna().rewind(&early, "x").await.unwrap().is_accepted());
     // While the pivot is in flight, it is unknown whether the run will pass it.
-    drop(harness.anna().go_back(&preview_rewind(&harness, &run, 1).await, "x").await.unwrap());
+    drop(harness.anna().rewind(&preview_rewind(&harness, &run, 1).await, "x").await.unwrap());
     harness.remote.release("ship");
     let_workers_run().await;
     assert!(preview_rewind(&harness, &run, 1).await.refused.unwrap().contains("past its pivot"));
@@ -133,16 +133,21 @@ async fn a_rewind_over_a_large_amount_needs_two_people() {
     let (_engine, run) = start_waiting_trip(&harness, 10_001).await;
     assert!(!preview_rewind(&harness, &run, 2).await.two_people);
     let (preview, anna) = (preview_rewind(&harness, &run, 1).await, harness.person("anna", Role::Approver));
-    assert!(matches!(anna.go_back(&preview, "x").await.unwrap(), Answer::Proposed { .. }));
-    assert_refused(anna.go_back(&preview, "x").await.unwrap(), "second person");
-    assert_refused(harness.person("bert", Role::Operator).go_back(&preview, "x").await.unwrap(), "approver");
+    assert!(matches!(anna.rewind(&preview, "x").await.unwrap(), Answer::Proposed { .. }));
+    assert_refused(anna.rewind(&preview, "x").await.unwrap(), "second person");
+    assert_refused(harness.person("bert", Role::Operator).rewind(&preview, "x").await.unwrap(), "approver");
     let_workers_run().await;
     assert_eq!(harness.remote.count("refund"), 0);
     let carl = harness.person("carl", Role::Approver);
-    let [pending] = &carl.ways_back_awaiting_agreement().await.unwrap()[..] else { panic!("expected one proposal") };
-    assert_done(carl.go_back(pending, "agreed").await.unwrap());
+    let [(_, pending)] = &carl.rewinds_awaiting_approval(&Default::default()).await.unwrap()[..] else {
+        panic!("expected one proposal")
+    };
+    assert_done(carl.rewind(pending, "agreed").await.unwrap());
     let_workers_run().await;
-    assert_eq!((harness.remote.count("refund"), carl.ways_back_awaiting_agreement().await.unwrap().len()), (1, 0));
+    assert_eq!(
+        (harness.remote.count("refund"), carl.rewinds_awaiting_approval(&Default::default()).await.unwrap().len()),
+        (1, 0)
+    );
 }
 
 #[tokio::test(start_paused = true)]
@@ -184,7 +189,7 @@ async fn a_viewer_cannot_pause_resume_or_rewind() {
     let ((_engine, run), eve) = (start_waiting_trip(&harness, 5).await, harness.person("eve", Role::Viewer));
     assert_refused(eve.pause_run(run.run(), "x").await.unwrap(), "viewer");
     assert_refused(eve.resume_run(run.run(), "x").await.unwrap(), "viewer");
-    assert_refused(eve.go_back(&preview_rewind(&harness, &run, 1).await, "x").await.unwrap(), "viewer");
+    assert_refused(eve.rewind(&preview_rewind(&harness, &run, 1).await, "x").await.unwrap(), "viewer");
     assert_eq!(
         harness.audit_log().await,
         ["pause_run", "resume_run", "go_back"].map(|action| format!("eve {action} refused"))

@@ -145,7 +145,7 @@ async fn one_person_cannot_send_a_signal_that_needs_two() {
     assert_refused(anna.approve(review.run, review.review, at, "", None).await.unwrap(), "second person");
     let carl = harness.person("carl", Role::Approver);
     for (approver, waiting) in [(&anna, 0), (&carl, 1)] {
-        assert_eq!(approver.awaiting_agreement(Default::default(), 9).await.unwrap().len(), waiting);
+        assert_eq!(approver.reviews_awaiting_approval(Default::default(), 9).await.unwrap().len(), waiting);
     }
     assert_done(carl.approve(review.run, review.review, at, "", None).await.unwrap());
     assert_eq!(outcome!(run), RunOutcome::Completed(true));

@@ -63,10 +63,10 @@ fn admin(store: &Arc<MemoryStore>) -> Operator {
 /// Rewinds to a call of `price`. `index` counts only the calls that are valid rewind targets.
 async fn rewind(store: &Arc<MemoryStore>, run: RunId, index: usize) {
     sleep(seconds(60)).await;
-    let mut steps = admin(store).steps_to_go_back_to(run).await.unwrap();
+    let mut steps = admin(store).rewind_targets(run).await.unwrap();
     steps.sort();
-    let plan = admin(store).way_back(run, steps[index].0).await.unwrap();
-    assert!(admin(store).go_back(&plan, "wrong data").await.unwrap().is_accepted());
+    let plan = admin(store).preview_rewind(run, steps[index].0).await.unwrap();
+    assert!(admin(store).rewind(&plan, "wrong data").await.unwrap().is_accepted());
     sleep(seconds(60)).await;
 }
 
