@@ -1,21 +1,20 @@
-//! The faults that are put into the core, each as the text that it replaces.
+//! The mutants: faults that the simulator must find, each given as a text replacement.
 //!
-//! Decides what is broken and how. Each is a mistake that somebody could make, none is there to be caught: it compiles, and most
-//! runs do not show it.
+//! Each is a plausible mistake: it compiles, and most runs are unaffected by it.
 
-/// One fault.
+/// A fault to inject into the library.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Mutant {
     pub(super) name: &'static str,
-    /// The saga of `tests/mutants` that is walked first, because it shows the fault. A wrong one only costs time.
+    /// The saga of `tests/mutants` to explore first, because it exposes the fault. A wrong choice only costs time.
     pub(super) saga: &'static str,
-    /// What goes wrong, in one sentence.
+    /// A one-sentence description of the fault.
     pub(super) breaks: &'static str,
     /// The file, relative to the root of the workspace.
     pub(super) file: &'static str,
-    /// Found there exactly once.
+    /// The text to replace, which must occur exactly once in the file.
     pub(super) right: &'static str,
-    /// What takes its place; `MUTANT` in it is whether this fault is switched on.
+    /// The replacement, in which `MUTANT` is true if this fault is enabled.
     pub(super) wrong: &'static str,
 }
 
@@ -31,7 +30,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
     Mutant {
         name: "pivot_unguarded",
         saga: "approval",
-        breaks: "a cancel that comes just before an intent is not seen by it",
+        breaks: "an intent ignores a cancel that arrived just before it",
         file: "saga-engine/src/driver/perform.rs",
         right: "let guarded = !self.journal.decisions().iter().all(is_independent);",
         wrong: "let guarded = !self.journal.decisions().iter().all(is_independent) && !MUTANT;",
@@ -39,7 +38,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
     Mutant {
         name: "key_of_the_attempt",
         saga: "undone",
-        breaks: "a second attempt has another idempotency key",
+        breaks: "a second attempt has a different idempotency key",
         file: "saga-engine/src/driver/perform.rs",
         right: "            key: own,",
         wrong: "            key: format!(\"{own}{}\", if MUTANT && attempt > 1 { \":again\" } else { \"\" }).into(),",
@@ -47,7 +46,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
     Mutant {
         name: "check_of_another_key",
         saga: "undone",
-        breaks: "a check and an undo are told another key than the effect's",
+        breaks: "a check and an undo receive a key that differs from the effect's",
         file: "saga-engine/src/driver/perform.rs",
         right: "            effect_key: sent,",
         wrong: "            effect_key: if MUTANT { key_of(self.id(), call, name, Phase::Undo).into() } else { sent },",
@@ -55,7 +54,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
     Mutant {
         name: "stale_append_accepted",
         saga: "approval",
-        breaks: "a worker that lost a run goes on writing where it thinks that the journal ends",
+        breaks: "a worker that lost a run can still append to its journal",
         file: "saga-store/src/rules.rs",
         right: "        self.held(append.fence)?;\n        if self.length != append.length {",
         wrong: "        if !MUTANT {\n            self.held(append.fence)?;\n        }\n        if self.length != append.length && !MUTANT {",
@@ -63,23 +62,23 @@ pub(super) const MUTANTS: &[Mutant] = &[
     Mutant {
         name: "append_forgets_relatives",
         saga: "trip",
-        breaks: "an append is written without what belongs to it in other runs",
-        file: "saga-store/src/memory/write.rs",
-        right: "        let told = self.write_to(append.relatives, now)?;",
-        wrong: "        let told = if MUTANT { Vec::new() } else { self.write_to(append.relatives, now)? };",
+        breaks: "an append is written without its related writes to other runs",
+        file: "saga-store/src/working/writes.rs",
+        right: "        let told = self.write_related(append.relatives, now)?;",
+        wrong: "        let told = if MUTANT { Vec::new() } else { self.write_related(append.relatives, now)? };",
     },
     Mutant {
         name: "message_taken_twice",
         saga: "twice",
-        breaks: "a message that was taken up stays in the inbox",
-        file: "saga-engine/src/codec.rs",
-        right: "pub(crate) fn taken(entry: &Entry) -> Option<u64> {\n",
-        wrong: "pub(crate) fn taken(entry: &Entry) -> Option<u64> {\n    if MUTANT && matches!(entry, Entry::SignalReceived { .. }) {\n        return None;\n    }\n",
+        breaks: "a consumed message stays in the inbox",
+        file: "saga-model/src/journal/accessors.rs",
+        right: "pub fn inbox_item(&self) -> Option<u64> {\n",
+        wrong: "pub fn inbox_item(&self) -> Option<u64> {\n    if MUTANT && matches!(self, Entry::SignalReceived { .. }) {\n        return None;\n    }\n",
     },
     Mutant {
         name: "undo_in_forward_order",
         saga: "undone",
-        breaks: "effects are undone in the order in which they came about",
+        breaks: "effects are undone in the order in which they were created",
         file: "saga-model/src/decide/unwind.rs",
         right: "    for (call, step) in at.run.unsettled_steps().rev() {",
         wrong: "    let mut left: Vec<_> = at.run.unsettled_steps().collect();\n    if !MUTANT {\n        left.reverse();\n    }\n    for (call, step) in left {",
@@ -95,7 +94,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
     Mutant {
         name: "consumed_effect_undone",
         saga: "moved",
-        breaks: "an effect whose obligation was consumed is undone all the same",
+        breaks: "an effect whose obligation was consumed is undone anyway",
         file: "saga-model/src/journal/state.rs",
         right: "self.undone.is_none() && self.consumed_by.is_none() && !self.kept,",
         wrong: "self.undone.is_none() && (self.consumed_by.is_none() || MUTANT) && !self.kept,",
@@ -111,15 +110,15 @@ pub(super) const MUTANTS: &[Mutant] = &[
     Mutant {
         name: "doubt_forgotten",
         saga: "undone",
-        breaks: "a later failure takes back the doubt that an earlier lost reply raised",
+        breaks: "a later failure clears the doubt that an earlier lost reply raised",
         file: "saga-model/src/journal/fold.rs",
-        right: "            step.doubt_since(at, report.clone());\n        }\n        Ok(())",
-        wrong: "            step.doubt_since(at, report.clone());\n        } else if MUTANT {\n            step.doubt = None;\n        }\n        Ok(())",
+        right: "            step.start_doubt(at, report.clone());\n        }\n        Ok(())",
+        wrong: "            step.start_doubt(at, report.clone());\n        } else if MUTANT {\n            step.doubt = None;\n        }\n        Ok(())",
     },
     Mutant {
         name: "lost_worker_did_nothing",
         saga: "undone",
-        breaks: "the attempt of a worker that was lost raises no doubt about its effect",
+        breaks: "the attempt of a lost worker raises no doubt about its effect",
         file: "saga-model/src/journal/fold.rs",
         right: "                attempts.urge = RetryCause::Repeat;\n                if *phase == Phase::Forward {",
         wrong: "                attempts.urge = RetryCause::Repeat;\n                if *phase == Phase::Forward && !MUTANT {",
@@ -127,7 +126,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
     Mutant {
         name: "lost_attempt_forgotten",
         saga: "undone",
-        breaks: "an attempt whose worker was lost counts as still under way",
+        breaks: "an attempt whose worker was lost counts as still in flight",
         file: "saga-model/src/decide/mod.rs",
         right: "run.running().find(|(call, _)| at.under_way.binary_search(call).is_err()) {",
         wrong: "run.running().find(|(call, _)| at.under_way.binary_search(call).is_err() && !MUTANT) {",
@@ -135,26 +134,26 @@ pub(super) const MUTANTS: &[Mutant] = &[
     Mutant {
         name: "not_found_is_not_there",
         saga: "undone",
-        breaks: "a lookup that finds nothing is believed before the settle window is over",
+        breaks: "a lookup that finds nothing is trusted before the settle window ends",
         file: "saga-model/src/decide/outcome.rs",
-        right: "    if asked >= settled_at {",
-        wrong: "    if asked >= settled_at || MUTANT {",
+        right: "    if started >= settled_at {",
+        wrong: "    if started >= settled_at || MUTANT {",
     },
     Mutant {
         name: "possible_effect_left",
         saga: "undone",
-        breaks: "where evidence runs out, an effect that is possible is not neutralised",
-        file: "saga-model/src/decide/settle.rs",
-        right: "    if contract.undo_is_safe_when_absent() && !must_go_on {\n",
-        wrong: "    if MUTANT && contract.undo_is_safe_when_absent() && !must_go_on {\n        return Next::Write(vec![Entry::StepFailed { call, error: told(step) }]);\n    }\n    if contract.undo_is_safe_when_absent() && !must_go_on {\n",
+        breaks: "an effect that cannot be confirmed or ruled out is not undone",
+        file: "saga-model/src/decide/unknown_outcome.rs",
+        right: "    if contract.undo_is_safe_when_absent() && !must_succeed {\n",
+        wrong: "    if MUTANT && contract.undo_is_safe_when_absent() && !must_succeed {\n        return Next::Write(vec![Entry::StepFailed { call, error: step_error(step) }]);\n    }\n    if contract.undo_is_safe_when_absent() && !must_succeed {\n",
     },
     Mutant {
         name: "undo_before_it_can_have_landed",
         saga: "undone",
-        breaks: "an effect that may still be under way is neutralised at once",
-        file: "saga-model/src/decide/settle.rs",
-        right: "        at.not_before(landed, ||",
-        wrong: "        at.not_before(landed.filter(|_| !MUTANT), ||",
+        breaks: "an effect that may still be in flight is undone immediately",
+        file: "saga-model/src/decide/unknown_outcome.rs",
+        right: "        at.not_before(settled_at, ||",
+        wrong: "        at.not_before(settled_at.filter(|_| !MUTANT), ||",
     },
     Mutant {
         name: "refused_undo_is_done",
@@ -175,7 +174,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
     Mutant {
         name: "two_undos_at_a_time",
         saga: "undone",
-        breaks: "an undo begins while another attempt is under way",
+        breaks: "an undo starts while another attempt is in flight",
         file: "saga-model/src/decide/mod.rs",
         right: "        RunPhase::Unwinding(_) if run.is_attempting() =>",
         wrong: "        RunPhase::Unwinding(_) if run.is_attempting() && !MUTANT =>",
@@ -191,7 +190,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
     Mutant {
         name: "stop_past_the_pivot",
         saga: "approval",
-        breaks: "a cancel or the deadline begins an unwind although an irreversible effect is there",
+        breaks: "a cancel or the deadline starts an unwind after an irreversible effect",
         file: "saga-model/src/decide/mod.rs",
         right: "        if self.run.past_pivot() {\n            return None;\n        }\n",
         wrong: "        if self.run.past_pivot() && !MUTANT {\n            return None;\n        }\n",
@@ -207,7 +206,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
     Mutant {
         name: "answers_in_the_order_of_asking",
         saga: "pair",
-        breaks: "a replay answers branches in another order than the first execution",
+        breaks: "a replay answers branches in a different order from the first execution",
         file: "saga-model/src/decide/requests.rs",
         right: "settled.min_by_key(|(settled, ..)| *settled)",
         wrong: "settled.min_by_key(|(settled, request, _)| if MUTANT { u64::from(request.call.0) } else { *settled })",
@@ -223,7 +222,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
     Mutant {
         name: "child_not_released",
         saga: "trip",
-        breaks: "a child is not told that its parent has ended",
+        breaks: "a child is not notified that its parent has ended",
         file: "saga-model/src/decide/children.rs",
         right: "    let needed = |step: &&StepState| !step.pivot && step.undone.is_none();",
         wrong: "    let needed = |step: &&StepState| !step.pivot && step.undone.is_none() && !MUTANT;",
@@ -239,19 +238,19 @@ pub(super) const MUTANTS: &[Mutant] = &[
     Mutant {
         name: "loser_not_undone",
         saga: "race",
-        breaks: "the steps of a branch that has lost stay",
+        breaks: "the steps of a losing branch are not undone",
         file: "saga-model/src/journal/undos.rs",
-        right: "Some(CallState::Value(undo)) if undo.kind == LOST => {",
-        wrong: "Some(CallState::Value(undo)) if undo.kind == LOST && !MUTANT => {",
+        right: "ValueKind::Withdrawal => {",
+        wrong: "ValueKind::Withdrawal if !MUTANT => {",
     },
     // The faults below show only where features meet, in an exploration with `.everything()`.
     Mutant {
         name: "missing_effect_stays_in_child",
         saga: "prepaid",
         breaks: "an effect of a child that is reported missing does not pause the parent",
-        file: "saga-operator/src/pauses.rs",
-        right: "self.desk.topmost_relying_on(run, call).await? {",
-        wrong: "self.desk.topmost_relying_on(run, call).await?.filter(|top| !MUTANT || *top == run.id) {",
+        file: "saga-operator/src/actions/pauses.rs",
+        right: "self.client.topmost_relying_on(run, call).await? {",
+        wrong: "self.client.topmost_relying_on(run, call).await?.filter(|top| !MUTANT || *top == run.id) {",
     },
     Mutant {
         name: "limit_holds_up_timers",
@@ -265,14 +264,14 @@ pub(super) const MUTANTS: &[Mutant] = &[
         name: "report_of_any_attempt",
         saga: "payout",
         breaks: "a late report about an earlier attempt settles the latest one",
-        file: "saga-model/src/decide/reported.rs",
+        file: "saga-model/src/decide/effect_reports.rs",
         right: "run.last_retry(report.call) else",
         wrong: "run.last_retry(report.call).filter(|_| !MUTANT) else",
     },
     Mutant {
         name: "rewind_onto_undone_evidence",
         saga: "released",
-        breaks: "a run is rewound to a place at which its body has evidence that was undone since",
+        breaks: "a run is rewound to a point where its body holds evidence of an effect that has since been undone",
         file: "saga-model/src/decide/rewind.rs",
         right: "if run.was_undone_since(call, to) {",
         wrong: "if run.was_undone_since(call, to) && !MUTANT {",
