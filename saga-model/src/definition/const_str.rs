@@ -26,25 +26,25 @@ pub(super) const fn is_among(name: &str, mut names: &[&str]) -> bool {
     false
 }
 
-/// The longest message. A longer one is cut, which no name in a real program reaches.
-const LONGEST: usize = 640;
+/// The maximum length of a message, in bytes. A longer one is truncated, but realistic names stay well below it.
+const CAPACITY: usize = 640;
 
-/// A message that is put together in a constant.
+/// A fixed-capacity string for building messages in constant evaluation.
 pub(super) struct Text {
-    bytes: [u8; LONGEST],
+    bytes: [u8; CAPACITY],
     length: usize,
 }
 
 impl Text {
     pub(super) const fn of(pieces: &[&str]) -> Text {
-        Text { bytes: [0; LONGEST], length: 0 }.and(pieces)
+        Text { bytes: [0; CAPACITY], length: 0 }.and(pieces)
     }
 
     pub(super) const fn and(mut self, mut pieces: &[&str]) -> Text {
         while let [piece, others @ ..] = pieces {
             let mut bytes = piece.as_bytes();
             while let [byte, rest @ ..] = bytes
-                && self.length < LONGEST
+                && self.length < CAPACITY
             {
                 self.bytes[self.length] = *byte;
                 self.length += 1;
@@ -62,9 +62,9 @@ impl Text {
         }
     }
 
-    /// Ends the compilation with this message.
+    /// Fails compilation with this message.
     #[track_caller]
-    #[allow(clippy::panic, reason = "it is evaluated while the user's crate compiles: a panic there is the message")]
+    #[allow(clippy::panic, reason = "a panic in constant evaluation is the compile error")]
     pub(super) const fn report(&self) -> ! {
         panic!("{}", self.as_str())
     }

@@ -4,8 +4,8 @@ use super::check::Layout;
 use super::{Definition, NodeKind};
 
 impl Definition {
-    /// Describes how this saga would be broken if one of its children were run by `serving(child)`, a version that
-    /// continues the one with which this saga was compiled and checked.
+    /// Finds a child whose newer version would invalidate this saga's compile-time checks, and returns that version
+    /// with the reason. `serving` maps the child that this saga was compiled with to the version that continues it.
     #[doc(hidden)]
     pub fn broken_by_a_child(
         &self,

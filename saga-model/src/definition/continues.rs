@@ -1,8 +1,7 @@
-//! The rule of a version that continues another: wherever an open run of the old one may be, the new body can have come
-//! the same way.
+//! The check for `continues`: the new version must be able to replay the journal of any open run of the old one.
 //!
-//! It walks both machines side by side, and compares the calls that a journal records. It proves shapes, not values: a
-//! condition that chooses another branch than before is found by a replay.
+//! It walks both graphs in lockstep, and compares the calls that a journal records. It checks structure, not values:
+//! only a replay detects a condition that now chooses a different branch.
 
 use super::check::is_loop;
 use super::const_str::{Text, same_text, starts_with};
@@ -10,35 +9,35 @@ use super::markers::{AGAIN, BLOCK, SINCE};
 use super::node_set::{Follow, NodeSet, nodes_where};
 use super::{Definition, LONGEST_BODY, NodeKind, Returned};
 
-/// So many pairs of places are followed.
-const MOST: usize = 4 * LONGEST_BODY;
+/// The maximum number of node pairs to visit.
+const MAX_PAIRS: usize = 4 * LONGEST_BODY;
 const NONE: usize = usize::MAX;
 
-/// One way out of a state.
+/// One way to leave a node.
 #[derive(Clone, Copy)]
-enum Way {
+enum Exit {
     Outcome(Follow),
     /// The branch of a fork with this number.
     Branch(usize),
 }
 
-/// How a machine fits the open runs of an earlier one.
+/// The compatibility of a definition with the open runs of an earlier version.
 enum Comparison<'a> {
-    Fits,
-    /// It fits, and where those runs could have ended, they now have to make an effect or wait for a signal.
+    Compatible,
+    /// Compatible, but where those runs could have ended, they now make an effect or wait for a signal.
     Appends,
-    /// Two places of the earlier one, one after the other, of which it has only the first.
-    Misfit(&'a NodeKind, &'a NodeKind),
+    /// Two consecutive nodes of the earlier version, of which the new one has only the first.
+    Incompatible(&'a NodeKind, &'a NodeKind),
 }
 
 impl Definition {
-    /// Whether the open runs of `old` get a new effect or wait at their end. Used by generated code.
+    /// Returns whether the open runs of `old` get a new effect or wait at their end. Used by generated code.
     #[doc(hidden)]
     pub const fn appends_to(&self, old: &Definition) -> bool {
         matches!(self.compare(old), Comparison::Appends)
     }
 
-    /// Ends the compilation unless the open runs of `old` can go on in this machine. Used by generated code.
+    /// Fails compilation unless the open runs of `old` can continue in this definition. Used by generated code.
     #[doc(hidden)]
     #[track_caller]
     pub const fn continues(&self, old: &Definition) {
@@ -50,20 +49,20 @@ impl Definition {
             old.version < self.version,
             "a saga continues an earlier version of itself: give this one a higher `version`"
         );
-        let Comparison::Misfit(from, to) = self.compare(old) else { return };
-        if self.has_a_namesake_of(to) {
+        let Comparison::Incompatible(from, to) = self.compare(old) else { return };
+        if self.has_name_clash_with(to) {
             let rest = " is another function than in the earlier version, whose open runs may have its inputs and output \
                         in their journals: call the same step in both versions, or give the new one another name";
-            named(Text::of(&[]), to).and(&[rest]).report()
+            append_name(Text::of(&[]), to).and(&[rest]).report()
         }
-        let text = named(Text::of(&["an open run of the earlier version could not continue: after "]), from);
+        let text = append_name(Text::of(&["an open run of the earlier version could not continue: after "]), from);
         let rest = ", which this body does not call there. Put new calls inside `if since(cx, VERSION).await`, and keep \
                     removed ones inside `if !since(cx, VERSION).await`";
-        named(text.and(&[" it may have reached "]), to).and(&[rest]).report()
+        append_name(text.and(&[" it may have reached "]), to).and(&[rest]).report()
     }
 
-    /// Ends the compilation with `message` unless the signature of the earlier version contains `part`. Used by
-    /// generated code.
+    /// Fails compilation with `message` unless the signature of the earlier version contains `part`. Used by generated
+    /// code.
     #[doc(hidden)]
     #[track_caller]
     pub const fn signature_has(signature: &str, part: &str, message: &str) {
@@ -75,9 +74,9 @@ impl Definition {
         }
     }
 
-    /// Whether this machine calls another step under the name of that one.
-    const fn has_a_namesake_of(&self, place: &NodeKind) -> bool {
-        let NodeKind::Step(theirs) = place else { return false };
+    /// Returns whether this definition calls a different step that has the same name as the step at `node`.
+    const fn has_name_clash_with(&self, node: &NodeKind) -> bool {
+        let NodeKind::Step(theirs) = node else { return false };
         let mut state = 0;
         while state < self.nodes.len() {
             if let NodeKind::Step(ours) = self.nodes[state].kind
@@ -92,40 +91,41 @@ impl Definition {
 
     const fn compare<'a>(&self, old: &'a Definition) -> Comparison<'a> {
         let (ours, theirs) = (Traces::of(self, true), Traces::of(old, true));
-        let (theirs_with_items, alike) = (Traces::of(old, false), self.alike(old, ours.calls, theirs.calls));
-        // A place of the old machine, all places of this one that the same calls lead to, and the previous pair of that
-        // place.
-        let mut pairs = [(0, NodeSet::one(0), NONE); MOST];
+        let (theirs_with_items, equivalents) =
+            (Traces::of(old, false), self.equivalents(old, ours.calls, theirs.calls));
+        // Each pair holds a node of the old graph, the nodes of the new graph that the same calls lead to, and the
+        // index of the previous pair for that old node.
+        let mut pairs = [(0, NodeSet::one(0), NONE); MAX_PAIRS];
         let mut latest = [NONE; LONGEST_BODY];
-        // The arms of a `match` in a loop all lead to the same places.
+        // Caches, because the arms of a `match` in a loop all lead to the same nodes.
         let mut compared = [(NodeSet::NONE, NodeSet::NONE); 2];
         let mut followed = [(NodeSet::NONE, NodeSet::NONE); 2];
         let (mut known, mut done, mut appends) = (1, 0, false);
         while done < known {
-            let (from, places, _) = pairs[done];
+            let (from, nodes, _) = pairs[done];
             let kind = &old.nodes[from].kind;
             let is_fork = matches!(kind, NodeKind::Fork);
-            let ways = if is_fork { old.next(from).len() } else { 1 + kind.can_be_refused() as usize };
+            let exits = if is_fork { old.next(from).len() } else { 1 + kind.can_be_refused() as usize };
             let mut number = 0;
-            while number < ways {
-                let way = match number {
-                    _ if is_fork => Way::Branch(number),
-                    0 => Way::Outcome(Follow::Done),
-                    _ => Way::Outcome(Follow::Refused),
+            while number < exits {
+                let exit = match number {
+                    _ if is_fork => Exit::Branch(number),
+                    0 => Exit::Outcome(Follow::Done),
+                    _ => Exit::Outcome(Follow::Refused),
                 };
                 let side = number % 2;
                 number += 1;
-                let next = if !is_fork && followed[side].0.is(places) {
+                let next = if !is_fork && followed[side].0.is(nodes) {
                     followed[side].1
                 } else {
-                    ours.after(self, places, way)
+                    ours.after(self, nodes, exit)
                 };
                 if !is_fork {
-                    followed[side] = (places, next);
+                    followed[side] = (nodes, next);
                 }
-                // Where both versions have a loop, a replay has to tell whether both skip it for the same values.
+                // If both versions have a loop, only a replay can show whether both skip it for the same values.
                 let traces = if next.meets(ours.loops) { &theirs_with_items } else { &theirs };
-                let mut targets = traces.after(old, NodeSet::one(from), way);
+                let mut targets = traces.after(old, NodeSet::one(from), exit);
                 if targets.meets(theirs.ends) && !next.meets(ours.ends) {
                     appends |= self.leads_to_work(next.and(ours.calls));
                 }
@@ -135,57 +135,57 @@ impl Definition {
                 }
                 compared[side] = (targets, next);
                 while let Some(to) = targets.pop() {
-                    let (fitting, mut seen) = (next.and(alike[to]), latest[to]);
-                    if fitting.is_empty() {
-                        return Comparison::Misfit(kind, &old.nodes[to].kind);
+                    let (matching, mut seen) = (next.and(equivalents[to]), latest[to]);
+                    if matching.is_empty() {
+                        return Comparison::Incompatible(kind, &old.nodes[to].kind);
                     }
-                    while seen != NONE && !pairs[seen].1.is(fitting) {
+                    while seen != NONE && !pairs[seen].1.is(matching) {
                         seen = pairs[seen].2;
                     }
                     if seen == NONE {
                         assert!(
-                            known < MOST,
+                            known < MAX_PAIRS,
                             "these versions have too many paths to compare: remove `continues`, and register both"
                         );
-                        (pairs[known], latest[to]) = ((to, fitting, latest[to]), known);
+                        (pairs[known], latest[to]) = ((to, matching, latest[to]), known);
                         known += 1;
                     }
                 }
             }
             done += 1;
         }
-        if appends { Comparison::Appends } else { Comparison::Fits }
+        if appends { Comparison::Appends } else { Comparison::Compatible }
     }
 
-    /// Whether an effect or a wait for a signal is among these places, or after them.
-    const fn leads_to_work(&self, places: NodeSet) -> bool {
+    /// Returns whether an effect or a signal wait is among these nodes, or reachable from them.
+    const fn leads_to_work(&self, nodes: NodeSet) -> bool {
         let effects = nodes_where!(self, kind if kind.has_an_undo() || kind.is_detached() || kind.family().has_pivot);
-        self.reach(places, NodeSet::NONE, Follow::Done).meets(effects.or(nodes_where!(self, NodeKind::Signal { .. })))
+        self.reach(nodes, NodeSet::NONE, Follow::Done).meets(effects.or(nodes_where!(self, NodeKind::Signal { .. })))
     }
 
-    /// For each of `theirs`, those of `ours` that a journal cannot tell from it.
-    const fn alike(&self, old: &Definition, mut ours: NodeSet, mut theirs: NodeSet) -> [NodeSet; LONGEST_BODY] {
+    /// Returns, for each node of `theirs`, the nodes of `ours` that are indistinguishable from it in a journal.
+    const fn equivalents(&self, old: &Definition, mut ours: NodeSet, mut theirs: NodeSet) -> [NodeSet; LONGEST_BODY] {
         const SLOTS: usize = 2 * LONGEST_BODY;
         let mut table = [(0, NodeSet::NONE); SLOTS];
-        while let Some(place) = ours.pop() {
-            let hash = self.trace_of(place);
+        while let Some(node) = ours.pop() {
+            let hash = self.trace_of(node);
             let slot = slot_of(&table, hash);
-            table[slot] = (hash, table[slot].1.with(place));
+            table[slot] = (hash, table[slot].1.with(node));
         }
-        let mut alike = [NodeSet::NONE; LONGEST_BODY];
-        while let Some(place) = theirs.pop() {
-            alike[place] = table[slot_of(&table, old.trace_of(place))].1;
+        let mut equivalents = [NodeSet::NONE; LONGEST_BODY];
+        while let Some(node) = theirs.pop() {
+            equivalents[node] = table[slot_of(&table, old.trace_of(node))].1;
         }
-        alike
+        equivalents
     }
 
-    /// A hash of what a place leaves in a journal.
-    const fn trace_of(&self, place: usize) -> u64 {
+    /// Hashes the information that a node records in a journal.
+    const fn trace_of(&self, node: usize) -> u64 {
         use super::fingerprint::{of_call, text};
-        match &self.nodes[place].kind {
-            kind @ NodeKind::Fork => of_call(kind) ^ self.nodes[place].edges as u64,
+        match &self.nodes[node].kind {
+            kind @ NodeKind::Fork => of_call(kind) ^ self.nodes[node].edges as u64,
             NodeKind::Signal { name, .. } => of_call(&NodeKind::Signal { name, bounded: true }),
-            // No constant can compare the types of two functions, so it has to be the same function.
+            // Constant evaluation cannot compare two signatures, so require the same function.
             kind @ NodeKind::Step(step) => text(of_call(kind), step.module),
             kind => of_call(kind),
         }
@@ -200,16 +200,16 @@ const fn slot_of(table: &[(u64, NodeSet)], hash: u64) -> usize {
     slot
 }
 
-/// The places of a machine that leave a trace in a journal, and which of them come next from each node.
+/// The nodes of a definition that are recorded in a journal, and which of them come next from each node.
 struct Traces {
     calls: NodeSet,
     /// The heads of `for` and `while` loops.
     loops: NodeSet,
-    /// Where the body returns `Ok`, or its turn ends.
+    /// The nodes at which the body returns `Ok` or ends its turn.
     ends: NodeSet,
-    /// The calls and ends that come first from each node on, and the heads of the loops on the way there.
+    /// For each node, the first calls and ends that are reachable from it, and the loop heads on the way.
     next: [NodeSet; LONGEST_BODY],
-    /// The same for a transition that enters a loop.
+    /// Like `next`, for an edge that enters a loop.
     entering: [NodeSet; LONGEST_BODY],
 }
 
@@ -243,15 +243,15 @@ impl Traces {
             }
             traces.entering[node] = traces.next[node];
         }
-        let mut has_grown = true;
-        while has_grown {
-            has_grown = false;
+        let mut changed = true;
+        while changed {
+            changed = false;
             let mut number = 0;
             while number < silent_count {
                 let node = silent[number];
                 let (mut edges, mut next) = (definition.next(node), traces.next[node]);
                 let mut entering = traces.entering[node];
-                // The first transition of a loop's head leads into its body.
+                // The first edge of a loop's head leads into its body.
                 let mut is_entry = true;
                 while let [edge, others @ ..] = edges {
                     let reached = traces.along(node, edge.to as usize);
@@ -261,7 +261,7 @@ impl Traces {
                     }
                     (edges, is_entry) = (others, false);
                 }
-                has_grown |= !next.is(traces.next[node]) || !entering.is(traces.entering[node]);
+                changed |= !next.is(traces.next[node]) || !entering.is(traces.entering[node]);
                 (traces.next[node], traces.entering[node]) = (next, entering);
                 number += 1;
             }
@@ -273,27 +273,27 @@ impl Traces {
         if from < to { self.entering[to] } else { self.next[to] }
     }
 
-    const fn after(&self, definition: &Definition, mut places: NodeSet, way: Way) -> NodeSet {
+    const fn after(&self, definition: &Definition, mut nodes: NodeSet, exit: Exit) -> NodeSet {
         let mut next = NodeSet::NONE;
-        while let Some(place) = places.pop() {
-            let (edges, is_call) = (definition.next(place), definition.nodes[place].kind.contract().is_some());
-            let mut successors = match way {
-                Way::Branch(number) => NodeSet::one(edges[number].to as usize),
-                Way::Outcome(follow) if is_call => definition.successors(place, follow),
-                Way::Outcome(_) => {
-                    definition.successors(place, Follow::Done).or(definition.successors(place, Follow::Refused))
+        while let Some(node) = nodes.pop() {
+            let (edges, is_call) = (definition.next(node), definition.nodes[node].kind.contract().is_some());
+            let mut successors = match exit {
+                Exit::Branch(number) => NodeSet::one(edges[number].to as usize),
+                Exit::Outcome(follow) if is_call => definition.successors(node, follow),
+                Exit::Outcome(_) => {
+                    definition.successors(node, Follow::Done).or(definition.successors(node, Follow::Refused))
                 }
             };
             while let Some(to) = successors.pop() {
-                next = next.or(self.along(place, to));
+                next = next.or(self.along(node, to));
             }
         }
         next
     }
 }
 
-const fn named(text: Text, place: &NodeKind) -> Text {
-    match place {
+const fn append_name(text: Text, node: &NodeKind) -> Text {
+    match node {
         NodeKind::Step(contract) | NodeKind::Child { contract, .. } => text.and(&["`", contract.name, "`"]),
         NodeKind::Signal { name, .. } => text.and(&["the wait for `", name, "`"]),
         NodeKind::Value(name) => text.and(&["`", name, "`"]),

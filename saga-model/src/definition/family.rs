@@ -1,8 +1,8 @@
 //! The summary of a definition together with all its descendants.
 //!
-//! Every rule that asks what a call may do reads this summary: races, rewinds, the second person and `continues`. So
-//! moving a step into a child never removes a check. Detached runs count as one lasting effect of the run that starts
-//! them, and their own steps are not part of the summary.
+//! Every rule that depends on what a call may do reads this summary: races, rewinds, approvals and `continues`. Moving
+//! a step into a child therefore never removes a check. A detached run counts as one lasting effect of the run that
+//! starts it, and its own steps are not part of the summary.
 
 use super::{Definition, NodeKind};
 use crate::contract::Reversibility;
@@ -14,8 +14,8 @@ use std::fmt;
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Lasting<Name> {
-    /// A step without an undo. A `may_stay` step that nobody looks up, such as a reminder, is harmless and does not
-    /// count.
+    /// A step without an undo. A `may_stay` step without a check or review, such as a reminder, is harmless and does
+    /// not count.
     Step(Name),
     /// The start of a detached run of this saga.
     Start(Name),
@@ -30,7 +30,7 @@ impl fmt::Display for Lasting<String> {
     }
 }
 
-/// What a call, or a whole saga, may do on any of its paths.
+/// The effects that a call, or a whole saga, may have on any of its paths.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Family {
     pub(crate) has_pivot: bool,
@@ -51,12 +51,12 @@ impl Family {
 }
 
 impl NodeKind {
-    /// Whether the call itself has an effect that no undo removes. A compensable child has none.
+    /// Returns whether the call itself has an effect that no undo removes. A compensable child has none.
     pub(super) const fn has_a_lasting_effect(&self) -> bool {
         matches!(self.contract(), Some(call) if !call.is_compensable()) && self.family().lasting.is_some()
     }
 
-    /// Whether the call has an effect that is undone with the run. A child without a compensable step has none.
+    /// Returns whether the call has an effect that is undone with the run. A child without a compensable step has none.
     pub(super) const fn has_an_undo(&self) -> bool {
         match self {
             NodeKind::Step(step) => step.is_compensable(),
@@ -101,20 +101,20 @@ impl Definition {
         all
     }
 
-    /// Whether the node starts the saga of `after_undo`, which is a declared part of the undo and no leftover. It is
-    /// the only detached start from which the body does not go on.
+    /// Returns whether the node starts the `after_undo` saga, which is a declared part of the undo and not a leftover
+    /// effect. It is the only detached start without outgoing edges.
     const fn is_after_undo(&self, node: usize) -> bool {
         self.nodes[node].kind.is_detached() && self.nodes[node].edges == 0
     }
 
-    /// The name and the summary of each step and child.
+    /// Returns the name and the summary of each step and child.
     #[doc(hidden)]
     pub fn calls(&self) -> impl Iterator<Item = (&'static str, Family)> {
         let calls = self.nodes.iter().filter(|node| !node.kind.is_detached());
         calls.filter_map(|node| Some((node.kind.contract()?.name, node.kind.family())))
     }
 
-    /// The steps and children that may have a lasting effect, by name.
+    /// Returns the steps and children that may have a lasting effect, by name.
     #[doc(hidden)]
     pub fn lasting_by_call(&self) -> BTreeMap<String, Lasting<String>> {
         let owned = |lasting| match lasting {
@@ -124,7 +124,7 @@ impl Definition {
         self.calls().filter_map(|(name, family)| Some((name.to_owned(), owned(family.lasting?)))).collect()
     }
 
-    /// The steps of its descendants whose effects stay.
+    /// Returns the names of the descendants' steps whose effects may stay.
     #[doc(hidden)]
     pub fn staying_in_children(&self) -> BTreeSet<String> {
         let children = self.steps().into_iter().filter_map(|call| self.child(call.name));

@@ -1,16 +1,16 @@
-//! The fingerprint of a machine: what must not change under a version that has open runs.
+//! The fingerprint of a definition: a hash of everything that must not change while a version has open runs.
 //!
-//! It covers the shape, the names and the promises (reversibility, idempotency, pivot, waits), because a journal is
-//! replayed against them. It does not cover numbers that may be tuned while runs are open: timeouts, retry policies,
-//! owners.
+//! It covers the graph, the names and the contracts (reversibility, idempotency, pivot, waits), because journals are
+//! replayed against them. It does not cover settings that may be tuned while runs are open: timeouts, retry policies
+//! and owners.
 
 use super::{Definition, Edge, Node, NodeKind, Returned};
 use crate::contract::{Idempotency, Needs, Reversibility};
 use core::fmt;
 use serde::{Deserialize, Serialize};
 
-/// 64 bits over a machine, printed as 16 hexadecimal digits. FNV-1a: it guards against mistakes, not against an
-/// adversary.
+/// A 64-bit hash of a definition, printed as 16 hexadecimal digits. It uses FNV-1a, so it guards against mistakes, not
+/// against an adversary.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct Fingerprint(pub u64);
@@ -28,7 +28,7 @@ impl fmt::Debug for Fingerprint {
 }
 
 impl Definition {
-    /// The fingerprint of this machine.
+    /// Computes the fingerprint of this definition.
     pub const fn fingerprint(&self) -> Fingerprint {
         let mut hash = text(0xcbf2_9ce4_8422_2325, self.name);
         let mut index = 0;
@@ -40,7 +40,7 @@ impl Definition {
     }
 }
 
-/// The same for one place, without where it leads.
+/// Hashes one node without its edges.
 pub(super) const fn of_call(kind: &NodeKind) -> u64 {
     node(0, &Node { kind: *kind, first: 0, edges: 0 }, &[])
 }
@@ -89,7 +89,7 @@ const fn node(mut hash: u64, node: &Node, next: &[Edge]) -> u64 {
             byte(byte(hash, contract.verification.is_some() as u8), contract.retriable as u8)
         }
         NodeKind::Child { contract, .. } if node.kind.is_detached() => text(byte(hash, 13), contract.name),
-        // Its own runs have its own fingerprint; here counts what it is to this saga.
+        // A child's runs have their own fingerprint, so only its contract with this saga is hashed.
         NodeKind::Child { contract, .. } => byte(text(byte(hash, 12), contract.name), contract.is_irreversible() as u8),
         NodeKind::Signal { name, bounded } => byte(text(byte(hash, 3), name), bounded as u8),
         NodeKind::Sleep => byte(hash, 4),

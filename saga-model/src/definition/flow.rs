@@ -1,50 +1,50 @@
-//! The order rules of a saga as a public value, for programs that have a [`Definition`]. `check` decides them.
+//! The public view of the ordering rules, for programs that have a [`Definition`]. `check` implements the rules.
 
 use super::Definition;
 use super::check::{Analysis, Violation};
 
-/// What is wrong at one node. One node has at most one fault: the first that applies, in the order of the variants.
+/// A rule that a node violates. A node has at most one fault: the first that applies, in the order of the variants.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Fault {
-    /// Nothing.
+    /// The node violates no rule.
     None,
-    /// Awaited, but neither a step nor a wait.
+    /// An awaited future is neither a step nor a wait.
     NotJournaled,
-    /// A wait with no end that was not declared `forever()`.
+    /// A wait has no timeout, and is not declared `forever()`.
     EndlessWait,
     /// Two different steps of this saga have the same journal name.
     SameName,
-    /// `requires(..)` is not met on every path; the index into the step's `requires`. `usize::MAX` stands for a
-    /// deadline: its effect can be undone only for a time, and the saga may begin to undo it later.
+    /// The requirement with this index in the step's `requires` is not met on every path. `usize::MAX` means the
+    /// deadline instead: the effect can be undone only for a limited time, and the saga may start to undo it later.
     Missing(usize),
     /// An effect or an answer that stays, in a branch that may lose a race or in a block that may be undone.
     PivotBeside,
-    /// A second pivot that can be refused after or beside the first, whose node is named.
+    /// A second pivot can be refused after the pivot at this node, or concurrently with it.
     SecondPivot(usize),
-    /// A step that can be refused after or beside the pivot, whose node is named.
+    /// A step can be refused after the pivot at this node, or concurrently with it.
     RefusableAfterPivot(usize),
-    /// An `Err` returned after the pivot, whose node is named.
+    /// The body returns `Err` after the pivot at this node.
     ErrAfterPivot(usize),
-    /// A returned expression after the pivot, whose node is named, that may be an `Err` for all that can be read.
+    /// The body returns an expression that may be an `Err` after the pivot at this node.
     MaybeErrAfterPivot(usize),
 }
 
-/// What [`Fault::Missing`] names where a deadline is missing, or is too long.
+/// The index in [`Fault::Missing`] for a deadline that is missing or too long.
 pub const DEADLINE: usize = usize::MAX;
 
-/// What holds when a node is reached, for every node of a body.
+/// The results of the flow analysis for every node of a body.
 #[derive(Debug, Clone, Copy)]
 pub struct Flow {
     analysis: Analysis,
 }
 
 impl Flow {
-    /// Walks the machine to its fixed point. Loops feed back, branches join: one path past the pivot is enough.
+    /// Analyzes all paths of a definition. A node counts as after the pivot if any path to it passes one.
     pub const fn of(definition: &Definition) -> Flow {
         Flow { analysis: Analysis::of(definition, &[]) }
     }
 
-    /// What is wrong at node `index`.
+    /// Returns the fault at node `index`.
     pub const fn fault(&self, definition: &Definition, index: usize) -> Fault {
         if index >= definition.nodes.len() {
             return Fault::None;
@@ -56,7 +56,7 @@ impl Flow {
             Violation::SameName => Fault::SameName,
             Violation::Unmet { requirement } => Fault::Missing(requirement),
             Violation::UndoTooLate => Fault::Missing(DEADLINE),
-            Violation::Outlives { .. } | Violation::ToldBeforeUndo { .. } => Fault::PivotBeside,
+            Violation::Outlives { .. } | Violation::PublishedBeforeUndo { .. } => Fault::PivotBeside,
             Violation::RefusedAfter { pivot } => match definition.nodes[index].kind.contract() {
                 Some(contract) if contract.is_irreversible() => Fault::SecondPivot(pivot),
                 _ => Fault::RefusableAfterPivot(pivot),

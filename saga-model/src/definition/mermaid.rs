@@ -1,11 +1,11 @@
-//! Draws a machine for people: Mermaid text. Decides words and shapes only.
+//! Renders a definition as a Mermaid flowchart.
 
 use super::{Definition, NodeKind, On, Returned};
 use crate::contract::{Idempotency, Needs, Reversibility, StepContract};
 use core::fmt;
 
 impl fmt::Display for Definition {
-    /// A Mermaid flowchart: paste it where Mermaid is understood.
+    /// Writes the source of a Mermaid flowchart.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         writeln!(f, "flowchart TD")?;
         for (index, node) in self.nodes.iter().enumerate() {
@@ -78,7 +78,7 @@ fn child(index: usize, contract: &StepContract, definition: &Definition) -> Stri
     format!("n{index}[/\"{} v{}<br/><small>a child, {undone}</small>\"\\]", contract.name, definition.version)
 }
 
-/// Mermaid has no escape for a quote inside quotes but its entity.
+/// Quotes a label. Mermaid can escape a quote only as an entity.
 fn quoted(text: &str) -> String {
     format!("\"{}\"", text.replace('"', "#quot;").replace('\n', " "))
 }

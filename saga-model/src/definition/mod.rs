@@ -1,8 +1,7 @@
-//! The checked machine of a saga as a value: its states, transitions, waits and the class of every step.
+//! Saga definitions: the control-flow graph of a body, with the contract of every step.
 //!
-//! Decides what the shape of a saga is and what its fingerprint covers. Knows contracts; knows no journal and no run.
-//! `#[saga]` reads the control flow of the body and writes this as a constant; the compile-time rules, the console's
-//! picture and the guard of running instances all read the same value.
+//! `#[saga]` derives the graph from the body and emits it as a constant. The compile-time checks, the console's diagram
+//! and the fingerprint that protects open runs all use this one value.
 
 mod check;
 pub(crate) mod const_str;
@@ -39,78 +38,78 @@ pub use values::{SignalNotes, StepNotes, Values};
 use crate::contract::{Reversibility, StepContract};
 use core::time::Duration;
 
-/// A saga's machine. `#[saga]` writes it; `SagaType::DEFINITION` is where it is found.
+/// The control-flow graph and the settings of a saga. `#[saga]` generates it as `SagaType::DEFINITION`.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct Definition {
     /// The saga's name in the journal: the name of the function.
     pub name: &'static str,
-    /// Raised by its author whenever the body changes in a way that running instances cannot follow.
+    /// The version, which the author increments whenever the body changes in a way that open runs cannot replay.
     pub version: u32,
-    /// Who is asked when evidence runs out and the step names nobody.
+    /// The owner of reviews about steps that declare no owner.
     pub owner: &'static str,
-    /// How long forward work may go on, counted from the start.
+    /// The time limit for forward progress, counted from the start of the run.
     pub deadline: Option<Duration>,
-    /// The states; the first is the start.
+    /// The nodes of the graph. The first is the start.
     pub nodes: &'static [Node],
-    /// The transitions, those of each state together.
+    /// The edges of the graph, grouped by the node that they leave.
     pub edges: &'static [Edge],
 }
 
-/// One state of the machine.
+/// A node of the graph.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct Node {
-    /// What happens here.
+    /// The operation at this node.
     pub kind: NodeKind,
-    /// Its first transition among those of the definition.
+    /// The index of the node's first outgoing edge in [`Definition::edges`].
     pub first: u16,
-    /// How many leave it.
+    /// The number of outgoing edges.
     pub edges: u16,
 }
 
-/// What happens in a state.
+/// The operation at a node.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub enum NodeKind {
-    /// The beginning; always node 0.
+    /// The start of the body; always node 0.
     Start,
     /// A step is called.
     Step(&'static StepContract),
-    /// Another saga runs as a child of this one; or detached, if its contract says that it stays.
+    /// Another saga runs as a child, or detached if the reversibility of its contract is `Kept`.
     Child {
-        /// What that promises, in the words of a step.
+        /// The contract of the saga, as if it were a step.
         contract: &'static StepContract,
-        /// Its machine.
+        /// The definition of the saga.
         definition: &'static Definition,
     },
     /// A signal is awaited.
     Signal {
         /// The signal type's name.
         name: &'static str,
-        /// Whether the wait ends by itself (`within`) or was declared endless (`forever`).
+        /// Whether the wait has a timeout (`within`) or is declared to have none (`forever`).
         bounded: bool,
     },
-    /// Time passes.
+    /// The body sleeps.
     Sleep,
-    /// A journaled value is drawn: `now` or `new_uuid`. Any other name is that of the step whose effect is undone here,
-    /// or `undo` where that cannot be told. A name with a space marks a place, such as `begin again`.
+    /// A journaled value is generated: `now` or `new_uuid`. A name with a space is a marker, such as `begin again`. Any
+    /// other name is the step that is undone here, or `undo` if that step is unknown.
     Value(&'static str),
-    /// The flow divides or meets: `if`, `match`, the head or the end of a loop.
+    /// Control flow splits or merges: `if`, `match`, or the head or end of a loop.
     Branch(&'static str),
-    /// Branches begin here, each behind one transition; they go on side by side.
+    /// Concurrent branches start, one for each outgoing edge.
     Fork,
-    /// One of these branches came to its end with `Ok`.
+    /// A branch of a fork ends with `Ok`.
     BranchEnd,
-    /// All of them did.
+    /// All branches of a fork have ended with `Ok`.
     Joined,
     /// The body returns.
     Return(Returned),
-    /// Something that the macro let through but that is neither a step nor a wait: the name of a saga, or nothing.
-    /// Always a fault.
+    /// An awaited future that the macro accepted, but that is neither a step nor a wait. It holds the name of a saga,
+    /// or an empty string, and is always an error.
     NotJournaled(&'static str),
 }
 
 impl NodeKind {
-    /// How soon an undo of what happens here has to begin, if it can be undone only for a time: one attempt has to fit
-    /// into that.
+    /// Returns how soon the undo of this node must start, if it can be undone only for a limited time. The result
+    /// leaves time for one attempt.
     pub const fn undone_within(&self) -> Option<Duration> {
         match self {
             NodeKind::Step(contract) => match contract.undone_within() {
@@ -122,7 +121,7 @@ impl NodeKind {
         }
     }
 
-    /// The promise of what is called here: a step's, or a child's.
+    /// Returns the contract of the step or child that is called here.
     pub const fn contract(&self) -> Option<&'static StepContract> {
         match self {
             NodeKind::Step(contract) | NodeKind::Child { contract, .. } => Some(*contract),
@@ -130,12 +129,12 @@ impl NodeKind {
         }
     }
 
-    /// Whether another saga starts here that goes on by itself.
+    /// Returns whether the node starts a detached run.
     const fn is_detached(&self) -> bool {
         matches!(self, NodeKind::Child { contract: StepContract { reversibility: Reversibility::Kept, .. }, .. })
     }
 
-    /// The same wait without an end. Used by generated code where neither `within` nor `forever` is said.
+    /// Marks a wait as unbounded. Generated code calls this if the wait has neither `within` nor `forever`.
     pub const fn endless(self) -> NodeKind {
         match self {
             NodeKind::Signal { name, .. } => NodeKind::Signal { name, bounded: false },
@@ -144,41 +143,41 @@ impl NodeKind {
     }
 }
 
-/// What a body returns at one place.
+/// The result that a body returns at one node.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Returned {
     /// `Ok(..)`.
     Ok,
     /// `Err(..)`, or `?`.
     Err,
-    /// An expression that does not say: the check assumes that it may be an error.
+    /// Any other expression. The checks assume that it may be an error.
     Either,
 }
 
-/// A transition.
+/// An edge of the graph.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Edge {
-    /// The node it leads to.
+    /// The index of the target node.
     pub to: u16,
-    /// When it is taken.
+    /// The condition under which the edge is taken.
     pub on: On,
-    /// The words on the arrow: an arm's pattern, `else`, or nothing.
+    /// The label in a diagram: the pattern of a match arm, `else`, or an empty string.
     pub label: &'static str,
 }
 
-/// When a transition is taken.
+/// The condition under which an edge is taken.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum On {
-    /// Always, or by a condition that only the running body knows.
+    /// Always, or under a condition that is known only at run time.
     Any,
     /// The step completed.
     Done,
-    /// The step is known not to be applied: `Err`.
+    /// The step returned `Err`, so its effect is known not to exist.
     Refused,
 }
 
 impl Definition {
-    /// The transitions that leave a state; none where there is no such state.
+    /// Returns the outgoing edges of a node, or an empty slice if the node does not exist.
     pub const fn next(&self, node: usize) -> &'static [Edge] {
         if node >= self.nodes.len() {
             return &[];
@@ -187,12 +186,12 @@ impl Definition {
         self.edges.split_at(first as usize).1.split_at(edges as usize).0
     }
 
-    /// Whether a step of it, or of a child of it, masks something.
+    /// Returns whether a step of this saga or of a descendant redacts a value.
     pub fn redacts(&self) -> bool {
         self.steps().iter().any(|step| !step.redacted.is_empty()) || self.children().any(Definition::redacts)
     }
 
-    /// A step of it, or of a child of it, that redacts a value with one of these names; and that name.
+    /// Finds a step of this saga or of a descendant that redacts one of `names`. Returns the step and that name.
     const fn redactor_of(&self, names: &[&str]) -> Option<(&'static str, &'static str)> {
         let mut node = 0;
         while node < self.nodes.len() {
@@ -216,7 +215,7 @@ impl Definition {
         None
     }
 
-    /// Whether branches may go on side by side.
+    /// Returns whether the body has concurrent branches.
     pub fn has_branches(&self) -> bool {
         self.nodes.iter().any(|node| matches!(node.kind, NodeKind::Fork))
     }
@@ -232,17 +231,17 @@ impl Definition {
         node < count
     }
 
-    /// Whether its body can call `again`.
+    /// Returns whether the body can call `again`.
     pub const fn is_endless(&self) -> bool {
         self.has_mark(markers::AGAIN)
     }
 
-    /// Whether its body can withdraw calls: those of a branch that loses a race, or of an `undo_on_error!` block.
+    /// Returns whether the body can withdraw calls: those of a losing race branch, or of an `undo_on_error!` block.
     pub(crate) const fn has_races(&self) -> bool {
         self.has_mark(markers::RACE) || self.has_mark(markers::BLOCK)
     }
 
-    /// The name of the step or child that is called at a node; empty for any other node.
+    /// Returns the name of the step or child that a node calls, or an empty string for any other node.
     const fn name_at(&self, node: usize) -> &'static str {
         match self.nodes[node].kind {
             NodeKind::Step(contract) | NodeKind::Child { contract, .. } => contract.name,
@@ -250,7 +249,7 @@ impl Definition {
         }
     }
 
-    /// Whether there is an irreversible step in it, or in a child of it.
+    /// Returns whether this saga or a descendant has an irreversible step.
     pub const fn has_pivot(&self) -> bool {
         let mut node = 0;
         while node < self.nodes.len() {
@@ -264,7 +263,7 @@ impl Definition {
         false
     }
 
-    /// The contracts of all steps and children, each once, in the order in which they first appear.
+    /// Returns the distinct contracts of all steps and children, in the order of their first call.
     pub fn steps(&self) -> Vec<&'static StepContract> {
         let mut steps: Vec<&'static StepContract> = Vec::new();
         for node in self.nodes {
@@ -278,8 +277,8 @@ impl Definition {
         steps
     }
 
-    /// How soon an undo of all that it did has to begin, counted from its start, where one of its steps can be undone
-    /// only for a time.
+    /// Returns how soon after the start of a run its undo must start, if one of its steps can be undone only for a
+    /// limited time.
     pub const fn undone_within(&self) -> Option<Duration> {
         let (mut shortest, mut node): (Option<Duration>, usize) = (None, 0);
         while node < self.nodes.len() {
@@ -293,8 +292,7 @@ impl Definition {
         shortest
     }
 
-    /// Whether this effect may still be there, with its time for an undo over, when the deadline of the saga has it
-    /// undone.
+    /// Returns whether the saga's deadline may trigger the undo of this node after its undo window has closed.
     #[doc(hidden)]
     pub const fn may_undo_too_late(&self, kind: &NodeKind) -> bool {
         match (kind.undone_within(), self.deadline) {
@@ -304,19 +302,19 @@ impl Definition {
         }
     }
 
-    /// The contract of the step, or of the child, with this journal name.
+    /// Returns the contract of the step or child with this journal name.
     pub fn step(&self, name: &str) -> Option<&'static StepContract> {
         self.nodes
             .iter()
             .find_map(|node| node.kind.contract().filter(|contract| contract.name == name && !node.kind.is_detached()))
     }
 
-    /// The machine of the child with this name.
+    /// Returns the definition of the child with this name.
     pub fn child(&self, name: &str) -> Option<&'static Definition> {
         self.children().find(|child| child.name == name)
     }
 
-    /// The machines of its children, once for each place where one begins.
+    /// Returns the definitions of the children, once for each node that starts one.
     pub fn children(&self) -> impl Iterator<Item = &'static Definition> {
         self.nodes.iter().filter_map(|node| match node.kind {
             NodeKind::Child { definition, .. } => Some(definition),
@@ -324,6 +322,7 @@ impl Definition {
         })
     }
 
+    /// Returns whether the body waits for the signal with this name.
     #[doc(hidden)]
     pub const fn waits_for(&self, signal: &str) -> bool {
         let mut node = 0;
@@ -335,7 +334,7 @@ impl Definition {
         node < self.nodes.len()
     }
 
-    /// The names of the signals that it waits for, each once.
+    /// Returns the distinct names of the signals that the body waits for.
     pub fn signals(&self) -> Vec<&'static str> {
         let mut names: Vec<&'static str> = Vec::new();
         for node in self.nodes {

@@ -1,4 +1,4 @@
-//! A set of the nodes of one definition. With it, one pass over a definition answers a question for all steps at once.
+//! Bit sets of nodes, and graph searches over them. With a set, one pass over a definition covers all steps at once.
 
 use super::{Definition, NodeKind, On};
 
@@ -73,7 +73,7 @@ impl NodeSet {
         self.pop()
     }
 
-    /// Takes the first node out.
+    /// Removes and returns the lowest node.
     pub(super) const fn pop(&mut self) -> Option<usize> {
         if self.0 != 0 {
             let node = self.0.trailing_zeros() as usize;
@@ -89,14 +89,14 @@ impl NodeSet {
     }
 }
 
-/// Which transitions a search follows.
+/// The edges that a search follows.
 #[derive(Debug, Clone, Copy)]
 pub(super) enum Follow {
-    /// All that a run can take.
+    /// All edges that a run can take.
     Possible,
-    /// Those that can be taken if the call completes.
+    /// The edges that can be taken if the call completes.
     Done,
-    /// Those that can be taken if the call is refused.
+    /// The edges that can be taken if the call is refused.
     Refused,
 }
 
@@ -125,7 +125,7 @@ impl Definition {
         next
     }
 
-    /// `from`, and all nodes that it leads to. The search does not go on from the nodes of `stop`.
+    /// Returns `from` and all nodes that are reachable from it. Nodes in `stop` are included, but not expanded.
     pub(super) const fn reach(&self, from: NodeSet, stop: NodeSet, follow: Follow) -> NodeSet {
         let (mut reached, mut open) = (from, from.without(stop));
         while let Some(node) = open.pop() {
@@ -135,23 +135,23 @@ impl Definition {
         reached
     }
 
-    /// `to`, and all nodes of `within` that lead there without leaving `within`.
+    /// Returns `to`, and all nodes of `within` that can reach it without leaving `within`.
     pub(super) const fn leading_to(&self, to: NodeSet, within: NodeSet, follow: Follow) -> NodeSet {
-        let (mut leading, mut has_grown) = (to, true);
-        while has_grown {
-            has_grown = false;
+        let (mut leading, mut changed) = (to, true);
+        while changed {
+            changed = false;
             let mut node = self.nodes.len();
             while node > 0 {
                 node -= 1;
                 if within.has(node) && !leading.has(node) && self.successors(node, follow).meets(leading) {
-                    (leading, has_grown) = (leading.with(node), true);
+                    (leading, changed) = (leading.with(node), true);
                 }
             }
         }
         leading
     }
 
-    /// The nodes that follow one of these.
+    /// Returns the nodes that are reachable from `nodes` by at least one edge. `follow` applies only to the first edge.
     pub(super) const fn after(&self, mut nodes: NodeSet, follow: Follow) -> NodeSet {
         let mut next = NodeSet::NONE;
         while let Some(node) = nodes.pop() {
@@ -161,7 +161,7 @@ impl Definition {
     }
 }
 
-/// The nodes of a definition whose kind matches a pattern.
+/// Returns the nodes of a definition whose kind matches a pattern.
 macro_rules! nodes_where {
     ($definition:expr, $kind:pat $(if $guard:expr)?) => {{
         let (mut found, mut node, count) = ($crate::definition::node_set::NodeSet::NONE, 0, $definition.nodes.len());
@@ -181,7 +181,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_range_has_its_ends_in_both_halves() {
+    fn ranges_are_inclusive_in_both_halves() {
         for (first, last) in [(0, 0), (0, 255), (127, 128), (128, 128), (5, 127), (200, 255)] {
             let mut range = NodeSet::range(first, last);
             let nodes: Vec<usize> = std::iter::from_fn(|| range.pop()).collect();

@@ -1,30 +1,31 @@
-//! What `#[saga]` knows of a body beyond its definition. Only the compile-time checks read it, so no fingerprint covers
-//! it. Used by generated code.
+//! Facts about a body that `#[saga]` records in addition to its definition. Only the compile-time checks read them, so
+//! they are not part of the fingerprint. Used by generated code.
 
 /// One fact about a body.
 #[derive(Debug, Clone, Copy)]
 pub enum Note {
-    /// On the transition between these nodes, the effect of `calls` is gone, or was never made. Without `all`, that
-    /// holds for only one of several effects.
+    /// On the edge between these nodes, the effect of `calls` is gone, or was never made. Unless `all` is set, this
+    /// applies to only one of several effects.
     #[allow(missing_docs)]
     Settles { from: u16, to: u16, calls: Calls, all: bool },
     /// The part returns the evidence of this node.
     Returns(u16),
-    /// The wait at this node says which signal it is for.
+    /// The wait at this node selects among the signals of its type.
     Chooses(u16),
-    /// The wait at this node takes a request.
+    /// The wait at this node receives a request.
     Request(u16),
-    /// The wait at this node takes only a signal with a given value.
+    /// The wait at this node accepts only a signal with a given value.
     Matches(u16),
-    /// The wait at this node has no limit.
+    /// The wait at this node has no timeout.
     Forever(u16),
-    /// The body reports a failure here, without an error. For the call of a part: its result is that of its caller.
+    /// The body reports a failure here without returning an error. On the call of a part, it means that the caller
+    /// returns the part's result.
     GivesUp(u16),
     /// The `undo` at this node gets evidence that has entered or left a part.
     Undoes(u16, Evidence),
     /// The race at this fork is `fail fast`, and not `first!`.
     FailsFast(u16),
-    /// The inputs of the step or the child at this node. `is_unused` says that nothing takes its value.
+    /// The inputs of the step or child at this node. `is_unused` is whether its result is discarded.
     #[allow(missing_docs)]
     Call { call: u16, inputs: Inputs, is_unused: bool },
     /// One argument of the part that is called at this node.
@@ -32,11 +33,11 @@ pub enum Note {
     Argument { call: u16, position: u16, inputs: Inputs },
     /// The effect of this step may stay at the end of a turn.
     Keeps(&'static str),
-    /// The body has a mistake that has been reported, so its definition says too little to be checked.
+    /// The body has an error that is already reported, and its definition is too incomplete to check.
     Incomplete,
 }
 
-/// The nodes that have a note of one kind.
+/// Returns the nodes that have a note of the given kind.
 macro_rules! noted {
     ($notes:expr, $kind:path) => {{
         let (mut found, mut notes) = ($crate::definition::node_set::NodeSet::NONE, $notes);
@@ -56,8 +57,8 @@ pub(super) use noted;
 pub struct Inputs {
     /// A constant, a weight for the local variables, and one for each of the first six parameters.
     pub terms: [u32; 8],
-    /// Whether the values are the same for each item of the innermost loop. Outside a loop: whether the parameters
-    /// decide them.
+    /// Whether the values are the same for each item of the innermost loop. Outside a loop, whether they depend only on
+    /// the parameters.
     pub is_invariant: bool,
 }
 
@@ -77,7 +78,7 @@ impl Inputs {
         !matches!(self.terms, [_, 0, 0, 0, 0, 0, 0, 0])
     }
 
-    /// The same in the terms of a body that calls the part at node `call`. `None` if `notes` lack an argument.
+    /// Substitutes the arguments of the part's call at node `call`. Returns `None` if `notes` lack an argument.
     pub(super) const fn in_caller(&self, call: usize, mut notes: &[Note]) -> Option<Inputs> {
         let (mut result, mut missing) = (Inputs { terms: [0; 8], is_invariant: self.is_invariant }, self.terms);
         (result.terms[0], result.terms[Inputs::LOCALS]) = (self.terms[0], self.terms[Inputs::LOCALS]);
@@ -105,10 +106,10 @@ impl Inputs {
     }
 }
 
-/// What the type of a piece of evidence says.
+/// The information that the type of a piece of evidence carries.
 #[derive(Debug, Clone, Copy)]
 pub struct Evidence {
-    /// The name of its step; empty if that is not known.
+    /// The name of its step; empty if unknown.
     pub step: &'static str,
     /// Whether the step consumes other evidence. Then its undo also undoes those steps.
     pub consumes_others: bool,
@@ -123,19 +124,19 @@ pub enum Calls {
     Of(&'static str),
 }
 
-/// The numbers that a body, and each of its parts, passes to `since`.
+/// The version numbers that a body and its parts pass to `since`.
 #[derive(Debug, Clone, Copy)]
 pub struct SinceCalls {
-    /// One for each call in the body itself.
+    /// One number for each call in the body itself.
     pub own: &'static [u32],
-    /// Those of `if !since(..)` without an `else`: their calls were removed.
+    /// The numbers in `if !since(..)` without an `else`, which guards calls that were removed.
     pub removing: &'static [u32],
-    /// One for each part that it names.
+    /// One entry for each part that the body declares.
     pub parts: &'static [SinceCalls],
 }
 
 impl SinceCalls {
-    /// Those of a body that never calls `since`.
+    /// The value for a body that never calls `since`.
     pub const NONE: SinceCalls = SinceCalls { own: &[], removing: &[], parts: &[] };
 
     const fn count(&self, version: u32) -> usize {
@@ -149,7 +150,7 @@ impl SinceCalls {
         count
     }
 
-    /// Whether calls were removed in this version.
+    /// Returns whether calls were removed in this version.
     pub const fn removes_in(&self, version: u32) -> bool {
         let (mut removes, mut own, mut parts) = (false, self.removing, self.parts);
         while let [number, others @ ..] = own {
@@ -161,8 +162,8 @@ impl SinceCalls {
         removes
     }
 
-    /// Whether one of these calls is new in a saga with the calls `all`, and is true for the runs of the version that
-    /// it continues.
+    /// Returns whether one of these calls was added since the continued version, but is already true for that version's
+    /// runs. `all` and `old` are the calls of the whole new saga and of the continued version.
     pub const fn has_a_stale_one(&self, all: &SinceCalls, old: &SinceCalls, old_version: u32) -> bool {
         let (mut own, mut parts) = (self.own, self.parts);
         while let [number, others @ ..] = own {

@@ -1,29 +1,40 @@
-//! How `#[saga]` writes a machine down: one short text, read while the user's crate compiles.
+//! The outline of a saga: a compact string that `#[saga]` generates instead of a definition literal.
 //!
-//! Decides that form and nothing else. It exists for the compiler's sake: a machine of three steps spelled out as
-//! nested struct literals costs `cargo check` more than the user's own body does. Generated code only: what it cannot
-//! read ends the compilation.
+//! The outline exists to save compile time. Nested struct literals for just three steps cost `cargo check` more than
+//! the user's own body. Only generated code uses this format, and a malformed outline fails compilation.
 //!
-//! Its fields, with a `BETWEEN` behind each: a mark for each step (`!` if nothing can fail behind it), the name, the
-//! version, the deadline in microseconds or nothing, the states, the transitions, and the words of branches and then of
-//! transitions, one to a line. The rest is the owner, who may have any name.
+//! An outline has eight fields, separated by `SEPARATOR`:
 //!
-//! States: a letter each (`^` start, `s` step, `u` undo, `w` wait, `b` branch, `a` again, `r` race, `k` and `z` begin
-//! and end `undo_on_error!`, `f` fork, `n` end of a branch, `j` joined, `o` returns `Ok`, `e` returns `Err`, `x`
-//! returns either), for a step its number and a `:`, for an undo its number and that of the step that it undoes,
-//! likewise, then how many transitions leave it. Transitions, in the order of the states they leave: the number of the
-//! state they lead to, then `.` always, `+` done, `-` refused, then `'` if they have words.
+//! 1. A flag for each step: `!` if nothing can fail after it.
+//! 2. The name.
+//! 3. The version.
+//! 4. The deadline in microseconds, or nothing.
+//! 5. The nodes. Each is a tag from the table, followed by the number of its outgoing edges.
+//! 6. The edges, in the order of their source nodes. Each is the index of its target, then `.` (always), `+` (done) or
+//!    `-` (refused), then `'` if it has a label.
+//! 7. The labels of the branch nodes and then of the edges, one per line.
+//! 8. The owner, which comes last because it may contain any character.
+//!
+//! | tag | node |
+//! | --- | --- |
+//! | `^` | the start |
+//! | `sN:` | step number `N` |
+//! | `uN:M:` | the undo with number `N`, of step number `M` |
+//! | `w`, `b`, `a`, `r` | a wait, a branch, `again`, a race |
+//! | `k`, `z` | the start and the end of `undo_on_error!` |
+//! | `f`, `n`, `j` | a fork, the end of a branch, a join |
+//! | `o`, `e`, `x` | a return of `Ok`, of `Err`, or of either |
 
 use super::{Definition, Edge, Node, NodeKind, On, Returned, markers};
 use crate::contract::outline::split;
 use core::time::Duration;
 
-/// Values in several lists, one behind the other: a constant cannot put two lists of any length together.
+/// A linked list of slices, because constant evaluation cannot concatenate slices of arbitrary length.
 #[derive(Debug, Clone, Copy)]
 pub struct Chain<T: 'static> {
-    /// The first ones.
+    /// The first slice.
     pub here: &'static [T],
-    /// Those behind them.
+    /// The remaining slices.
     pub rest: Option<&'static Chain<T>>,
 }
 
@@ -40,22 +51,22 @@ impl<T: Copy> Chain<T> {
     }
 }
 
-/// What stands between the fields: ASCII's unit separator.
-const BETWEEN: u8 = 0x1f;
+/// The ASCII unit separator.
+const SEPARATOR: u8 = 0x1f;
 
-/// The fields, and the rest.
+/// Splits an outline into its fields.
 const fn fields(mut outline: &'static str) -> [&'static str; 8] {
     let mut fields = [""; 8];
     let mut index = 0;
     while index < fields.len() - 1 {
-        (fields[index], outline) = split(outline, BETWEEN);
+        (fields[index], outline) = split(outline, SEPARATOR);
         index += 1;
     }
     fields[index] = outline;
     fields
 }
 
-/// Reads all but the machine.
+/// Parses the settings of an outline, and combines them with the parsed graph.
 pub const fn read(outline: &'static str, nodes: &'static [Node], edges: &'static [Edge]) -> Definition {
     let [_, name, version, deadline, .., owner] = fields(outline);
     let deadline =
@@ -63,30 +74,30 @@ pub const fn read(outline: &'static str, nodes: &'static [Node], edges: &'static
     Definition { name, version: number(version.as_bytes(), 0).0 as u32, owner, deadline, nodes, edges }
 }
 
-/// Reads the states; `waits` are those that are no steps, in the order of the text.
+/// Parses the nodes. `waits` are the nodes with the tag `w`, in source order.
 pub const fn nodes<const N: usize>(
     outline: &'static str,
     steps: Chain<NodeKind>,
     waits: &'static [NodeKind],
 ) -> [Node; N] {
-    let [.., text, _, mut words, _] = fields(outline);
+    let [.., text, _, mut labels, _] = fields(outline);
     let text = text.as_bytes();
     let mut nodes = [Node { kind: NodeKind::Start, first: 0, edges: 0 }; N];
-    let (mut at, mut wait, mut first, mut index) = (0, 0, 0, 0);
+    let (mut position, mut wait, mut first, mut index) = (0, 0, 0, 0);
     while index < N {
-        let letter = text[at];
-        at += 1;
-        let kind = match letter {
+        let tag = text[position];
+        position += 1;
+        let kind = match tag {
             b'^' => NodeKind::Start,
             b's' => {
-                let (step, colon) = number(text, at);
-                at = colon + 1;
+                let (step, colon) = number(text, position);
+                position = colon + 1;
                 steps.get(step as usize)
             }
             b'u' => {
-                let (undo, colon) = number(text, at);
+                let (undo, colon) = number(text, position);
                 let (step, end) = number(text, colon + 1);
-                at = end + 1;
+                position = end + 1;
                 steps.get(undo as usize).of(&steps.get(step as usize))
             }
             b'w' => {
@@ -94,8 +105,8 @@ pub const fn nodes<const N: usize>(
                 waits[wait - 1]
             }
             b'b' => {
-                let (line, rest) = split(words, b'\n');
-                words = rest;
+                let (line, rest) = split(labels, b'\n');
+                labels = rest;
                 NodeKind::Branch(line)
             }
             b'f' => NodeKind::Fork,
@@ -109,20 +120,20 @@ pub const fn nodes<const N: usize>(
             b'e' => NodeKind::Return(Returned::Err),
             _ => NodeKind::Return(Returned::Either),
         };
-        let (edges, after) = number(text, at);
+        let (edges, after) = number(text, position);
         nodes[index] = Node { kind, first, edges: edges as u16 };
         first += edges as u16;
-        at = after;
+        position = after;
         index += 1;
     }
     nodes
 }
 
-/// Reads the transitions.
+/// Parses the edges.
 pub const fn edges<const N: usize>(outline: &'static str) -> [Edge; N] {
-    let [.., states, text, mut labels, _] = fields(outline);
+    let [.., node_tags, text, mut labels, _] = fields(outline);
     if !labels.is_empty() {
-        let mut branches = count(states, b'b');
+        let mut branches = count(node_tags, b'b');
         while branches > 0 {
             labels = split(labels, b'\n').1;
             branches -= 1;
@@ -130,19 +141,19 @@ pub const fn edges<const N: usize>(outline: &'static str) -> [Edge; N] {
     }
     let text = text.as_bytes();
     let mut edges = [Edge { to: 0, on: On::Any, label: "" }; N];
-    let (mut at, mut index) = (0, 0);
+    let (mut position, mut index) = (0, 0);
     while index < N {
-        let (to, after) = number(text, at);
+        let (to, after) = number(text, position);
         let on = match text[after] {
             b'+' => On::Done,
             b'-' => On::Refused,
             _ => On::Any,
         };
-        at = after + 1;
+        position = after + 1;
         let mut label = "";
-        if at < text.len() && text[at] == b'\'' {
+        if position < text.len() && text[position] == b'\'' {
             (label, labels) = split(labels, b'\n');
-            at += 1;
+            position += 1;
         }
         edges[index] = Edge { to: to as u16, on, label };
         index += 1;
@@ -150,20 +161,20 @@ pub const fn edges<const N: usize>(outline: &'static str) -> [Edge; N] {
     edges
 }
 
-const fn number(text: &[u8], mut at: usize) -> (u64, usize) {
+const fn number(text: &[u8], mut position: usize) -> (u64, usize) {
     let mut number = 0;
-    while at < text.len() && text[at].is_ascii_digit() {
-        number = number * 10 + (text[at] - b'0') as u64;
-        at += 1;
+    while position < text.len() && text[position].is_ascii_digit() {
+        number = number * 10 + (text[position] - b'0') as u64;
+        position += 1;
     }
-    (number, at)
+    (number, position)
 }
 
-const fn count(text: &str, letter: u8) -> usize {
+const fn count(text: &str, tag: u8) -> usize {
     let text = text.as_bytes();
     let (mut count, mut index) = (0, 0);
     while index < text.len() {
-        count += (text[index] == letter) as usize;
+        count += (text[index] == tag) as usize;
         index += 1;
     }
     count
@@ -174,12 +185,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_machine_is_read_as_it_was_written() {
+    fn parses_nodes_and_edges() {
         const STEPS: Chain<NodeKind> =
             Chain { here: &[NodeKind::Sleep], rest: Some(&Chain { here: &[NodeKind::Value("now")], rest: None }) };
-        const MACHINE: &str = "\x1f\x1f\x1f\x1f^1s1:2b2s0:1w1o0e0\x1f1.6-2+3.'4.'5.5.\x1fif late\nyes\nno | maybe\x1f";
-        let nodes = nodes::<7>(MACHINE, STEPS, &[NodeKind::Value("new_uuid")]);
-        let edges = edges::<7>(MACHINE);
+        const OUTLINE: &str = "\x1f\x1f\x1f\x1f^1s1:2b2s0:1w1o0e0\x1f1.6-2+3.'4.'5.5.\x1fif late\nyes\nno | maybe\x1f";
+        let nodes = nodes::<7>(OUTLINE, STEPS, &[NodeKind::Value("new_uuid")]);
+        let edges = edges::<7>(OUTLINE);
         let kinds: Vec<NodeKind> = nodes.iter().map(|node| node.kind).collect();
         let returns = [NodeKind::Return(Returned::Ok), NodeKind::Return(Returned::Err)];
         assert_eq!(kinds[..3], [NodeKind::Start, NodeKind::Value("now"), NodeKind::Branch("if late")]);
@@ -207,19 +218,19 @@ mod tests {
             Chain { here: &[NodeKind::Step(&RESERVE), NodeKind::Value("undo"), NodeKind::Value("now")], rest: None };
         let kinds = |outline| nodes::<2>(outline, STEPS, &[]).map(|node| node.kind);
         assert_eq!(kinds("\x1f\x1f\x1f\x1fu1:0:1o0\x1f\x1f\x1f")[0], NodeKind::Value("reserve"));
-        // A function of another kind that is called `undo` stays what it is.
+        // An unrelated function that happens to be called `undo` is left unchanged.
         assert_eq!(kinds("\x1f\x1f\x1f\x1fu2:0:1o0\x1f\x1f\x1f")[0], NodeKind::Value("now"));
     }
 
     #[test]
-    fn numbers_have_more_than_one_digit() {
+    fn parses_numbers_with_several_digits() {
         assert_eq!(edges::<2>("\x1f\x1f\x1f\x1f^2o0\x1f12.255-\x1f\x1f")[1].to, 255);
         let no_steps = Chain { here: &[], rest: None };
         assert_eq!(nodes::<2>("\x1f\x1f\x1f\x1fb12o0\x1f\x1f\x1f", no_steps, &[])[0].edges, 12);
     }
 
     #[test]
-    fn what_is_declared_is_read() {
+    fn parses_the_settings() {
         let definition = read("!\x1forder\x1f2\x1f9000000\x1f\x1f\x1f\x1fthe \x1f editors", &[], &[]);
         assert_eq!((definition.name, definition.version, definition.owner), ("order", 2, "the \x1f editors"));
         assert_eq!(definition.deadline, Some(Duration::from_secs(9)));

@@ -1,25 +1,25 @@
-//! Puts the machine of each part into the place where a body calls it. The order rules, the fingerprint and the picture
-//! then see one machine.
+//! Inlines each part's definition at its call, so that the ordering rules, the fingerprint and the diagram see a single
+//! graph. The definition before inlining is called the written one.
 //!
-//! The states keep the order of the text, on which the rules about branches rely.
+//! The nodes stay in source order, which the rules about branches rely on.
 
 use super::node_set::{Follow, NodeSet, nodes_where};
 use super::notes::{Calls, Inputs, Note, noted};
 use super::{Definition, Edge, LONGEST_BODY, Node, NodeKind, On, Returned};
 use crate::contract::{Idempotency, Reversibility, StepContract};
 
-const MOST_EDGES: usize = 4 * LONGEST_BODY;
+const MAX_EDGES: usize = 4 * LONGEST_BODY;
 
-/// Marks the call of a part: a child always has a name.
+/// The contract that marks the call of a part. A real child never has an empty name.
 const PART: StepContract = StepContract::plain("", "a part", Reversibility::ReadOnly, Idempotency::Idempotent);
 
-/// The call of a part, in a machine as its author wrote it.
+/// Returns the node for the call of a part, before inlining.
 pub const fn part_node(definition: &'static Definition) -> NodeKind {
     NodeKind::Child { contract: &PART, definition }
 }
 
 impl Definition {
-    /// The machine of the part that is called at this node.
+    /// Returns the definition of the part that this node calls.
     pub(super) const fn part_at(&self, index: usize) -> Option<&'static Definition> {
         match self.nodes[index].kind {
             NodeKind::Child { contract, definition } if contract.name.is_empty() => Some(definition),
@@ -28,7 +28,7 @@ impl Definition {
     }
 }
 
-/// Where each node of a written machine begins once its parts are in place.
+/// For each written node, the index of its first node after inlining.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Offsets([u16; LONGEST_BODY + 1]);
 
@@ -51,10 +51,10 @@ impl Offsets {
     }
 }
 
-/// Room for a machine with its parts in place.
+/// Fixed-capacity storage for a definition with its parts inlined.
 pub struct Spliced {
     nodes: [Node; LONGEST_BODY],
-    edges: [Edge; MOST_EDGES],
+    edges: [Edge; MAX_EDGES],
     node_count: usize,
     edge_count: usize,
     offsets: Offsets,
@@ -65,7 +65,7 @@ impl Spliced {
     pub const fn of(written: &Definition) -> Spliced {
         let mut spliced = Spliced {
             nodes: [Node { kind: NodeKind::Start, first: 0, edges: 0 }; LONGEST_BODY],
-            edges: [Edge { to: 0, on: On::Any, label: "" }; MOST_EDGES],
+            edges: [Edge { to: 0, on: On::Any, label: "" }; MAX_EDGES],
             node_count: 0,
             edge_count: 0,
             offsets: Offsets::of(written),
@@ -84,7 +84,7 @@ impl Spliced {
         spliced
     }
 
-    /// The machine, with what `written` declares.
+    /// Returns the inlined definition, with the settings of `written`.
     pub const fn definition(&'static self, written: &Definition) -> Definition {
         Definition {
             nodes: self.nodes.split_at(self.node_count).0,
@@ -117,8 +117,7 @@ impl Spliced {
         }
     }
 
-    /// The transitions that leave a node as it was written. For the end of a part: those that fit what it has
-    /// `returned`.
+    /// Adds the outgoing edges of a written node. At the end of a part, adds only those that match `returned`.
     const fn add_edges(&mut self, written: &Definition, index: usize, returned: Option<Returned>) {
         let (next, mut edge) = (written.next(index), 0);
         while edge < next.len() {
@@ -144,7 +143,7 @@ impl Spliced {
 
     const fn add_edge(&mut self, edge: Edge) {
         assert!(
-            self.edge_count < MOST_EDGES,
+            self.edge_count < MAX_EDGES,
             "with its parts, this body has more than 1024 transitions: make one of them a child"
         );
         self.edges[self.edge_count] = edge;
@@ -153,27 +152,27 @@ impl Spliced {
     }
 }
 
-const MOST_NOTES: usize = 2 * LONGEST_BODY;
+const MAX_NOTES: usize = 2 * LONGEST_BODY;
 
-/// Room for the notes of a machine with its parts in place.
+/// Fixed-capacity storage for the notes of a definition with its parts inlined.
 pub struct SplicedNotes {
-    /// Each node may have a [`Note::Call`] on top.
-    notes: [Note; MOST_NOTES + LONGEST_BODY],
+    /// The extra `LONGEST_BODY` slots hold one [`Note::Call`] for each node.
+    notes: [Note; MAX_NOTES + LONGEST_BODY],
     count: usize,
     calls: usize,
 }
 
 impl SplicedNotes {
-    /// `of_parts` has the notes of each call of a part, in the order of the nodes.
+    /// Merges the notes. `of_parts` has the notes for each call of a part, in node order.
     pub const fn of(written: &Definition, mut own: &[Note], mut of_parts: &[&'static [Note]]) -> SplicedNotes {
-        let mut spliced = SplicedNotes { notes: [Note::Incomplete; MOST_NOTES + LONGEST_BODY], count: 0, calls: 0 };
+        let mut spliced = SplicedNotes { notes: [Note::Incomplete; MAX_NOTES + LONGEST_BODY], count: 0, calls: 0 };
         let offsets = Offsets::of(written);
         // The calls whose evidence each part returns.
         let (mut returned, mut index) = ([NodeSet::NONE; LONGEST_BODY], 0);
         let giving_up = noted!(own, Note::GivesUp);
         while let [notes, others @ ..] = of_parts {
             if written.part_at(index).is_some() {
-                returned[index] = spliced.add_of_part(notes, offsets.0[index], giving_up.has(index));
+                returned[index] = spliced.add_part_notes(notes, offsets.0[index], giving_up.has(index));
                 spliced.add_calls_of_part(notes, offsets.0[index], index, own);
                 of_parts = others;
             }
@@ -229,8 +228,8 @@ impl SplicedNotes {
     }
 
     /// Adds the notes of a part that begins at node `first`. Returns the calls whose evidence it returns.
-    /// `is_tail` says that its result is that of its caller.
-    const fn add_of_part(&mut self, mut notes: &[Note], first: u16, is_tail: bool) -> NodeSet {
+    /// `is_tail` is whether the caller returns the part's result.
+    const fn add_part_notes(&mut self, mut notes: &[Note], first: u16, is_tail: bool) -> NodeSet {
         let mut returned = NodeSet::NONE;
         while let [note, others @ ..] = notes {
             match *note {
@@ -269,24 +268,25 @@ impl SplicedNotes {
     }
 
     const fn add_call(&mut self, call: u16, inputs: Inputs, is_unused: bool) {
-        // A machine that is too long is reported by `Spliced`.
+        // `Spliced` reports a definition that is too long.
         if (call as usize) < LONGEST_BODY {
             self.notes[self.count] = Note::Call { call, inputs, is_unused };
             (self.count, self.calls) = (self.count + 1, self.calls + 1);
         }
     }
 
-    /// Without a [`Note::Settles`], an effect only counts as open for longer. So these take at most half of the room.
+    /// Adds a note if it fits. Dropping a [`Note::Settles`] only keeps an effect open for longer, so those may fill at
+    /// most half of the capacity.
     const fn add(&mut self, note: Note) {
-        let room = if matches!(note, Note::Settles { .. }) { MOST_NOTES / 2 } else { MOST_NOTES };
-        if self.count - self.calls < room {
+        let capacity = if matches!(note, Note::Settles { .. }) { MAX_NOTES / 2 } else { MAX_NOTES };
+        if self.count - self.calls < capacity {
             self.notes[self.count] = note;
             self.count += 1;
         }
     }
 }
 
-/// The nodes of a part from which it goes on at the written node `to`.
+/// Returns the nodes of a part from which the caller continues at the written node `to`.
 const fn exits(written: &Definition, call: usize, part: &Definition, to: usize) -> NodeSet {
     match (written.successors(call, Follow::Done).has(to), written.successors(call, Follow::Refused).has(to)) {
         (true, false) => nodes_where!(part, NodeKind::Return(Returned::Ok | Returned::Either)),
@@ -298,7 +298,7 @@ const fn exits(written: &Definition, call: usize, part: &Definition, to: usize) 
 const fn calls_at(written: &Definition, offsets: &Offsets, returned: &[NodeSet; LONGEST_BODY], call: usize) -> NodeSet {
     match written.part_at(call) {
         Some(_) => returned[call],
-        // A machine that is too long is reported by `Spliced`.
+        // `Spliced` reports a definition that is too long.
         None if offsets.first(call) >= LONGEST_BODY => NodeSet::NONE,
         None => NodeSet::one(offsets.first(call)),
     }

@@ -1,82 +1,81 @@
-//! The definition of a saga for programs that do not have its code: the console, the `saga` command, a worker with
-//! another version. Workers leave it in the store.
+//! The stored form of a definition. Workers write it for programs that do not have the saga's code: the console, the
+//! `saga` command, and workers with another version.
 
 use super::{Definition, Node, NodeKind, On, Returned};
 use crate::contract::{Idempotency, Reversibility, StepContract};
 use serde::{Deserialize, Serialize};
 
-/// The definition of a saga as a value that can be stored.
+/// A serializable description of a saga's definition.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StoredDefinition {
     /// The saga's name.
     pub saga: String,
-    /// Its version.
+    /// The saga's version.
     pub version: u32,
     /// The owner of reviews about steps that declare no owner.
     pub owner: String,
-    /// The states; the first is the start.
+    /// The nodes of the graph. The first is the start.
     pub nodes: Vec<StoredNode>,
-    /// The transitions.
+    /// The edges of the graph.
     pub edges: Vec<StoredEdge>,
-    /// What each of its steps and children declares.
+    /// The contracts of the steps and children.
     pub steps: Vec<Promise>,
-    /// Whether one of its steps, or of its children's steps, has secret values. Then the input of the saga is masked,
-    /// too.
+    /// Whether a step of this saga or of a descendant redacts a value. If so, the saga's input is masked too.
     pub redacts: bool,
-    /// Its diagram, as Mermaid text.
+    /// The diagram, as Mermaid source.
     pub mermaid: String,
 }
 
-/// One state.
+/// A node of a stored definition.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StoredNode {
-    /// What happens here.
+    /// The kind of the node.
     pub shape: Shape,
-    /// The words on it; of a step, its name.
+    /// The label of the node. For a step, this is its name.
     pub text: String,
 }
 
-/// What happens in a state, as far as a picture tells it.
+/// The kind of a node in a diagram.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Shape {
-    /// The beginning.
+    /// The start of the body.
     Start,
-    /// A step.
+    /// A call of a step.
     Step,
-    /// Another saga.
+    /// A call of a child saga.
     Child,
-    /// It waits.
+    /// A signal wait or a sleep.
     Wait,
-    /// A value is drawn.
+    /// A journaled value, an undo, a marker or a detached start.
     Value,
-    /// The flow divides or meets.
+    /// A point at which control flow splits or merges.
     Branch,
-    /// The end: all steps applied.
+    /// An end at which the run has completed.
     Completed,
-    /// The end: undone.
+    /// An end at which the run is undone and refused.
     Refused,
-    /// The end: one of both.
+    /// An end at which the run may be either completed or refused.
     Ended,
 }
 
-/// A transition.
+/// An edge of a stored definition.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StoredEdge {
-    /// The state it leaves.
+    /// The index of the source node.
     pub from: u16,
-    /// The state it leads to.
+    /// The index of the target node.
     pub to: u16,
-    /// Whether it is taken when a step is refused.
+    /// Whether the edge is taken when a step is refused.
     pub refused: bool,
-    /// The words on it.
+    /// The label of the edge; empty if it has none.
     pub label: String,
 }
 
-/// What a step declares, as far as people need it.
+/// The parts of a step's contract that operator tools need.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Promise {
-    /// The step.
+    /// The name of the step.
     pub step: String,
     /// Whether its effect can be undone.
     pub reversibility: Reversibility,
@@ -86,24 +85,24 @@ pub struct Promise {
     pub verifiable: bool,
     /// Whether it is declared `retriable`: it succeeds in the end, or a person decides.
     pub retriable: bool,
-    /// Whether it is a saga of its own.
+    /// Whether it is a child saga.
     pub child: bool,
     /// Whether decisions about it need a second person.
     pub two_people: bool,
     /// The owner of reviews about it; the saga's owner if none.
     pub owner: Option<String>,
-    /// Which of its values are masked; `output` is what it returns.
+    /// The names of the masked values. `output` means the step's result.
     pub redacted: Vec<String>,
-    /// Whether all of them are: those of a child one of whose steps masks something are what it hands on to them.
+    /// Whether all values are masked. This applies to a child with a redacting step, because it may pass them on.
     pub masked: bool,
 }
 
 impl StoredDefinition {
-    /// Makes the value from a definition.
+    /// Converts a definition to its stored form.
     pub fn of(definition: &Definition) -> StoredDefinition {
         let (mut nodes, mut edges) = (Vec::new(), Vec::new());
         for (from, node) in definition.nodes.iter().enumerate() {
-            nodes.push(drawn(definition, node));
+            nodes.push(stored_node(definition, node));
             edges.extend(definition.next(from).iter().map(|edge| StoredEdge {
                 from: u16::try_from(from).unwrap_or(u16::MAX),
                 to: edge.to,
@@ -124,7 +123,7 @@ impl StoredDefinition {
         }
     }
 
-    /// What the step with this name declares.
+    /// Returns the contract of the step with this name.
     pub fn step(&self, name: &str) -> Option<&Promise> {
         self.steps.iter().find(|promise| promise.step == name)
     }
@@ -146,13 +145,13 @@ impl Promise {
         }
     }
 
-    /// Whether the value with this name may be shown.
+    /// Returns whether the value with this name may be displayed.
     pub fn shows(&self, name: &str) -> bool {
         !self.masked && !self.redacted.iter().any(|redacted| redacted == name)
     }
 }
 
-fn drawn(definition: &Definition, node: &Node) -> StoredNode {
+fn stored_node(definition: &Definition, node: &Node) -> StoredNode {
     let (shape, text) = match node.kind {
         NodeKind::Start => (Shape::Start, format!("{} v{}", definition.name, definition.version)),
         NodeKind::Step(contract) => (Shape::Step, contract.name.to_owned()),

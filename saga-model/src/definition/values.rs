@@ -1,7 +1,8 @@
-//! The shapes of what a saga reads from outside, beside its [`StoredDefinition`] and in the same JSON: its input,
-//! signals, and what people may type as the result of a step.
+//! The metadata that is stored in the same JSON as a [`StoredDefinition`], mainly the shapes of a saga's external
+//! values: its input, its signals, and the step results that operators may enter.
 //!
-//! Unlike a blueprint they may change while the fingerprint stays, so they are read again before anything is refused.
+//! Unlike the definition, it can change without changing the fingerprint, so readers reload it before they reject
+//! input.
 
 use super::{Lasting, StoredDefinition};
 use crate::contract::KeyMemory;
@@ -10,52 +11,52 @@ use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-/// The shapes of the values of a saga.
+/// The shapes of a saga's values, and other metadata that the fingerprint does not cover.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 pub struct Values {
-    /// Its parameters, as one object.
+    /// The shape of the parameters, as one object.
     pub input: JsonShape,
-    /// What its steps and children return, by name.
+    /// The shapes of the outputs of the steps and children, by name.
     pub outputs: BTreeMap<String, JsonShape>,
-    /// The signals for which it waits, by name; none if an older version of this library wrote it.
+    /// The shapes of the signals, by name; `None` if an older version of this library wrote the metadata.
     #[serde(default)]
     pub signals: Option<BTreeMap<String, JsonShape>>,
-    /// How long the keys of its steps are remembered, by the step's name.
+    /// The retention of idempotency keys, by step name.
     #[serde(default)]
     pub keys: BTreeMap<String, KeyMemory>,
     /// The fields of a run's first entry that follow from the definition, for a start in SQL.
     #[serde(default)]
     pub started: serde_json::Value,
-    /// The names of its parameters, in their order.
+    /// The names of the parameters, in order.
     #[serde(default)]
     pub parameters: Vec<String>,
-    /// The names of its labels.
+    /// The names of the saga's labels.
     #[serde(default)]
     pub labels: Vec<String>,
-    /// Whether its workers encode payloads.
+    /// Whether the saga's workers encode payloads with a codec.
     #[serde(default)]
     pub is_coded: bool,
-    /// By the name of the signal.
+    /// The operator metadata of each signal, by name.
     #[serde(default)]
     pub signal_notes: BTreeMap<String, SignalNotes>,
-    /// By the name of the step, for those that have any.
+    /// The operator metadata of the steps that have any, by name.
     #[serde(default)]
     pub step_notes: BTreeMap<String, StepNotes>,
-    /// The steps and children that may have an effect which nothing undoes.
+    /// The steps and children that may have an effect that no undo removes.
     #[serde(default)]
     pub lasting: BTreeMap<String, Lasting<String>>,
-    /// The steps of its descendants whose effects stay.
+    /// The descendants' steps whose effects may stay.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub staying_in_children: BTreeSet<String>,
     /// The steps that declare `approval`, and the children in whose family one does.
     #[serde(default)]
     pub approvals: BTreeSet<String>,
-    /// The highest version whose code has described these runs, if that continues theirs.
+    /// The highest version that continues this one and has written this metadata, if any.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub continued_by: Option<u32>,
 }
 
-/// What the type of a signal says for people.
+/// The metadata of a signal type for operator tools.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct SignalNotes {
@@ -63,14 +64,14 @@ pub struct SignalNotes {
     pub remind: Option<Duration>,
     /// Whether an answer needs a second person.
     pub two_people: bool,
-    /// The field by which waits choose.
+    /// The field that waits match on.
     pub matching: Option<String>,
-    /// The doc comments of the type, its variants and its fields, in their order, each with its path: the names, with
-    /// dots between them.
+    /// The doc comments of the type, its variants and its fields, in declaration order, each with its dot-separated
+    /// path.
     pub docs: Vec<(String, String)>,
 }
 
-/// What a step says for people.
+/// The metadata of a step for operator tools.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct StepNotes {
@@ -82,22 +83,22 @@ pub struct StepNotes {
     pub link: Option<String>,
 }
 
-/// A definition as a worker leaves it in the store.
+/// The JSON that a worker stores for a definition.
 #[derive(Serialize)]
 struct Described<'a> {
     #[serde(flatten)]
-    blueprint: &'a StoredDefinition,
+    definition: &'a StoredDefinition,
     values: &'a Values,
 }
 
 impl Values {
-    /// The text for the store; none if it cannot be written.
-    pub fn beside(&self, blueprint: &StoredDefinition) -> Option<String> {
-        serde_json::to_string(&Described { blueprint, values: self }).ok()
+    /// Serializes the definition and this metadata for the store. Returns `None` if serialization fails.
+    pub fn beside(&self, definition: &StoredDefinition) -> Option<String> {
+        serde_json::to_string(&Described { definition, values: self }).ok()
     }
 
-    /// The text that replaces `stored`. If a later version has described the runs, they may have reached its steps and
-    /// waits, so what only that version has is kept.
+    /// Returns the JSON that replaces `stored`, or `None` if no later version wrote `stored`. Runs may have reached the
+    /// steps and waits of that later version, so the entries that only it has are kept.
     pub fn merge(own: &str, stored: &str) -> Option<String> {
         fn fill<T>(own: &mut BTreeMap<String, T>, mut later: BTreeMap<String, T>) {
             later.append(own);
@@ -116,12 +117,13 @@ impl Values {
         Values { continued_by: later.continued_by, ..values }.beside(&serde_json::from_str(stored).ok()?)
     }
 
-    /// Those in such a text; none if an older version of this library wrote it, or one that knows other shapes.
-    pub fn read(machine: &str) -> Option<Values> {
+    /// Extracts the metadata from the stored JSON. Returns `None` if it is absent, or has shapes that this version of
+    /// the library does not know.
+    pub fn read(json: &str) -> Option<Values> {
         #[derive(Deserialize)]
         struct Known {
             values: Values,
         }
-        serde_json::from_str(machine).ok().map(|Known { values }| values)
+        serde_json::from_str(json).ok().map(|Known { values }| values)
     }
 }

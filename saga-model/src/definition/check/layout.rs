@@ -1,8 +1,8 @@
 //! The structure of a definition: which nodes call the same step, and how branches and blocks nest.
 //!
-//! Nodes come in the order of the text, so each scope is a range of nodes: from a fork to its last `Joined`, or from
-//! the first to the last mark of an `undo_on_error!` block. The fields are arrays of numbers, because the compiler
-//! checks each element of any other array when it stores a constant.
+//! Nodes are in source order, so each scope is a range of nodes: from a fork to its last `Joined`, or from the first to
+//! the last marker of an `undo_on_error!` block. The fields are arrays of integers, because the compiler validates each
+//! element of any other array when it stores a constant.
 
 use crate::contract::StepName;
 use crate::definition::const_str::same_text;
@@ -26,15 +26,15 @@ pub(in crate::definition) struct Layout {
     last: [u16; LONGEST_BODY],
     /// The first node of the branch that a node is in, in its innermost scope.
     branch: [u16; LONGEST_BODY],
-    /// For a call, the first node that calls the same step. That node stands for the step.
+    /// For a call, the first node that calls the same step. That node represents the step.
     step: [u16; LONGEST_BODY],
-    /// For a step, the next one with the same name from another module.
-    namesake: [u16; LONGEST_BODY],
+    /// For a step, the next step that has the same name but a different module.
+    next_same_name: [u16; LONGEST_BODY],
     /// A hash table from a name to its first step.
     by_name: [u16; SLOTS],
-    /// For an `undo` whose node does not name its step: that step, if a note does.
+    /// For an `undo` whose node does not name its step, the step that a note names.
     undone: [u16; LONGEST_BODY],
-    /// Those of them that undo no other step.
+    /// The undos in `undone` that undo no further step.
     pub(super) undo_one_step: NodeSet,
     /// The calls that come after a call of another step with the same name.
     pub(super) name_clashes: NodeSet,
@@ -57,7 +57,7 @@ impl Layout {
             last: none,
             branch: none,
             step: none,
-            namesake: none,
+            next_same_name: none,
             by_name: [NONE; SLOTS],
             undone: none,
             undo_one_step: NodeSet::NONE,
@@ -93,7 +93,7 @@ impl Layout {
                     (scope, layout.last[index]) = (index as u16, count as u16 - 1);
                 }
                 NodeKind::BranchEnd => layout.branch_ends = layout.branch_ends.with(index),
-                // There may be one for each way in which the branches ended together.
+                // There may be one `Joined` for each combination of branch outcomes.
                 NodeKind::Joined if index + 1 < count && matches!(nodes[index + 1].kind, NodeKind::Joined) => {}
                 NodeKind::Joined if scope != NONE => scope = layout.close(scope as usize, index),
                 NodeKind::Value(_) if kind.is_mark(BLOCK) => {
@@ -124,7 +124,7 @@ impl Layout {
         }
     }
 
-    /// The step that a note names for this `undo`.
+    /// Returns the step that a note names for this `undo`.
     pub(super) const fn noted_step(&self, undo: usize) -> Option<usize> {
         node(self.undone[undo])
     }
@@ -134,7 +134,7 @@ impl Layout {
         while previous != scope && self.scope[previous] as usize != scope {
             previous = self.scope[previous] as usize;
         }
-        let begins = match definition.nodes[index].kind {
+        let starts_branch = match definition.nodes[index].kind {
             _ if previous == scope => true,
             NodeKind::BranchEnd => false,
             NodeKind::Joined => true,
@@ -142,10 +142,10 @@ impl Layout {
             _ if self.races.has(scope) => definition.successors(scope, Follow::Possible).has(index),
             _ => self.branch_ends.has(previous),
         };
-        self.branch[index] = if begins { index as u16 } else { self.branch[previous] };
+        self.branch[index] = if starts_branch { index as u16 } else { self.branch[previous] };
     }
 
-    /// Ends a scope, and returns the one around it.
+    /// Ends a scope, and returns the enclosing one.
     const fn close(&mut self, scope: usize, last: usize) -> u16 {
         self.last[scope] = last as u16;
         let ends = self.ends_of(scope);
@@ -167,13 +167,13 @@ impl Layout {
         };
         let first = step;
         while !is_of_module(definition, step, id.module) {
-            if self.namesake[step] == NONE {
-                self.namesake[step] = index as u16;
+            if self.next_same_name[step] == NONE {
+                self.next_same_name[step] = index as u16;
             }
-            step = self.namesake[step] as usize;
+            step = self.next_same_name[step] as usize;
         }
         self.step[index] = step as u16;
-        if self.namesake[first] != NONE {
+        if self.next_same_name[first] != NONE {
             self.name_clashes = self.name_clashes.with(index);
         }
     }
@@ -189,16 +189,16 @@ impl Layout {
         slot
     }
 
-    /// The node that stands for the step which is called here.
+    /// Returns the node that represents the step of this call.
     pub(super) const fn step_at(&self, call: usize) -> usize {
         self.step[call] as usize
     }
 
-    /// The steps with this name, of any module.
+    /// Returns the steps with this name, from any module.
     pub(super) const fn steps_named(&self, definition: &Definition, name: &str) -> NodeSet {
         let (mut steps, mut step) = (NodeSet::NONE, self.by_name[self.slot(definition, name)]);
         while step != NONE {
-            (steps, step) = (steps.with(step as usize), self.namesake[step as usize]);
+            (steps, step) = (steps.with(step as usize), self.next_same_name[step as usize]);
         }
         steps
     }
@@ -206,12 +206,12 @@ impl Layout {
     pub(super) const fn find_step(&self, definition: &Definition, id: StepName) -> Option<usize> {
         let mut step = self.by_name[self.slot(definition, id.name)];
         while step != NONE && !is_of_module(definition, step as usize, id.module) {
-            step = self.namesake[step as usize];
+            step = self.next_same_name[step as usize];
         }
         node(step)
     }
 
-    /// Those of `nodes` that call one of `steps`.
+    /// Returns the subset of `nodes` that call one of `steps`.
     pub(super) const fn calls_of(&self, steps: NodeSet, mut nodes: NodeSet) -> NodeSet {
         let mut calls = NodeSet::NONE;
         while let Some(call) = nodes.pop() {
@@ -230,7 +230,7 @@ impl Layout {
         self.last[scope] as usize
     }
 
-    /// The nodes of a scope, without its first.
+    /// Returns the nodes of a scope, except its first.
     pub(super) const fn inside(&self, scope: usize) -> NodeSet {
         NodeSet::range(scope + 1, self.last[scope] as usize)
     }
@@ -239,7 +239,7 @@ impl Layout {
         scope < index && index <= self.last[scope] as usize
     }
 
-    /// The ends of a fork's own branches.
+    /// Returns the ends of a fork's branches, without those of nested forks.
     pub(super) const fn ends_of(&self, fork: usize) -> NodeSet {
         let (mut all, mut own) = (self.branch_ends.and(self.inside(fork)), NodeSet::NONE);
         while let Some(end) = all.pop() {
@@ -250,7 +250,7 @@ impl Layout {
         own
     }
 
-    /// The nodes that may run at the same time as `index` because of this fork around it.
+    /// Returns the nodes of an enclosing fork that may run concurrently with `index`.
     pub(super) const fn other_branches(&self, fork: usize, mut index: usize) -> NodeSet {
         if index == fork || self.per_item.has(fork) {
             return self.inside(fork);
@@ -267,7 +267,7 @@ impl Layout {
         self.inside(fork).without(NodeSet::range(first as usize, last))
     }
 
-    /// The same for all of `forks` that are around it.
+    /// Returns the nodes that may run concurrently with `index` because of any of `forks`.
     pub(super) const fn concurrent_with(&self, index: usize, forks: NodeSet) -> NodeSet {
         let (mut others, mut scope) = (NodeSet::NONE, self.scope[index]);
         while scope != NONE {
@@ -279,22 +279,22 @@ impl Layout {
         others
     }
 
-    /// Whether this transition leaves the fork because a branch has failed.
+    /// Returns whether this edge leaves the fork because a branch has failed.
     pub(super) const fn is_error_exit(&self, definition: &Definition, fork: usize, from: usize, to: usize) -> bool {
         let is_joined = matches!(definition.nodes[from].kind, NodeKind::Joined) && self.scope[from] as usize == fork;
         !is_joined && (from == fork || self.contains(fork, from)) && !self.contains(fork, to)
     }
 
-    /// The outermost scope that may undo what has happened at this node while the run goes on: a race, or an
+    /// Returns the outermost scope that may undo this node's effect while the run continues: a race, or an
     /// `undo_on_error!` block that can still fail.
     pub(in crate::definition) const fn revoking_scope(&self, definition: &Definition, index: usize) -> Option<usize> {
-        let (mut found, mut around) = (None, self.scope[index]);
-        while around != NONE {
-            let scope = around as usize;
+        let (mut found, mut enclosing) = (None, self.scope[index]);
+        while enclosing != NONE {
+            let scope = enclosing as usize;
             if self.races.has(scope) || self.blocks.has(scope) && self.can_fail_after(definition, scope, index) {
                 found = Some(scope);
             }
-            around = self.scope[scope];
+            enclosing = self.scope[scope];
         }
         found
     }

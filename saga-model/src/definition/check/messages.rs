@@ -1,5 +1,4 @@
-//! The texts of the errors that constant evaluation reports. Each names one cause, and a remedy that is possible for
-//! the kind of call at hand.
+//! The messages of the compile-time errors. Each names one cause, and a fix that applies to the kind of call.
 
 use super::Checked;
 use super::required::{Cause, Missing};
@@ -11,11 +10,11 @@ use crate::definition::notes::{Note, noted};
 use crate::definition::{Lasting, NodeKind};
 
 impl Checked {
-    /// `words` are the user's own at this node.
-    pub(super) const fn message(&self, violation: Violation, node: usize, words: &str) -> Text {
+    /// Builds the message for a violation. `source` is the user's source text at this node.
+    pub(super) const fn message(&self, violation: Violation, node: usize, source: &str) -> Text {
         let (name, kind) = (self.definition.name_at(node), &self.definition.nodes[node].kind);
         match violation {
-            Violation::NotJournaled => not_journaled(kind, words),
+            Violation::NotJournaled => not_journaled(kind, source),
             Violation::EndlessChild => Text::of(&[
                 "`",
                 name,
@@ -43,7 +42,7 @@ impl Checked {
                  `deadline` that is shorter by at least the step's `timeout`",
             ]),
             Violation::Outlives { scope } => self.outlives(node, scope),
-            Violation::ToldBeforeUndo { scope, call } => {
+            Violation::PublishedBeforeUndo { scope, call } => {
                 let (when, remedy) = match self.analysis.layout.races.has(scope) {
                     true if self.fails_fast(scope) => {
                         ("if another branch fails, `", "move this call after the branches")
@@ -62,7 +61,7 @@ impl Checked {
                 ])
             }
             Violation::RefusedAfter { pivot } => self.refused_after(node, pivot),
-            Violation::UndoAfter { pivot } if self.is_beside(node, pivot) => Text::of(&[
+            Violation::UndoAfter { pivot } if self.is_concurrent(node, pivot) => Text::of(&[
                 "nothing can be undone while the irreversible `",
                 self.definition.name_at(pivot),
                 "` may run in another branch: undo it before the branches, or use `undo_on_error!` in the branch",
@@ -89,7 +88,7 @@ impl Checked {
         noted!(self.notes, Note::FailsFast).has(fork)
     }
 
-    const fn is_beside(&self, node: usize, pivot: usize) -> bool {
+    const fn is_concurrent(&self, node: usize, pivot: usize) -> bool {
         self.analysis.layout.concurrent_with(node, self.analysis.layout.forks).has(pivot)
     }
 
@@ -99,8 +98,8 @@ impl Checked {
         let Some(contract) = kind.contract() else { return Text::of(&[]) };
         let is_child = matches!(kind, NodeKind::Child { .. });
         let text = Text::of(&[if is_child { "the child `" } else { "`" }, name, "` may be refused "]);
-        let (is_beside, is_in_a_loop) = (self.is_beside(call, pivot), call <= pivot);
-        let text = match (is_beside, is_in_a_loop) {
+        let (is_concurrent, is_in_a_loop) = (self.is_concurrent(call, pivot), call <= pivot);
+        let text = match (is_concurrent, is_in_a_loop) {
             (true, _) if call == pivot => text.and(&["for one item after its irreversible effect for another"]),
             (true, _) => text.and(&["after the irreversible `", other, "` has completed in another branch"]),
             (_, true) => text.and(&["in a later iteration, after the irreversible `", other, "` of an earlier one"]),
@@ -109,7 +108,7 @@ impl Checked {
         };
         let text = text.and(&[", when the saga can no longer be undone: "]);
         let is_alternative = contract.is_irreversible() && !is_in_a_loop && self.continues_when_refused(pivot);
-        let text = if is_beside {
+        let text = if is_concurrent {
             text.and(&[
                 "handle the refusal in the branch, as in `Ok(",
                 if is_child { "child" } else { name },
@@ -181,9 +180,9 @@ impl Checked {
     const fn unmet(&self, call: usize, id: StepName) -> Text {
         let (definition, layout, step) = (self.definition, &self.analysis.layout, id.name);
         let text = Text::of(&["`", definition.name_at(call), "` requires `"]);
-        let has_a_namesake =
+        let has_name_clash =
             layout.find_step(definition, id).is_none() && !layout.steps_named(definition, step).is_empty();
-        let text = if has_a_namesake { text.and(&[id.module, "::", step, "`, "]) } else { text.and(&[step, "`, "]) };
+        let text = if has_name_clash { text.and(&[id.module, "::", step, "`, "]) } else { text.and(&[step, "`, "]) };
         match Missing::of(definition, layout, &self.analysis.pivots).cause(definition, layout, call, id) {
             Cause::NeverCalled => text.and(&["which this saga never calls: call it first"]),
             Cause::InChild(child) => {
@@ -258,27 +257,27 @@ impl Checked {
     }
 }
 
-const fn not_journaled(kind: &NodeKind, words: &str) -> Text {
-    let NodeKind::NotJournaled(what) = kind else { return Text::of(&[]) };
-    if same_text(what, "again") {
+const fn not_journaled(kind: &NodeKind, source: &str) -> Text {
+    let NodeKind::NotJournaled(reason) = kind else { return Text::of(&[]) };
+    if same_text(reason, "again") {
         Text::of(&[
             "`again` starts the next turn of the saga that calls it: write `again(cx, this_saga(..))` in the saga's own body",
         ])
-    } else if same_text(what, "part") {
+    } else if same_text(reason, "part") {
         Text::of(&[
             "`",
-            words,
+            source,
             "` is a part that this body does not declare: add `parts(",
-            words,
+            source,
             ")` to its attribute",
         ])
-    } else if what.is_empty() {
+    } else if reason.is_empty() {
         Text::of(&[
             "`",
-            words,
+            source,
             "` is not a step: declare it with `#[step(..)]` if it has an effect, or with `#[part]` if it awaits steps",
         ])
     } else {
-        Text::of(&["`", words, "` is a saga, not a step: run it as a child, `child(cx, ", words, "(..)).await`"])
+        Text::of(&["`", source, "` is a saga, not a step: run it as a child, `child(cx, ", source, "(..)).await`"])
     }
 }

@@ -1,9 +1,9 @@
-//! The compile-time checks of a definition. `#[saga]` evaluates [`Checked`] once, and asks it at each of the user's
+//! The compile-time checks of a definition. `#[saga]` evaluates [`Checked`] once, and queries it at each of the user's
 //! calls.
 //!
 //! Everything here is a `const fn`. Constant evaluation is slow and has a budget, so each analysis is a few passes over
-//! the nodes, with sets of nodes as its values. `rules` finds errors, `warnings` what may be right and seldom is, and
-//! `messages` has the texts of the errors.
+//! the nodes, with bit sets as its values. `rules` finds errors, `messages` has their texts, and `warnings` finds code
+//! that is legal but probably wrong.
 
 mod layout;
 mod messages;
@@ -27,28 +27,29 @@ use super::{Definition, NodeKind};
 use crate::contract::StepName;
 use open::Search;
 
-/// A machine with its flow, computed once while the user's crate compiles. Used by generated code.
+/// A definition with the results of its flow analysis, computed once at compile time. Used by generated code.
 #[derive(Debug)]
 pub struct Checked {
     definition: &'static Definition,
     notes: &'static [Note],
-    /// The machine before its parts were put in place, if it has any. Generated code names the nodes of this one.
+    /// The definition before its parts were inlined, if it has parts. Generated code uses its node indices.
     written: Option<(&'static Definition, Offsets)>,
     analysis: Analysis,
     /// The nodes with a violation.
-    broken: NodeSet,
+    violating: NodeSet,
     /// The ends of turns that may leave an undo open.
     open_turns: NodeSet,
-    /// Whether the machine says too little to be checked.
+    /// Whether an earlier error has left the definition too incomplete to check.
     is_incomplete: bool,
 }
 
 impl Checked {
-    /// Walks the machine.
+    /// Analyzes a definition.
     pub const fn of(definition: &'static Definition) -> Checked {
         Checked::with_notes(definition, &[])
     }
 
+    /// Analyzes a definition with the macro's notes about its body.
     #[doc(hidden)]
     pub const fn with_notes(definition: &'static Definition, notes: &'static [Note]) -> Checked {
         let (mut is_incomplete, mut rest) = (false, notes);
@@ -56,11 +57,11 @@ impl Checked {
             (is_incomplete, rest) = (is_incomplete || matches!(note, Note::Incomplete), others);
         }
         let analysis = Analysis::of(definition, notes);
-        let (mut broken, mut turns, mut open_turns) = (NodeSet::NONE, NodeSet::NONE, NodeSet::NONE);
+        let (mut violating, mut turns, mut open_turns) = (NodeSet::NONE, NodeSet::NONE, NodeSet::NONE);
         let (mut node, count) = (0, if is_incomplete { 0 } else { definition.nodes.len() });
         while node < count {
             if analysis.violation(definition, node).is_some() {
-                broken = broken.with(node);
+                violating = violating.with(node);
             } else if matches!(&definition.nodes[node].kind, kind @ NodeKind::Value(_) if kind.is_mark(AGAIN)) {
                 turns = turns.with(node);
             }
@@ -74,10 +75,10 @@ impl Checked {
                 }
             }
         }
-        Checked { definition, notes, written: None, analysis, broken, open_turns, is_incomplete }
+        Checked { definition, notes, written: None, analysis, violating, open_turns, is_incomplete }
     }
 
-    /// Walks a machine whose parts are in place.
+    /// Analyzes a definition whose parts have been inlined. `written` is the definition before inlining.
     #[doc(hidden)]
     pub const fn with_parts(
         definition: &'static Definition,
@@ -87,8 +88,8 @@ impl Checked {
         Checked { written: Some((written, Offsets::of(written))), ..Checked::with_notes(definition, notes) }
     }
 
-    /// The first and the last node that the written node `index` has become.
-    const fn span(&self, index: usize) -> (usize, usize) {
+    /// Returns the first and the last node that the written node `index` expands to.
+    const fn node_range(&self, index: usize) -> (usize, usize) {
         match &self.written {
             Some((_, offsets)) => (offsets.first(index), offsets.first(index + 1) - 1),
             None => (index, index),
@@ -96,7 +97,7 @@ impl Checked {
     }
 
     const fn nodes(&self, index: usize) -> NodeSet {
-        let (first, last) = self.span(index);
+        let (first, last) = self.node_range(index);
         NodeSet::range(first, last)
     }
 
@@ -107,7 +108,8 @@ impl Checked {
         }
     }
 
-    /// Whether no node is at fault, and no two signals have one name; two of one type have.
+    /// Returns whether no rule is violated and no two waits have the same signal name. Two waits for one signal type
+    /// also make it return `false`.
     pub const fn is_sound(&self) -> bool {
         let mut signals = nodes_where!(self.definition, NodeKind::Signal { name, .. } if !name.is_empty());
         while let Some(signal) = signals.pop() {
@@ -118,21 +120,21 @@ impl Checked {
                 }
             }
         }
-        self.broken.is_empty()
+        self.violating.is_empty()
     }
 
-    /// Ends the compilation if node `index` is at fault; `words` are the user's own at this place.
+    /// Fails compilation if node `index` violates a rule. `source` is the user's source text at this node.
     #[track_caller]
-    pub const fn at(&self, index: usize, words: &str) {
-        if self.broken.is_empty() {
+    pub const fn at(&self, index: usize, source: &str) {
+        if self.violating.is_empty() {
             return;
         }
-        let mut broken = self.broken.and(self.nodes(index));
-        while let Some(node) = broken.pop() {
+        let mut violating = self.violating.and(self.nodes(index));
+        while let Some(node) = violating.pop() {
             match (self.analysis.violation(self.definition, node), self.part_at(index)) {
-                (Some(violation), None) => self.message(violation, node, words).report(),
+                (Some(violation), None) => self.message(violation, node, source).report(),
                 (Some(violation), Some(part)) if !violation.is_local() => {
-                    Text::of(&["in the part `", part.name, "`: ", self.message(violation, node, words).as_str()])
+                    Text::of(&["in the part `", part.name, "`: ", self.message(violation, node, source).as_str()])
                         .report()
                 }
                 _ => {}
@@ -140,24 +142,24 @@ impl Checked {
         }
     }
 
-    /// The same in a part, for the faults that do not depend on where it is called.
+    /// Like [`Checked::at`] for a part. Reports only the violations that do not depend on the caller.
     #[track_caller]
     #[doc(hidden)]
-    pub const fn in_part(&self, index: usize, words: &str) {
-        let node = self.span(index).0;
-        if self.broken.has(node)
+    pub const fn in_part(&self, index: usize, source: &str) {
+        let node = self.node_range(index).0;
+        if self.violating.has(node)
             && let Some(violation) = self.analysis.violation(self.definition, node)
             && violation.is_local()
         {
-            self.message(violation, node, words).report()
+            self.message(violation, node, source).report()
         }
     }
 
-    /// Ends the compilation if the turn that ends at node `index` may leave an undo open.
+    /// Fails compilation if the turn that ends at node `index` may leave an undo open.
     #[track_caller]
     #[doc(hidden)]
     pub const fn turn_ends(&self, index: usize) {
-        let end = self.span(index).0;
+        let end = self.node_range(index).0;
         if self.open_turns.has(end)
             && let Some(call) =
                 Search::of_turn(self.definition, &self.analysis.layout, self.notes).open_undos(end).first()
@@ -166,7 +168,7 @@ impl Checked {
         }
     }
 
-    /// Ends the compilation if one of the `names` in the expression of a label is redacted.
+    /// Fails compilation if one of the `names` in a label's expression is redacted.
     #[track_caller]
     #[doc(hidden)]
     pub const fn label_of(&self, names: &[&str]) {
@@ -176,13 +178,13 @@ impl Checked {
         }
     }
 
-    /// Ends the compilation if the signal awaited at node `index` has the name of one at `others`, which are of other
-    /// types: a run's inbox knows signals by name only.
+    /// Fails compilation if the signal at node `index` has the same name as one at `others`, which have different
+    /// types. A run's inbox identifies signals only by name.
     #[track_caller]
     pub const fn signal_apart_from(&self, index: usize, mut others: &[usize]) {
-        let name = self.signal(self.span(index).0);
+        let name = self.signal(self.node_range(index).0);
         while let [other, rest @ ..] = others {
-            if !name.is_empty() && same_text(name, self.signal(self.span(*other).0)) {
+            if !name.is_empty() && same_text(name, self.signal(self.node_range(*other).0)) {
                 let rest =
                     "`, so a message for one could be read as the other: rename one with `#[signal(name = \"..\")]`";
                 Text::of(&["another signal of this saga is also called `", name, rest]).report()
@@ -191,7 +193,7 @@ impl Checked {
         }
     }
 
-    /// The signal's name; empty if it is no signal, which the body itself reports.
+    /// Returns the signal's name. It is empty if the type is not a signal, which the body itself reports.
     const fn signal(&self, node: usize) -> &'static str {
         match self.definition.nodes[node].kind {
             NodeKind::Signal { name, .. } => name,
@@ -199,17 +201,17 @@ impl Checked {
         }
     }
 
-    /// What [`Checked::at`] would end with; nothing where there is no fault.
+    /// Returns the message that [`Checked::at`] would report, or an empty string if there is no violation.
     #[cfg(feature = "fuzzing")]
     #[doc(hidden)]
-    pub fn words(&self, index: usize, words: &str) -> String {
+    pub fn words(&self, index: usize, source: &str) -> String {
         let violation = self.analysis.violation(self.definition, index);
-        violation.map(|violation| self.message(violation, index, words).as_str().to_owned()).unwrap_or_default()
+        violation.map(|violation| self.message(violation, index, source).as_str().to_owned()).unwrap_or_default()
     }
 }
 
 impl Violation {
-    /// Whether a part reports it itself, because it does not depend on the caller.
+    /// Returns whether the violation does not depend on the caller, so that a part reports it itself.
     const fn is_local(self) -> bool {
         matches!(
             self,
@@ -221,8 +223,8 @@ impl Violation {
     }
 }
 
-/// The step that `requires(..)` names; no name where it is none, which [`can_be_required`] reports. Used by generated
-/// code.
+/// Returns the step that `requires(..)` names. The name is empty if it is not a step, which [`can_be_required`]
+/// reports. Used by generated code.
 pub const fn required(node: NodeKind) -> StepName {
     match node {
         NodeKind::Step(contract) | NodeKind::Child { contract, .. } => contract.id(),
@@ -230,11 +232,12 @@ pub const fn required(node: NodeKind) -> StepName {
     }
 }
 
-/// Ends the compilation if what `requires(..)` names is no step; `words` are the user's own. Used by generated code.
+/// Fails compilation if `requires(..)` does not name a step. `source` is the user's source text. Used by generated
+/// code.
 #[track_caller]
-pub const fn can_be_required(node: NodeKind, words: &str) {
+pub const fn can_be_required(node: NodeKind, source: &str) {
     if !matches!(node, NodeKind::Step(_)) {
         let rest = "` is not a step, and only a step can be required: declare it with `#[step(..)]`";
-        Text::of(&["`", words, rest]).report()
+        Text::of(&["`", source, rest]).report()
     }
 }

@@ -1,8 +1,8 @@
-//! Which calls may have an effect that nothing has undone or consumed: at the end of a turn, and after a compound has
-//! failed.
+//! Open effects: the calls whose effect may be neither undone nor consumed at the end of a turn, or after a compound
+//! has failed.
 //!
 //! A compound is a part, `join!`, `all!` or `first!`. Unlike a step or a child, it can return `Err` and leave effects:
-//! those of the steps that it has completed, in the failing branch and in the branches that run to their end.
+//! those of its completed steps, both in the failing branch and in the branches that run to their end.
 
 use super::layout::Layout;
 use super::required::failed_block;
@@ -11,11 +11,11 @@ use crate::definition::node_set::{Follow, NodeSet};
 use crate::definition::notes::{Calls, Note};
 use crate::definition::{Definition, LONGEST_BODY, NodeKind, On, Returned};
 
-/// The calls that may have an effect at one place.
+/// The calls that may have an open effect at one node.
 #[derive(Debug, Clone, Copy)]
 struct Open {
     any: NodeSet,
-    /// Those that may have several, so that one undo is not enough.
+    /// The subset that may have several effects, so that one undo is not enough.
     several: NodeSet,
 }
 
@@ -34,7 +34,7 @@ impl Open {
         Open { any: self.any.without(calls), several: self.several.without(calls) }
     }
 
-    /// Removes one effect of these calls, if it is certain which.
+    /// Removes one effect of these calls, if it is unambiguous which one.
     const fn without_one_of(self, calls: NodeSet) -> Open {
         if self.any.and(calls).len() == 1 && !self.several.meets(calls) { self.without(calls) } else { self }
     }
@@ -45,7 +45,7 @@ impl Open {
 pub(super) struct Compound {
     pub(super) first: usize,
     pub(super) last: usize,
-    /// An error leaves it on a transition from one of these nodes to one of `handlers`.
+    /// An error leaves the compound on an edge from one of these nodes to one of `handlers`.
     pub(super) failing: NodeSet,
     pub(super) handlers: NodeSet,
 }
@@ -60,11 +60,12 @@ enum Mode {
     AfterFailure(usize),
 }
 
+/// A forward data-flow analysis that computes the open effects at each node.
 pub(super) struct Search<'a> {
     definition: &'a Definition,
     layout: &'a Layout,
     notes: &'a [Note],
-    /// The nodes that a [`Note::Settles`] leaves.
+    /// The nodes that are the `from` of a [`Note::Settles`].
     noted: NodeSet,
     mode: Mode,
     reached: NodeSet,
@@ -90,12 +91,12 @@ impl<'a> Search<'a> {
         search
     }
 
-    /// The calls whose effects may be there at a node.
+    /// Returns the calls whose effects may exist at a node.
     pub(super) const fn open_effects(&self, node: usize) -> NodeSet {
         self.open[node].any
     }
 
-    /// The calls whose undo may be open at `end`, and whose steps the saga does not keep.
+    /// Returns the calls whose undo may be open at `end`, except those of the steps in `keeps(..)`.
     pub(super) const fn open_undos(&self, end: usize) -> NodeSet {
         let (mut kept, mut notes, open) = (NodeSet::NONE, self.notes, self.open[end].any);
         while let [note, others @ ..] = notes {
@@ -107,8 +108,8 @@ impl<'a> Search<'a> {
         open.without(self.layout.calls_of(kept, open))
     }
 
-    /// Whether the body may keep or repeat an effect of a compound that has failed. An effect without an undo is meant
-    /// to stay, so it counts only if it is repeated; `repeats` says that a second call would be the same work.
+    /// Returns whether the body may keep or repeat an effect of a failed compound. An effect without an undo is meant
+    /// to stay, so it counts only if it is repeated. `repeats` is whether a second call would redo the same work.
     pub(super) const fn is_half_done(
         definition: &'a Definition,
         layout: &'a Layout,
@@ -136,10 +137,10 @@ impl<'a> Search<'a> {
             }
         }
         after.run(0, definition.nodes.len() - 1);
-        after.does_harm(compound.first, repeats)
+        after.keeps_or_repeats(compound.first, repeats)
     }
 
-    /// The nodes from `first` on at which the effect of a call that has completed may still be there.
+    /// Returns the nodes, from `first` on, at which the effect of a completed call may still exist.
     pub(super) const fn lasting(
         definition: &'a Definition,
         layout: &'a Layout,
@@ -156,7 +157,7 @@ impl<'a> Search<'a> {
         search.reached
     }
 
-    const fn does_harm(&self, compound: usize, repeats: bool) -> bool {
+    const fn keeps_or_repeats(&self, compound: usize, repeats: bool) -> bool {
         let (mut left, mut reached) = (NodeSet::NONE, self.reached);
         while let Some(node) = reached.pop() {
             left = left.or(self.open[node].any);
@@ -185,11 +186,11 @@ impl<'a> Search<'a> {
         false
     }
 
-    /// Walks the nodes from `first` to `last` to the fixed point.
+    /// Iterates over the nodes from `first` to `last` until it reaches a fixed point.
     const fn run(&mut self, first: usize, last: usize) {
-        let mut again = !self.reached.is_empty();
-        while again {
-            again = false;
+        let mut changed = !self.reached.is_empty();
+        while changed {
+            changed = false;
             let mut index = first;
             while index <= last {
                 let node = &self.definition.nodes[index];
@@ -203,7 +204,7 @@ impl<'a> Search<'a> {
                     {
                         // The error exits of a fork, which come earlier, read the ends of its branches.
                         let to_node = &self.definition.nodes[to];
-                        again |= to <= index && to_node.edges > 0 || matches!(to_node.kind, NodeKind::BranchEnd);
+                        changed |= to <= index && to_node.edges > 0 || matches!(to_node.kind, NodeKind::BranchEnd);
                     }
                     edge += 1;
                 }
@@ -212,7 +213,7 @@ impl<'a> Search<'a> {
         }
     }
 
-    /// Returns whether that is news.
+    /// Merges `open` into the state of a node, and returns whether the state changed.
     const fn add(&mut self, node: usize, open: Open) -> bool {
         if matches!(self.mode, Mode::AfterFailure(_)) && open.any.is_empty() {
             return false;
@@ -225,7 +226,7 @@ impl<'a> Search<'a> {
         true
     }
 
-    /// What is open after a transition; `None` if the search does not follow it.
+    /// Returns the open effects after an edge, or `None` if the search does not follow it.
     const fn on_edge(&self, from: usize, edge: usize) -> Option<Open> {
         let (to, on) = (self.definition.edges[edge].to as usize, self.definition.edges[edge].on);
         let (kind, before) = (&self.definition.nodes[from].kind, self.open[from]);
@@ -248,7 +249,7 @@ impl<'a> Search<'a> {
         if self.noted.has(from) {
             open = self.settled(from, to, open);
         }
-        // In a compound, a note that matches nothing is about an effect from outside.
+        // In a compound, a note that matches nothing refers to an effect from outside the compound.
         if let Some(name) = kind.undoes()
             && open.any.is(before.any)
             && (!self.noted.has(from) || matches!(self.mode, Mode::Turn))
@@ -278,7 +279,7 @@ impl<'a> Search<'a> {
             Mode::AfterFailure(_) => false,
         };
         if is_counted {
-            // Also on a refusal: what the body learns about this call says nothing about the earlier one.
+            // This also applies to a refusal, which proves nothing about the effect of the earlier call.
             if open.any.has(call) {
                 open.several = open.several.with(call);
             }
@@ -289,7 +290,8 @@ impl<'a> Search<'a> {
         Some(open)
     }
 
-    /// What is open when all branches have ended: what one of them has made, and what none of them has undone.
+    /// Returns the open effects after a join: those that any branch has made, and the earlier ones that none has
+    /// undone.
     const fn joined(&self, end: usize, joined: usize) -> Option<Open> {
         let Some(fork) = self.layout.scope_of(end) else { return Some(self.open[end]) };
         let (inside, mut ends) = (self.layout.inside(fork), self.layout.ends_of(fork));
@@ -308,10 +310,10 @@ impl<'a> Search<'a> {
         Some(made.or(earlier))
     }
 
-    /// Adds the effects of the other branches to a transition on which a branch fails. The losers of a race are undone.
+    /// Adds the effects of the other branches to an edge on which a branch fails. Races are exempt: losers are undone.
     const fn with_other_branches(&self, from: usize, to: usize, mut open: Open) -> Open {
-        let mut around = if self.layout.forks.has(from) { Some(from) } else { self.layout.scope_of(from) };
-        while let Some(fork) = around
+        let mut enclosing = if self.layout.forks.has(from) { Some(from) } else { self.layout.scope_of(from) };
+        while let Some(fork) = enclosing
             && !self.layout.contains(fork, to)
         {
             if self.layout.forks.without(self.layout.races).has(fork)
@@ -325,12 +327,12 @@ impl<'a> Search<'a> {
                     open.several = open.several.or(open.any.and(self.layout.inside(fork)));
                 }
             }
-            around = self.layout.scope_of(fork);
+            enclosing = self.layout.scope_of(fork);
         }
         open
     }
 
-    /// Whether the transition passes the error on to a fork around the compound, which is checked by itself.
+    /// Returns whether the edge propagates the error to a fork that encloses the compound, which is checked separately.
     const fn fails_an_outer_fork(&self, from: usize, to: usize) -> bool {
         let Mode::AfterFailure(mut scope) = self.mode else { return false };
         while let Some(outer) = self.layout.scope_of(scope) {

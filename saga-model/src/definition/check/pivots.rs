@@ -1,4 +1,4 @@
-//! Where an irreversible step may have completed: on the way to a node, or in a branch beside it.
+//! Finds the nodes at which an irreversible step may have completed, earlier on the path or in a concurrent branch.
 //!
 //! The order `compensable* pivot? retriable*` is from Mehrotra, Rastogi, Korth, Silberschatz, "A transaction model for
 //! multidatabase systems", ICDCS 1992. Among branches, whichever irreversible call comes first is the pivot.
@@ -14,30 +14,30 @@ const NO_PIVOT: u16 = u16::MAX - 1;
 
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Pivots {
-    /// An irreversible call on the way to each node, or one of the two marks.
+    /// For each node, an irreversible call on a path to it, or [`UNREACHED`] or [`NO_PIVOT`].
     before: [u16; LONGEST_BODY],
-    /// An irreversible call that may run at the same time, or [`NO_PIVOT`].
-    beside: [u16; LONGEST_BODY],
+    /// For each node, an irreversible call that may run concurrently, or [`NO_PIVOT`].
+    concurrent: [u16; LONGEST_BODY],
     /// The calls whose refusal may end the body with an error, although a pivot may have completed.
     pub(super) refused_too_late: NodeSet,
 }
 
 impl Pivots {
-    /// Walks the definition to its fixed point. One pass is enough unless a transition leads back.
+    /// Iterates to a fixed point. One pass is enough unless the definition has a back edge.
     pub(super) const fn of(definition: &Definition, layout: &Layout) -> Pivots {
         let (nodes, edges, count) = (definition.nodes, definition.edges, definition.nodes.len());
         let mut pivots = Pivots {
             before: [UNREACHED; LONGEST_BODY],
-            beside: [NO_PIVOT; LONGEST_BODY],
+            concurrent: [NO_PIVOT; LONGEST_BODY],
             refused_too_late: NodeSet::NONE,
         };
-        let mut refusals = Refusals { failing: None, judged: NodeSet::NONE, too_late: NodeSet::NONE };
-        // The fork whose error exits carry the pivot beside a node.
+        let mut refusals = Refusals { failing: None, evaluated: NodeSet::NONE, too_late: NodeSet::NONE };
+        // For each node, the fork whose error exits carry the concurrent pivot.
         let exits_of = pivots.mark_branches(definition, layout, &mut refusals);
         pivots.before[0] = NO_PIVOT;
-        let mut again = true;
-        while again {
-            again = false;
+        let mut changed = true;
+        while changed {
+            changed = false;
             let mut index = 0;
             while index < count {
                 let (node, before) = (&nodes[index], pivots.before[index]);
@@ -47,14 +47,14 @@ impl Pivots {
                         if contract.retriable {
                             UNREACHED
                         } else if before == NO_PIVOT || refusals.is_too_late(definition, index) {
-                            // The call is reported. What follows from it is not reported on top.
+                            // The call itself is reported, so suppress follow-up errors.
                             NO_PIVOT
                         } else {
                             before
                         },
                         if before == NO_PIVOT && contract.is_irreversible() { index as u16 } else { before },
                     ],
-                    // An undo after a pivot is reported, and so the error that follows from it is not.
+                    // An undo after a pivot is reported, so suppress the error that follows from it.
                     NodeKind::Value(_) if node.kind.undoes().is_some() => [NO_PIVOT, before],
                     _ => [before, before],
                 };
@@ -66,12 +66,13 @@ impl Pivots {
                         && exits_of[index] != NO_PIVOT
                         && layout.is_error_exit(definition, exits_of[index] as usize, index, to)
                     {
-                        after = pivots.beside[index];
+                        after = pivots.concurrent[index];
                     }
-                    // The marks are above every node: a pivot wins over none, and that over not being reached.
+                    // The sentinels are greater than any node, so a pivot replaces `NO_PIVOT`, which replaces
+                    // `UNREACHED`.
                     if pivots.before[to] >= NO_PIVOT && after < pivots.before[to] {
                         pivots.before[to] = after;
-                        again |= to <= index && nodes[to].edges > 0;
+                        changed |= to <= index && nodes[to].edges > 0;
                     }
                     edge += 1;
                 }
@@ -82,8 +83,8 @@ impl Pivots {
         pivots
     }
 
-    /// Fills `beside`. Returns for each node the fork that it shares with that pivot, unless a call in that fork is
-    /// reported already.
+    /// Fills `concurrent`. Returns, for each node, the fork that it shares with that pivot, unless a call in that fork
+    /// is already reported.
     const fn mark_branches(
         &mut self,
         definition: &Definition,
@@ -91,7 +92,7 @@ impl Pivots {
         refusals: &mut Refusals,
     ) -> [u16; LONGEST_BODY] {
         let (mut shared, mut marked) = ([NO_PIVOT; LONGEST_BODY], NodeSet::NONE);
-        // A pivot in a race is refused by another rule.
+        // Another rule rejects a pivot in a race.
         let mut forks = layout.forks.without(layout.races);
         while let Some(fork) = forks.pop() {
             let (mut pivots, before) = (layout.pivots.and(layout.inside(fork)), marked);
@@ -100,7 +101,7 @@ impl Pivots {
                 let mut others = layout.other_branches(fork, pivot).with(fork).without(marked);
                 marked = marked.or(others);
                 while let Some(other) = others.pop() {
-                    self.beside[other] = pivot as u16;
+                    self.concurrent[other] = pivot as u16;
                     if definition.nodes[other].kind.can_be_refused() {
                         refusals.is_too_late(definition, other);
                     }
@@ -120,28 +121,28 @@ impl Pivots {
         self.before[node] != UNREACHED
     }
 
-    /// An irreversible call that may have completed when the node is reached.
+    /// Returns an irreversible call that may have completed when the node is reached.
     pub(super) const fn at(&self, node: usize) -> Option<usize> {
-        match (self.before[node], self.beside[node]) {
+        match (self.before[node], self.concurrent[node]) {
             (pivot @ ..NO_PIVOT, _) | (_, pivot @ ..NO_PIVOT) => Some(pivot as usize),
             _ => None,
         }
     }
 }
 
-/// Decides whether the refusal of a call is what makes the body return an error.
+/// A memoized test of whether the refusal of a call makes the body return an error.
 struct Refusals {
-    /// The nodes that return an error, and those that lead there without a refusal. Few sagas need them.
+    /// The nodes that return an error, and those that lead there without a refusal. Lazy, because few sagas need them.
     failing: Option<(NodeSet, NodeSet)>,
-    judged: NodeSet,
+    evaluated: NodeSet,
     too_late: NodeSet,
 }
 
 impl Refusals {
-    /// Asked only where a pivot may have completed. If the body goes on without the call, a refusal does no harm.
+    /// Call this only where a pivot may have completed. A refusal is harmless if the body continues without the call.
     const fn is_too_late(&mut self, definition: &Definition, call: usize) -> bool {
-        if !self.judged.has(call) {
-            self.judged = self.judged.with(call);
+        if !self.evaluated.has(call) {
+            self.evaluated = self.evaluated.with(call);
             if self.causes_an_error(definition, call) {
                 self.too_late = self.too_late.with(call);
             }

@@ -1,4 +1,4 @@
-//! `requires(..)`: which steps may not have completed when a node is reached, and why.
+//! The analysis for `requires(..)`: which steps may not have completed when a node is reached, and why.
 
 use super::layout::Layout;
 use super::pivots::Pivots;
@@ -7,10 +7,10 @@ use crate::definition::const_str::{same_text, starts_with};
 use crate::definition::node_set::{Follow, NodeSet, nodes_where};
 use crate::definition::{Definition, LONGEST_BODY, NodeKind, On};
 
-/// For each node, the steps that some path to it has not completed. A step is the node of its first call.
+/// For each node, the steps that some path to it has not completed. A step is identified by the node of its first call.
 pub(super) struct Missing([NodeSet; LONGEST_BODY]);
 
-/// Why a required step may not have completed.
+/// The reason that a required step may not have completed.
 #[derive(Debug, Clone, Copy)]
 pub(super) enum Cause {
     NeverCalled,
@@ -20,7 +20,7 @@ pub(super) enum Cause {
     InAnotherBranch,
     Undone,
     UndoneInAnotherBranch,
-    /// An `undo` whose evidence is not known.
+    /// An `undo` of unknown evidence may have undone it.
     PerhapsUndone,
     BlockFailed,
     Refused,
@@ -29,7 +29,7 @@ pub(super) enum Cause {
     NoItems,
     RaceLost,
     BranchFailed,
-    /// It depends on this node.
+    /// The outcome of this node determines whether it is called.
     Condition(usize),
 }
 
@@ -41,7 +41,7 @@ impl Missing {
         let mut undos = nodes_where!(definition, kind @ NodeKind::Value(_) if kind.undoes().is_some());
         while let Some(undo) = undos.pop() {
             if pivots.is_reached(undo) {
-                // After its undo, a step has to complete again. Nothing orders the undo and the other branches.
+                // After its undo, a step has to complete again. The undo is unordered relative to the other branches.
                 let (undone, mut scope, mut nodes) = (undone_at(definition, layout, undo), undo, NodeSet::one(undo));
                 while let Some(outer) = layout.scope_of(scope) {
                     if layout.forks.has(outer) && !layout.per_item.has(outer) {
@@ -56,9 +56,9 @@ impl Missing {
             }
         }
         let mut missing = Missing(missing);
-        let mut again = true;
-        while again {
-            again = false;
+        let mut changed = true;
+        while changed {
+            changed = false;
             let mut index = 0;
             while index < count {
                 let mut edge = nodes[index].first as usize;
@@ -67,7 +67,7 @@ impl Missing {
                     let after = missing.on_edge(definition, layout, index, edge);
                     if !missing.0[to].covers(after) {
                         missing.0[to] = missing.0[to].or(after);
-                        again |= to <= index && nodes[to].edges > 0;
+                        changed |= to <= index && nodes[to].edges > 0;
                     }
                     edge += 1;
                 }
@@ -107,14 +107,14 @@ impl Missing {
         }
     }
 
-    /// The first of the call's requirements that is not met on every path.
+    /// Returns the index of the call's first requirement that is not met on every path.
     pub(super) const fn unmet(&self, definition: &Definition, layout: &Layout, call: usize) -> Option<usize> {
         let Some(contract) = definition.nodes[call].kind.contract() else { return None };
         let mut number = 0;
         while number < contract.requires.len() {
             let required = contract.requires[number];
             let is_missing = match layout.find_step(definition, required) {
-                // What is no step has no name, and has been reported where it is required.
+                // An empty name is not a step, which is already reported at the `requires(..)`.
                 _ if required.name.is_empty() => false,
                 Some(step) => self.0[call].has(step),
                 None => !self.0[call].is_empty(),
@@ -127,7 +127,7 @@ impl Missing {
         None
     }
 
-    /// Goes back from `target` on the paths without the step, to the nearest node that explains why it is missing.
+    /// Walks back from `target` along the paths without the step, to the nearest node that explains its absence.
     pub(super) const fn cause(&self, definition: &Definition, layout: &Layout, target: usize, id: StepName) -> Cause {
         let Some(step) = layout.find_step(definition, id) else {
             let children = nodes_where!(definition, NodeKind::Child { definition: child, .. } if calls(child, id));
@@ -137,10 +137,13 @@ impl Missing {
             };
         };
         let all = NodeSet::range(0, definition.nodes.len() - 1);
-        let (calls, beside) = (layout.calls_of(NodeSet::one(step), all), layout.concurrent_with(target, layout.forks));
+        let (calls, concurrent) =
+            (layout.calls_of(NodeSet::one(step), all), layout.concurrent_with(target, layout.forks));
         let before = definition.leading_to(NodeSet::one(target), NodeSet::range(0, target), Follow::Possible);
         if !before.meets(calls) {
-            return if beside.meets(calls.without(NodeSet::range(target, target))) && !is_own(layout, target, calls) {
+            return if concurrent.meets(calls.without(NodeSet::range(target, target)))
+                && !is_in_own_branch(layout, target, calls)
+            {
                 Cause::InAnotherBranch
             } else {
                 Cause::CalledLater
@@ -177,13 +180,13 @@ impl Missing {
         let mut undos = nodes_where!(definition, kind @ NodeKind::Value(_) if kind.undoes().is_some());
         while let Some(undo) = undos.pop() {
             if undone_at(definition, layout, undo).has(step) {
-                cause = if beside.has(undo) { Cause::UndoneInAnotherBranch } else { Cause::Undone };
+                cause = if concurrent.has(undo) { Cause::UndoneInAnotherBranch } else { Cause::Undone };
             }
         }
         cause
     }
 
-    /// Whether a transition on which the step is missing leads from this node to one of `to`.
+    /// Returns whether an edge on which the step is missing leads from `from` to one of `to`.
     const fn leads_without(
         &self,
         definition: &Definition,
@@ -204,15 +207,15 @@ impl Missing {
     }
 }
 
-/// Whether a refusal of the call fails the fork around it, which `target` is not in.
+/// Returns whether a refusal of the call fails its enclosing fork, and `target` is outside that fork.
 const fn fails_a_fork(definition: &Definition, layout: &Layout, call: usize, target: usize) -> bool {
     matches!(layout.scope_of(call), Some(fork) if layout.forks.has(fork)
         && !layout.contains(fork, target)
         && !definition.successors(call, Follow::Refused).meets(layout.inside(fork)))
 }
 
-/// Whether the calls are only beside `target` because its own branch runs once for each item.
-const fn is_own(layout: &Layout, target: usize, calls: NodeSet) -> bool {
+/// Returns whether the calls are concurrent with `target` only because its own branch runs once for each item.
+const fn is_in_own_branch(layout: &Layout, target: usize, calls: NodeSet) -> bool {
     !layout.concurrent_with(target, layout.forks.without(layout.per_item)).meets(calls)
 }
 
@@ -225,7 +228,7 @@ const fn undone_at(definition: &Definition, layout: &Layout, undo: usize) -> Nod
     }
 }
 
-/// The `undo_on_error!` block whose errors pass this node.
+/// Returns the `undo_on_error!` block whose errors pass through this node.
 pub(super) const fn failed_block(layout: &Layout, node: usize) -> Option<usize> {
     match layout.scope_of(node) {
         Some(block) if layout.blocks.has(block) && layout.last_of(block) == node => Some(block),
@@ -237,7 +240,7 @@ const fn calls(definition: &Definition, id: StepName) -> bool {
     !nodes_where!(definition, NodeKind::Step(step) if same_text(step.name, id.name)).is_empty()
 }
 
-/// Whether a [`NodeKind::Branch`] with this label is the head of a loop.
+/// Returns whether a [`NodeKind::Branch`] with this label is the head of a loop.
 pub(in crate::definition) const fn is_loop(label: &str) -> bool {
     starts_with(label, "for ") || starts_with(label, "while ") || same_text(label, "loop")
 }

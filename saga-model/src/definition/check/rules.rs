@@ -1,4 +1,4 @@
-//! The order rules: what is wrong at each node of a definition.
+//! The ordering rules, and their violations at each node of a definition.
 
 use super::layout::Layout;
 use super::pivots::Pivots;
@@ -8,20 +8,20 @@ use crate::definition::node_set::{Follow, NodeSet};
 use crate::definition::notes::Note;
 use crate::definition::{Definition, LONGEST_BODY, NodeKind, Returned};
 
-/// A broken rule. A node has at most one: the first that applies.
+/// A violated rule. A node has at most one: the first that applies.
 #[derive(Debug, Clone, Copy)]
 pub(in crate::definition) enum Violation {
-    /// Awaited, but neither a step nor a wait.
+    /// An awaited future is neither a step nor a wait.
     NotJournaled,
     EndlessChild,
-    /// `undo` of a step that is not compensable. A part cannot tell that of evidence which it is given.
+    /// An `undo` of a step that is not compensable. A part cannot detect this for evidence that its caller passes in.
     NothingToUndo {
         step: usize,
         is_local: bool,
     },
     EndlessWait,
     SameName,
-    /// The index into the step's `requires`.
+    /// The requirement with this index in the step's `requires` is not met.
     Unmet {
         requirement: usize,
     },
@@ -29,8 +29,8 @@ pub(in crate::definition) enum Violation {
     Outlives {
         scope: usize,
     },
-    /// The body shows a state or answers a request after this call, which its race or block may undo.
-    ToldBeforeUndo {
+    /// The body publishes a state or answers a request after this call, which its race or block may undo.
+    PublishedBeforeUndo {
         scope: usize,
         call: usize,
     },
@@ -46,7 +46,7 @@ pub(in crate::definition) enum Violation {
     PerhapsErrorAfter {
         pivot: usize,
     },
-    /// The effect can be undone only for a time, and the saga's deadline allows more.
+    /// The effect can be undone only for a limited time, and the saga's deadline is later.
     UndoTooLate,
 }
 
@@ -88,11 +88,11 @@ impl Analysis {
                 Violation::EndlessChild
             }
             NodeKind::Signal { bounded: false, .. } => Violation::EndlessWait,
-            NodeKind::Step(_) | NodeKind::Child { .. } => return self.of_call(definition, node),
+            NodeKind::Step(_) | NodeKind::Child { .. } => return self.call_violation(definition, node),
             NodeKind::Value(_) if kind.is_mark(SHOWS) || kind.is_mark(ANSWERS) => {
-                return self.of_told(definition, node);
+                return self.publish_violation(definition, node);
             }
-            NodeKind::Value(_) if let Some(step) = kind.undoes() => return self.of_undo(definition, node, step),
+            NodeKind::Value(_) if let Some(step) = kind.undoes() => return self.undo_violation(definition, node, step),
             NodeKind::Return(returned) => match (returned, self.pivots.at(node)) {
                 (Returned::Err, Some(pivot)) => Violation::ErrorAfter { pivot },
                 (_, Some(pivot)) => Violation::PerhapsErrorAfter { pivot },
@@ -102,7 +102,7 @@ impl Analysis {
         })
     }
 
-    const fn of_call(&self, definition: &Definition, call: usize) -> Option<Violation> {
+    const fn call_violation(&self, definition: &Definition, call: usize) -> Option<Violation> {
         let kind = &definition.nodes[call].kind;
         Some(if self.layout.name_clashes.has(call) {
             Violation::SameName
@@ -124,7 +124,7 @@ impl Analysis {
         })
     }
 
-    const fn of_undo(&self, definition: &Definition, undo: usize, step: &str) -> Option<Violation> {
+    const fn undo_violation(&self, definition: &Definition, undo: usize, step: &str) -> Option<Violation> {
         let noted = self.layout.noted_step(undo);
         let mut steps =
             if let Some(step) = noted { NodeSet::one(step) } else { self.layout.steps_named(definition, step) };
@@ -139,12 +139,12 @@ impl Analysis {
         }
     }
 
-    const fn of_told(&self, definition: &Definition, node: usize) -> Option<Violation> {
+    const fn publish_violation(&self, definition: &Definition, node: usize) -> Option<Violation> {
         let Some(scope) = self.layout.revoking_scope(definition, node) else { return None };
         let mut before = definition.leading_to(NodeSet::one(node), self.layout.inside(scope), Follow::Possible);
         while let Some(call) = before.pop() {
             if matches!(definition.nodes[call].kind.contract(), Some(contract) if contract.is_compensable()) {
-                return Some(Violation::ToldBeforeUndo { scope, call });
+                return Some(Violation::PublishedBeforeUndo { scope, call });
             }
         }
         None

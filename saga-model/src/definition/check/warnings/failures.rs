@@ -6,14 +6,14 @@ use crate::definition::node_set::{Follow, NodeSet, nodes_where};
 use crate::definition::{NodeKind, Returned};
 
 impl Checked {
-    /// Whether the body may keep or repeat what the part or fork at `index` has done before it failed.
+    /// Returns whether the body may keep or repeat an effect that the part or fork at `index` made before it failed.
     #[doc(hidden)]
     pub const fn is_half_done(&self, index: usize, repeats: bool) -> bool {
         let Some(compound) = self.compound(index) else { return false };
         Search::is_half_done(self.definition, &self.analysis.layout, self.notes, &compound, repeats)
     }
 
-    /// Whether a compound that has failed may leave the effect of this call.
+    /// Returns whether a failed compound may leave the effect of this call behind.
     pub(in crate::definition::check) const fn is_left_by_a_failure(&self, call: usize) -> bool {
         let count = match &self.written {
             Some((written, _)) => written.nodes.len(),
@@ -32,7 +32,7 @@ impl Checked {
     }
 
     pub(super) const fn compound(&self, index: usize) -> Option<Compound> {
-        let ((first, last), layout) = (self.span(index), &self.analysis.layout);
+        let ((first, last), layout) = (self.node_range(index), &self.analysis.layout);
         if let (Some(part), Some((written, offsets))) = (self.part_at(index), &self.written) {
             let (mut returns, mut failing) =
                 (nodes_where!(part, NodeKind::Return(Returned::Err | Returned::Either)), NodeSet::NONE);
@@ -60,40 +60,41 @@ impl Checked {
         })
     }
 
-    /// Whether a step of the `undo_on_error!` block at `index` can be refused after another one has completed, and the
-    /// block never fails then.
+    /// Returns whether the `undo_on_error!` block at `index` never fails after a step has completed, although a later
+    /// step in it can be refused.
     #[doc(hidden)]
     pub const fn never_undoes(&self, index: usize) -> bool {
-        self.hides_a_refusal(self.span(index).0)
+        self.hides_a_refusal(self.node_range(index).0)
     }
 
     pub(super) const fn hides_a_refusal(&self, block: usize) -> bool {
         let (definition, layout) = (self.definition, &self.analysis.layout);
         let inside = layout.inside(block);
         let refusable = nodes_where!(definition, kind if kind.can_be_refused() && kind.has_an_undo()).and(inside);
-        let (mut calls, mut has_a_later_one) =
+        let (mut calls, mut has_later_refusal) =
             (nodes_where!(definition, kind if kind.has_an_undo()).and(inside), false);
         while let Some(call) = calls.pop() {
             if layout.can_fail_after(definition, block, call) {
                 return false;
             }
-            let beside = layout.concurrent_with(call, layout.forks.and(inside));
-            let next = definition.successors(call, Follow::Done).or(beside);
-            has_a_later_one |= definition.reach(next, NodeSet::ALL.without(inside), Follow::Possible).meets(refusable);
+            let concurrent = layout.concurrent_with(call, layout.forks.and(inside));
+            let next = definition.successors(call, Follow::Done).or(concurrent);
+            has_later_refusal |=
+                definition.reach(next, NodeSet::ALL.without(inside), Follow::Possible).meets(refusable);
         }
-        // The block may undo by itself.
-        has_a_later_one && !nodes_where!(definition, kind if kind.undoes().is_some()).meets(inside)
+        // A block with an explicit `undo` may handle the refusal itself.
+        has_later_refusal && !nodes_where!(definition, kind if kind.undoes().is_some()).meets(inside)
     }
 
-    /// Whether the block at `index` undoes an effect before it has made one, and the saga may go on after it has
-    /// failed.
+    /// Returns whether the block at `index` undoes an effect before it has made one of its own, and the saga may
+    /// continue after the block fails.
     #[doc(hidden)]
     pub const fn undoes_an_outer_effect(&self, index: usize) -> bool {
-        let (definition, layout, block) = (self.definition, &self.analysis.layout, self.span(index).0);
+        let (definition, layout, block) = (self.definition, &self.analysis.layout, self.node_range(index).0);
         let (inside, ends) = (layout.inside(block), nodes_where!(definition, NodeKind::Return(Returned::Ok)));
         let own = nodes_where!(definition, kind if kind.has_an_undo()).and(inside);
-        let after_its_own = definition.reach(own, NodeSet::ALL.without(inside), Follow::Possible);
-        let mut undos = nodes_where!(definition, kind if kind.undoes().is_some()).and(inside).without(after_its_own);
+        let after_own_effect = definition.reach(own, NodeSet::ALL.without(inside), Follow::Possible);
+        let mut undos = nodes_where!(definition, kind if kind.undoes().is_some()).and(inside).without(after_own_effect);
         while let Some(undo) = undos.pop() {
             if layout.can_fail_after(definition, block, undo) {
                 return definition.after(NodeSet::one(layout.last_of(block)), Follow::Possible).meets(ends);
@@ -102,28 +103,28 @@ impl Checked {
         false
     }
 
-    /// Whether a detached saga with a final effect is started here, and this saga may still be refused or time out.
+    /// Returns whether `index` starts a detached saga with a final effect while this saga may still fail or time out.
     #[doc(hidden)]
     pub const fn detaches_too_early(&self, index: usize) -> bool {
         let (definition, pivots) = (self.definition, self.analysis.layout.pivots);
         let errors = nodes_where!(definition, NodeKind::Return(Returned::Err));
-        // A saga that only reads and starts others has no deal that could fail half-way.
-        let stakes = nodes_where!(definition, NodeKind::Step(call) | NodeKind::Child { contract: call, .. } if call.is_compensable());
+        // A saga that only reads and starts other sagas has nothing to leave half done.
+        let compensable = nodes_where!(definition, NodeKind::Step(call) | NodeKind::Child { contract: call, .. } if call.is_compensable());
         let waits = nodes_where!(definition, NodeKind::Signal { .. });
         let mut nodes = self.nodes(index);
         while let Some(node) = nodes.pop() {
             if definition.nodes[node].kind.family().starts_a_final_effect {
-                let beside = self.analysis.layout.concurrent_with(node, self.analysis.layout.forks);
+                let concurrent = self.analysis.layout.concurrent_with(node, self.analysis.layout.forks);
                 let later = definition.after(NodeSet::one(node), Follow::Done).or(definition.reach(
-                    beside,
+                    concurrent,
                     NodeSet::NONE,
                     Follow::Possible,
                 ));
                 let may_time_out = definition.deadline.is_some()
                     && later.meets(waits)
-                    && !stakes.is_empty()
+                    && !compensable.is_empty()
                     && self.analysis.pivots.at(node).is_none();
-                if may_time_out || later.meets(errors) && (!stakes.is_empty() || later.meets(waits.or(pivots))) {
+                if may_time_out || later.meets(errors) && (!compensable.is_empty() || later.meets(waits.or(pivots))) {
                     return true;
                 }
             }

@@ -1,7 +1,7 @@
-//! The conditions of the warnings about a body that gives up without an error, which alone would undo its steps: it
-//! reports the failure in `Ok` or in an answer, or goes on to a fallback.
+//! Warnings about a body that gives up without returning an error, so that its steps are not undone. Such a body
+//! reports the failure in `Ok` or in an answer, or continues with a fallback.
 //!
-//! The flow does not know which values lead to which paths, so these rules rely only on what holds on every path.
+//! The analysis does not know which values lead to which paths, so these rules rely only on what holds on every path.
 
 use super::latest;
 use crate::contract::Reversibility;
@@ -12,33 +12,33 @@ use crate::definition::notes::{Note, noted};
 use crate::definition::{NodeKind, Returned};
 
 impl Checked {
-    /// Whether the body or a branch gives up at `index`, and keeps an effect that it has made for work that it now
-    /// leaves undone. For a part, these are the places at which it gives up with the effects of its caller.
+    /// Returns whether the body or a branch gives up at `index`, and keeps an effect that it made for the abandoned
+    /// work. For a part, this checks whether it gives up with the effects of its caller.
     #[doc(hidden)]
     pub const fn gives_up(&self, index: usize, names_a_failure: bool) -> bool {
         let (definition, layout, nodes) = (self.definition, &self.analysis.layout, self.nodes(index));
-        let mut places = noted!(self.notes, Note::GivesUp).and(nodes);
-        if places.is_empty() {
+        let mut targets = noted!(self.notes, Note::GivesUp).and(nodes);
+        if targets.is_empty() {
             return false;
         }
         let search = Search::of_turn(definition, layout, self.notes);
-        while let Some(place) = places.pop() {
-            let scope = layout.scope_of(place);
+        while let Some(target) = targets.pop() {
+            let scope = layout.scope_of(target);
             // A block has a warning of its own, and a part reports its own branches.
             if matches!(scope, Some(scope) if nodes.has(scope) || layout.blocks.has(scope) && self.hides_a_refusal(scope))
             {
                 continue;
             }
-            let calls = search.open_undos(place).and(self.nodes_in(scope)).without(nodes);
+            let calls = search.open_undos(target).and(self.nodes_in(scope)).without(nodes);
             if calls.is_empty() {
                 continue;
             }
-            let leading = self.leading_to(place, Follow::Possible);
-            let (succeeding, setbacks) = (self.succeeding(scope), self.setbacks(place, leading));
+            let leading = self.leading_to(target, Follow::Possible);
+            let (succeeding, setbacks) = (self.succeeding(scope), self.setbacks(target, leading));
             let effects =
                 nodes_where!(definition, kind if kind.has_an_undo()).or(layout.pivots).and(self.nodes_in(scope));
-            let skipped = self.without_a_step_into(effects.and(succeeding), leading);
-            // A call that never leads to success is part of giving up, as a fee is.
+            let skipped = self.without_edge_into(effects.and(succeeding), leading);
+            // A call that never leads to success is part of giving up, such as a cancellation fee.
             let mut calls = latest(calls.and(succeeding));
             while let Some(call) = calls.pop() {
                 let later = self.ahead(call, Follow::Done, NodeSet::NONE, Follow::Possible);
@@ -48,7 +48,7 @@ impl Checked {
                 let (skips, has_a_setback) = (later.meets(skipped), later.meets(setbacks));
                 let gives_up =
                     if names_a_failure { skips || has_a_setback && !is_repeated } else { skips && has_a_setback };
-                if gives_up && self.has_completed_at(call, place) {
+                if gives_up && self.has_completed_at(call, target) {
                     return true;
                 }
             }
@@ -56,23 +56,23 @@ impl Checked {
         false
     }
 
-    /// Whether the answer at `index` reports a failure, and an effect stays that was made for the same request.
+    /// Returns whether the answer at `index` reports a failure, while an effect made for the same request stays.
     #[doc(hidden)]
     pub const fn declines_a_request(&self, index: usize) -> bool {
-        let place = self.span(index).0;
-        let (mut requests, mut request) = (noted!(self.notes, Note::Request).and(NodeSet::range(0, place)), 0);
+        let target = self.node_range(index).0;
+        let (mut requests, mut request) = (noted!(self.notes, Note::Request).and(NodeSet::range(0, target)), 0);
         while let Some(later) = requests.pop() {
             request = later;
         }
-        let open = Search::of_turn(self.definition, &self.analysis.layout, self.notes).open_undos(place);
-        let mut calls = latest(open.and(NodeSet::range(request, place)));
-        let setbacks = self.setbacks(place, self.leading_to(place, Follow::Possible));
+        let open = Search::of_turn(self.definition, &self.analysis.layout, self.notes).open_undos(target);
+        let mut calls = latest(open.and(NodeSet::range(request, target)));
+        let setbacks = self.setbacks(target, self.leading_to(target, Follow::Possible));
         while let Some(call) = calls.pop() {
             if self
                 .ahead(call, Follow::Done, NodeSet::NONE, Follow::Possible)
                 .without(NodeSet::range(0, call))
                 .meets(setbacks)
-                && self.has_completed_at(call, place)
+                && self.has_completed_at(call, target)
             {
                 return true;
             }
@@ -80,7 +80,7 @@ impl Checked {
         false
     }
 
-    /// Whether a refusal of a call at `index` always leads to a fallback, and its completion sometimes does too.
+    /// Returns whether a call at `index` always leads to a fallback if it is refused, and sometimes if it completes.
     #[doc(hidden)]
     pub const fn falls_back_after_completion(&self, index: usize) -> bool {
         let (definition, layout, nodes) = (self.definition, &self.analysis.layout, self.nodes(index));
@@ -107,7 +107,7 @@ impl Checked {
         false
     }
 
-    /// The nodes of a fork or a block, or else of the whole body.
+    /// Returns the nodes of a fork or a block, or of the whole body for `None`.
     const fn nodes_in(&self, scope: Option<usize>) -> NodeSet {
         match scope {
             Some(scope) => self.analysis.layout.inside(scope),
@@ -115,22 +115,22 @@ impl Checked {
         }
     }
 
-    /// The nodes that follow one of the outcomes of a call, before a loop around it begins again.
+    /// Returns the nodes that follow one outcome of a call, up to the next iteration of an enclosing loop.
     const fn ahead(&self, call: usize, outcome: Follow, stop: NodeSet, follow: Follow) -> NodeSet {
         self.definition.reach(self.definition.successors(call, outcome), stop.or(NodeSet::range(0, call)), follow)
     }
 
-    /// Whether every path to `place` has completed the call. All branches of a `join!` count as one path.
-    pub(super) const fn has_completed_at(&self, call: usize, place: usize) -> bool {
+    /// Returns whether every path to `target` has completed the call. All branches of a `join!` count as one path.
+    pub(super) const fn has_completed_at(&self, call: usize, target: usize) -> bool {
         let (definition, layout) = (self.definition, &self.analysis.layout);
         if definition.nodes[call].kind.can_be_refused()
-            && self.ahead(call, Follow::Refused, NodeSet::NONE, Follow::Possible).has(place)
+            && self.ahead(call, Follow::Refused, NodeSet::NONE, Follow::Possible).has(target)
         {
             return false;
         }
         let (mut passed, mut inner) = (call, call);
         while let Some(scope) = layout.scope_of(inner)
-            && !layout.contains(scope, place)
+            && !layout.contains(scope, target)
         {
             if layout.forks.has(scope) {
                 let (inside, ends) = (layout.inside(scope), layout.ends_of(scope));
@@ -145,15 +145,15 @@ impl Checked {
             }
             inner = scope;
         }
-        !definition.reach(NodeSet::one(0), NodeSet::one(passed), Follow::Possible).has(place)
+        !definition.reach(NodeSet::one(0), NodeSet::one(passed), Follow::Possible).has(target)
     }
 
-    /// `place`, and the earlier nodes that lead there.
-    const fn leading_to(&self, place: usize, follow: Follow) -> NodeSet {
-        self.definition.leading_to(NodeSet::one(place), NodeSet::range(0, place), follow)
+    /// Returns `target`, and the earlier nodes that lead to it.
+    const fn leading_to(&self, target: usize, follow: Follow) -> NodeSet {
+        self.definition.leading_to(NodeSet::one(target), NodeSet::range(0, target), follow)
     }
 
-    /// The nodes from which the scope can end without a refusal, and without giving up.
+    /// Returns the nodes from which the scope can end without a refusal, and without giving up.
     const fn succeeding(&self, scope: Option<usize>) -> NodeSet {
         let (definition, layout) = (self.definition, &self.analysis.layout);
         let mut within = self.nodes_in(scope).without(noted!(self.notes, Note::GivesUp));
@@ -168,8 +168,8 @@ impl Checked {
         definition.leading_to(ends, within, Follow::Done)
     }
 
-    /// Those of `calls` whose completion does not lead forward to one of `nodes`.
-    const fn without_a_step_into(&self, mut calls: NodeSet, nodes: NodeSet) -> NodeSet {
+    /// Returns the subset of `calls` whose completion has no forward edge to one of `nodes`.
+    const fn without_edge_into(&self, mut calls: NodeSet, nodes: NodeSet) -> NodeSet {
         let mut kept = NodeSet::NONE;
         while let Some(call) = calls.pop() {
             if !self.definition.successors(call, Follow::Done).without(NodeSet::range(0, call)).meets(nodes) {
@@ -179,14 +179,14 @@ impl Checked {
         kept
     }
 
-    /// Of the nodes that are `leading` to `place`: the waits for a signal, and the calls that lead there only if they
-    /// are refused. A refused mail spoils nothing.
-    const fn setbacks(&self, place: usize, leading: NodeSet) -> NodeSet {
-        let (definition, without_refusals) = (self.definition, self.leading_to(place, Follow::Done));
+    /// Returns the nodes in `leading` that can make the body give up at `target`: signal waits, and calls that lead
+    /// there only if they are refused. Steps that may stay, such as an email, do not count.
+    const fn setbacks(&self, target: usize, leading: NodeSet) -> NodeSet {
+        let (definition, without_refusals) = (self.definition, self.leading_to(target, Follow::Done));
         let harmless =
             nodes_where!(definition, NodeKind::Step(step) if matches!(step.reversibility, Reversibility::Kept));
         let refusable = nodes_where!(definition, kind if kind.can_be_refused()).and(leading).without(harmless);
-        let mut calls = self.without_a_step_into(refusable, without_refusals);
+        let mut calls = self.without_edge_into(refusable, without_refusals);
         let mut setbacks = nodes_where!(definition, NodeKind::Signal { .. }).and(leading);
         while let Some(call) = calls.pop() {
             if definition.successors(call, Follow::Refused).meets(without_refusals) {

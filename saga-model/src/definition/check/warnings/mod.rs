@@ -1,6 +1,7 @@
-//! The conditions of the warnings that follow from the flow of a definition. `#[saga]` has their texts, because only a
-//! macro can emit a warning. Each takes a node as it was written, so the call of a part stands for all nodes of the
-//! part.
+//! The conditions of the warnings that depend on control flow. Their messages are in `#[saga]`, because only a macro
+//! can emit a warning.
+//!
+//! Each condition takes a node index from before parts were inlined, so the call of a part covers all of its nodes.
 
 mod failures;
 mod giving_up;
@@ -15,23 +16,23 @@ use crate::definition::check::Checked;
 use crate::definition::node_set::{Follow, NodeSet, nodes_where};
 
 impl Checked {
-    /// Whether there is no error. Nothing is reported on top of one.
+    /// Returns whether there is no error. Warnings are suppressed if there is one.
     #[doc(hidden)]
     pub const fn may_warn(&self) -> bool {
-        !self.is_incomplete && self.broken.or(self.open_turns).is_empty()
+        !self.is_incomplete && self.violating.or(self.open_turns).is_empty()
     }
 
-    /// Whether the call, the part or the branches at `index` have an effect that no undo removes.
+    /// Returns whether the call, part or fork at `index` has an effect that no undo removes.
     #[doc(hidden)]
     pub const fn stays(&self, index: usize) -> bool {
         let (first, last) = match self.compound(index) {
             Some(compound) => (compound.first, compound.last),
-            None => self.span(index),
+            None => self.node_range(index),
         };
         nodes_where!(self.definition, kind if kind.family().lasting.is_some()).meets(NodeSet::range(first, last))
     }
 
-    /// Whether `undo_on_error!` is a remedy there.
+    /// Returns whether `undo_on_error!` could undo all effects at `index`.
     #[doc(hidden)]
     pub const fn can_be_undone(&self, index: usize) -> bool {
         !self.stays(index)
@@ -45,17 +46,17 @@ impl Checked {
         next
     }
 
-    /// The nodes that a run reaches if no call is refused.
+    /// Returns the nodes that a run can reach if no call is refused.
     const fn without_refusals(&self) -> NodeSet {
         let (definition, start) = (self.definition, NodeSet::one(0));
-        // There is a `Joined` for each way in which the branches may end together.
+        // There is one `Joined` for each combination of branch outcomes.
         let ends = self.analysis.layout.branch_ends.without(definition.reach(start, NodeSet::NONE, Follow::Done));
         let joined = self.successors_of(ends);
         definition.reach(start, joined, Follow::Done).without(joined)
     }
 }
 
-/// The last few of these calls. Each costs a pass over the definition, and one is enough for a warning.
+/// Returns the last 8 of these calls. Each costs a pass over the definition, and one is enough for a warning.
 const fn latest(mut calls: NodeSet) -> NodeSet {
     while calls.len() > 8 {
         calls.pop();

@@ -1,4 +1,4 @@
-//! Effects that a loop or the next turn makes once more, and turns that never wait.
+//! Warnings about effects that a loop or the next turn repeats, and about turns that never wait.
 
 use super::latest;
 use crate::definition::check::Checked;
@@ -9,8 +9,8 @@ use crate::definition::node_set::{Follow, NodeSet, nodes_where};
 use crate::definition::{NodeKind, Returned};
 
 impl Checked {
-    /// Whether a call here has completed in a loop that retries, and then repeats it. A loop retries if it goes round
-    /// only after a refusal, or if the macro says that it `is_a_retry`.
+    /// Returns whether a retry loop repeats a call at `index` that has completed. A loop is a retry loop if it iterates
+    /// only after a refusal, or if the macro passes `is_a_retry`.
     #[doc(hidden)]
     pub const fn is_retried_after_completion(&self, index: usize, is_a_retry: bool) -> bool {
         let effects =
@@ -18,12 +18,14 @@ impl Checked {
         self.outlasts_an_iteration(effects, index, is_a_retry)
     }
 
-    /// Whether a compensable step here stays when a search goes on to its next item. The flow cannot tell what a child
-    /// or a race has found, nor on which path a part has returned, so only a step counts that is always called.
+    /// Returns whether the effect of a compensable step at `index` stays when a search loop moves to its next item.
+    ///
+    /// Only steps that are always called count, because the analysis cannot know what a child or a race has found, or
+    /// on which path a part has returned.
     #[doc(hidden)]
     pub const fn is_kept_by_a_search(&self, index: usize) -> bool {
         let (definition, layout, nodes) = (self.definition, &self.analysis.layout, self.nodes(index));
-        let (first, outside) = (NodeSet::one(self.span(index).0), NodeSet::ALL.without(nodes));
+        let (first, outside) = (NodeSet::one(self.node_range(index).0), NodeSet::ALL.without(nodes));
         let mut steps = latest(nodes_where!(definition, NodeKind::Step(step) if step.is_compensable()).and(nodes));
         let mut certain = NodeSet::NONE;
         while let Some(step) = steps.pop() {
@@ -37,8 +39,8 @@ impl Checked {
         self.outlasts_an_iteration(certain, index, true) && !self.is_retried_after_completion(index, false)
     }
 
-    /// Whether a loop repeats an `all!` here whose branches handle their own refusals. Without a signal, only those
-    /// results can end the loop early, so it is a retry.
+    /// Returns whether a loop repeats an `all!` at `index` whose branches handle their own refusals. Without a signal,
+    /// only their results can end the loop early, so it is a retry loop.
     #[doc(hidden)]
     pub const fn retries_all_items(&self, index: usize) -> bool {
         let (definition, layout) = (self.definition, &self.analysis.layout);
@@ -63,15 +65,15 @@ impl Checked {
     }
 
     const fn outlasts_an_iteration(&self, effects: NodeSet, index: usize, is_a_retry: bool) -> bool {
-        let (definition, happy) = (self.definition, self.without_refusals());
+        let (definition, happy_path) = (self.definition, self.without_refusals());
         let heads = nodes_where!(definition, NodeKind::Branch(label) if is_loop(label));
         // A part reports its own loops, and its own failure has another warning.
         let heads = if self.is_half_done(index, true) { NodeSet::NONE } else { heads.without(self.nodes(index)) };
-        let mut calls = effects.and(happy).and(self.nodes(index));
+        let mut calls = effects.and(happy_path).and(self.nodes(index));
         while let Some(call) = calls.pop() {
             let (mut heads, next) = (heads.and(NodeSet::range(0, call)), definition.successors(call, Follow::Done));
             while let Some(head) = heads.pop() {
-                let stop = NodeSet::range(0, head).or(NodeSet::ALL.without(happy));
+                let stop = NodeSet::range(0, head).or(NodeSet::ALL.without(happy_path));
                 if (is_a_retry || !definition.reach(next, stop, Follow::Done).has(head))
                     && Search::lasting(definition, &self.analysis.layout, self.notes, call, head).has(head)
                 {
@@ -82,21 +84,23 @@ impl Checked {
         false
     }
 
-    /// Whether the turn ends here only because of a refusal after an irreversible or a kept step, and the next turn
-    /// repeats that step: it has the same input, or no input avoids the step.
+    /// Returns whether the turn ends at `index` only because of a refusal after an irreversible or kept step, and the
+    /// next turn repeats that step: it has the same input, or no input avoids the step.
     #[doc(hidden)]
     pub const fn retries_a_pivot(&self, index: usize, has_same_input: bool) -> bool {
-        let (definition, happy) = (self.definition, self.without_refusals());
+        let (definition, happy_path) = (self.definition, self.without_refusals());
         let ends = nodes_where!(definition, kind if kind.is_mark(AGAIN));
-        let kept = match ends.meets(happy) {
+        let kept = match ends.meets(happy_path) {
             true => NodeSet::NONE,
-            false => Search::of_turn(definition, &self.analysis.layout, self.notes).open_effects(self.span(index).0),
+            false => {
+                Search::of_turn(definition, &self.analysis.layout, self.notes).open_effects(self.node_range(index).0)
+            }
         };
-        let mut pivots = self.analysis.layout.pivots.or(latest(kept)).and(happy);
+        let mut pivots = self.analysis.layout.pivots.or(latest(kept)).and(happy_path);
         while let Some(pivot) = pivots.pop() {
             let next = definition.successors(pivot, Follow::Done);
             if definition.reach(next, NodeSet::NONE, Follow::Possible).meets(self.nodes(index))
-                && !definition.reach(next, NodeSet::ALL.without(happy), Follow::Done).meets(ends)
+                && !definition.reach(next, NodeSet::ALL.without(happy_path), Follow::Done).meets(ends)
                 && (has_same_input
                     || !definition
                         .reach(NodeSet::one(0), NodeSet::one(pivot), Follow::Possible)
@@ -108,12 +112,12 @@ impl Checked {
         false
     }
 
-    /// Whether a pivot is called for each item, and the turn ends at `index` whatever its results are, unless the saga
-    /// does.
+    /// Returns whether a pivot is called for each item, and the body then either completes or ends its turn at `index`,
+    /// whichever items have succeeded.
     #[doc(hidden)]
     pub const fn repeats_all_items(&self, index: usize) -> bool {
         let (definition, layout) = (self.definition, &self.analysis.layout);
-        let again = nodes_where!(definition, kind if kind.is_mark(AGAIN));
+        let turn_ends = nodes_where!(definition, kind if kind.is_mark(AGAIN));
         let calls = nodes_where!(definition, NodeKind::Step(_) | NodeKind::Child { .. } | NodeKind::Signal { .. });
         let ends = nodes_where!(definition, NodeKind::Return(Returned::Ok));
         let mut pivots = latest(layout.pivots.and(nodes_where!(definition, kind if kind.can_be_refused())));
@@ -121,7 +125,7 @@ impl Checked {
             if !layout.concurrent_with(pivot, layout.per_item).is_empty()
                 && definition.after(NodeSet::one(pivot), Follow::Refused).meets(self.nodes(index))
                 && definition
-                    .reach(definition.successors(pivot, Follow::Done), calls.or(again), Follow::Done)
+                    .reach(definition.successors(pivot, Follow::Done), calls.or(turn_ends), Follow::Done)
                     .meets(ends)
             {
                 return !self.retries_a_pivot(index, true);
@@ -130,29 +134,29 @@ impl Checked {
         false
     }
 
-    /// Whether the turn that ends here has passed a pivot, and only its input decides whether the saga completes. The
-    /// macro asks this where the next turn gets the same input.
+    /// Returns whether the turn that ends at `index` has passed a pivot, and only its input determines whether the saga
+    /// completes. The macro calls this if the next turn gets the same input.
     #[doc(hidden)]
     pub const fn never_advances(&self, index: usize) -> bool {
         let definition = self.definition;
         let ends = nodes_where!(definition, NodeKind::Return(Returned::Ok | Returned::Either));
-        let news = nodes_where!(
+        let observations = nodes_where!(
             definition,
             NodeKind::Step(_) | NodeKind::Child { .. } | NodeKind::Signal { .. } | NodeKind::Value(_)
         )
         .without(nodes_where!(definition, kind if kind.is_mark(AGAIN)));
-        let again = nodes_where!(definition, kind if kind.is_mark(AGAIN));
-        definition.reach(NodeSet::one(0), news.or(again), Follow::Done).meets(ends)
-            && !definition.reach(news, again, Follow::Possible).meets(ends)
-            && !nodes_where!(definition, NodeKind::Signal { .. }).meets(news)
-            && definition.reach(self.analysis.layout.pivots, again, Follow::Done).meets(self.nodes(index))
+        let turn_ends = nodes_where!(definition, kind if kind.is_mark(AGAIN));
+        definition.reach(NodeSet::one(0), observations.or(turn_ends), Follow::Done).meets(ends)
+            && !definition.reach(observations, turn_ends, Follow::Possible).meets(ends)
+            && !nodes_where!(definition, NodeKind::Signal { .. }).meets(observations)
+            && definition.reach(self.analysis.layout.pivots, turn_ends, Follow::Done).meets(self.nodes(index))
     }
 
-    /// Whether every path to the end of the turn at `index` has completed an effect that stays, and that another end of
-    /// the turn follows too. The macro asks this where only that other end advances a counter.
+    /// Returns whether every path to the turn's end at `index` has completed a lasting effect that also precedes the
+    /// turn's end at `other`. The macro calls this if only `other` advances a counter.
     #[doc(hidden)]
     pub const fn repeats_the_turn(&self, index: usize, other: usize) -> bool {
-        let (definition, end) = (self.definition, self.span(index).0);
+        let (definition, end) = (self.definition, self.node_range(index).0);
         let kept = Search::of_turn(definition, &self.analysis.layout, self.notes).open_effects(end);
         let effects = nodes_where!(definition, kind if kind.is_detached()).or(self.analysis.layout.pivots).or(kept);
         let mut effects = latest(effects.and(NodeSet::range(0, end)));
@@ -166,15 +170,15 @@ impl Checked {
         false
     }
 
-    /// Whether every turn starts an endless saga here, before it has learned anything new.
+    /// Returns whether every turn starts an endless saga at `index`, before any read-only step or signal.
     #[doc(hidden)]
     pub const fn detaches_in_each_turn(&self, index: usize) -> bool {
         let (definition, start) = (self.definition, NodeSet::one(0));
         let ends = nodes_where!(definition, kind if kind.is_mark(AGAIN));
         let signals = nodes_where!(definition, NodeKind::Signal { .. });
-        let news = nodes_where!(definition, NodeKind::Step(step) if step.is_read_only()).or(signals);
+        let observations = nodes_where!(definition, NodeKind::Step(step) if step.is_read_only()).or(signals);
         let endless = nodes_where!(definition, kind @ NodeKind::Child { definition: saga, .. } if kind.is_detached() && saga.is_endless());
-        let mut starts = endless.and(self.nodes(index)).and(definition.reach(start, news, Follow::Done));
+        let mut starts = endless.and(self.nodes(index)).and(definition.reach(start, observations, Follow::Done));
         while let Some(node) = starts.pop() {
             if !definition.reach(start, NodeSet::one(node), Follow::Possible).meets(ends) {
                 return true;
@@ -183,11 +187,11 @@ impl Checked {
         false
     }
 
-    /// Whether the turn that ends here is followed by the same turn, or by turns without an end, with no wait in
-    /// between.
+    /// Returns whether the turn that ends at `index` can busy-loop: an identical turn, or an endless series of turns,
+    /// follows it without a wait.
     #[doc(hidden)]
     pub const fn spins(&self, index: usize, has_same_input: bool) -> bool {
-        let (definition, end) = (self.definition, self.span(index).0);
+        let (definition, end) = (self.definition, self.node_range(index).0);
         let ends = nodes_where!(definition, kind if kind.is_mark(AGAIN));
         let can_complete = definition
             .reach(NodeSet::one(0), ends, Follow::Possible)
@@ -206,7 +210,7 @@ impl Checked {
         if after_a_wait.has(end) || can_complete && !has_same_input {
             return false;
         }
-        // A saga that waits only when it has found no work is right.
+        // It is fine for a saga to wait only when it has found no work.
         let effects = nodes_where!(definition, NodeKind::Step(call) | NodeKind::Child { contract: call, .. } if !call.is_read_only());
         !after_a_wait.meets(ends) || !definition.after(effects, Follow::Done).has(end)
     }

@@ -1,4 +1,4 @@
-//! Calls that repeat an effect with the inputs that it already had.
+//! Warnings about calls that repeat an effect with the same inputs.
 
 use super::latest;
 use crate::definition::check::Checked;
@@ -11,14 +11,16 @@ use crate::definition::notes::{Inputs, Note};
 use crate::definition::{NodeKind, Returned};
 
 impl Checked {
-    /// Whether a call here has the step and the inputs of an earlier one whose effect is there. A call whose value is
-    /// used may be intended, unless `is_a_copy` says that the whole part is called again with the same arguments.
+    /// Returns whether a call at `index` has the same step and inputs as an earlier call whose effect still exists.
+    ///
+    /// A call whose result is used may be intentional. It counts only with `is_a_copy`, which means that the whole part
+    /// is called again with the same arguments.
     #[doc(hidden)]
     pub const fn repeats_a_call(&self, index: usize, is_a_copy: bool) -> bool {
-        let (layout, start) = (&self.analysis.layout, self.span(index).0);
+        let (layout, start) = (&self.analysis.layout, self.node_range(index).0);
         let mut calls = latest(self.effects_with_inputs(index, is_a_copy, false));
         while let Some(second) = calls.pop() {
-            // A part compares its own calls. The last earlier one is enough for a warning.
+            // A part compares its own calls. The most recent earlier call is enough for a warning.
             let (inputs, mut first, mut notes) = (self.inputs_of(second), 0, self.notes);
             while let ([note, others @ ..], Some(inputs)) = (notes, inputs) {
                 if let Note::Call { call, inputs: earlier, .. } = note
@@ -32,15 +34,15 @@ impl Checked {
                 }
                 notes = others;
             }
-            if first > 0 && (self.run_side_by_side(first, second) || self.run_in_sequence(first, second)) {
+            if first > 0 && (self.run_concurrently(first, second) || self.run_in_sequence(first, second)) {
                 return true;
             }
         }
         false
     }
 
-    /// Whether a call here is made for every item of a loop or an `all!`, with variables that do not depend on the
-    /// item. A loop that waits is left alone: instalments have the same amount.
+    /// Returns whether a call at `index` is made for every item of a loop or an `all!`, with variables that do not
+    /// depend on the item. A loop that waits is exempt, because instalments do have the same amount.
     #[doc(hidden)]
     pub const fn repeats_for_each_item(&self, index: usize) -> bool {
         let definition = self.definition;
@@ -58,11 +60,11 @@ impl Checked {
         false
     }
 
-    /// Whether one of these two calls is a step with an effect, the other a saga that also calls it, and both are made.
-    /// The macro asks this where the saga gets all inputs of the step.
+    /// Returns whether both calls are made, one being a step with an effect and the other a saga that also calls that
+    /// step. The macro calls this if the saga gets all inputs of the step.
     #[doc(hidden)]
     pub const fn repeats_in_a_child(&self, index: usize, earlier: usize) -> bool {
-        let (first, second, nodes) = (self.span(earlier).0, self.span(index).0, self.definition.nodes);
+        let (first, second, nodes) = (self.node_range(earlier).0, self.node_range(index).0, self.definition.nodes);
         let ((NodeKind::Step(step), NodeKind::Child { definition: child, .. })
         | (NodeKind::Child { definition: child, .. }, NodeKind::Step(step))) = (nodes[first].kind, nodes[second].kind)
         else {
@@ -70,17 +72,17 @@ impl Checked {
         };
         (step.is_compensable() || step.is_irreversible())
             && !nodes_where!(child, NodeKind::Step(own) if same_text(own.name, step.name) && same_text(own.module, step.module)).is_empty()
-            && (self.run_side_by_side(first, second) || self.run_in_sequence(first, second))
+            && (self.run_concurrently(first, second) || self.run_in_sequence(first, second))
     }
 
-    /// Whether the saga of `after_undo`, which starts here, may pay back what an undo has refunded.
+    /// Returns whether the `after_undo` saga that starts at `index` may pay back what an undo has already refunded.
     #[doc(hidden)]
     pub const fn may_refund_again(&self, index: usize) -> bool {
-        matches!(self.definition.nodes[self.span(index).0].kind, NodeKind::Child { definition, .. } if definition.has_pivot())
+        matches!(self.definition.nodes[self.node_range(index).0].kind, NodeKind::Child { definition, .. } if definition.has_pivot())
             && !nodes_where!(self.definition, kind if kind.has_an_undo()).is_empty()
     }
 
-    /// The calls here whose inputs are known, and that must not be made twice by mistake.
+    /// Returns the calls at `index` whose inputs are known, and whose effects must not be duplicated.
     const fn effects_with_inputs(&self, index: usize, may_be_used: bool, must_be_invariant: bool) -> NodeSet {
         let (nodes, mut notes, mut calls) = (self.nodes(index), self.notes, NodeSet::NONE);
         while let [note, others @ ..] = notes {
@@ -111,8 +113,8 @@ impl Checked {
         None
     }
 
-    /// The first node of the innermost loop or `all!` around a call, and its other nodes, if every iteration makes the
-    /// call.
+    /// Returns the first node and the other nodes of the innermost loop or `all!` around a call, if every iteration
+    /// makes the call.
     const fn iteration_around(&self, call: usize) -> Option<(usize, NodeSet)> {
         let (definition, layout) = (self.definition, &self.analysis.layout);
         let next = definition.successors(call, Follow::Done);
@@ -137,13 +139,13 @@ impl Checked {
         None
     }
 
-    /// Whether the effects of all branches of this fork stay.
+    /// Returns whether the effects of all branches of this fork stay.
     const fn is_joined(&self, fork: usize) -> bool {
         let layout = &self.analysis.layout;
         layout.forks.has(fork) && (!layout.races.has(fork) || self.fails_fast(fork))
     }
 
-    /// Whether a branch of this fork makes the call unless an earlier one is refused.
+    /// Returns whether a branch of this fork always makes the call, unless an earlier call is refused.
     const fn is_always_called(&self, fork: usize, call: usize) -> bool {
         let (definition, layout) = (self.definition, &self.analysis.layout);
         let ends = layout.ends_of(fork);
@@ -152,7 +154,7 @@ impl Checked {
         !definition.reach(first, NodeSet::ALL.without(layout.inside(fork)).with(call), Follow::Done).meets(ends)
     }
 
-    const fn run_side_by_side(&self, first: usize, second: usize) -> bool {
+    const fn run_concurrently(&self, first: usize, second: usize) -> bool {
         let (layout, mut scope) = (&self.analysis.layout, second);
         while let Some(outer) = layout.scope_of(scope) {
             if layout.contains(outer, first) {
@@ -167,9 +169,11 @@ impl Checked {
         false
     }
 
-    /// The flow does not know which conditions exclude each other, so one of the calls has to imply the other. After a
-    /// wait, a call under a condition may be a renewal, unless the condition is a version, or the first call is a
-    /// detached saga that may still be running.
+    /// Returns whether both calls are made, one after the other.
+    ///
+    /// The analysis does not know which conditions are mutually exclusive, so one call has to imply the other. After a
+    /// wait, a conditional call may be a renewal, unless the condition is a version, or the first call is a detached
+    /// saga that may still be running.
     const fn run_in_sequence(&self, first: usize, second: usize) -> bool {
         let definition = self.definition;
         let (next, earlier) = (definition.successors(first, Follow::Done), NodeSet::range(0, first));

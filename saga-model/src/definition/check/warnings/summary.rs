@@ -1,35 +1,35 @@
-//! What the warnings about the call of a step ask of a part.
+//! The summary of a part, for the warnings that otherwise inspect a step's contract.
 
 use crate::contract::{DEFAULT_TIMEOUT, Idempotency, Reversibility, StepContract};
 use crate::definition::node_set::{Follow, NodeSet, nodes_where};
 use crate::definition::{Definition, NodeKind, Returned};
 
-/// What the warnings about the call of a step ask of a part instead. Used by generated code.
+/// The properties of a part that warnings use in place of a step's contract. Used by generated code.
 #[derive(Debug, Clone, Copy)]
 pub struct PartSummary {
-    /// It calls a step that is compensable or irreversible.
+    /// Whether the part calls a compensable or irreversible step.
     pub has_an_effect: bool,
-    /// It calls an irreversible step.
+    /// Whether the part calls an irreversible step.
     pub has_a_pivot: bool,
-    /// It calls a step whose effect may be there although the step has failed.
+    /// Whether the part calls a step whose effect may exist although the step has failed.
     pub may_be_there_twice: bool,
-    /// It calls only `read_only` steps, and never waits.
+    /// Whether the part calls only `read_only` steps, and never waits.
     pub only_reads: bool,
-    /// It may return an error.
+    /// Whether the part may return an error.
     pub can_fail: bool,
-    /// It waits for a signal.
+    /// Whether the part waits for a signal.
     pub awaits_a_signal: bool,
     /// The longest [`PartSummary::timeout_of`] among its steps.
     pub longest_timeout: u128,
 }
 
 impl PartSummary {
-    /// The `timeout` that a step declares, in microseconds; 0 if it has the default.
+    /// Returns the `timeout` that a step declares, in microseconds, or 0 if it has the default.
     pub const fn timeout_of(step: &StepContract) -> u128 {
         if step.timeout.as_micros() == DEFAULT_TIMEOUT.as_micros() { 0 } else { step.timeout.as_micros() }
     }
 
-    /// Summarizes the machine of a part.
+    /// Summarizes the definition of a part.
     pub const fn of(part: &Definition) -> PartSummary {
         let effects = nodes_where!(part, NodeKind::Step(call) | NodeKind::Child { contract: call, .. } if call.is_compensable() || call.is_irreversible());
         let unknown = nodes_where!(part, NodeKind::Step(step) if matches!((step.reversibility, step.idempotency), (Reversibility::Kept, Idempotency::NotIdempotent)));

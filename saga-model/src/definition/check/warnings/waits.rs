@@ -1,4 +1,4 @@
-//! Waits that never end, or that take the wrong signal, and requests without an answer.
+//! Warnings about waits that never end or consume the wrong signal, and about unanswered requests.
 
 use crate::definition::NodeKind;
 use crate::definition::check::Checked;
@@ -8,10 +8,10 @@ use crate::definition::node_set::{Follow, NodeSet, nodes_where};
 use crate::definition::notes::{Note, noted};
 
 impl Checked {
-    /// Whether a branch of the `join!` at `index` never returns `Ok`, although calls follow the `join!`.
+    /// Returns whether a branch of the `join!` at `index` never returns `Ok`, although calls follow the `join!`.
     #[doc(hidden)]
     pub const fn never_joins(&self, index: usize) -> bool {
-        self.has_an_endless_branch(self.span(index).0)
+        self.has_an_endless_branch(self.node_range(index).0)
     }
 
     const fn has_an_endless_branch(&self, fork: usize) -> bool {
@@ -24,8 +24,8 @@ impl Checked {
             && definition.after(joins, Follow::Possible).without(layout.inside(fork)).meets(calls)
     }
 
-    /// Whether a branch of a `join!` here can fail before it has waited for anything, while another one waits without a
-    /// limit.
+    /// Returns whether a branch of a `join!` at `index` can fail before its first wait, while another branch waits
+    /// forever.
     #[doc(hidden)]
     pub const fn waits_after_a_failure(&self, index: usize) -> bool {
         let (definition, layout) = (self.definition, &self.analysis.layout);
@@ -49,7 +49,7 @@ impl Checked {
         false
     }
 
-    /// Whether a branch of an `all!` here can fail on the signal for which each of them waits without a limit.
+    /// Returns whether a branch of an `all!` at `index` can fail on a signal for which every branch waits forever.
     #[doc(hidden)]
     pub const fn waits_after_a_rejection(&self, index: usize) -> bool {
         let (definition, layout) = (self.definition, &self.analysis.layout);
@@ -67,7 +67,7 @@ impl Checked {
         false
     }
 
-    /// Whether a wait here could take a signal that is meant for another branch.
+    /// Returns whether a wait at `index` could consume a signal that is meant for another branch.
     #[doc(hidden)]
     pub const fn shares_a_signal(&self, index: usize) -> bool {
         let (definition, layout, nodes) = (self.definition, &self.analysis.layout, self.nodes(index));
@@ -78,8 +78,8 @@ impl Checked {
             let forks = layout.forks.without(nodes);
             let mut others = waits.and(layout.concurrent_with(wait, forks)).and(NodeSet::range(0, wait));
             while let Some(other) = others.pop() {
-                let is_rival = other == wait || layout.concurrent_with(wait, forks.without(layout.per_item)).has(other);
-                if is_rival
+                let competes = other == wait || layout.concurrent_with(wait, forks.without(layout.per_item)).has(other);
+                if competes
                     && same_text(self.signal(wait), self.signal(other))
                     && !(choosing.has(wait) && choosing.has(other))
                 {
@@ -90,7 +90,7 @@ impl Checked {
         false
     }
 
-    /// Whether a wait here matches a value that can only come from its arguments, or from those of its part.
+    /// Returns whether a wait at `index` matches a value that can only come from its arguments, or those of its part.
     #[doc(hidden)]
     pub const fn matches_a_value(&self, index: usize) -> bool {
         let (definition, nodes) = (self.definition, self.nodes(index));
@@ -98,13 +98,16 @@ impl Checked {
             definition,
             NodeKind::Step(_) | NodeKind::Child { .. } | NodeKind::Signal { .. } | NodeKind::Value(_) | NodeKind::Fork
         );
-        let first =
-            definition.reach(NodeSet::one(self.span(index).0), sources.or(NodeSet::ALL.without(nodes)), Follow::Done);
+        let first = definition.reach(
+            NodeSet::one(self.node_range(index).0),
+            sources.or(NodeSet::ALL.without(nodes)),
+            Follow::Done,
+        );
         first.and(nodes).meets(noted!(self.notes, Note::Matches))
     }
 
-    /// Whether a branch of a race takes a signal here and may still lose, and the saga then waits for that signal
-    /// again.
+    /// Returns whether a branch of a race consumes a signal at `index` and may still lose, after which the saga waits
+    /// for that signal again.
     #[doc(hidden)]
     pub const fn may_lose_a_signal(&self, index: usize) -> bool {
         let (definition, layout, nodes) = (self.definition, &self.analysis.layout, self.nodes(index));
@@ -136,7 +139,7 @@ impl Checked {
         false
     }
 
-    /// Whether a request is taken here, and no path answers one afterwards.
+    /// Returns whether a request is received at `index`, and no path answers one afterwards.
     #[doc(hidden)]
     pub const fn never_answers(&self, index: usize) -> bool {
         let mut requests = noted!(self.notes, Note::Request).and(self.nodes(index));
