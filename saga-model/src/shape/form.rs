@@ -1,7 +1,6 @@
-//! A form for a JSON value: fields that people fill in with plain text, and the value that these texts make.
+//! Input forms for JSON values: the fields that an operator fills in, and the conversion of their text to JSON.
 //!
-//! Decides which field stands for which shape, and how a text is read. The console and the `saga` command show the same
-//! form.
+//! The console and the `saga` command show the same form.
 
 use super::{Fields, JsonShape};
 use serde::Serialize;
@@ -15,9 +14,9 @@ pub struct Form {
     pub title: String,
     /// The doc comment of the type.
     pub about: String,
-    /// The whole value.
+    /// The root field, which represents the whole value.
     pub field: Field,
-    /// A field of the whole value that is known already, with its value.
+    /// The name and value of a top-level field that is already known, and therefore not shown.
     #[serde(skip)]
     given: Option<(String, Value)>,
 }
@@ -26,90 +25,90 @@ pub struct Form {
 #[derive(Debug, Clone, PartialEq, Serialize)]
 #[non_exhaustive]
 pub struct Field {
-    /// What names it among all fields of the form: the names that lead to it, with dots between them. Empty for the
-    /// whole value.
+    /// The dot-separated path that identifies the field within the form. Empty for the root field.
     pub path: String,
-    /// Its name in the JSON.
+    /// The name of the field in the JSON.
     pub name: String,
-    /// Its doc comment.
+    /// The doc comment of the field.
     pub help: String,
-    /// Whether it may stay empty.
+    /// Whether the field may be left empty.
     pub optional: bool,
-    /// What it takes.
+    /// The kind of input that the field accepts.
     pub kind: FieldKind,
-    /// Whether it is `null` when it stays empty. Otherwise it is left out, and gets its default.
+    /// Whether an empty field becomes `null`. Otherwise it is omitted, and gets its default.
     #[serde(skip)]
     is_nullable: bool,
 }
 
-/// What a [`Field`] takes.
+/// The kind of input that a [`Field`] accepts.
 #[derive(Debug, Clone, PartialEq, Serialize)]
 #[serde(rename_all = "snake_case")]
 #[non_exhaustive]
 pub enum FieldKind {
-    /// Nothing: there is only one such value.
+    /// No input, because the type has only one value.
     Nothing,
-    /// A text; with an example where it has to have a form, such as a date.
+    /// A string, with an example if it needs a specific format, such as a date.
     Text(Option<String>),
-    /// A whole number in this range.
+    /// An integer in this inclusive range.
     Integer(i64, u64),
     /// Any number.
     Number,
     /// `yes` or `no`.
     YesOrNo,
-    /// The name of one of these fields, and then what that field takes.
+    /// The name of one of these fields, followed by the input for that field.
     Choice(Vec<Field>),
     /// All of these fields.
     Group(Vec<Field>),
-    /// JSON like this example: a list, a map, or a value whose shape is not known.
+    /// JSON like this example: a list, a map, or a value of unknown shape.
     Json(String),
 }
 
-/// What is wrong with one field.
+/// A validation error for one field.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{} {problem}", if path.is_empty() { "the value".to_owned() } else { format!("`{path}`") })]
 #[non_exhaustive]
 pub struct FieldError {
     /// The [`Field::path`].
     pub path: String,
-    /// What it has to be. It never quotes what was typed.
+    /// A description of the expected input. It never quotes the actual input.
     pub problem: String,
 }
 
-/// Paths and their doc comments, in the order of the type.
+/// Paths and their doc comments, in declaration order.
 type Docs<'a> = &'a [(String, String)];
 
-/// Serde's `rename_all` changes only the case of a name and what stands between its words.
-fn is_same(path: &str, other: &str) -> bool {
-    let letters = |path: &str| path.replace(['_', '-'], "").to_lowercase();
-    letters(path) == letters(other)
+/// Compares paths while ignoring case and word separators, which is all that serde's `rename_all` changes.
+fn same_path(path: &str, other: &str) -> bool {
+    let normalize = |path: &str| path.replace(['_', '-'], "").to_lowercase();
+    normalize(path) == normalize(other)
 }
 
 impl Form {
+    /// Creates the form for a shape. `docs` supplies the help texts and the order of the fields.
     #[doc(hidden)]
     pub fn new(title: &str, shape: &JsonShape, docs: Docs<'_>) -> Form {
         let mut field = Field::new(String::new(), title, Some(shape), docs);
         Form { title: title.to_owned(), about: std::mem::take(&mut field.help), field, given: None }
     }
 
-    /// The same form without a field whose value is known.
+    /// Removes a top-level field from the form, and gives it a fixed value.
     #[doc(hidden)]
     pub fn with_given(mut self, name: &str, value: Value) -> Form {
         if let FieldKind::Group(fields) = &mut self.field.kind
-            && let Some(place) = fields.iter().position(|field| is_same(&field.name, name))
+            && let Some(index) = fields.iter().position(|field| same_path(&field.name, name))
         {
-            self.given = Some((fields.remove(place).name, value));
+            self.given = Some((fields.remove(index).name, value));
         }
         self
     }
 
-    /// Makes the value, as JSON text. `typed` returns what somebody has typed into the field with a path.
+    /// Builds the value as JSON text. `input` returns the text that was entered for a path.
     ///
     /// # Errors
-    /// Each field that is empty and must not be, or does not hold what it takes.
-    pub fn fill(&self, typed: impl Fn(&str) -> Option<String>) -> Result<String, Vec<FieldError>> {
+    /// Returns an error for each field that is invalid, or required and empty.
+    pub fn fill(&self, input: impl Fn(&str) -> Option<String>) -> Result<String, Vec<FieldError>> {
         let mut errors = Vec::new();
-        let mut value = self.field.value(&typed, &mut errors);
+        let mut value = self.field.value(&input, &mut errors);
         if let (Some(Value::Object(fields)), Some((name, given))) = (&mut value, &self.given) {
             fields.insert(name.clone(), given.clone());
         }
@@ -119,12 +118,12 @@ impl Form {
 
 impl Field {
     fn new(path: String, name: &str, shape: Option<&JsonShape>, docs: Docs<'_>) -> Field {
-        let place = |path: &str| docs.iter().position(|(known, _)| is_same(known, path));
+        let index = |path: &str| docs.iter().position(|(known, _)| same_path(known, path));
         let inner = |name: &str, shape: Option<&JsonShape>| {
             Field::new(if path.is_empty() { name.to_owned() } else { format!("{path}.{name}") }, name, shape, docs)
         };
         let in_order = |mut fields: Vec<Field>| {
-            fields.sort_by_key(|field| place(&field.path).unwrap_or(usize::MAX));
+            fields.sort_by_key(|field| index(&field.path).unwrap_or(usize::MAX));
             fields
         };
         let kind = match shape {
@@ -134,13 +133,13 @@ impl Field {
             }
             Some(JsonShape::Bool) => FieldKind::YesOrNo,
             Some(JsonShape::Number) => FieldKind::Number,
-            Some(JsonShape::Integer(least, most)) => FieldKind::Integer(*least, *most),
+            Some(JsonShape::Integer(min, max)) => FieldKind::Integer(*min, *max),
             Some(JsonShape::Text(example)) => FieldKind::Text(example.clone().filter(|example| example != "...")),
             Some(JsonShape::OneOf(names)) => {
                 FieldKind::Choice(in_order(names.iter().map(|(name, shape)| inner(name, shape.as_ref())).collect()))
             }
             Some(JsonShape::Object(Fields { known, required })) => {
-                // Other names of a field have no field of their own.
+                // An alias does not get a field of its own.
                 let is_alias =
                     |name: &String| required.iter().any(|names| names.iter().skip(1).any(|alias| alias == name));
                 let field = |(name, shape): (&String, &JsonShape)| {
@@ -151,32 +150,32 @@ impl Field {
             }
             Some(other) => FieldKind::Json(other.example().to_string()),
         };
-        let help = place(&path).map(|place| docs[place].1.clone()).unwrap_or_default();
+        let help = index(&path).map(|index| docs[index].1.clone()).unwrap_or_default();
         Field { path, name: name.to_owned(), help, optional: false, kind, is_nullable: false }
     }
 
-    /// Its name for people: `Due date` for `due_date` and for `DueDate`.
+    /// Returns the display name: `Due date` for both `due_date` and `DueDate`.
     pub fn label(&self) -> String {
         let mut label = String::new();
-        for (letter, before) in self.name.chars().zip([' '].into_iter().chain(self.name.chars())) {
-            match letter {
+        for (character, previous) in self.name.chars().zip([' '].into_iter().chain(self.name.chars())) {
+            match character {
                 '_' | '-' => label.push(' '),
-                _ if label.is_empty() => label.extend(letter.to_uppercase()),
-                _ if letter.is_uppercase() && before.is_lowercase() => {
-                    label.extend([' '].into_iter().chain(letter.to_lowercase()))
+                _ if label.is_empty() => label.extend(character.to_uppercase()),
+                _ if character.is_uppercase() && previous.is_lowercase() => {
+                    label.extend([' '].into_iter().chain(character.to_lowercase()))
                 }
-                _ => label.push(letter),
+                _ => label.push(character),
             }
         }
         label
     }
 
-    /// What to type, in words.
+    /// Describes the input that the field expects.
     pub fn expected(&self) -> String {
         match &self.kind {
             FieldKind::Text(Some(example)) => format!("a text such as {example}"),
-            FieldKind::Integer(0, u64::MAX) => "a whole number from 0 on, without separators".to_owned(),
-            FieldKind::Integer(least, most) => format!("a whole number from {least} to {most}, without separators"),
+            FieldKind::Integer(0, u64::MAX) => "a whole number of 0 or more, without separators".to_owned(),
+            FieldKind::Integer(min, max) => format!("a whole number from {min} to {max}, without separators"),
             FieldKind::Number => "a number such as 1.5, with a decimal point".to_owned(),
             FieldKind::YesOrNo => "yes or no".to_owned(),
             FieldKind::Choice(choices) => {
@@ -191,23 +190,23 @@ impl Field {
         }
     }
 
-    /// The choice that a text names, whatever its case.
+    /// Returns the choice with this name, ignoring case.
     pub fn chosen(&self, text: &str) -> Option<&Field> {
         let FieldKind::Choice(choices) = &self.kind else { return None };
         let exact = choices.iter().find(|choice| choice.name == text);
-        exact.or_else(|| choices.iter().find(|choice| is_same(&choice.name, &text.replace(' ', ""))))
+        exact.or_else(|| choices.iter().find(|choice| same_path(&choice.name, &text.replace(' ', ""))))
     }
 
-    /// Whether this field takes the text. The fields within it are not looked at.
+    /// Returns whether the text is valid for this field. Nested fields are not checked.
     pub fn takes(&self, text: &str) -> bool {
-        self.chosen(text).is_some() || self.read(text).is_some()
+        self.chosen(text).is_some() || self.parse(text).is_some()
     }
 
-    fn read(&self, text: &str) -> Option<Value> {
+    fn parse(&self, text: &str) -> Option<Value> {
         match &self.kind {
             FieldKind::Text(_) => Some(text.into()),
-            FieldKind::Integer(least, most) => {
-                let range = i128::from(*least)..=i128::from(*most);
+            FieldKind::Integer(min, max) => {
+                let range = i128::from(*min)..=i128::from(*max);
                 serde_json::Number::from_i128(text.parse().ok().filter(|number| range.contains(number))?)
                     .map(Value::Number)
             }
@@ -222,25 +221,25 @@ impl Field {
         }
     }
 
-    fn is_filled(&self, typed: &dyn Fn(&str) -> Option<String>) -> bool {
+    fn is_filled(&self, input: &dyn Fn(&str) -> Option<String>) -> bool {
         match &self.kind {
-            FieldKind::Group(fields) => fields.iter().any(|field| field.is_filled(typed)),
-            _ => typed(&self.path).is_some_and(|text| !text.trim().is_empty()),
+            FieldKind::Group(fields) => fields.iter().any(|field| field.is_filled(input)),
+            _ => input(&self.path).is_some_and(|text| !text.trim().is_empty()),
         }
     }
 
-    /// Nothing for an optional field that is empty, and for one that is wrong.
-    fn value(&self, typed: &dyn Fn(&str) -> Option<String>, errors: &mut Vec<FieldError>) -> Option<Value> {
-        if self.optional && !self.is_filled(typed) {
+    /// Returns the field's value, or `None` if the field is invalid, or optional and empty.
+    fn value(&self, input: &dyn Fn(&str) -> Option<String>, errors: &mut Vec<FieldError>) -> Option<Value> {
+        if self.optional && !self.is_filled(input) {
             return None;
         }
-        let text = typed(&self.path).unwrap_or_default();
+        let text = input(&self.path).unwrap_or_default();
         let (text, mut problem) = (text.trim(), "has to be");
         let value = match (&self.kind, self.chosen(text)) {
             (FieldKind::Nothing, _) => Some(Value::Null),
             (FieldKind::Group(fields), _) => {
                 let member = |field: &Field| {
-                    let value = field.value(typed, errors).or_else(|| field.is_nullable.then_some(Value::Null));
+                    let value = field.value(input, errors).or_else(|| field.is_nullable.then_some(Value::Null));
                     Some((field.name.clone(), value?))
                 };
                 Some(Value::Object(fields.iter().filter_map(member).collect()))
@@ -248,13 +247,13 @@ impl Field {
             (_, Some(Field { name, kind: FieldKind::Nothing, .. })) => Some(name.as_str().into()),
             (_, Some(choice)) => Some(Value::Object(Map::from_iter([(
                 choice.name.clone(),
-                choice.value(typed, errors).unwrap_or_default(),
+                choice.value(input, errors).unwrap_or_default(),
             )]))),
             _ if text.is_empty() => {
                 problem = "is empty, and has to be";
                 None
             }
-            _ => self.read(text),
+            _ => self.parse(text),
         };
         if value.is_none() {
             errors.push(FieldError { path: self.path.clone(), problem: format!("{problem} {}", self.expected()) });

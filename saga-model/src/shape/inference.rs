@@ -1,16 +1,16 @@
-//! Puts a shape together from what a type asks for, place by place.
+//! Infers the shape of a type by probing its `Deserialize` implementation, one path at a time.
 //!
-//! Decides what follows from that for every value of the type, and says "anything" where nothing does.
+//! The result holds for every value of the type. Anything that cannot be established becomes [`JsonShape::Any`].
 
-use super::probe::{Answer, Asked, Author, Inner, Kind};
+use super::probe::{Kind, Origin, Outcome, Request, Segment};
 use super::{Fields, JsonShape};
 use std::collections::BTreeMap;
 
-/// The most places that are looked at in one type. Whatever lies behind them is not known.
-const MOST: usize = 500;
+/// The maximum number of paths to probe in one type. The shapes of any further paths stay unknown.
+const MAX_PATHS: usize = 500;
 
-/// Texts that types with a form of their own may read.
-const TEXTS: [&str; 8] = [
+/// Sample strings for types that need a specific format.
+const SAMPLE_STRINGS: [&str; 8] = [
     "...",
     "a",
     "2026-01-31T12:00:00Z",
@@ -21,105 +21,107 @@ const TEXTS: [&str; 8] = [
     "192.0.2.1",
 ];
 
-/// Crates whose types are sure to refuse a text that they cannot read, and to do nothing else.
-const KNOWN: [&str; 7] = ["uuid::", "chrono::", "time::", "jiff::", "url::", "rust_decimal::", "bigdecimal::"];
+/// Crates whose types are trusted to reject an invalid string without panicking or other side effects.
+const TRUSTED_CRATES: [&str; 7] = ["uuid::", "chrono::", "time::", "jiff::", "url::", "rust_decimal::", "bigdecimal::"];
 
-/// What a type asks for at a place; or, with a text, whether it reads that.
-type Watch<'a> = &'a dyn Fn(&[Inner], Option<&str>) -> Answer;
+/// Returns the type's request at a path or, given a JSON text, whether the type accepts it there.
+type Probe<'a> = &'a dyn Fn(&[Segment], Option<&str>) -> Outcome;
 
 struct Explorer<'a> {
-    watch: Watch<'a>,
-    path: Vec<Inner>,
-    left: usize,
-    /// What is looked at right now: a type may hold itself.
-    around: Vec<&'static str>,
+    probe: Probe<'a>,
+    path: Vec<Segment>,
+    remaining: usize,
+    /// The visitors that are being explored, to detect recursive types.
+    ancestors: Vec<&'static str>,
 }
 
-/// A shape, and a text that is sure to be read there.
+/// A shape, and a JSON text that is known to deserialize at its path.
 #[derive(Default)]
-struct Found {
+struct Inferred {
     shape: JsonShape,
     sample: Option<String>,
 }
 
-pub(super) fn explore(watch: Watch<'_>) -> JsonShape {
-    Explorer { watch, path: Vec::new(), left: MOST, around: Vec::new() }.here().shape
+pub(super) fn explore(probe: Probe<'_>) -> JsonShape {
+    Explorer { probe, path: Vec::new(), remaining: MAX_PATHS, ancestors: Vec::new() }.infer().shape
 }
 
 impl Explorer<'_> {
-    fn here(&mut self) -> Found {
-        let Answer::Asked(asked) = (self.watch)(&self.path, None) else { return Found::default() };
-        let is_known = self.around.contains(&asked.visitor) || self.left == 0;
-        let Found { shape, sample } = if is_known {
-            Found::default()
+    fn infer(&mut self) -> Inferred {
+        let Outcome::Request(request) = (self.probe)(&self.path, None) else { return Inferred::default() };
+        let must_stop = self.ancestors.contains(&request.visitor) || self.remaining == 0;
+        let Inferred { shape, sample } = if must_stop {
+            Inferred::default()
         } else {
-            self.left -= 1;
-            self.around.push(asked.visitor);
-            let found = self.of(&asked);
-            self.around.pop();
-            found
+            self.remaining -= 1;
+            self.ancestors.push(request.visitor);
+            let inferred = self.infer_from(&request);
+            self.ancestors.pop();
+            inferred
         };
-        match asked.maybe {
-            Some(direct) => Found { shape: maybe(shape), sample: direct.then(|| "null".to_owned()) },
-            None => Found { shape, sample },
+        match request.maybe {
+            Some(direct) => Inferred { shape: maybe(shape), sample: direct.then(|| "null".to_owned()) },
+            None => Inferred { shape, sample },
         }
     }
 
-    fn at(&mut self, inner: Inner) -> Found {
-        self.path.push(inner);
-        let found = self.here();
+    fn infer_at(&mut self, segment: Segment) -> Inferred {
+        self.path.push(segment);
+        let inferred = self.infer();
         self.path.pop();
-        found
+        inferred
     }
 
-    /// Whether a text is read here; else serde's words.
-    fn reads(&self, text: &str) -> Result<(), String> {
-        match (self.watch)(&self.path, Some(text)) {
-            Answer::Tried(tried) => tried,
+    /// Tries to deserialize a JSON text at the current path. Returns serde's message on failure.
+    fn try_deserialize(&self, text: &str) -> Result<(), String> {
+        match (self.probe)(&self.path, Some(text)) {
+            Outcome::Tried(tried) => tried,
             _ => Err(String::new()),
         }
     }
 
-    fn of(&mut self, asked: &Asked) -> Found {
-        let is_known = KNOWN.iter().any(|known| asked.makes.starts_with(known));
-        let by_serde = asked.author == Author::Serde;
-        let shape = match asked.kind {
-            Kind::Text if by_serde || is_known => return self.text(asked),
-            Kind::Struct(names) if asked.author != Author::Somebody && asked.expects.starts_with("struct ") => {
-                return self.fields(names, asked);
+    fn infer_from(&mut self, request: &Request) -> Inferred {
+        let is_trusted = TRUSTED_CRATES.iter().any(|known| request.output_type.starts_with(known));
+        let by_serde = request.origin == Origin::Serde;
+        let shape = match request.kind {
+            Kind::Text if by_serde || is_trusted => return self.text(request),
+            Kind::Struct(names) if request.origin != Origin::Custom && request.expects.starts_with("struct ") => {
+                return self.fields(names, request);
             }
-            Kind::Enum(names) if asked.author != Author::Somebody => return self.variants(names, asked),
-            Kind::Tuple(length) if asked.author != Author::Somebody => return self.tuple(length, asked),
+            Kind::Enum(names) if request.origin != Origin::Custom => return self.variants(names, request),
+            Kind::Tuple(length) if request.origin != Origin::Custom => return self.tuple(length, request),
             Kind::Any | Kind::Enum(_) => JsonShape::Any,
             Kind::Text => JsonShape::Text(None),
             Kind::Bool => JsonShape::Bool,
-            Kind::Integer(least, most) if by_serde => JsonShape::Integer(least, most),
+            Kind::Integer(min, max) if by_serde => JsonShape::Integer(min, max),
             Kind::Integer(..) | Kind::Number => JsonShape::Number,
             Kind::Null | Kind::Nothing => JsonShape::Null,
-            Kind::List if by_serde => JsonShape::List(Box::new(self.at(Inner::Item(Vec::new())).shape)),
+            Kind::List if by_serde => JsonShape::List(Box::new(self.infer_at(Segment::Item(Vec::new())).shape)),
             Kind::List | Kind::Tuple(_) => JsonShape::List(Box::default()),
-            Kind::Map if by_serde => JsonShape::Map(Box::new(self.at(Inner::Field("0")).shape)),
+            Kind::Map if by_serde => JsonShape::Map(Box::new(self.infer_at(Segment::Field("0")).shape)),
             Kind::Map => JsonShape::Map(Box::default()),
             Kind::Struct(_) => JsonShape::Object(Fields::default()),
         };
         let samples = ["1", "1.5", "true", "null", "[]", "{}"];
-        let sample = samples.iter().find(|text| (by_serde || is_known) && asked.direct && self.reads(text).is_ok());
-        Found { shape, sample: sample.map(|text| (*text).to_owned()) }
+        let sample = samples
+            .iter()
+            .find(|text| (by_serde || is_trusted) && request.direct && self.try_deserialize(text).is_ok());
+        Inferred { shape, sample: sample.map(|text| (*text).to_owned()) }
     }
 
-    fn text(&self, asked: &Asked) -> Found {
+    fn text(&self, request: &Request) -> Inferred {
         let json = |text: &str| serde_json::Value::from(text).to_string();
-        let example = TEXTS.iter().find(|text| self.reads(&json(text)).is_ok());
-        let special = example.filter(|text| **text != TEXTS[0]).map(|text| (*text).to_owned());
-        Found { shape: JsonShape::Text(special), sample: example.filter(|_| asked.direct).map(|text| json(text)) }
+        let example = SAMPLE_STRINGS.iter().find(|text| self.try_deserialize(&json(text)).is_ok());
+        let special = example.filter(|text| **text != SAMPLE_STRINGS[0]).map(|text| (*text).to_owned());
+        Inferred { shape: JsonShape::Text(special), sample: example.filter(|_| request.direct).map(|text| json(text)) }
     }
 
-    fn tuple(&mut self, length: usize, asked: &Asked) -> Found {
+    fn tuple(&mut self, length: usize, request: &Request) -> Inferred {
         let (mut shapes, mut samples) = (Vec::new(), Vec::new());
         while shapes.len() < length {
-            let Found { shape, sample } = self.at(Inner::Item(samples.clone()));
+            let Inferred { shape, sample } = self.infer_at(Segment::Item(samples.clone()));
             shapes.push(shape);
-            // Without it the next one is out of reach.
+            // The next element cannot be probed without a sample for this one.
             let Some(sample) = sample else { break };
             samples.push(sample);
         }
@@ -128,84 +130,87 @@ impl Explorer<'_> {
             Some(first) => JsonShape::List(Box::new(first.clone())),
             None => JsonShape::Tuple(shapes),
         };
-        let sample = (asked.direct && samples.len() == length).then(|| format!("[{}]", samples.join(",")));
-        Found { shape, sample: sample.filter(|text| self.reads(text).is_ok()) }
+        let sample = (request.direct && samples.len() == length).then(|| format!("[{}]", samples.join(",")));
+        Inferred { shape, sample: sample.filter(|text| self.try_deserialize(text).is_ok()) }
     }
 
-    fn variants(&mut self, names: &'static [&'static str], asked: &Asked) -> Found {
-        // One without a name may take all that is not known.
-        let is_closed = self.reads("\"\\u0001\"").is_err_and(|words| words.starts_with("unknown variant"));
+    fn variants(&mut self, names: &'static [&'static str], request: &Request) -> Inferred {
+        // A `#[serde(other)]` variant accepts any unknown name.
+        let is_closed =
+            self.try_deserialize("\"\\u0001\"").is_err_and(|message| message.starts_with("unknown variant"));
         if !is_closed {
-            return Found::default();
+            return Inferred::default();
         }
         let (mut variants, mut sample) = (BTreeMap::new(), None);
         for name in names {
-            self.path.push(Inner::Variant(name));
-            let is_bare = matches!((self.watch)(&self.path, None), Answer::Asked(Asked { kind: Kind::Nothing, .. }));
-            let found = if is_bare { None } else { Some(self.here()) };
+            self.path.push(Segment::Variant(name));
+            let is_bare =
+                matches!((self.probe)(&self.path, None), Outcome::Request(Request { kind: Kind::Nothing, .. }));
+            let inferred = if is_bare { None } else { Some(self.infer()) };
             self.path.pop();
-            let text = match &found {
+            let text = match &inferred {
                 None => Some(quoted(name)),
-                Some(found) => found.sample.as_ref().map(|content| format!("{{{}:{content}}}", quoted(name))),
+                Some(inferred) => inferred.sample.as_ref().map(|content| format!("{{{}:{content}}}", quoted(name))),
             };
             sample = sample.or(text);
-            variants.insert((*name).to_owned(), found.map(|found| found.shape));
+            variants.insert((*name).to_owned(), inferred.map(|inferred| inferred.shape));
         }
-        let sample = sample.filter(|text| asked.direct && self.reads(text).is_ok());
-        Found { shape: JsonShape::OneOf(variants), sample }
+        let sample = sample.filter(|text| request.direct && self.try_deserialize(text).is_ok());
+        Inferred { shape: JsonShape::OneOf(variants), sample }
     }
 
-    fn fields(&mut self, names: &'static [&'static str], asked: &Asked) -> Found {
-        let (mut known, mut given, mut others) = (BTreeMap::new(), Vec::<Given>::new(), Vec::new());
+    fn fields(&mut self, names: &'static [&'static str], request: &Request) -> Inferred {
+        let (mut known, mut sampled, mut unsampled) = (BTreeMap::new(), Vec::<SampledField>::new(), Vec::new());
         for name in names {
-            let Found { shape, sample } = self.at(Inner::Field(name));
+            let Inferred { shape, sample } = self.infer_at(Segment::Field(name));
             known.insert((*name).to_owned(), shape);
             let Some(sample) = sample else {
-                others.push(*name);
+                unsampled.push(*name);
                 continue;
             };
-            let one = Given { names: vec![name], sample };
-            let is_alias = |known: &&mut Given| {
-                self.reads(&object([&**known, &one])).is_err_and(|words| words.starts_with("duplicate field"))
+            let field = SampledField { names: vec![name], sample };
+            let is_alias = |known: &&mut SampledField| {
+                self.try_deserialize(&object([&**known, &field]))
+                    .is_err_and(|message| message.starts_with("duplicate field"))
             };
-            match given.iter_mut().find(is_alias) {
+            match sampled.iter_mut().find(is_alias) {
                 Some(known) => known.names.push(name),
-                None => given.push(one),
+                None => sampled.push(field),
             }
         }
         let missing = |text: &str| {
-            let words = self.reads(text).err()?;
-            Some(words.strip_prefix("missing field `")?.split_once('`')?.0.to_owned())
+            let message = self.try_deserialize(text).err()?;
+            Some(message.strip_prefix("missing field `")?.split_once('`')?.0.to_owned())
         };
         let mut required = Vec::new();
-        for (left_out, one) in given.iter().enumerate() {
-            let rest = given.iter().enumerate().filter(|(index, _)| *index != left_out).map(|(_, one)| one);
+        for (left_out, field) in sampled.iter().enumerate() {
+            let rest = sampled.iter().enumerate().filter(|(index, _)| *index != left_out).map(|(_, field)| field);
             if let Some(name) = missing(&object(rest))
-                && one.names.contains(&name.as_str())
+                && field.names.contains(&name.as_str())
             {
-                required.push(with_others(name, &one.names));
+                required.push(with_aliases(name, &field.names));
             }
         }
-        let all = object(&given);
-        // Of those without a sample only the first can be told; and whether one of them is its other name, cannot.
+        let all = object(&sampled);
+        // Among the fields without a sample, serde reports only the first missing one, and aliases cannot be detected.
         if let Some(name) = missing(&all)
-            && others.contains(&name.as_str())
+            && unsampled.contains(&name.as_str())
         {
-            required.push(with_others(name, &others));
+            required.push(with_aliases(name, &unsampled));
         }
-        let sample = Some(all).filter(|text| asked.direct && self.reads(text).is_ok());
-        Found { shape: JsonShape::Object(Fields { known, required }), sample }
+        let sample = Some(all).filter(|text| request.direct && self.try_deserialize(text).is_ok());
+        Inferred { shape: JsonShape::Object(Fields { known, required }), sample }
     }
 }
 
-/// A field with a value that it reads.
-struct Given {
+/// A field with its aliases, and a JSON text that it accepts.
+struct SampledField {
     names: Vec<&'static str>,
     sample: String,
 }
 
-fn object<'a>(fields: impl IntoIterator<Item = &'a Given>) -> String {
-    let field = |one: &Given| Some(format!("{}:{}", quoted(one.names.first()?), one.sample));
+fn object<'a>(fields: impl IntoIterator<Item = &'a SampledField>) -> String {
+    let field = |field: &SampledField| Some(format!("{}:{}", quoted(field.names.first()?), field.sample));
     format!("{{{}}}", fields.into_iter().filter_map(field).collect::<Vec<_>>().join(","))
 }
 
@@ -213,10 +218,10 @@ fn quoted(name: &str) -> String {
     serde_json::Value::from(name).to_string()
 }
 
-/// A name, and the others behind it.
-fn with_others(name: String, all: &[&str]) -> Vec<String> {
-    let others = all.iter().filter(|other| **other != name).map(|other| (*other).to_owned()).collect::<Vec<_>>();
-    [vec![name], others].concat()
+/// Returns `name`, followed by the other names in `all`.
+fn with_aliases(name: String, all: &[&str]) -> Vec<String> {
+    let aliases = all.iter().filter(|other| **other != name).map(|other| (*other).to_owned()).collect::<Vec<_>>();
+    [vec![name], aliases].concat()
 }
 
 fn maybe(shape: JsonShape) -> JsonShape {

@@ -1,7 +1,7 @@
-//! The shape of JSON values: what a type reads, for programs that do not have the type.
+//! JSON shapes: schemas that are inferred from Rust types, for programs that do not have the types.
 //!
-//! Decides whether a person's text can be such a value, and what to type instead. It refuses no value that the type
-//! would read: what cannot be told of a type is [`JsonShape::Any`].
+//! A shape validates operator input and describes what to enter instead. It never rejects a value that the type would
+//! accept: anything that cannot be inferred is [`JsonShape::Any`].
 
 pub mod form;
 mod inference;
@@ -19,7 +19,7 @@ use std::fmt;
 #[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum JsonShape {
-    /// Anything, or not known.
+    /// Any value, or an unknown shape.
     #[default]
     Any,
     /// `null`.
@@ -28,115 +28,115 @@ pub enum JsonShape {
     Bool,
     /// A number.
     Number,
-    /// A whole number.
+    /// An integer in this inclusive range.
     Integer(i64, u64),
-    /// A text. Where it has to have a form, such as a date, an example of it.
+    /// A string, with an example if it needs a specific format, such as a date.
     Text(Option<String>),
-    /// `null`, or this.
+    /// `null`, or a value of this shape.
     Maybe(Box<JsonShape>),
-    /// A list of these.
+    /// An array whose elements have this shape.
     List(Box<JsonShape>),
-    /// A list with one value of each.
+    /// An array with one element for each shape.
     Tuple(Vec<JsonShape>),
-    /// An object with any names and these values.
+    /// An object with arbitrary keys, whose values have this shape.
     Map(Box<JsonShape>),
-    /// An object.
+    /// An object with named fields.
     Object(Fields),
-    /// One of these names, or an object with one of them and its value.
+    /// An enum: the name of a unit variant, or an object that maps the name of a variant to its content.
     OneOf(BTreeMap<String, Option<JsonShape>>),
 }
 
-/// The fields of an object. It may have others: they are ignored.
+/// The fields of an object. Unknown fields are ignored.
 #[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
 pub struct Fields {
-    /// Those that are known, by name.
+    /// The shapes of the known fields, by name.
     known: BTreeMap<String, JsonShape>,
-    /// Those that have to be there, each with its other names.
+    /// The required fields. Each is a name followed by its aliases.
     required: Vec<Vec<String>>,
 }
 
-/// Why a text is no value of a shape. It never quotes the text.
+/// A mismatch between a JSON text and a shape. It never quotes the text.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Misfit {
-    /// The field, as a path; empty for the whole value.
-    place: String,
-    /// What has to stand there; nothing if the field is missing.
-    wanted: Option<String>,
+    /// The path of the field; empty for the whole value.
+    path: String,
+    /// A description of the expected value; `None` if the field is missing.
+    expected: Option<String>,
 }
 
 impl Misfit {
-    fn wanted(place: &str, shape: &JsonShape) -> Misfit {
-        Misfit { place: place.to_owned(), wanted: Some(shape.to_string()) }
+    fn expected(path: &str, shape: &JsonShape) -> Misfit {
+        Misfit { path: path.to_owned(), expected: Some(shape.to_string()) }
     }
 
-    /// In words; `whole` names the whole value.
+    /// Returns the error message. `whole` is the name to use for the whole value.
     pub fn words(&self, whole: &str) -> String {
-        match &self.wanted {
-            None => format!("`{}` is missing", self.place),
-            Some(wanted) if self.place.is_empty() => format!("{whole} has to be {wanted}"),
-            Some(wanted) => format!("`{}` has to be {wanted}", self.place),
+        match &self.expected {
+            None => format!("`{}` is missing", self.path),
+            Some(expected) if self.path.is_empty() => format!("{whole} has to be {expected}"),
+            Some(expected) => format!("`{}` has to be {expected}", self.path),
         }
     }
 }
 
 impl JsonShape {
-    /// The shape of the JSON that a type reads.
+    /// Infers the shape of the JSON that `T` deserializes from.
     pub(crate) fn of<T: DeserializeOwned>() -> JsonShape {
-        // A type may panic while it is read; then nothing is known of it.
-        std::panic::catch_unwind(|| inference::explore(&probe::watch::<T>)).unwrap_or_default()
+        // The shape is unknown if the type's `Deserialize` panics.
+        std::panic::catch_unwind(|| inference::explore(&probe::probe::<T>)).unwrap_or_default()
     }
 
-    /// An object with all of these fields.
+    /// Returns the shape of an object that requires all of these fields.
     pub fn parameters(parameters: impl IntoIterator<Item = (String, JsonShape)>) -> JsonShape {
         let known: BTreeMap<String, JsonShape> = parameters.into_iter().collect();
         JsonShape::Object(Fields { required: known.keys().map(|name| vec![name.clone()]).collect(), known })
     }
 
-    /// Why a JSON text is no such value, if it is none.
+    /// Validates a JSON text against the shape.
     pub fn misfit(&self, text: &[u8]) -> Result<(), Misfit> {
-        // What is no JSON at all, or nested too deeply to be looked at, is for others to refuse.
+        // Invalid or too deeply nested JSON is left for the caller to reject.
         serde_json::from_slice(text).map_or(Ok(()), |value| self.fits(&value, ""))
     }
 
-    /// The same in words, with what the whole value has to be. `whole` names it.
+    /// Returns the message for a mismatch, with a description of the whole value. `whole` is that value's name.
     pub fn refusal(&self, text: &[u8], whole: &str) -> Option<String> {
         let misfit = self.misfit(text).err()?;
-        let why = misfit.words(whole);
-        let is_whole = misfit.place.is_empty();
-        Some(if is_whole { why } else { format!("{why} in {whole}, which has to be {self}") })
+        let message = misfit.words(whole);
+        let is_whole = misfit.path.is_empty();
+        Some(if is_whole { message } else { format!("{message} in {whole}, which has to be {self}") })
     }
 
-    fn fits(&self, value: &Value, place: &str) -> Result<(), Misfit> {
-        let inner = |name: &str| if place.is_empty() { name.to_owned() } else { format!("{place}.{name}") };
+    fn fits(&self, value: &Value, path: &str) -> Result<(), Misfit> {
+        let inner = |name: &str| if path.is_empty() { name.to_owned() } else { format!("{path}.{name}") };
         match (self, value) {
             (JsonShape::Any, _) | (JsonShape::Null | JsonShape::Maybe(_), Value::Null) => Ok(()),
             (JsonShape::Bool, Value::Bool(_)) | (JsonShape::Text(_), Value::String(_)) => Ok(()),
             (JsonShape::Number, Value::Number(_)) => Ok(()),
-            (JsonShape::Integer(least, most), Value::Number(number)) => {
-                let fits = number.as_u64().is_some_and(|number| number <= *most)
-                    || number.as_i64().is_some_and(|number| number < 0 && number >= *least);
-                if fits { Ok(()) } else { Err(Misfit::wanted(place, self)) }
+            (JsonShape::Integer(min, max), Value::Number(number)) => {
+                let fits = number.as_u64().is_some_and(|number| number <= *max)
+                    || number.as_i64().is_some_and(|number| number < 0 && number >= *min);
+                if fits { Ok(()) } else { Err(Misfit::expected(path, self)) }
             }
-            (JsonShape::Maybe(shape), value) => shape.fits(value, place).map_err(|misfit| {
-                if misfit.place == place && misfit.wanted.is_some() { Misfit::wanted(place, self) } else { misfit }
+            (JsonShape::Maybe(shape), value) => shape.fits(value, path).map_err(|misfit| {
+                if misfit.path == path && misfit.expected.is_some() { Misfit::expected(path, self) } else { misfit }
             }),
             (JsonShape::List(shape), Value::Array(list)) => {
                 let mut items = list.iter().enumerate();
-                items.try_for_each(|(at, item)| shape.fits(item, &inner(&at.to_string())))
+                items.try_for_each(|(index, item)| shape.fits(item, &inner(&index.to_string())))
             }
             (JsonShape::Tuple(shapes), Value::Array(list)) => {
                 let mut items = list.iter().zip(shapes).enumerate();
-                items.try_for_each(|(at, (item, shape))| shape.fits(item, &inner(&at.to_string())))
+                items.try_for_each(|(index, (item, shape))| shape.fits(item, &inner(&index.to_string())))
             }
             (JsonShape::Map(shape), Value::Object(map)) => {
                 map.iter().try_for_each(|(name, value)| shape.fits(value, &inner(name)))
             }
-            // Structs can be written as lists, too.
+            // serde also accepts an array for a struct.
             (JsonShape::Object(_), Value::Array(_)) => Ok(()),
             (JsonShape::Object(Fields { known, required }), Value::Object(map)) => {
                 let missing = required.iter().find(|names| !names.iter().any(|name| map.contains_key(name)));
                 if let Some(name) = missing.and_then(|names| names.first()) {
-                    return Err(Misfit { place: inner(name), wanted: None });
+                    return Err(Misfit { path: inner(name), expected: None });
                 }
                 let given = map.iter().filter_map(|(name, value)| Some((name, value, known.get(name)?)));
                 given.into_iter().try_for_each(|(name, value, shape)| shape.fits(value, &inner(name)))
@@ -150,20 +150,20 @@ impl JsonShape {
                 let given = map.iter().next().and_then(|(name, value)| Some((name, value, names.get(name)?)));
                 match given {
                     Some((name, value, shape)) => shape.as_ref().unwrap_or(&JsonShape::Null).fits(value, &inner(name)),
-                    None => Err(Misfit::wanted(place, self)),
+                    None => Err(Misfit::expected(path, self)),
                 }
             }
-            _ => Err(Misfit::wanted(place, self)),
+            _ => Err(Misfit::expected(path, self)),
         }
     }
 
-    /// An example of such a value, as JSON.
+    /// Returns an example value of this shape.
     pub fn example(&self) -> Value {
         match self {
             JsonShape::Any | JsonShape::Null => Value::Null,
             JsonShape::Bool => true.into(),
             JsonShape::Number => 1.5.into(),
-            JsonShape::Integer(_, most) => 17.min(*most).into(),
+            JsonShape::Integer(_, max) => 17.min(*max).into(),
             JsonShape::Text(example) => example.as_deref().unwrap_or("...").into(),
             JsonShape::Maybe(shape) => shape.example(),
             JsonShape::List(shape) => vec![shape.example()].into(),
@@ -186,7 +186,7 @@ impl JsonShape {
     }
 }
 
-/// What to type, in words and with an example.
+/// Describes the expected input, with an example.
 impl fmt::Display for JsonShape {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
@@ -194,7 +194,7 @@ impl fmt::Display for JsonShape {
             JsonShape::Null => f.write_str("`null`"),
             JsonShape::Bool => f.write_str("`true` or `false`"),
             JsonShape::Number => f.write_str("a number, such as `1.5`"),
-            JsonShape::Integer(least, most) => write!(f, "a whole number from {least} to {most}, without quotes"),
+            JsonShape::Integer(min, max) => write!(f, "a whole number from {min} to {max}, without quotes"),
             JsonShape::Text(_) => write!(f, "a text in quotes, such as `{}`", self.example()),
             JsonShape::Maybe(shape) => write!(f, "{shape}, or `null`"),
             JsonShape::List(_) | JsonShape::Tuple(_) => write!(f, "a list, such as `{}`", self.example()),

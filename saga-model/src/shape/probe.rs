@@ -1,7 +1,7 @@
-//! Watches what a type asks for while it is read: the kind of each value, the names of its fields and variants.
+//! A deserializer that records what a type requests: the kind of each value, and the names of fields and variants.
 //!
-//! Knows how serde_json answers each of these questions, and no shape. Beside what serde itself and its derives read,
-//! it gives a type no values that somebody made up: such a type may not expect them.
+//! It mirrors how serde_json handles each request. Invented values are only passed to serde's own and derived
+//! implementations, because custom code may not expect them.
 
 use serde::de::value::StrDeserializer;
 use serde::de::{
@@ -12,18 +12,18 @@ use std::any::type_name;
 use std::cell::RefCell;
 use std::fmt;
 
-/// A way from a value to one within it.
+/// One segment of a path into a value.
 #[derive(Debug, Clone)]
-pub(super) enum Inner {
-    /// To the value of the field, or of an entry, with this name.
+pub(super) enum Segment {
+    /// The value of the field or map entry with this name.
     Field(&'static str),
-    /// To the item behind these.
+    /// The element that follows these sample elements.
     Item(Vec<String>),
-    /// To the content of the variant with this name.
+    /// The content of the variant with this name.
     Variant(&'static str),
 }
 
-/// What a type asks for at one place.
+/// The kind of value that a type requests.
 #[derive(Debug, Clone)]
 pub(super) enum Kind {
     Any,
@@ -37,76 +37,76 @@ pub(super) enum Kind {
     Map,
     Struct(&'static [&'static str]),
     Enum(&'static [&'static str]),
-    /// A variant without content.
+    /// A unit variant.
     Nothing,
 }
 
-/// Who wrote the code that takes the value.
+/// The origin of a visitor's code.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Author {
+pub(super) enum Origin {
     Serde,
     Derive,
-    Somebody,
+    Custom,
 }
 
-/// What was seen.
+/// A recorded call of a `deserialize_*` method.
 #[derive(Debug, Clone)]
-pub(super) struct Asked {
+pub(super) struct Request {
     pub(super) kind: Kind,
-    pub(super) author: Author,
-    /// The code that takes the value.
+    pub(super) origin: Origin,
+    /// The type name of the visitor.
     pub(super) visitor: &'static str,
-    /// What it says it expects.
+    /// The visitor's `expecting` message.
     pub(super) expects: String,
-    /// The type that it makes.
-    pub(super) makes: &'static str,
-    /// Whether that is the type of the field, so that no other code turns it into that.
+    /// The name of the type that the visitor produces.
+    pub(super) output_type: &'static str,
+    /// Whether that is the field's own type, so that no conversion runs afterwards.
     pub(super) direct: bool,
-    /// Whether `null` is taken as well; then whether that is `direct`.
+    /// `Some` if `null` is accepted too, with whether the `Option` is `direct`.
     pub(super) maybe: Option<bool>,
 }
 
 #[derive(Debug, Clone)]
-pub(super) enum Answer {
-    /// The type does not lead there.
-    Lost,
-    Asked(Asked),
-    /// Whether a text was read there; else serde's words.
+pub(super) enum Outcome {
+    /// The path does not exist in the type.
+    Unreachable,
+    Request(Request),
+    /// The result of deserializing a JSON text at the path, with serde's message on failure.
     Tried(Result<(), String>),
 }
 
-/// Goes to a place in a `T`, and says what it asks for there; or, with a text, whether it reads that. Nothing leaves
-/// the place: code around it gets an error.
-pub(super) fn watch<T: DeserializeOwned>(path: &[Inner], text: Option<&str>) -> Answer {
-    let answer = RefCell::new(Answer::Lost);
+/// Follows a path into `T`, and returns the request there or, given a JSON text, whether the type accepts it. The value
+/// is discarded and the enclosing code gets an error, so no conversion ever runs on it.
+pub(super) fn probe<T: DeserializeOwned>(path: &[Segment], text: Option<&str>) -> Outcome {
+    let outcome = RefCell::new(Outcome::Unreachable);
     let text = text.map(str::as_bytes);
-    drop(T::deserialize(Watcher { path, text, field: Some(unboxed(type_name::<T>())), maybe: None, answer: &answer }));
-    answer.into_inner()
+    drop(T::deserialize(Prober { path, text, field: Some(unboxed(type_name::<T>())), maybe: None, outcome: &outcome }));
+    outcome.into_inner()
 }
 
-/// A box is read like what is in it.
+/// Strips `Box<..>` from a type name, because a box deserializes like its content.
 fn unboxed(name: &'static str) -> &'static str {
     name.strip_prefix("alloc::boxed::Box<").and_then(|inner| inner.strip_suffix('>')).map_or(name, unboxed)
 }
 
 type Json<'de> = serde_json::Deserializer<serde_json::de::SliceRead<'de>>;
 
-struct Watcher<'de> {
-    path: &'de [Inner],
+struct Prober<'de> {
+    path: &'de [Segment],
     text: Option<&'de [u8]>,
-    /// The type of the field, as far as it is known; none where other code already stands between them.
+    /// The type name of the field: empty if it is unknown, and `None` if a conversion is already in between.
     field: Option<&'static str>,
     maybe: Option<bool>,
-    answer: &'de RefCell<Answer>,
+    outcome: &'de RefCell<Outcome>,
 }
 
-/// The end of the way.
+/// The error that aborts deserialization when the probe is finished.
 #[derive(Debug)]
 struct Stop;
 
 impl fmt::Display for Stop {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("only its shape was looked at")
+        f.write_str("the probe has finished")
     }
 }
 
@@ -118,17 +118,17 @@ impl de::Error for Stop {
     }
 }
 
-impl<'de> Watcher<'de> {
-    fn is_direct(&self, makes: &str) -> bool {
-        self.field.is_some_and(|field| field.is_empty() || field == makes)
+impl<'de> Prober<'de> {
+    fn is_direct(&self, output_type: &str) -> bool {
+        self.field.is_some_and(|field| field.is_empty() || field == output_type)
     }
 
-    fn within(self, path: &'de [Inner], field: &'static str) -> Watcher<'de> {
-        Watcher { path, field: Some(unboxed(field)), maybe: None, ..self }
+    fn descend(self, path: &'de [Segment], field: &'static str) -> Prober<'de> {
+        Prober { path, field: Some(unboxed(field)), maybe: None, ..self }
     }
 
-    /// The place is reached.
-    fn here<V: Visitor<'de>>(
+    /// Records the outcome if the path ends here, and aborts deserialization.
+    fn record<V: Visitor<'de>>(
         self,
         kind: Kind,
         visitor: V,
@@ -137,37 +137,37 @@ impl<'de> Watcher<'de> {
         if !self.path.is_empty() {
             return Err(Stop);
         }
-        let answer = match self.text {
-            None => self.asked(kind, type_name::<V>(), type_name::<V::Value>(), &visitor),
+        let outcome = match self.text {
+            None => self.request(kind, type_name::<V>(), type_name::<V::Value>(), &visitor),
             Some(text) => {
                 let mut json = serde_json::Deserializer::from_slice(text);
-                Answer::Tried(read(&mut json, visitor).map(drop).map_err(|error| error.to_string()))
+                Outcome::Tried(read(&mut json, visitor).map(drop).map_err(|error| error.to_string()))
             }
         };
-        self.answer.replace(answer);
+        self.outcome.replace(outcome);
         Err(Stop)
     }
 
-    fn asked(&self, kind: Kind, visitor: &'static str, makes: &'static str, expects: &dyn Expected) -> Answer {
-        let author = match visitor {
-            name if name.starts_with("serde::") || name.starts_with("serde_core::") => Author::Serde,
-            name if name.contains("::__Visitor") => Author::Derive,
-            _ => Author::Somebody,
+    fn request(&self, kind: Kind, visitor: &'static str, output_type: &'static str, expects: &dyn Expected) -> Outcome {
+        let origin = match visitor {
+            name if name.starts_with("serde::") || name.starts_with("serde_core::") => Origin::Serde,
+            name if name.contains("::__Visitor") => Origin::Derive,
+            _ => Origin::Custom,
         };
-        let (direct, maybe, expects) = (self.is_direct(makes), self.maybe, expects.to_string());
-        Answer::Asked(Asked { kind, author, visitor, expects, makes, direct, maybe })
+        let (direct, maybe, expects) = (self.is_direct(output_type), self.maybe, expects.to_string());
+        Outcome::Request(Request { kind, origin, visitor, expects, output_type, direct, maybe })
     }
 }
 
 macro_rules! kinds {
     ($($method:ident($($argument:ident: $of:ty),*) $kind:expr;)*) => {$(
         fn $method<V: Visitor<'de>>(self, $($argument: $of,)* visitor: V) -> Result<V::Value, Stop> {
-            self.here($kind, visitor, |json, visitor| json.$method($($argument,)* visitor))
+            self.record($kind, visitor, |json, visitor| json.$method($($argument,)* visitor))
         }
     )*};
 }
 
-impl<'de> Deserializer<'de> for Watcher<'de> {
+impl<'de> Deserializer<'de> for Prober<'de> {
     type Error = Stop;
 
     kinds! {
@@ -198,37 +198,37 @@ impl<'de> Deserializer<'de> for Watcher<'de> {
 
     fn deserialize_option<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Stop> {
         if self.path.is_empty() && self.text.is_some() {
-            return self.here(Kind::Any, visitor, |json, visitor| json.deserialize_option(visitor));
+            return self.record(Kind::Any, visitor, |json, visitor| json.deserialize_option(visitor));
         }
-        let makes = type_name::<V::Value>();
-        let direct = self.is_direct(makes);
-        let some = makes.strip_prefix("core::option::Option<").and_then(|inner| inner.strip_suffix('>'));
+        let output_type = type_name::<V::Value>();
+        let direct = self.is_direct(output_type);
+        let some = output_type.strip_prefix("core::option::Option<").and_then(|inner| inner.strip_suffix('>'));
         let field = some.filter(|_| direct).map(unboxed);
-        visitor.visit_some(Watcher { field, maybe: self.maybe.or(Some(direct)), ..self })
+        visitor.visit_some(Prober { field, maybe: self.maybe.or(Some(direct)), ..self })
     }
 
     fn deserialize_newtype_struct<V: Visitor<'de>>(self, name: &'static str, visitor: V) -> Result<V::Value, Stop> {
-        // serde_json reads some types of its own under such names.
+        // serde_json uses such names for its own special types.
         if name.starts_with('$') || (self.path.is_empty() && self.text.is_some()) {
-            return self.here(Kind::Any, visitor, |json, visitor| json.deserialize_newtype_struct(name, visitor));
+            return self.record(Kind::Any, visitor, |json, visitor| json.deserialize_newtype_struct(name, visitor));
         }
         let field = self.is_direct(type_name::<V::Value>()).then_some("");
-        visitor.visit_newtype_struct(Watcher { field, ..self })
+        visitor.visit_newtype_struct(Prober { field, ..self })
     }
 
     fn deserialize_seq<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Stop> {
         match self.path {
-            [Inner::Item(before), path @ ..] => {
-                visitor.visit_seq(Items { before: before.iter(), last: Some(self.within(path, "")) })
+            [Segment::Item(before), path @ ..] => {
+                visitor.visit_seq(Items { before: before.iter(), last: Some(self.descend(path, "")) })
             }
-            _ => self.here(Kind::List, visitor, |json, visitor| json.deserialize_seq(visitor)),
+            _ => self.record(Kind::List, visitor, |json, visitor| json.deserialize_seq(visitor)),
         }
     }
 
     fn deserialize_tuple<V: Visitor<'de>>(self, length: usize, visitor: V) -> Result<V::Value, Stop> {
         match self.path {
-            [Inner::Item(_), ..] => self.deserialize_seq(visitor),
-            _ => self.here(Kind::Tuple(length), visitor, |json, visitor| json.deserialize_tuple(length, visitor)),
+            [Segment::Item(_), ..] => self.deserialize_seq(visitor),
+            _ => self.record(Kind::Tuple(length), visitor, |json, visitor| json.deserialize_tuple(length, visitor)),
         }
     }
 
@@ -243,10 +243,10 @@ impl<'de> Deserializer<'de> for Watcher<'de> {
 
     fn deserialize_map<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Stop> {
         match self.path {
-            [Inner::Field(name), path @ ..] => {
-                visitor.visit_map(Entry { name: Some(name), value: Some(self.within(path, "")) })
+            [Segment::Field(name), path @ ..] => {
+                visitor.visit_map(Entry { name: Some(name), value: Some(self.descend(path, "")) })
             }
-            _ => self.here(Kind::Map, visitor, |json, visitor| json.deserialize_map(visitor)),
+            _ => self.record(Kind::Map, visitor, |json, visitor| json.deserialize_map(visitor)),
         }
     }
 
@@ -257,10 +257,9 @@ impl<'de> Deserializer<'de> for Watcher<'de> {
         visitor: V,
     ) -> Result<V::Value, Stop> {
         match self.path {
-            [Inner::Field(_), ..] => self.deserialize_map(visitor),
-            _ => {
-                self.here(Kind::Struct(fields), visitor, |json, visitor| json.deserialize_struct(name, fields, visitor))
-            }
+            [Segment::Field(_), ..] => self.deserialize_map(visitor),
+            _ => self
+                .record(Kind::Struct(fields), visitor, |json, visitor| json.deserialize_struct(name, fields, visitor)),
         }
     }
 
@@ -271,17 +270,16 @@ impl<'de> Deserializer<'de> for Watcher<'de> {
         visitor: V,
     ) -> Result<V::Value, Stop> {
         match self.path {
-            [Inner::Variant(name), path @ ..] => visitor.visit_enum(Content { name, value: self.within(path, "") }),
-            _ => {
-                self.here(Kind::Enum(variants), visitor, |json, visitor| json.deserialize_enum(name, variants, visitor))
-            }
+            [Segment::Variant(name), path @ ..] => visitor.visit_enum(Content { name, value: self.descend(path, "") }),
+            _ => self
+                .record(Kind::Enum(variants), visitor, |json, visitor| json.deserialize_enum(name, variants, visitor)),
         }
     }
 }
 
 struct Items<'de> {
     before: std::slice::Iter<'de, String>,
-    last: Option<Watcher<'de>>,
+    last: Option<Prober<'de>>,
 }
 
 impl<'de> SeqAccess<'de> for Items<'de> {
@@ -294,13 +292,13 @@ impl<'de> SeqAccess<'de> for Items<'de> {
         }
         let Some(last) = self.last.take() else { return Ok(None) };
         let path = last.path;
-        seed.deserialize(last.within(path, type_name::<S::Value>())).map(Some)
+        seed.deserialize(last.descend(path, type_name::<S::Value>())).map(Some)
     }
 }
 
 struct Entry<'de> {
     name: Option<&'static str>,
-    value: Option<Watcher<'de>>,
+    value: Option<Prober<'de>>,
 }
 
 impl<'de> MapAccess<'de> for Entry<'de> {
@@ -313,34 +311,34 @@ impl<'de> MapAccess<'de> for Entry<'de> {
     fn next_value_seed<S: DeserializeSeed<'de>>(&mut self, seed: S) -> Result<S::Value, Stop> {
         let value = self.value.take().ok_or(Stop)?;
         let path = value.path;
-        seed.deserialize(value.within(path, type_name::<S::Value>()))
+        seed.deserialize(value.descend(path, type_name::<S::Value>()))
     }
 }
 
 struct Content<'de> {
     name: &'static str,
-    value: Watcher<'de>,
+    value: Prober<'de>,
 }
 
 impl<'de> EnumAccess<'de> for Content<'de> {
     type Error = Stop;
-    type Variant = Watcher<'de>;
+    type Variant = Prober<'de>;
 
-    fn variant_seed<S: DeserializeSeed<'de>>(self, seed: S) -> Result<(S::Value, Watcher<'de>), Stop> {
+    fn variant_seed<S: DeserializeSeed<'de>>(self, seed: S) -> Result<(S::Value, Prober<'de>), Stop> {
         Ok((seed.deserialize(StrDeserializer::<Stop>::new(self.name))?, self.value))
     }
 }
 
-impl<'de> VariantAccess<'de> for Watcher<'de> {
+impl<'de> VariantAccess<'de> for Prober<'de> {
     type Error = Stop;
 
     fn unit_variant(self) -> Result<(), Stop> {
-        self.here(Kind::Nothing, de::IgnoredAny, |json, visitor| json.deserialize_unit(visitor)).map(drop)
+        self.record(Kind::Nothing, de::IgnoredAny, |json, visitor| json.deserialize_unit(visitor)).map(drop)
     }
 
     fn newtype_variant_seed<S: DeserializeSeed<'de>>(self, seed: S) -> Result<S::Value, Stop> {
         let path = self.path;
-        seed.deserialize(self.within(path, type_name::<S::Value>()))
+        seed.deserialize(self.descend(path, type_name::<S::Value>()))
     }
 
     fn tuple_variant<V: Visitor<'de>>(self, length: usize, visitor: V) -> Result<V::Value, Stop> {

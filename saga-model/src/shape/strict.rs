@@ -1,7 +1,6 @@
-//! What people type is held to more than what programs write: a mistake that a type would read over is refused.
+//! Stricter validation for operator input, which rejects mistakes that serde would silently accept.
 //!
-//! Decides which these are: a name that is there twice, a field that the type does not have, and an object written as a
-//! list.
+//! These are duplicate keys, unknown fields, and an array in place of an object.
 
 use super::{Fields, JsonShape};
 use serde::de::{Deserialize, Deserializer, Error, MapAccess, SeqAccess, Visitor};
@@ -9,62 +8,63 @@ use serde_json::{Map, Value};
 use std::fmt;
 
 impl JsonShape {
-    /// What is wrong with a text that somebody typed although the type may read it, in words that never quote it.
-    /// `whole` names the value.
+    /// Describes a likely mistake in hand-written JSON, even if the type would accept it. The message never quotes the
+    /// text. `whole` is the name to use for the whole value.
     pub fn mistake(&self, text: &[u8], whole: &str) -> Option<String> {
         let value = match serde_json::from_slice::<Strict>(text) {
             Ok(Strict(value)) => value,
-            Err(error) if error.to_string().starts_with(TWICE) => {
-                return Some(format!("{whole} has a name twice, at line {} column {}", error.line(), error.column()));
+            Err(error) if error.to_string().starts_with(DUPLICATE_KEY) => {
+                return Some(format!("{whole} has a duplicate key at line {} column {}", error.line(), error.column()));
             }
-            Err(error) => return Some(format!("{whole} is not readable: {}", crate::payload::unreadable(&error))),
+            Err(error) => return Some(format!("{whole} cannot be parsed: {}", crate::payload::unreadable(&error))),
         };
-        self.stray(&value, whole)
+        self.find_mistake(&value, whole)
     }
 
-    /// What the type would read over.
-    fn stray(&self, value: &Value, place: &str) -> Option<String> {
-        let inner = |name: &str| format!("`{name}` in {place}");
+    /// Finds the first unknown field, or array in place of an object.
+    fn find_mistake(&self, value: &Value, subject: &str) -> Option<String> {
+        let inner = |name: &str| format!("`{name}` in {subject}");
         match (self, value) {
-            (JsonShape::Maybe(shape), value) if !value.is_null() => shape.stray(value, place),
-            (JsonShape::List(shape), Value::Array(list)) => list.iter().find_map(|item| shape.stray(item, place)),
-            (JsonShape::Tuple(shapes), Value::Array(list)) => {
-                list.iter().zip(shapes).find_map(|(item, shape)| shape.stray(item, place))
+            (JsonShape::Maybe(shape), value) if !value.is_null() => shape.find_mistake(value, subject),
+            (JsonShape::List(shape), Value::Array(list)) => {
+                list.iter().find_map(|item| shape.find_mistake(item, subject))
             }
-            (JsonShape::Map(shape), Value::Object(map)) => map.values().find_map(|value| shape.stray(value, place)),
-            (JsonShape::Object(_), Value::Array(_)) => Some(format!("{place} has to be {self}, and not a list")),
+            (JsonShape::Tuple(shapes), Value::Array(list)) => {
+                list.iter().zip(shapes).find_map(|(item, shape)| shape.find_mistake(item, subject))
+            }
+            (JsonShape::Map(shape), Value::Object(map)) => {
+                map.values().find_map(|value| shape.find_mistake(value, subject))
+            }
+            (JsonShape::Object(_), Value::Array(_)) => Some(format!("{subject} has to be {self}, and not a list")),
             (JsonShape::Object(Fields { known, .. }), Value::Object(map)) if !known.is_empty() => {
                 if map.keys().any(|name| !known.contains_key(name)) {
                     let names: Vec<String> = known.keys().map(|name| format!("`{name}`")).collect();
-                    return Some(format!(
-                        "{place} has a field that the saga does not read: there are {}",
-                        names.join(", ")
-                    ));
+                    return Some(format!("{subject} has an unknown field: the known fields are {}", names.join(", ")));
                 }
-                map.iter().find_map(|(name, value)| known.get(name)?.stray(value, &inner(name)))
+                map.iter().find_map(|(name, value)| known.get(name)?.find_mistake(value, &inner(name)))
             }
             (JsonShape::OneOf(names), Value::Object(map)) => {
-                map.iter().find_map(|(name, value)| names.get(name)?.as_ref()?.stray(value, &inner(name)))
+                map.iter().find_map(|(name, value)| names.get(name)?.as_ref()?.find_mistake(value, &inner(name)))
             }
             _ => None,
         }
     }
 }
 
-const TWICE: &str = "a name is there twice";
+const DUPLICATE_KEY: &str = "duplicate key";
 
-/// A value without a name that is there twice.
+/// A JSON value that fails to deserialize if it has a duplicate key.
 struct Strict(Value);
 
 impl<'de> Deserialize<'de> for Strict {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Strict, D::Error> {
-        deserializer.deserialize_any(Reader).map(Strict)
+        deserializer.deserialize_any(StrictVisitor).map(Strict)
     }
 }
 
-struct Reader;
+struct StrictVisitor;
 
-impl<'de> Visitor<'de> for Reader {
+impl<'de> Visitor<'de> for StrictVisitor {
     type Value = Value;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -107,7 +107,7 @@ impl<'de> Visitor<'de> for Reader {
         let mut values = Map::new();
         while let Some(name) = map.next_key::<String>()? {
             if values.contains_key(&name) {
-                return Err(A::Error::custom(TWICE));
+                return Err(A::Error::custom(DUPLICATE_KEY));
             }
             let Strict(value) = map.next_value()?;
             values.insert(name, value);

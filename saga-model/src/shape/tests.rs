@@ -1,5 +1,5 @@
-//! A shape refuses what a person got wrong, and nothing that the type itself would read: each text is given to both.
-#![allow(clippy::unwrap_used, dead_code, reason = "the types are only read")]
+//! Tests that a shape rejects mistakes, but never a value that its type accepts.
+#![allow(clippy::unwrap_used, dead_code, reason = "the types are only deserialized")]
 
 use super::JsonShape;
 use proptest::prelude::*;
@@ -47,7 +47,7 @@ struct Nested {
 }
 
 #[derive(Deserialize)]
-enum Way {
+enum Variants {
     #[serde(alias = "none")]
     Nothing,
     Weight(u32),
@@ -75,7 +75,7 @@ enum Tagged {
 
 #[derive(Deserialize)]
 #[serde(tag = "kind", content = "with")]
-enum Beside {
+enum Adjacent {
     A(u32),
     B,
 }
@@ -101,7 +101,7 @@ struct Cents(u64);
 #[derive(Deserialize)]
 struct Row(u8, #[serde(default)] String);
 
-/// Its author never expects what cannot be read.
+/// A type whose conversion panics on unexpected input.
 #[derive(Deserialize)]
 #[serde(from = "String")]
 struct Panics(usize);
@@ -123,13 +123,13 @@ impl TryFrom<i32> for Even {
     }
 }
 
-/// A number, or the same in a text.
+/// Accepts a number, or a string that contains one.
 fn lenient<'de, D: Deserializer<'de>>(deserializer: D) -> Result<u64, D::Error> {
     let value = Value::deserialize(deserializer)?;
     value.as_u64().or_else(|| value.as_str()?.parse().ok()).ok_or_else(|| serde::de::Error::custom("no number"))
 }
 
-/// Takes what serde's own numbers refuse.
+/// Accepts floats, which serde's own `u64` rejects.
 fn rounded<'de, D: Deserializer<'de>>(deserializer: D) -> Result<u64, D::Error> {
     struct Rounds;
     impl serde::de::Visitor<'_> for Rounds {
@@ -176,8 +176,8 @@ struct Standard {
     row: Row,
 }
 
-/// A value that is another one at some of its places.
-fn changed(mut value: Value, changes: &[(usize, usize, Value)]) -> Value {
+/// Applies mutations to a value. Each has the index of a node, the kind of mutation, and a replacement.
+fn mutate(mut value: Value, changes: &[(usize, usize, Value)]) -> Value {
     fn walk<'v>(value: &'v mut Value, left: &mut usize) -> Option<&'v mut Value> {
         if *left == 0 {
             return Some(value);
@@ -189,14 +189,14 @@ fn changed(mut value: Value, changes: &[(usize, usize, Value)]) -> Value {
             _ => None,
         }
     }
-    for (place, how, new) in changes {
-        let mut place = *place;
-        let Some(at) = walk(&mut value, &mut place) else { continue };
-        match (how, &mut *at) {
+    for (index, mutation, new) in changes {
+        let mut index = *index;
+        let Some(at) = walk(&mut value, &mut index) else { continue };
+        match (mutation, &mut *at) {
             (0 | 1, Value::Object(fields)) if !fields.is_empty() => {
                 let name = fields.keys().nth(new.to_string().len() % fields.len()).unwrap().clone();
                 let old = fields.remove(&name).unwrap();
-                if *how == 1 {
+                if *mutation == 1 {
                     fields.insert(["tax", "tax_number", "sum", "none", "Known", "new"][name.len() % 6].to_owned(), old);
                 }
             }
@@ -237,8 +237,8 @@ fn leaf() -> impl Strategy<Value = Value> {
     proptest::sample::select(leaves.to_vec())
 }
 
-/// Gives changed values to the type and to its shape. Returns how many the type reads, and how many the shape refuses.
-fn compare<T: DeserializeOwned>(right: &[Value]) -> (u32, u32) {
+/// Passes mutated values to a type and its shape. Returns how many the type accepts, and how many the shape rejects.
+fn compare<T: DeserializeOwned>(valid: &[Value]) -> (u32, u32) {
     let shape = JsonShape::of::<T>();
     let stored: JsonShape = serde_json::from_str(&serde_json::to_string(&shape).unwrap()).unwrap();
     assert_eq!(stored, shape);
@@ -247,18 +247,18 @@ fn compare<T: DeserializeOwned>(right: &[Value]) -> (u32, u32) {
     let config = ProptestConfig { cases: 3_000, failure_persistence: None, ..ProptestConfig::default() };
     let rng = proptest::test_runner::TestRng::deterministic_rng(config.rng_algorithm);
     let mut runner = proptest::test_runner::TestRunner::new_with_rng(config, rng);
-    let values = (proptest::sample::select(right.to_vec()), changes);
-    for value in right {
-        assert!(serde_json::from_value::<T>(value.clone()).is_ok(), "{value} is right");
+    let values = (proptest::sample::select(valid.to_vec()), changes);
+    for value in valid {
+        assert!(serde_json::from_value::<T>(value.clone()).is_ok(), "{value} should be valid");
     }
     runner
         .run(&values, |(value, changes)| {
-            let text = changed(value, &changes).to_string();
-            let reads = std::panic::catch_unwind(|| serde_json::from_str::<T>(&text).is_ok()).unwrap_or(false);
+            let text = mutate(value, &changes).to_string();
+            let is_accepted = std::panic::catch_unwind(|| serde_json::from_str::<T>(&text).is_ok()).unwrap_or(false);
             let refused = shape.misfit(text.as_bytes());
-            prop_assert!(!reads || refused.is_ok(), "{text}: {refused:?} by {shape:?}");
-            let (read, wrong) = counts.get();
-            counts.set((read + u32::from(reads), wrong + u32::from(refused.is_err())));
+            prop_assert!(!is_accepted || refused.is_ok(), "{text}: {refused:?} by {shape:?}");
+            let (accepted, rejected) = counts.get();
+            counts.set((accepted + u32::from(is_accepted), rejected + u32::from(refused.is_err())));
             Ok(())
         })
         .unwrap();
@@ -266,7 +266,7 @@ fn compare<T: DeserializeOwned>(right: &[Value]) -> (u32, u32) {
 }
 
 #[test]
-fn a_shape_never_refuses_what_the_type_reads() {
+fn a_shape_never_rejects_what_the_type_accepts() {
     let record = json!({"id": "a", "taxNumber": 7, "cents": -1, "note": null});
     let nested = json!({"amount": 1, "pair": [1, "a"]});
     let tree = json!({"name": "a", "left": {"name": "b", "others": []}, "others": [{"name": "c", "others": []}]});
@@ -275,7 +275,7 @@ fn a_shape_never_refuses_what_the_type_reads() {
         "three": [1, 2, 3], "set": [-1], "by_number": {"7": 1}, "result": {"Ok": 1}, "small": 1, "large": 1, "any": 1, "row": [1, "a"]
     });
     let custom = json!({"code": "P-1", "even": 2, "lenient": "7", "rounded": 1.5, "last": 1, "needed": true});
-    let ways = [
+    let variants = [
         json!("Nothing"),
         json!("none"),
         json!({"Nothing": null}),
@@ -289,57 +289,60 @@ fn a_shape_never_refuses_what_the_type_reads() {
         ("records", compare::<Vec<Option<Record>>>(&[json!([record, null])])),
         ("defaults", compare::<Defaults>(&[json!({}), json!({"firstOne": 2, "secondOne": [record]})])),
         ("flattened", compare::<Flattened>(&[json!({"id": "a", "sum": 1, "pair": [1, "a"], "more": 1})])),
-        ("way", compare::<Way>(&ways)),
+        ("variants", compare::<Variants>(&variants)),
         ("open", compare::<Open>(&[json!("Known"), json!("else")])),
         ("tagged", compare::<Tagged>(&[json!({"kind": "A", "x": 1}), json!({"kind": "B"})])),
-        ("beside", compare::<Beside>(&[json!({"kind": "A", "with": 1}), json!({"kind": "B"})])),
+        ("adjacent", compare::<Adjacent>(&[json!({"kind": "A", "with": 1}), json!({"kind": "B"})])),
         ("either", compare::<Either>(&[json!(1), json!("a"), json!({"a": 1})])),
         ("tree", compare::<Tree>(&[tree])),
         ("custom", compare::<Custom>(&[custom])),
         ("standard", compare::<Standard>(&[standard])),
-        ("tuple", compare::<(Cents, Row, Option<Way>)>(&[json!([1, [2, "a"], null])])),
+        ("tuple", compare::<(Cents, Row, Option<Variants>)>(&[json!([1, [2, "a"], null])])),
         ("unit", compare::<()>(&[json!(null)])),
     ];
-    // What is compared would say nothing if all were read, or none.
+    // The comparison proves nothing unless some values are accepted and some rejected.
     let any = ["open", "tagged", "either"];
-    let idle: Vec<_> =
-        counts.iter().filter(|(name, (read, wrong))| *read < 5 || (*wrong < 5 && !any.contains(name))).collect();
-    assert!(idle.is_empty(), "{idle:?}");
+    let vacuous: Vec<_> = counts
+        .iter()
+        .filter(|(name, (accepted, rejected))| *accepted < 5 || (*rejected < 5 && !any.contains(name)))
+        .collect();
+    assert!(vacuous.is_empty(), "{vacuous:?}");
 }
 
 #[test]
-fn what_is_wrong_is_named_with_what_to_type() {
-    let words =
+fn errors_name_the_field_and_the_expected_value() {
+    let message =
         |shape: &JsonShape, text: &str| shape.misfit(text.as_bytes()).err().map(|misfit| misfit.words("the value"));
-    let wrong = |shape: &JsonShape, text: &str| words(shape, text).unwrap_or_else(|| "nothing".to_owned());
+    let error = |shape: &JsonShape, text: &str| message(shape, text).unwrap_or_else(|| "nothing".to_owned());
     let record = JsonShape::parameters([("record".to_owned(), JsonShape::of::<Record>())]);
-    assert_eq!(wrong(&record, r#"{"rec":1}"#), "`record` is missing");
-    assert_eq!(wrong(&record, r#"{"record":{"id":"a"}}"#), "`record.taxNumber` is missing");
-    assert_eq!(words(&record, r#"{"record":{"id":"a","tax":1}}"#), None);
+    assert_eq!(error(&record, r#"{"rec":1}"#), "`record` is missing");
+    assert_eq!(error(&record, r#"{"record":{"id":"a"}}"#), "`record.taxNumber` is missing");
+    assert_eq!(message(&record, r#"{"record":{"id":"a","tax":1}}"#), None);
     assert_eq!(
-        wrong(&record, r#"{"record":{"id":1,"tax":1}}"#),
+        error(&record, r#"{"record":{"id":1,"tax":1}}"#),
         "`record.id` has to be a text in quotes, such as `\"...\"`"
     );
-    let sum = "`record.taxNumber` has to be a whole number from 0 to 4294967295, without quotes";
-    assert_eq!(wrong(&record, r#"{"record":{"id":"a","taxNumber":"1"}}"#), sum);
-    assert_eq!(wrong(&record, r#"{"record":{"id":"a","taxNumber":-1}}"#), sum);
+    let integer_error = "`record.taxNumber` has to be a whole number from 0 to 4294967295, without quotes";
+    assert_eq!(error(&record, r#"{"record":{"id":"a","taxNumber":"1"}}"#), integer_error);
+    assert_eq!(error(&record, r#"{"record":{"id":"a","taxNumber":-1}}"#), integer_error);
     assert_eq!(record.example().to_string(), r#"{"record":{"id":"...","taxNumber":17}}"#);
     let text = JsonShape::of::<String>();
-    assert_eq!(wrong(&text, "17"), "the value has to be a text in quotes, such as `\"...\"`");
-    assert_eq!(wrong(&JsonShape::of::<Option<Cents>>(), "\"17\"").matches("or `null`").count(), 1);
-    // Behind a type of somebody's own, too, what has to be there is known; and that type was given no text that it does
-    // not expect.
+    assert_eq!(error(&text, "17"), "the value has to be a text in quotes, such as `\"...\"`");
+    assert_eq!(error(&JsonShape::of::<Option<Cents>>(), "\"17\"").matches("or `null`").count(), 1);
+    // Required fields are also found after a custom type, without passing that type a value that it does not expect.
     let custom = JsonShape::of::<Standard>();
-    assert_eq!(wrong(&custom, r#"{"id":"67e55044-10b1-426f-9247-bb680e5fe0c8"}"#), "`address` is missing");
-    assert_eq!(wrong(&JsonShape::of::<Custom>(), "{}"), "`code` is missing");
-    assert!(wrong(&JsonShape::of::<Way>(), r#"{"Weigth":1}"#).starts_with("the value has to be one of `{\"Fields\":"));
+    assert_eq!(error(&custom, r#"{"id":"67e55044-10b1-426f-9247-bb680e5fe0c8"}"#), "`address` is missing");
+    assert_eq!(error(&JsonShape::of::<Custom>(), "{}"), "`code` is missing");
+    assert!(
+        error(&JsonShape::of::<Variants>(), r#"{"Weigth":1}"#).starts_with("the value has to be one of `{\"Fields\":")
+    );
 }
 
-/// What a derive would read over, or find out only when the run is there.
+/// A derived `Deserialize` would ignore these mistakes, or report them only after the run has been created.
 #[test]
-fn what_somebody_mistyped_is_refused() {
+fn strict_validation_rejects_typos() {
     #[derive(Deserialize)]
-    #[allow(dead_code, reason = "only its form counts")]
+    #[allow(dead_code, reason = "only its shape is used")]
     struct Trip {
         city: String,
         #[serde(default)]
@@ -348,9 +351,9 @@ fn what_somebody_mistyped_is_refused() {
     let shape = JsonShape::of::<Vec<Trip>>();
     let mistake = |text: &str| shape.mistake(text.as_bytes(), "the trip").unwrap_or_default();
     assert_eq!(mistake(r#"[{"city":"Lima","note":null}]"#), "");
-    assert_eq!(mistake(r#"[{"city":"Lima","city":"Oslo"}]"#), "the trip has a name twice, at line 1 column 22");
-    let unread = "the trip has a field that the saga does not read: there are `city`, `note`";
-    assert_eq!(mistake(r#"[{"city":"Lima","Note":"late"}]"#), unread);
+    assert_eq!(mistake(r#"[{"city":"Lima","city":"Oslo"}]"#), "the trip has a duplicate key at line 1 column 22");
+    let unknown_field = "the trip has an unknown field: the known fields are `city`, `note`";
+    assert_eq!(mistake(r#"[{"city":"Lima","Note":"late"}]"#), unknown_field);
     assert!(mistake(r#"[["Lima"]]"#).ends_with("and not a list"));
-    assert!(mistake(r#"[{"city":"\ud800"}]"#).starts_with("the trip is not readable"));
+    assert!(mistake(r#"[{"city":"\ud800"}]"#).starts_with("the trip cannot be parsed"));
 }
