@@ -8,7 +8,7 @@ use crate::journal::{ChildReport, ChildState, End, Entry, Parent, Reason, RetryC
 use crate::payload::Payload;
 use crate::run::{CallNumber, RunId};
 
-/// Decides about a child that has not reported yet, while its parent goes forward.
+/// Decides the next action for a child that has not reported yet, while its parent goes forward.
 pub(super) fn forward(at: &Situation<'_>, call: CallNumber, step: &StepState) -> Next {
     if let Some(next) = consume_report(at, call, step) {
         return next;
@@ -21,7 +21,8 @@ pub(super) fn forward(at: &Situation<'_>, call: CallNumber, step: &StepState) ->
     }
 }
 
-/// Decides about a child during an unwind. The child has no pivot: starting such a child is the parent's own pivot.
+/// Decides the next action for a child during an unwind. The child has no pivot: starting such a child is the parent's
+/// own pivot.
 pub(super) fn unwind(at: &Situation<'_>, call: CallNumber, step: &StepState, child: ChildState) -> Option<Next> {
     if matches!(step.status, StepStatus::Failed { .. }) || !step.is_unsettled() {
         return None;
@@ -147,7 +148,7 @@ pub(super) fn output_entry(run: &Run, output: &Payload) -> Entry {
     }
 }
 
-/// Decides about a held child, which is suspended until it is recalled or released.
+/// Decides the next action for a held child, which is suspended until it is recalled or released.
 pub(super) fn held(run: &Run, output: &Payload) -> Next {
     if run.released {
         Next::Write(vec![Entry::Ended { end: End::Completed { output: output.clone() } }])

@@ -49,7 +49,7 @@ pub enum Command {
         decision: Decision,
         /// The operator who decides.
         by: String,
-        /// The operator's reason. For a mark, this is the evidence.
+        /// The operator's reason. For a decision that marks an outcome, this is the evidence.
         note: String,
     },
 }

@@ -27,7 +27,7 @@ pub enum Verdict {
     Agrees,
     /// The report supplies the outcome of an open step.
     Settles,
-    /// A failure of an earlier attempt of an open step. It says nothing about the latest one.
+    /// A failure of an earlier attempt of an open step. It proves nothing about the latest one.
     Outdated,
     /// A failure that may belong to any attempt of a step in doubt.
     Inconclusive,
@@ -148,7 +148,7 @@ pub fn missing_effect(run: &Run, call: CallNumber, review: u32) -> String {
     let step = run.step(call).map_or("", |step| &step.step);
     let id = run.id;
     format!(
-        "the other side does not have the effect of `{step}`: settle review {review} of run {id}, then resume or \
+        "the remote service does not have the effect of `{step}`: settle review {review} of run {id}, then resume or \
          cancel the run"
     )
 }

@@ -162,7 +162,7 @@ fn opens_review(next: &Next) -> bool {
     matches!(next, Next::Write(entries) if entries.iter().any(|entry| matches!(entry, Entry::ReviewOpened { .. })))
 }
 
-/// Decides about an open step that has no attempt in flight.
+/// Decides the next action for an open step that has no attempt in flight.
 fn open_step(at: &Situation<'_>, call: CallNumber, step: &StepState, contract: &StepContract) -> Next {
     if step.child.is_some() {
         return super::children::forward(at, call, step);

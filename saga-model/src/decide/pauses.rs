@@ -11,9 +11,9 @@ use crate::run::{RunId, Timestamp};
 
 const DEADLINE: &str = "the deadline";
 
-/// Decides for a paused run. Returns `None` if the run may continue.
+/// Decides the next action for a paused run. Returns `None` if the run may continue.
 ///
-/// A cancel or the deadline ends a pause, so that effects are not left in place because somebody forgot the run.
+/// A cancel or the deadline ends a pause, so that effects are not left in place if the run is forgotten.
 pub(super) fn next(at: &Situation<'_>) -> Option<Next> {
     let run = at.run;
     run.paused()?;

@@ -1,7 +1,7 @@
 //! Limits and exclusive keys as inputs of a decision.
 //!
-//! An attempt of a step with a `limit` begins only with a permit, and waiting for one blocks only its own branch.
-//! In a saga with `alone`, no call and no attempt begins unless the run holds its key.
+//! An attempt of a step with a `limit` starts only with a permit, and waiting for one blocks only its own branch.
+//! In a saga with `alone`, no call and no attempt starts unless the run holds its key.
 
 use super::{BodyState, Next, Situation, requests};
 use crate::contract::Class;
@@ -33,7 +33,7 @@ pub struct LimitedCall {
     pub is_undo: bool,
 }
 
-/// The reason why a run cannot begin the work that is due.
+/// The reason why a run cannot start the work that is due.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Blocker {
     /// These attempts need permits.

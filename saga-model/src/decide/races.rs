@@ -28,7 +28,7 @@ pub(super) fn before_retries(at: &Situation<'_>) -> Option<Next> {
     requests::start_new(at, pending).or_else(|| first_wait_to_end(at))
 }
 
-/// Decides while new attempts must wait for those in flight. Waits still end on time.
+/// Decides the next action while new attempts must wait for those in flight. Waits still end on time.
 pub(super) fn while_attempts_end(at: &Situation<'_>) -> Next {
     let is_allowed = |next: &Next| match next {
         Next::Write(entries) => entries.iter().all(|entry| matches!(entry, Entry::BranchesLost { .. })),

@@ -10,7 +10,7 @@ use crate::journal::Run;
 use crate::run::CallNumber;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// What an undo achieves for each step and child of a saga, by name.
+/// The result of undoing each step and child of a saga, by name.
 #[derive(Debug, Default)]
 pub struct UndoRules {
     compensable: BTreeSet<String>,

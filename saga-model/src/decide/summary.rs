@@ -24,7 +24,7 @@ pub enum State {
     Completed,
     /// Ended: the body returned an error, and all effects are undone.
     Refused,
-    /// Ended: somebody cancelled the run or its deadline passed, and all effects are undone.
+    /// Ended: the run was cancelled or its deadline passed, and all effects are undone.
     Cancelled,
     /// Ended: a person abandoned the run. Effects may be left.
     Abandoned,

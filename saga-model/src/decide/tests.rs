@@ -125,7 +125,7 @@ fn walks_reach_every_kind_of_entry_end_and_review() {
             }
         }
         seen.insert(RunSummary::of(&walk.run).state.name().to_owned());
-        seen.insert(format!("{} side by side", walk.max_in_flight));
+        seen.insert(format!("{} in flight", walk.max_in_flight));
     }
     let wanted = [
         "started",
@@ -157,8 +157,8 @@ fn walks_reach_every_kind_of_entry_end_and_review() {
         "refused",
         "cancelled",
         "abandoned",
-        "2 side by side",
-        "3 side by side",
+        "2 in flight",
+        "3 in flight",
     ];
     let missing: Vec<&str> = wanted.into_iter().filter(|kind| !seen.contains(*kind)).collect();
     assert!(missing.is_empty(), "no walk reached {missing:?}");

@@ -9,7 +9,7 @@ use crate::journal::{Entry, WaitKind, WaitName, WaitState};
 use crate::payload::Payload;
 use crate::run::CallNumber;
 
-/// Decides about a wait that has not ended.
+/// Decides the next action for a wait that has not ended.
 pub(super) fn open(at: &Situation<'_>, call: CallNumber, wait: &WaitState) -> Next {
     if let WaitKind::Signal { name, .. } = &wait.kind {
         let is_answer = |item: &Item| answers::wait_of(item) == Some(call) && answers::is_left_to_its_wait(at, item);
@@ -27,7 +27,8 @@ pub(super) fn open(at: &Situation<'_>, call: CallNumber, wait: &WaitState) -> Ne
     }
 }
 
-/// Decides about the signals among the first `items` inbox items. Returns `None` if none can match the wait.
+/// Decides the next action for the signals among the first `items` inbox items. Returns `None` if none can match the
+/// wait.
 fn received(at: &Situation<'_>, call: CallNumber, wait: &WaitState, name: &str, items: usize) -> Option<Next> {
     let in_time = |index| match (at.arrived.get(index), wait.until) {
         (Some(arrived), Some(until)) => *arrived < until,

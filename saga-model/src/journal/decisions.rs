@@ -56,7 +56,7 @@ impl Run {
         Ok(())
     }
 
-    /// Validates the actions of a new review. A mark needs a step, and must not restate a known outcome.
+    /// Validates the actions of a new review. Marking an outcome needs a step, and must not restate a known one.
     pub(super) fn validate_actions(
         &mut self,
         call: Option<CallNumber>,

@@ -81,7 +81,7 @@ pub enum Entry {
     AttemptStarted {
         /// The call number of the step.
         call: CallNumber,
-        /// What is attempted.
+        /// The phase that the attempt belongs to.
         phase: Phase,
         /// The attempt's number: 1 for the first of its phase.
         attempt: u32,
@@ -93,7 +93,7 @@ pub enum Entry {
     AttemptFailed {
         /// The call number of the step.
         call: CallNumber,
-        /// What was attempted.
+        /// The phase that the attempt belongs to.
         phase: Phase,
         /// The failure, as operators see it.
         report: FailureReport,
@@ -108,7 +108,7 @@ pub enum Entry {
     AttemptDeferred {
         /// The call number of the step.
         call: CallNumber,
-        /// What was attempted.
+        /// The phase that the attempt belongs to.
         phase: Phase,
         /// The failure, as operators see it.
         report: FailureReport,
@@ -123,14 +123,14 @@ pub enum Entry {
     AttemptLost {
         /// The call number of the step.
         call: CallNumber,
-        /// What was attempted.
+        /// The phase that the attempt belongs to.
         phase: Phase,
     },
     /// A worker dropped an attempt to shut down. The outcome is unknown, and the attempt does not count as failed.
     AttemptInterrupted {
         /// The call number of the step.
         call: CallNumber,
-        /// What was attempted.
+        /// The phase that the attempt belongs to.
         phase: Phase,
     },
     /// A check returned something other than "applied".
@@ -268,7 +268,7 @@ pub enum Entry {
         decision: Decision,
         /// The operator who decided.
         by: String,
-        /// The operator's reason. For a mark, this is the evidence.
+        /// The operator's reason. For a decision that marks an outcome, this is the evidence.
         note: String,
     },
     /// A decision could not be carried out; the review stays open.
@@ -301,7 +301,7 @@ pub enum Entry {
         /// The digest of the first turn's input. A payload, so that a codec encodes it.
         first_input: Payload,
     },
-    /// The run has completed, and the next turn begins in the same commit. Since journal format 2.
+    /// The run has completed, and the next turn starts in the same commit. Since journal format 2.
     BeganAgain {
         /// The run of the next turn.
         next: RunId,

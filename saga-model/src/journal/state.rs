@@ -48,7 +48,7 @@ pub struct Run {
     pub delayed_until: Option<Timestamp>,
     /// The turn of an endless saga, starting at 1. Always 1 for other sagas.
     pub turn: u64,
-    /// The run of the next turn, if it has begun.
+    /// The run of the next turn, if it has started.
     pub next_turn: Option<RunId>,
     /// The run of the previous turn, if there is one.
     pub previous_turn: Option<RunId>,
@@ -110,7 +110,7 @@ pub(super) struct Index {
     pub(super) undos: Sorted<CallNumber>,
     /// The calls of branches that have lost a race.
     pub(super) lost: Sorted<CallNumber>,
-    /// Whether a call has begun while another one was open.
+    /// Whether a call has started while another one was open.
     pub(super) has_branched: bool,
 }
 
@@ -437,7 +437,7 @@ type ReportId = (CallNumber, Option<Timestamp>, String);
 #[derive(Debug, Clone, PartialEq, Default)]
 pub(super) struct Rare {
     pub(super) pauses: Vec<Pause>,
-    /// When the latest forward attempt began, for the calls that have had more than one.
+    /// The start time of the latest forward attempt, for the calls that have had more than one.
     pub(super) retries: BTreeMap<CallNumber, Timestamp>,
     pub(super) reported_failures: Vec<ReportId>,
     /// The steps that were undone before an unwind, each with the number that the next call had at that time.

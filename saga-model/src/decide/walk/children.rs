@@ -62,7 +62,7 @@ impl Walk {
                 if !had_completed {
                     self.effects.insert(call, 1);
                 }
-                ChildReport::Abandoned { by: "somebody".to_owned() }
+                ChildReport::Abandoned { by: "anna".to_owned() }
             }
             _ => {
                 if self.effects.remove(&call).is_some() {
@@ -126,7 +126,7 @@ impl Walk {
             assert!(times(&self.messages.recalled) <= 1, "child {call} was recalled twice");
             let waits = step.output().is_some() && step.undone.is_none() && !step.pivot;
             let waits = waits && step.child.is_some_and(|child| !child.gone);
-            assert!(!waits || times(&self.messages.released) == 1, "child {call} waits for ever: {:?}", self.journal);
+            assert!(!waits || times(&self.messages.released) == 1, "child {call} waits forever: {:?}", self.journal);
         }
     }
 }

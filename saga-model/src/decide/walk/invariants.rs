@@ -58,7 +58,7 @@ fn check_entry(at: &Situation<'_>, run: &Run, entry: &Entry) {
                 Phase::Forward => {
                     check_retry(forward, step, contract);
                     let key_expired = super::super::unknown_outcome::has_key_expired(at, step, contract);
-                    assert!(!key_expired, "`{}` is sent again although its key may be forgotten", step.step);
+                    assert!(!key_expired, "`{}` is retried although its key may have expired", step.step);
                 }
                 Phase::Check => assert!(contract.verification.is_some(), "`{}` cannot be looked up", step.step),
                 Phase::Undo => check_undo(step, contract),
@@ -96,11 +96,11 @@ fn check_entry(at: &Situation<'_>, run: &Run, entry: &Entry) {
 
 fn check_retry(forward: bool, step: &StepState, contract: &StepContract) {
     assert!(forward, "`{}` is sent during an unwind", step.step);
-    assert_eq!(step.status, StepStatus::Open, "a settled step is sent again");
-    assert!(step.undone.is_none() && !step.neutralise, "`{}` is sent again after its undo was called", step.step);
+    assert_eq!(step.status, StepStatus::Open, "a settled step is retried");
+    assert!(step.undone.is_none() && !step.neutralise, "`{}` is retried after its undo was called", step.step);
     let once = contract.idempotency == Idempotency::NotIdempotent && !contract.is_read_only();
     let guess = once && step.doubt.is_some() && step.forward.urge != RetryCause::Asked;
-    assert!(!guess, "`{}` may be sent once only, and is sent again on a guess: {step:?}", step.step);
+    assert!(!guess, "`{}` is not idempotent, but is retried after an unknown outcome: {step:?}", step.step);
 }
 
 fn check_undo(step: &StepState, contract: &StepContract) {
