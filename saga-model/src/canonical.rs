@@ -1,42 +1,42 @@
-//! JSON with its object keys in order, for comparing values whose maps were written in another order.
+//! Canonical JSON, for comparing journaled values regardless of key order and whitespace.
 //!
-//! Decides equality of journaled values. Numbers keep their digits: nothing passes through a float.
+//! Numbers are compared by their digits and never converted to a float.
 
-/// Deeper nesting is compared as plain bytes.
-const DEEPEST: usize = 128;
+/// Values that are nested deeper than this are compared as plain bytes.
+const MAX_DEPTH: usize = 128;
 
-/// The same JSON with sorted keys and no white space, or `None` if the text is not JSON (then only bytes compare).
+/// Returns the JSON with sorted keys and no whitespace, or `None` if the text is not JSON.
 pub(crate) fn canonical(text: &[u8]) -> Option<Vec<u8>> {
-    let mut reader = Reader { text, at: 0 };
+    let mut reader = Reader { text, position: 0 };
     let mut out = Vec::with_capacity(text.len());
     reader.value(&mut out, 0)?;
-    reader.space();
-    (reader.at == text.len()).then_some(out)
+    reader.skip_whitespace();
+    (reader.position == text.len()).then_some(out)
 }
 
 struct Reader<'a> {
     text: &'a [u8],
-    at: usize,
+    position: usize,
 }
 
 impl<'a> Reader<'a> {
-    fn space(&mut self) {
-        while self.text.get(self.at).is_some_and(|byte| byte.is_ascii_whitespace()) {
-            self.at += 1;
+    fn skip_whitespace(&mut self) {
+        while self.text.get(self.position).is_some_and(|byte| byte.is_ascii_whitespace()) {
+            self.position += 1;
         }
     }
 
-    fn take(&mut self, wanted: u8) -> Option<()> {
-        self.space();
-        (self.text.get(self.at) == Some(&wanted)).then(|| self.at += 1)
+    fn expect_byte(&mut self, expected: u8) -> Option<()> {
+        self.skip_whitespace();
+        (self.text.get(self.position) == Some(&expected)).then(|| self.position += 1)
     }
 
     fn value(&mut self, out: &mut Vec<u8>, depth: usize) -> Option<()> {
-        if depth > DEEPEST {
+        if depth > MAX_DEPTH {
             return None;
         }
-        self.space();
-        match self.text.get(self.at)? {
+        self.skip_whitespace();
+        match self.text.get(self.position)? {
             b'{' => self.object(out, depth),
             b'[' => self.array(out, depth),
             b'"' => {
@@ -44,41 +44,45 @@ impl<'a> Reader<'a> {
                 Some(())
             }
             _ => {
-                let start = self.at;
-                while self.text.get(self.at).is_some_and(|byte| byte.is_ascii_alphanumeric() || b"+-.".contains(byte)) {
-                    self.at += 1;
+                let start = self.position;
+                while self
+                    .text
+                    .get(self.position)
+                    .is_some_and(|byte| byte.is_ascii_alphanumeric() || b"+-.".contains(byte))
+                {
+                    self.position += 1;
                 }
-                out.extend_from_slice(&self.text[start..self.at]);
-                (self.at > start).then_some(())
+                out.extend_from_slice(&self.text[start..self.position]);
+                (self.position > start).then_some(())
             }
         }
     }
 
     fn string(&mut self) -> Option<&'a [u8]> {
-        let start = self.at;
-        self.at += 1;
+        let start = self.position;
+        self.position += 1;
         loop {
-            match self.text.get(self.at)? {
-                b'\\' => self.at += 2,
+            match self.text.get(self.position)? {
+                b'\\' => self.position += 2,
                 b'"' => {
-                    self.at += 1;
-                    return self.text.get(start..self.at);
+                    self.position += 1;
+                    return self.text.get(start..self.position);
                 }
-                _ => self.at += 1,
+                _ => self.position += 1,
             }
         }
     }
 
     fn array(&mut self, out: &mut Vec<u8>, depth: usize) -> Option<()> {
-        self.take(b'[')?;
+        self.expect_byte(b'[')?;
         out.push(b'[');
-        if self.take(b']').is_none() {
+        if self.expect_byte(b']').is_none() {
             loop {
                 self.value(out, depth + 1)?;
-                if self.take(b',').is_some() {
+                if self.expect_byte(b',').is_some() {
                     out.push(b',');
                 } else {
-                    self.take(b']')?;
+                    self.expect_byte(b']')?;
                     break;
                 }
             }
@@ -88,21 +92,21 @@ impl<'a> Reader<'a> {
     }
 
     fn object(&mut self, out: &mut Vec<u8>, depth: usize) -> Option<()> {
-        self.take(b'{')?;
+        self.expect_byte(b'{')?;
         let mut members: Vec<(&'a [u8], Vec<u8>)> = Vec::new();
-        if self.take(b'}').is_none() {
+        if self.expect_byte(b'}').is_none() {
             loop {
-                self.space();
-                if self.text.get(self.at) != Some(&b'"') {
+                self.skip_whitespace();
+                if self.text.get(self.position) != Some(&b'"') {
                     return None;
                 }
                 let key = self.string()?;
-                self.take(b':')?;
+                self.expect_byte(b':')?;
                 let mut value = Vec::new();
                 self.value(&mut value, depth + 1)?;
                 members.push((key, value));
-                if self.take(b',').is_none() {
-                    self.take(b'}')?;
+                if self.expect_byte(b',').is_none() {
+                    self.expect_byte(b'}')?;
                     break;
                 }
             }
@@ -131,7 +135,7 @@ mod tests {
     }
 
     #[test]
-    fn key_order_and_space_do_not_matter_but_digits_do() {
+    fn ignores_key_order_and_whitespace_but_not_digits() {
         assert!(same(r#"{"a":1,"b":[true,{"d":"x","c":null}]}"#, r#" { "b" : [true, {"c":null,"d":"x"}], "a":1 }"#));
         assert!(!same("10", "10.0"));
         assert!(!same("18446744073709551615", "18446744073709551614"));
@@ -139,7 +143,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_not_json_has_no_canonical_form_and_ends() {
+    fn invalid_json_has_no_canonical_form() {
         for text in ["", "{", "[1,", "\"open", "\"\\", "{1:2}", "[1] 2", "{\"a\"}", "]"] {
             assert_eq!(canonical(text.as_bytes()), None, "{text}");
         }

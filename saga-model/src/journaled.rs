@@ -1,45 +1,45 @@
-//! What can stand in the journal. Decides one word for it, so that the compiler has one message where it is missing.
+//! The trait for values that can be stored in a journal.
 
 use crate::payload::{Payload, PayloadError};
 use crate::shape::JsonShape;
 use serde::{Serialize, de::DeserializeOwned};
 
-/// Something that can be written to the journal and read back: it has serde's `Serialize` and `Deserialize`, and owns
-/// what it holds. Implemented for every such type; there is nothing to do by hand.
+/// A value that can be written to the journal and read back. It is implemented for every type that implements
+/// `Serialize` and `DeserializeOwned`, so you never implement it yourself.
 ///
-/// It has no supertraits on purpose: with them the compiler would report each of serde's traits by itself, in its own
-/// words.
+/// It deliberately has no supertraits. With them, the compiler would report each missing serde trait separately instead
+/// of this trait's single message.
 #[diagnostic::on_unimplemented(
     message = "`{Self}` cannot be journaled",
     label = "this is kept in the journal and read back from it",
     note = "if it is your own type, add `#[derive(serde::Serialize, serde::Deserialize)]` to it (`cargo add serde --features derive`); otherwise convert it to one that has these"
 )]
 pub trait Journaled: Sized {
-    /// Writes it.
+    /// Serializes the value.
     ///
     /// # Errors
-    /// When serde refuses it.
+    /// Returns an error if serialization fails.
     fn journal(&self) -> Result<Payload, PayloadError>;
 
-    /// Writes several, as one value.
+    /// Serializes a slice as one payload.
     ///
     /// # Errors
-    /// When serde refuses one.
+    /// Returns an error if serializing an item fails.
     fn journal_items(items: &[Self]) -> Result<Payload, PayloadError>;
 
-    /// Reads it.
+    /// Deserializes a value.
     ///
     /// # Errors
-    /// When the bytes are something else.
+    /// Returns an error if the bytes are not the JSON of this type.
     fn recall(bytes: &[u8]) -> Result<Self, PayloadError>;
 
-    /// Reads several.
+    /// Deserializes a list of values.
     ///
     /// # Errors
-    /// When the bytes are something else.
+    /// Returns an error if the bytes are not a JSON list of this type.
     fn recall_items(bytes: &[u8]) -> Result<Vec<Self>, PayloadError>;
 
-    /// The shape of its JSON, for people who type one.
+    /// Returns the shape of the type's JSON, which is used to validate operator input.
     #[doc(hidden)]
     fn shape() -> JsonShape {
         JsonShape::Any
@@ -69,30 +69,31 @@ impl<T: Serialize + DeserializeOwned> Journaled for T {
     }
 }
 
-/// Whether the type itself proves that each of its values is read back. If a compiler names one of these otherwise, its
-/// values are read back too.
-fn always_reads_back<T>() -> bool {
+/// Returns whether every value of the type is known to round-trip. Type names are not stable, but a missed match only
+/// costs an unnecessary check.
+fn always_round_trips<T>() -> bool {
     matches!(std::any::type_name::<T>(), "()" | "bool" | "u32" | "u64" | "i32" | "i64" | "alloc::string::String")
 }
 
 impl Payload {
-    /// Writes a value.
+    /// Serializes a value.
     ///
     /// # Errors
-    /// When serde refuses the value. Its size is checked when it is about to be stored.
+    /// Returns an error if serialization fails. The size is checked later, when the payload is stored.
     pub fn of<T: Journaled>(value: &T) -> Result<Payload, PayloadError> {
         value.journal()
     }
 
-    /// Writes a value and reads it back: what would be lost only after a crash (a NaN is written as `null`) is refused
-    /// now.
+    /// Serializes a value, and verifies that it can be deserialized. Otherwise a lossy value, such as a NaN that is
+    /// written as `null`, would only fail on the replay after a crash.
     ///
     /// # Errors
-    /// As [`Payload::of`] and [`Payload::read`].
+    /// Fails like [`Payload::of`] and [`Payload::read`].
     #[doc(hidden)]
     pub fn round_tripped<T: Journaled>(value: &T) -> Result<Payload, PayloadError> {
         let payload = Payload::of(value)?;
-        if !always_reads_back::<T>() && std::mem::discriminant(&payload.read::<T>()?) != std::mem::discriminant(value) {
+        if !always_round_trips::<T>() && std::mem::discriminant(&payload.read::<T>()?) != std::mem::discriminant(value)
+        {
             let why =
                 "it is read back as another variant: its JSON has to tell them apart, as it does without `untagged`"
                     .to_owned();
@@ -101,10 +102,10 @@ impl Payload {
         Ok(payload)
     }
 
-    /// Reads a value.
+    /// Deserializes the value.
     ///
     /// # Errors
-    /// When the text is not a `T`, or not yet decoded.
+    /// Returns an error if the JSON is not a `T`, or if the payload has not been decoded.
     pub fn read<T: Journaled>(&self) -> Result<T, PayloadError> {
         T::recall(self.plain()?)
     }

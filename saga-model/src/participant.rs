@@ -1,25 +1,25 @@
-//! For services that sagas call. A request can come twice, or after its own undo: this says what to do then.
+//! Deduplication outcomes for services that sagas call. A request can arrive twice, or after its own undo.
 //!
-//! `saga_postgres::Participant` and `saga_sqlite::Participant` remember the requests in the service's own database, in
-//! the service's own transaction.
+//! `saga_postgres::Participant` and `saga_sqlite::Participant` record the requests in the service's own database,
+//! within the service's own transaction.
 
-/// What to do with a request to act. The request has the key of the call.
+/// How to handle a request for an action, based on the key of its call.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Action {
-    /// It is the first with this key: act, in the same transaction.
+    /// This is the first request with this key. Perform the action, in the same transaction.
     Act,
-    /// It was done before: do nothing, and give the same answer again.
+    /// The action was already performed. Do nothing, and return the same response as before.
     Done,
-    /// Its undo came first: refuse it. The saga has already given this call up.
+    /// The undo arrived first, so the saga has already given up on this call. Reject the request.
     Undone,
 }
 
-/// What to do with a request to undo. The request has the key of the call that it undoes.
+/// How to handle a request for an undo, based on the key of the call that it undoes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Undo {
-    /// The action was done: take it back, in the same transaction.
+    /// The action was performed. Reverse it, in the same transaction.
     Undo,
-    /// There is nothing to take back: the action never came, or it was taken back before. Answer that it is undone. If
-    /// the action comes later, it will be refused.
+    /// The action never arrived, or was already reversed. Report success. If the action arrives later, it will be
+    /// rejected.
     Nothing,
 }

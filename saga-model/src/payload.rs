@@ -1,8 +1,7 @@
-//! Bytes that are kept exactly: what was written is what is read.
+//! Payloads: the serialized inputs, outputs and errors in a journal, preserved byte for byte.
 //!
-//! Decides the form of inputs, outputs and errors in the journal: JSON text, so that a person can read it in the
-//! database, or what the user's codec made of it. Decides that no error about a value quotes it. Knows nothing of what
-//! values mean.
+//! A payload is stored as JSON text, so that it is readable in the database, or as the output of the user's codec.
+//! Errors from this module never quote a value.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
@@ -11,107 +10,106 @@ use sha2::{Digest, Sha256};
 use std::fmt;
 use std::sync::Arc;
 
-/// The largest payload a store must take: 1 MiB, counted as it is stored. A larger one is refused before anything is
-/// stored.
+/// The maximum size of a payload as it is stored: 1 MiB. A larger one is rejected before anything is stored.
 pub const LARGEST_PAYLOAD: usize = 1 << 20;
 
-/// A journaled value: JSON text as it was written, never reformatted. `Debug` shows only its size: payloads stay out of
+/// A journaled value: JSON text exactly as it was serialized. `Debug` shows only the size, to keep payloads out of
 /// logs.
 ///
-/// Where a codec is set, it also holds what is stored in place of the text. A payload that was read from a store and
-/// not yet decoded holds only that, and one that was left in a blob store holds neither.
+/// With a codec, it also holds the encoded bytes, which are stored instead of the JSON. A payload that was loaded but
+/// not yet decoded holds only those bytes, and one that was left in a blob store holds neither.
 #[derive(Clone)]
 pub struct Payload {
     plain: Option<Arc<[u8]>>,
     coded: Option<Arc<[u8]>>,
 }
 
-/// A value that has no journaled form. No error quotes the value, or what stands in its place.
+/// An error from serializing, encoding or reading a payload. It never quotes the value or its encoded form.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum PayloadError {
-    /// serde refused it.
+    /// Serialization failed.
     #[error("{what} cannot be journaled: {why}")]
     Encode {
-        /// The type.
+        /// The name of the type.
         what: &'static str,
-        /// What serde cannot write.
+        /// The reason that serialization failed.
         why: String,
     },
-    /// The stored text is not this type.
+    /// The stored JSON cannot be deserialized as this type.
     #[error("the journaled text is not a {what}: {why}")]
     Decode {
-        /// The type.
+        /// The name of the type.
         what: &'static str,
-        /// What is wrong, and where; never what stands there.
+        /// The problem and its position, without the offending value.
         why: String,
     },
-    /// The codec cannot encode it.
+    /// The codec failed to encode the payload.
     #[error("{what} cannot be encoded: {why}")]
     Uncodable {
-        /// What.
+        /// A description of the payload.
         what: &'static str,
-        /// The codec's words.
+        /// The codec's error message.
         why: String,
     },
-    /// What is stored cannot be decoded: a codec is missing, or another one, or another key was used.
+    /// The stored bytes cannot be decoded: no codec is set, or they were written with a different codec or key.
     #[error("a stored payload cannot be decoded: {why}")]
     Undecodable {
-        /// The codec's words.
+        /// The codec's error message.
         why: String,
     },
-    /// More than [`LARGEST_PAYLOAD`].
+    /// The payload is larger than [`LARGEST_PAYLOAD`].
     #[error(
         "{what} takes {size} bytes in the journal; the limit is {LARGEST_PAYLOAD}: store it elsewhere and journal a reference"
     )]
     TooLarge {
-        /// The type.
+        /// The name of the type.
         what: &'static str,
-        /// Its size in bytes.
+        /// The size in bytes.
         size: usize,
     },
-    /// More than a run keeps in memory as one value, even with a blob store.
+    /// The payload is too large to hold in memory as one value, even with a blob store.
     #[error(
         "{what} takes {size} bytes; the limit with a blob store is {limit}: write it in pieces, with `cx.write_blob()`"
     )]
     TooLargeForMemory {
-        /// The type.
+        /// The name of the type.
         what: &'static str,
-        /// Its size in bytes.
+        /// The size in bytes.
         size: usize,
-        /// The limit.
+        /// The maximum size in bytes.
         limit: usize,
     },
 }
 
-/// Why a codec failed. Logs and people get its text, so it must not contain a payload.
+/// The error of a codec. Its message is logged and shown to operators, so it must not contain a payload.
 pub type CodecError = Box<dyn std::error::Error + Send + Sync>;
 
-/// Encrypts, compresses or signs payloads before they are stored: inputs, outputs, errors, signals and drawn values.
-/// Pass the same codec to `EngineBuilder::codec` and `Client::with_codec` in every process that uses the store.
+/// Encrypts, compresses or signs payloads before they are stored: inputs, outputs, errors, signals and generated
+/// values. Pass the same codec to `EngineBuilder::codec` and `Client::with_codec` in every process that uses the store.
 ///
 /// - The engine calls both functions on its own threads, between commits: they should not block.
-/// - `decode` must return exactly the bytes that `encode` got. `encode` may return other bytes each time, as a cipher
-///   with a random nonce does.
-/// - After a change of the key, the codec must still decode old payloads. It can mark its keys with a first byte.
-/// - Payloads that were stored before there was a codec are read as they are.
+/// - `decode` must return exactly the bytes that `encode` got. `encode` may return different bytes each time, as a
+///   cipher with a random nonce does.
+/// - After a key rotation, the codec must still decode old payloads. It can identify the key by a leading byte.
+/// - Payloads that were stored before a codec was set are read unchanged.
 pub trait PayloadCodec: Send + Sync + 'static {
-    /// Encodes a payload. The store gets the result.
+    /// Encodes a payload for storage.
     ///
     /// # Errors
-    /// When the payload cannot be encoded. Then nothing is stored.
+    /// Returns an error if the payload cannot be encoded. Nothing is stored in that case.
     fn encode(&self, plain: &[u8]) -> Result<Vec<u8>, CodecError>;
 
     /// Decodes a payload.
     ///
     /// # Errors
-    /// When the payload cannot be decoded: the key is wrong, or the bytes were changed. A run that needs the payload is
-    /// quarantined.
+    /// Returns an error if the payload cannot be decoded, because the key is wrong or the bytes were modified. A run
+    /// that needs the payload is quarantined.
     fn decode(&self, coded: &[u8]) -> Result<Vec<u8>, CodecError>;
 }
 
 impl Payload {
-    /// Writes a value that need not be readable, like a `str`.
+    /// Serializes a value whose type need not be deserializable, such as a `str`.
     #[doc(hidden)]
     pub fn written<T: Serialize + ?Sized>(value: &T) -> Result<Payload, PayloadError> {
         let mut text = Vec::with_capacity(128);
@@ -119,25 +117,25 @@ impl Payload {
         Ok(Payload::from_bytes(text))
     }
 
-    /// The same value, with what is stored in place of its text.
+    /// Returns a copy with these encoded bytes.
     #[doc(hidden)]
     pub fn with_coded(&self, coded: Vec<u8>) -> Payload {
         Payload { plain: self.plain.clone(), coded: Some(coded.into()) }
     }
 
-    /// The same value, with the text that what is stored stands for.
+    /// Returns a copy with this decoded JSON.
     #[doc(hidden)]
     pub fn with_plain(&self, plain: Vec<u8>) -> Payload {
         Payload { plain: Some(plain.into()), coded: self.coded.clone() }
     }
 
-    /// What is stored in place of the text, if it is known.
+    /// Returns the encoded bytes, if the payload has them.
     #[doc(hidden)]
     pub fn coded(&self) -> Option<&[u8]> {
         self.coded.as_deref()
     }
 
-    /// The text, if it is known.
+    /// Returns the JSON. Fails if the payload has not been decoded, or not been loaded from the blob store.
     #[doc(hidden)]
     pub fn plain(&self) -> Result<&[u8], PayloadError> {
         let why = match self.coded {
@@ -147,30 +145,30 @@ impl Payload {
         self.plain.as_deref().ok_or_else(|| PayloadError::Undecodable { why: why.to_owned() })
     }
 
-    /// The bytes of the text; none if it is not yet decoded.
+    /// Returns the JSON as bytes, or an empty slice if the payload has not been decoded.
     pub fn bytes(&self) -> &[u8] {
         self.plain.as_deref().unwrap_or_default()
     }
 
-    /// A payload of this text.
+    /// Creates a payload from JSON text.
     pub fn from_bytes(bytes: impl Into<Arc<[u8]>>) -> Payload {
         Payload { plain: Some(bytes.into()), coded: None }
     }
 
-    /// The text, for a person; bytes that are not UTF-8 are replaced.
+    /// Returns the JSON for display. Invalid UTF-8 is replaced.
     pub fn text(&self) -> String {
         String::from_utf8_lossy(self.bytes()).into_owned()
     }
 
-    /// A digest that is the same for the same value written with its keys in another order. Numbers compare by their
-    /// digits: `10` and `10.0` differ.
+    /// Returns a digest that does not depend on the order of object keys. Numbers compare by their digits: `10` and
+    /// `10.0` differ.
     pub fn digest(&self) -> String {
         let canonical = crate::canonical::canonical(self.bytes());
         let bytes = canonical.as_deref().unwrap_or(self.bytes());
         hex(&Sha256::digest(bytes))
     }
 
-    /// Whether both are the same value: the same bytes, or the same JSON with keys in another order.
+    /// Returns whether both payloads have the same bytes, or the same JSON apart from key order and whitespace.
     pub fn same_value(&self, other: &Payload) -> bool {
         if self == other {
             return true;
@@ -182,33 +180,33 @@ impl Payload {
     }
 }
 
-/// Writes the JSON text of a value behind what is there.
+/// Appends the JSON of a value to `text`.
 pub fn encoded<T: Serialize + ?Sized>(text: &mut Vec<u8>, value: &T) -> Result<(), PayloadError> {
     let unwritable = |error| PayloadError::Encode { what: std::any::type_name::<T>(), why: unwritable(&error) };
     serde_json::to_writer(text, value).map_err(unwritable)
 }
 
-/// Reads a value from its JSON text.
+/// Deserializes a value from JSON.
 pub fn decoded<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, PayloadError> {
     let unreadable = |error| PayloadError::Decode { what: std::any::type_name::<T>(), why: unreadable(&error) };
     serde_json::from_slice(bytes).map_err(unreadable)
 }
 
-/// What is wrong with a text, and where. serde's own words quote what stands there, and these reach logs, lists and
-/// people.
+/// Describes a deserialization error and its position. serde's own message quotes the value, which must not reach logs
+/// or operators.
 pub fn unreadable(error: &serde_json::Error) -> String {
     use serde_json::error::Category;
     let what = match error.classify() {
         Category::Data => {
-            if let Some(field) = named(error, "missing field `") {
+            if let Some(field) = field_after(error, "missing field `") {
                 return format!(
                     "it has no field `{field}`: write it, without `skip_serializing` and under the name by which it is read; if it may be missing, \
                      `#[serde(default)]`"
                 );
             }
-            if let Some(field) = named(error, "duplicate field `") {
+            if let Some(field) = field_after(error, "duplicate field `") {
                 return format!(
-                    "it has the field `{field}` twice: rename one, as both stand on one level after `#[serde(flatten)]`"
+                    "it has the field `{field}` twice: rename one, because `#[serde(flatten)]` puts both on the same level"
                 );
             }
             if error.to_string().starts_with(NO_SCHEDULE) {
@@ -216,30 +214,30 @@ pub fn unreadable(error: &serde_json::Error) -> String {
             }
             "something else stands"
         }
-        Category::Eof => "it ends too early,",
-        Category::Syntax | Category::Io => "it is no JSON",
+        Category::Eof => "unexpected end of input",
+        Category::Syntax | Category::Io => "invalid JSON",
     };
     format!("{what} at line {} column {}", error.line(), error.column())
 }
 
-/// Says nothing about the value, so it is passed on as it is.
+/// The error for a `ScheduledTime` that is not a string. It quotes no value, so it is passed on unchanged.
 pub(crate) const NO_SCHEDULE: &str =
-    "a time is a text such as `2026-04-01T00:00:00+02:00`, and only a schedule replaces `ScheduledTime::EACH`";
+    "expected a time such as `2026-04-01T00:00:00+02:00`, and only a schedule replaces `ScheduledTime::EACH`";
 
-/// The name of a field of which serde says this: it is the type's, and no part of the value.
-fn named(error: &serde_json::Error, what: &str) -> Option<String> {
-    let words = error.to_string();
-    words.strip_prefix(what)?.split_once('`').map(|(field, _)| field.to_owned())
+/// Extracts the field name that follows `prefix` in serde's message. The name belongs to the type, not to the value.
+fn field_after(error: &serde_json::Error, prefix: &str) -> Option<String> {
+    let message = error.to_string();
+    message.strip_prefix(prefix)?.split_once('`').map(|(field, _)| field.to_owned())
 }
 
-/// What serde cannot write. Only its own words are passed on: those of a type's `Serialize` may quote the value.
+/// Describes a serialization error. Only serde's own messages are passed on: a custom `Serialize` may quote the value.
 pub fn unwritable(error: &serde_json::Error) -> String {
     const KNOWN: [&str; 2] = ["key must be a string", "float key must be finite (got NaN or +/-inf)"];
-    let words = error.to_string();
-    if KNOWN.contains(&words.as_str()) { words } else { "its type refuses to be written as JSON".to_owned() }
+    let message = error.to_string();
+    if KNOWN.contains(&message.as_str()) { message } else { "its type cannot be serialized as JSON".to_owned() }
 }
 
-/// Equal in text; where one of them is not decoded, in what is stored.
+/// Compares the JSON, or the encoded bytes if either payload has not been decoded.
 impl PartialEq for Payload {
     fn eq(&self, other: &Payload) -> bool {
         match (&self.plain, &other.plain) {
@@ -260,15 +258,15 @@ impl fmt::Debug for Payload {
     }
 }
 
-/// The key under which coded bytes stand, in an object: a plain payload is a string or an array.
+/// The key of the encoded bytes in a serialized payload. A plain payload is a string or an array, never an object.
 const CODED: &str = "coded";
 
-/// The key under which a blob stands in place of a large payload.
+/// The key of the blob reference that replaces a large payload.
 pub const LARGE: &str = "large";
 
 impl Serialize for Payload {
-    /// As a JSON string of its text: an entry that holds payloads stays readable and exact. Coded, as an object with
-    /// Base64.
+    /// Serializes the JSON as a string, so that entries stay readable and byte-exact. An encoded payload becomes an
+    /// object with a Base64 string.
     fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         if let Some(coded) = &self.coded {
             return serializer.collect_map([(CODED, BASE64.encode(coded))]);
@@ -286,7 +284,7 @@ impl<'de> serde::Deserialize<'de> for Payload {
         impl<'de> serde::de::Visitor<'de> for Visitor {
             type Value = Payload;
             fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-                f.write_str("a payload: a text, an array of bytes, or what a codec made of it")
+                f.write_str("a payload: a string, an array of bytes, or the output of a codec")
             }
             fn visit_str<E>(self, text: &str) -> Result<Payload, E> {
                 Ok(Payload::from_bytes(text.as_bytes()))
@@ -299,14 +297,14 @@ impl<'de> serde::Deserialize<'de> for Payload {
                 Ok(Payload::from_bytes(bytes))
             }
             fn visit_map<A: serde::de::MapAccess<'de>>(self, mut map: A) -> Result<Payload, A::Error> {
-                let wrong = || serde::de::Error::custom("this is no coded payload");
-                let Some(key) = map.next_key::<String>()? else { return Err(wrong()) };
+                let invalid = || serde::de::Error::custom("expected an encoded payload");
+                let Some(key) = map.next_key::<String>()? else { return Err(invalid()) };
                 if key == LARGE {
                     map.next_value::<serde::de::IgnoredAny>()?;
                     return Ok(Payload { plain: None, coded: None });
                 }
                 let text: String = map.next_value()?;
-                let coded = BASE64.decode(text).ok().filter(|_| key == CODED).ok_or_else(wrong)?;
+                let coded = BASE64.decode(text).ok().filter(|_| key == CODED).ok_or_else(invalid)?;
                 Ok(Payload { plain: None, coded: Some(coded.into()) })
             }
         }
@@ -314,7 +312,7 @@ impl<'de> serde::Deserialize<'de> for Payload {
     }
 }
 
-/// In hexadecimal digits.
+/// Formats bytes as lower-case hexadecimal.
 pub fn hex(bytes: &[u8]) -> String {
     let mut text = vec![0; 2 * bytes.len()];
     for (digits, byte) in text.chunks_exact_mut(2).zip(bytes) {

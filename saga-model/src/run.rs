@@ -9,12 +9,12 @@ use std::str::FromStr;
 use std::time::{Duration, SystemTime};
 use uuid::Uuid;
 
-/// The identity of one run of a saga.
+/// The ID of one run of a saga.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct RunId(pub Uuid);
 
-/// One word for the hasher instead of three: each commit looks its run up in several maps.
+/// Hashes one `u64` instead of three, because each commit looks up its run in several maps.
 impl Hash for RunId {
     fn hash<H: Hasher>(&self, hasher: &mut H) {
         let (high, low) = self.0.as_u64_pair();
@@ -23,7 +23,7 @@ impl Hash for RunId {
 }
 
 impl RunId {
-    /// A new identity; later ones sort after earlier ones, so that new runs lie together in an index.
+    /// Generates an ID. IDs are time-ordered, so that new runs are adjacent in an index.
     #[allow(clippy::disallowed_methods, reason = "a constructor for other crates; the model never calls it")]
     pub fn fresh() -> RunId {
         RunId(Uuid::now_v7())
@@ -49,7 +49,7 @@ impl FromStr for RunId {
     }
 }
 
-/// The number of a call, wait or value in its body: 0 for the first. The same on every replay.
+/// The zero-based position of a call, wait or value in a run. It is the same on every replay.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct CallNumber(pub u32);
@@ -60,40 +60,40 @@ impl fmt::Display for CallNumber {
     }
 }
 
-/// An instant by a store's clock: microseconds since 1970-01-01T00:00:00Z.
+/// A time on a store's clock, in microseconds since 1970-01-01T00:00:00Z.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct Timestamp(pub i64);
 
 impl Timestamp {
-    /// The latest instant a store must keep: 9999-12-31T23:59:59.999999Z.
+    /// The latest time that a store must support: 9999-12-31T23:59:59.999999Z.
     pub const LATEST: Timestamp = Timestamp(253_402_300_799_999_999);
 
-    /// Later by `duration`, at most [`Timestamp::LATEST`].
+    /// Adds a duration, saturating at [`Timestamp::LATEST`].
     pub fn plus(self, duration: Duration) -> Timestamp {
         let micros = i64::try_from(duration.as_micros()).unwrap_or(i64::MAX);
         Timestamp(self.0.saturating_add(micros).min(Timestamp::LATEST.0))
     }
 
-    /// That much earlier, as far back as there are instants.
+    /// Subtracts a duration, saturating at the smallest timestamp.
     pub fn minus(self, duration: Duration) -> Timestamp {
         Timestamp(self.0.saturating_sub(i64::try_from(duration.as_micros()).unwrap_or(i64::MAX)))
     }
 
-    /// How long after `earlier`; zero if it is not: no negative interval is ever shown or waited for.
+    /// Returns the time elapsed since `earlier`, or zero if `earlier` is later.
     pub fn since(self, earlier: Timestamp) -> Duration {
         Duration::from_micros(u64::try_from(self.0.saturating_sub(earlier.0)).unwrap_or(0))
     }
 }
 
-/// `chrono`, `time` and `jiff` convert their instants to a `SystemTime`. An instant before 1970 counts as 1970.
+/// The types of `chrono`, `time` and `jiff` all convert to `SystemTime`. Times before 1970 are clamped to 1970.
 impl From<SystemTime> for Timestamp {
     fn from(time: SystemTime) -> Timestamp {
         Timestamp(0).plus(time.duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default())
     }
 }
 
-/// Instants as texts that can be read back.
+/// Serializes and deserializes timestamps as RFC 3339 strings, for `#[serde(with = "..")]`.
 pub mod text {
     use super::Timestamp;
     use serde::{Deserialize, Deserializer, Serializer, de::Error};
@@ -106,7 +106,7 @@ pub mod text {
     /// Deserializes exactly the format that [`serialize`] writes.
     pub fn deserialize<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Timestamp, D::Error> {
         let text = String::deserialize(deserializer)?;
-        text.parse().map_err(|()| D::Error::custom("it is no instant like 2026-03-12T03:11:13.000000Z"))
+        text.parse().map_err(|()| D::Error::custom("expected a timestamp such as 2026-03-12T03:11:13.000000Z"))
     }
 }
 
@@ -134,12 +134,12 @@ impl FromStr for Timestamp {
     }
 }
 
-/// An instant as people and programs read it outside of a store.
+/// Serializes a timestamp in RFC 3339, the format for output outside of a store.
 pub fn as_text<S: Serializer>(at: &Timestamp, serializer: S) -> Result<S::Ok, S::Error> {
     serializer.collect_str(at)
 }
 
-/// The same where there may be none.
+/// Serializes an optional timestamp in RFC 3339.
 pub fn optional_as_text<S: Serializer>(at: &Option<Timestamp>, serializer: S) -> Result<S::Ok, S::Error> {
     match at {
         Some(at) => as_text(at, serializer),
@@ -148,7 +148,7 @@ pub fn optional_as_text<S: Serializer>(at: &Option<Timestamp>, serializer: S) ->
 }
 
 impl fmt::Display for Timestamp {
-    /// RFC 3339 in UTC, with microseconds.
+    /// Formats the timestamp as RFC 3339 in UTC, with microseconds.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         // jiff ends at the year 9999, and every `i64` must be printable.
         let (cycles, micros) = (self.0.div_euclid(MICROS_PER_400_YEARS), self.0.rem_euclid(MICROS_PER_400_YEARS));
@@ -164,7 +164,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn instants_print_as_rfc_3339_and_saturate() {
+    fn timestamps_print_as_rfc_3339_and_saturate() {
         assert_eq!(Timestamp(0).to_string(), "1970-01-01T00:00:00.000000Z");
         assert_eq!(Timestamp(951_782_400_000_001).to_string(), "2000-02-29T00:00:00.000001Z");
         assert_eq!(Timestamp::LATEST.to_string(), "9999-12-31T23:59:59.999999Z");
@@ -172,14 +172,14 @@ mod tests {
         for at in [0, 951_782_400_000_001, 1_773_285_073_000_000, Timestamp::LATEST.0] {
             assert_eq!(Timestamp(at).to_string().parse(), Ok(Timestamp(at)));
         }
-        for wrong in [
+        for invalid in [
             "",
             "2026-02-30T00:00:00.000000Z",
             "2026-03-12 03:11:13.000000Z",
             "2026-03-12T03:11:13Z",
             "+026-03-12T03:11:13.000000Z",
         ] {
-            assert_eq!(wrong.parse::<Timestamp>(), Err(()), "{wrong}");
+            assert_eq!(invalid.parse::<Timestamp>(), Err(()), "{invalid}");
         }
         assert_eq!(Timestamp(5).plus(Duration::MAX), Timestamp::LATEST);
         assert_eq!(Timestamp(5).since(Timestamp(9)), Duration::ZERO);
@@ -190,8 +190,8 @@ mod tests {
         assert_eq!(Timestamp(i64::MAX).to_string(), "294247-01-10T04:00:54.775807Z");
         assert_eq!(Timestamp(i64::MIN).to_string(), "-290308-12-21T19:59:05.224192Z");
         assert_eq!("-001-12-31T23:59:59.999999Z".parse(), Ok(Timestamp(-62_167_219_200_000_001)));
-        for wrong in ["2016-12-31T23:59:60.000000Z", "2026-03-12T24:00:00.000000Z", "2026-03-12T03:11:13.000000Z "] {
-            assert_eq!(wrong.parse::<Timestamp>(), Err(()), "{wrong}");
+        for invalid in ["2016-12-31T23:59:60.000000Z", "2026-03-12T24:00:00.000000Z", "2026-03-12T03:11:13.000000Z "] {
+            assert_eq!(invalid.parse::<Timestamp>(), Err(()), "{invalid}");
         }
     }
 }

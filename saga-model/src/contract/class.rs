@@ -1,4 +1,4 @@
-//! The classes a step can belong to, and the classes an outcome can have. Pure vocabulary: no behaviour, no numbers.
+//! The classifications of a step and of its outcomes.
 
 use core::time::Duration;
 use serde::{Deserialize, Serialize};
@@ -9,19 +9,19 @@ use serde::{Deserialize, Serialize};
 pub enum Reversibility {
     /// The step has an undo.
     Compensable {
-        /// What the undo needs.
+        /// The data that the undo needs.
         needs: Needs,
     },
     /// The effect may stay, because it is a valid partial result or only a message. When a run is undone, the engine
-    /// finds out whether the effect is there, if the step has a check, and records it as kept.
+    /// runs the step's check, if it has one, and records the effect as kept.
     Kept,
     /// The effect cannot be undone. The step is the pivot: after it, the run can only go forward.
     Irreversible,
-    /// The step has no effect outside.
+    /// The step has no external effect.
     ReadOnly,
 }
 
-/// What an undo needs.
+/// The data that an undo needs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Needs {
@@ -36,18 +36,18 @@ pub enum Needs {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Idempotency {
-    /// The effect is the same however often it is sent.
+    /// Repeating the request does not change the effect.
     Idempotent,
-    /// The other side recognises a repeated request by its key, and carries it out once.
+    /// The remote service deduplicates requests by their idempotency key.
     ByKey,
     /// A second request may have a second effect. The engine never repeats a request whose outcome it does not know.
     NotIdempotent,
-    /// The step writes to the database of the store, in the transaction that also writes the journal. So the effect is
-    /// there exactly if the journal says so.
+    /// The step writes to the store's database, in the transaction that also writes the journal. The effect therefore
+    /// exists if and only if the journal records it.
     Transactional,
 }
 
-/// How the engine finds out whether a step's effect is there.
+/// The timing of a step's check, which looks up whether the effect exists.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct Verification {
     /// The settle time. For this long after the last attempt, "not found" proves nothing: the request may still arrive,
@@ -57,24 +57,24 @@ pub struct Verification {
     pub retry: super::Retry,
 }
 
-/// What the engine does first when the outcome of a step is unknown.
+/// The engine's first action when the outcome of a step is unknown.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum OnUnknown {
-    /// It does what the step declares as safe: send it again, look it up, or undo it. Only if nothing works, it opens a
-    /// review.
+    /// Does whatever the step declares as safe: retries it, checks it, or undoes it. Opens a review only if none of
+    /// these resolves the outcome.
     Resolve,
-    /// It opens a review at once: a person decides.
+    /// Opens a review immediately, so that a person decides.
     Review,
 }
 
-/// What a failed attempt says about the effect. `#[derive(Failure)]` on the step's error chooses it.
+/// The class of a failed attempt, which states whether the effect may exist. Set by `#[derive(Failure)]`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Class {
-    /// The effect is not there, and another attempt may succeed.
+    /// The effect does not exist, and a retry may succeed.
     Transient,
-    /// The effect is not there, and another attempt does not help.
+    /// The effect does not exist, and a retry will not help.
     Refused,
-    /// The effect may be there: the reply was lost, or the attempt timed out or panicked, or its worker was lost.
+    /// The effect may exist: the reply was lost, the attempt timed out or panicked, or its worker was lost.
     Unknown,
 }

@@ -1,55 +1,53 @@
-//! Durations as people write them (`"200ms"`, `"7d"`) and the bounds of every duration in a saga.
+//! Duration constructors, and a parser for durations such as `"200ms"` and `"7d"`.
 //!
-//! Decides which spans of time are accepted. The macro applies the same grammar when it compiles; this one serves
-//! configuration and command lines.
+//! The parser serves configuration and command lines. The macros apply the same grammar at compile time.
 
 use core::time::Duration;
 
-/// The longest accepted span: 36,500 days. Beyond it instants overflow in stores (camunda#2108), so it is refused at
-/// the door.
+/// The longest accepted duration: 36,500 days. Longer ones would overflow timestamps in stores (camunda#2108).
 pub const LONGEST: Duration = Duration::from_secs(36_500 * 86_400);
 
-/// `n` days.
+/// Returns a duration of `n` days.
 pub const fn days(n: u32) -> Duration {
     Duration::from_secs(n as u64 * 86_400)
 }
 
-/// `n` hours.
+/// Returns a duration of `n` hours.
 pub const fn hours(n: u32) -> Duration {
     Duration::from_secs(n as u64 * 3_600)
 }
 
-/// `n` minutes.
+/// Returns a duration of `n` minutes.
 pub const fn minutes(n: u32) -> Duration {
     Duration::from_secs(n as u64 * 60)
 }
 
-/// `n` seconds.
+/// Returns a duration of `n` seconds.
 pub const fn seconds(n: u32) -> Duration {
     Duration::from_secs(n as u64)
 }
 
-/// `n` milliseconds.
+/// Returns a duration of `n` milliseconds.
 pub const fn millis(n: u32) -> Duration {
     Duration::from_millis(n as u64)
 }
 
-/// Why a text is not a duration.
+/// An error from parsing a duration.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum DurationError {
-    /// Not a number followed by a unit.
+    /// The text is not a whole number followed by a unit.
     #[error("`{0}` is not a duration: write a whole number and a unit, like `200ms`, `5s`, `2m`, `12h` or `7d`")]
     Malformed(String),
-    /// Longer than [`LONGEST`].
+    /// The duration is longer than [`LONGEST`].
     #[error("`{0}` is too long: the longest duration is 36500d")]
     TooLong(String),
-    /// Zero, where something must take time.
-    #[error("`{0}` is no time at all: the shortest duration is 1us")]
+    /// The duration is zero.
+    #[error("`{0}` is zero: the shortest duration is 1us")]
     Zero(String),
 }
 
-/// Reads `"200ms"`, `"5s"`, `"2m"`, `"12h"`, `"7d"` (also `us`).
+/// Parses a whole number followed by one of the units `us`, `ms`, `s`, `m`, `h` and `d`.
 ///
 /// ```
 /// # use saga_model::contract::duration::{minutes, parse};
@@ -58,7 +56,7 @@ pub enum DurationError {
 /// ```
 ///
 /// # Errors
-/// When the text has no unit, an unknown unit, a fraction, is zero or longer than [`LONGEST`].
+/// Fails if the unit is missing or unknown, or if the duration is fractional, zero or longer than [`LONGEST`].
 pub fn parse(text: &str) -> Result<Duration, DurationError> {
     let malformed = || DurationError::Malformed(text.chars().take(80).collect());
     let digits = text.len() - text.trim_start_matches(|c: char| c.is_ascii_digit()).len();
@@ -89,7 +87,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn reads_every_unit_and_refuses_the_rest() {
+    fn parses_valid_durations_and_rejects_others() {
         assert_eq!(parse("200ms"), Ok(millis(200)));
         assert_eq!(parse("7d"), Ok(days(7)));
         assert_eq!(parse("36500d"), Ok(LONGEST));

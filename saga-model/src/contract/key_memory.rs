@@ -1,28 +1,29 @@
-//! How long the other side remembers the key of a request.
+//! The retention of idempotency keys at a remote service.
 
 use super::{DEFAULT_MEMORY, Idempotency, StepContract};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
-/// What a step says of that.
+/// The key retention that a step declares.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct KeyMemory {
     remembered: Option<Duration>,
-    /// One attempt may take so long, and its request come so late.
+    /// The timeout of one attempt. Its request can arrive this long after the attempt has started.
     timeout: Duration,
 }
 
 impl KeyMemory {
-    /// `None` where no key counts.
+    /// Returns the step's key retention, or `None` if the step is read-only or not idempotent by key.
     pub fn of(contract: &StepContract) -> Option<KeyMemory> {
         let by_key = matches!(contract.idempotency, Idempotency::ByKey) && !contract.is_read_only();
         by_key.then(|| KeyMemory { remembered: contract.remembered(), timeout: contract.timeout })
     }
 
-    /// For how long after the step has begun a request may still begin. `always`: steps that say nothing count as
-    /// remembered for ever.
-    pub(crate) fn lasts(self, always: bool) -> Option<Duration> {
-        let memory = self.remembered.or((!always).then_some(DEFAULT_MEMORY))?;
+    /// Returns how long after the start of the step a retry may still start, or `None` if there is no limit.
+    ///
+    /// With `unlimited_by_default`, a step that declares no retention has no limit, instead of [`DEFAULT_MEMORY`].
+    pub(crate) fn lasts(self, unlimited_by_default: bool) -> Option<Duration> {
+        let memory = self.remembered.or((!unlimited_by_default).then_some(DEFAULT_MEMORY))?;
         Some(memory.saturating_sub(self.timeout))
     }
 }

@@ -1,8 +1,8 @@
-//! How much the other side takes. Decides which numbers make a limit; the engine keeps to them.
+//! Concurrency and rate limits for calls to a remote service. The engine enforces them.
 
 use core::time::Duration;
 
-/// A limit on the attempts of all steps that name it, over all workers of a store: `#[step(.., limit = BANK)]`.
+/// A limit on the attempts of all steps that name it, across all workers of a store: `#[step(.., limit = BANK)]`.
 ///
 /// ```
 /// # use saga_model::contract::{Limit, duration::seconds};
@@ -21,37 +21,37 @@ pub struct Limit {
 }
 
 impl Limit {
-    /// A limit with this name. Workers know it by its name.
+    /// Creates a limit. Workers identify it by its name.
     pub const fn named(name: &'static str) -> Limit {
         Limit { name, at_once: None, rate: None }
     }
 
-    /// At most so many attempts are under way at once.
+    /// Allows at most this many attempts in flight.
     pub const fn at_once(self, attempts: u32) -> Limit {
         Limit { at_once: Some(attempts), ..self }
     }
 
-    /// At most so many attempts begin within any span of this length.
+    /// Allows at most this many attempts to start in any window of length `within`.
     pub const fn rate(self, attempts: u32, within: Duration) -> Limit {
         Limit { rate: Some((attempts, within)), ..self }
     }
 
-    /// Ends the compilation if no step could keep to it. Used by generated code.
+    /// Fails compilation if the limit is invalid. Used by generated code.
     #[doc(hidden)]
     #[track_caller]
     pub const fn check(self) {
-        assert!(!self.name.is_empty() && self.name.len() <= 200, "the name of a limit has 1 to 200 bytes");
+        assert!(!self.name.is_empty() && self.name.len() <= 200, "the name of a limit must be 1 to 200 bytes long");
         assert!(
             self.at_once.is_some() || self.rate.is_some(),
-            "this limit limits nothing: add `.at_once(10)` or `.rate(100, seconds(1))`"
+            "this limit has no effect: add `.at_once(10)` or `.rate(100, seconds(1))`"
         );
         assert!(
             !matches!(self.at_once, Some(0)) && !matches!(self.rate, Some((0, _))),
-            "this limit lets no attempt through: give it a number from 1 on"
+            "this limit allows no attempts: use a number of 1 or more"
         );
         assert!(
             !matches!(self.rate, Some((_, within)) if within.is_zero() || within.as_secs() > 86_400),
-            "the span of a rate is more than zero and at most a day"
+            "the window of a rate must be longer than zero and at most one day"
         );
     }
 }

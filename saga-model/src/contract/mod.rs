@@ -1,7 +1,6 @@
-//! What a step promises: its declared reversibility, idempotency and limits.
+//! Step contracts: the reversibility, idempotency, retry policy and limits that a step declares.
 //!
-//! Decides the vocabulary of a promise and whether its numbers are sane. Knows no journal, no store, no clock: a
-//! contract is a constant that the macro writes beside the step, and every other room reads.
+//! A contract is a constant that `#[step]` generates next to the step.
 
 mod class;
 pub mod duration;
@@ -18,57 +17,58 @@ pub use retry::Retry;
 
 use core::time::Duration;
 
-/// How long one attempt of a step may take when its author declares no `timeout`: 30 seconds.
+/// The timeout of one attempt if the step declares no `timeout`: 30 seconds.
 ///
-/// Every attempt has an end; an attempt without one could hold a run, and with it a person's booking, for ever.
+/// Every attempt has a timeout. Without one, it could block its run forever.
 pub const DEFAULT_TIMEOUT: Duration = Duration::from_secs(30);
 
-/// How often a check may answer "pending" or fail before a person is asked, when its author declares nothing else.
+/// The default retry policy of a check that fails or returns "pending". A review opens when it is exhausted.
 pub const DEFAULT_CHECKS: Retry =
     Retry { times: 20, base: Duration::from_millis(500), factor: 2.0, cap: Duration::from_secs(60), jitter: true };
 
-/// How long the other side is counted on to remember the key of a request, when the author of the step declares
-/// nothing: 24 hours, as long as the services for payments do that say it.
+/// The assumed retention of an idempotency key at the remote service, if the step declares none: 24 hours, which is
+/// what payment providers typically document.
 pub const DEFAULT_MEMORY: Duration = Duration::from_secs(24 * 3_600);
 
-/// The promise of one step, as its author declared it. The `#[step]` macro writes it as a constant.
+/// The declared properties of one step. `#[step]` generates it as a constant.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct StepContract {
     /// The step's name in the journal: the name of the function.
     pub name: &'static str,
-    /// The module that declares it; with the name it identifies the step across crates.
+    /// The module that declares the step. Together with the name, it identifies the step across crates.
     pub module: &'static str,
-    /// What can be done about its effect.
+    /// Whether the effect can be undone.
     pub reversibility: Reversibility,
-    /// Whether, and how, an unknown outcome can be looked up.
+    /// The timing of the step's check; `None` if it has no check.
     pub verification: Option<Verification>,
-    /// Whether it may be sent twice.
+    /// Whether the step may be sent twice.
     pub idempotency: Idempotency,
-    /// What happens first after an unknown outcome.
+    /// The engine's first action after an unknown outcome.
     pub unknown: OnUnknown,
-    /// Cannot be refused for good: it goes on, or to review. Only such steps may follow a pivot.
+    /// Whether the step is never refused: it succeeds eventually, or opens a review. Only such steps may follow a
+    /// pivot.
     pub retriable: bool,
-    /// Limits and delays of its attempts.
+    /// The retry policy of the step.
     pub retry: Retry,
-    /// Limits and delays of the attempts of its undo.
+    /// The retry policy of the undo.
     pub undo_retry: Retry,
-    /// How long one attempt may take; then its outcome is unknown.
+    /// The timeout of one attempt. The outcome of an attempt that times out is unknown.
     pub timeout: Duration,
-    /// How long all attempts together may take, counted from the first intent.
+    /// The time limit for all attempts together, counted from the first intent.
     pub within: Option<Duration>,
-    /// Steps that must have completed on every path that leads here.
+    /// The steps that must have completed on every path to this one.
     pub requires: &'static [StepName],
-    /// The names of the inputs, in order, as they stand in the journal.
+    /// The names of the inputs in the journal, in order.
     pub inputs: Names,
-    /// Inputs that are masked everywhere but in the step itself; `"output"` masks the output.
+    /// The inputs that are masked everywhere except in the step itself. `"output"` masks the output.
     pub redacted: &'static [&'static str],
-    /// Who is asked when evidence runs out; the saga's owner if none.
+    /// The owner of reviews about this step; `None` for the saga's owner.
     pub owner: Option<&'static str>,
-    /// Whether a person's decision about it that cannot be taken back needs a second person.
+    /// Whether an operator's irreversible decision about this step needs a second person's approval.
     pub two_people: bool,
 }
 
-/// What identifies a step at compile time: two crates may both have a step called `reserve`.
+/// The qualified name of a step. The name alone is ambiguous: two crates may both have a step called `reserve`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct StepName {
     /// The function's name.
@@ -78,7 +78,7 @@ pub struct StepName {
 }
 
 impl StepContract {
-    /// A contract with the defaults for everything else.
+    /// Creates a contract with the defaults for all other fields.
     pub const fn plain(
         name: &'static str,
         module: &'static str,
@@ -105,9 +105,10 @@ impl StepContract {
         }
     }
 
-    /// What a saga promises its parent when it runs as a child. Until the parent has ended, a child that completed is
-    /// kept ready to be undone, unless it is irreversible; what became of one that a person gave up, only a person can
-    /// say.
+    /// Returns the contract of a saga that runs as a child.
+    ///
+    /// Unless it is irreversible, a completed child can be undone until its parent ends. The outcome of a child that an
+    /// operator abandoned is unknown, and needs a review.
     pub const fn child(name: &'static str, irreversible: bool) -> StepContract {
         let reversibility = if irreversible {
             Reversibility::Irreversible
@@ -118,34 +119,34 @@ impl StepContract {
         StepContract { unknown: OnUnknown::Review, ..plain }
     }
 
-    /// What a saga promises the one that starts it detached: its start never fails, and stays.
+    /// Returns the contract of a detached start, which never fails and is never undone.
     #[doc(hidden)]
     pub const fn detached(name: &'static str) -> StepContract {
         StepContract { reversibility: Reversibility::Kept, retriable: true, ..StepContract::child(name, false) }
     }
 
-    /// The step's identity across crates.
+    /// Returns the qualified name, which identifies the step across crates.
     pub const fn id(&self) -> StepName {
         StepName { name: self.name, module: self.module }
     }
 
-    /// Whether its undo may be called when it is only possible that the effect exists.
+    /// Returns whether the undo may be called without knowing that the effect exists.
     pub const fn undo_is_safe_when_absent(&self) -> bool {
         matches!(self.reversibility, Reversibility::Compensable { needs: Needs::Nothing })
     }
 
-    /// Whether an unknown outcome may simply be sent again.
+    /// Returns whether the step may be retried after an unknown outcome.
     pub const fn may_be_sent_again(&self) -> bool {
         !matches!(self.idempotency, Idempotency::NotIdempotent)
     }
 
-    /// How long the other side is sure to remember the key of a request, if the step says so. After that, a request
-    /// with the same key may be carried out once more.
+    /// Returns how long the remote service retains an idempotency key, if the step declares it. After that time, a
+    /// request with the same key may be executed again.
     pub const fn remembered(&self) -> Option<Duration> {
         self.inputs.0.remembered
     }
 
-    /// For how long its effect can be undone, if the step says so, counted from when it begins.
+    /// Returns how long after the start of the step its effect can be undone, if the step declares a limit.
     pub const fn undone_within(&self) -> Option<Duration> {
         self.inputs.0.undone_within
     }
@@ -157,34 +158,35 @@ impl StepContract {
         self
     }
 
-    /// Whether its effect and its outcome are one transaction, so that it is never unknown whether it took place.
+    /// Returns whether the effect and its journal entry share a transaction, so that the outcome is never unknown.
     pub const fn is_transactional(&self) -> bool {
         matches!(self.idempotency, Idempotency::Transactional)
     }
 
-    /// Whether nobody has to find out if its effect is there: it may stay, and no check or person was asked for.
+    /// Returns whether an unknown outcome can stay unresolved: the effect may stay, and the step declares neither a
+    /// check nor a review.
     pub const fn may_be_left_unknown(&self) -> bool {
         matches!(self.reversibility, Reversibility::Kept)
             && self.verification.is_none()
             && matches!(self.unknown, OnUnknown::Resolve)
     }
 
-    /// Whether it has no effect outside.
+    /// Returns whether the step has no external effect.
     pub const fn is_read_only(&self) -> bool {
         matches!(self.reversibility, Reversibility::ReadOnly)
     }
 
-    /// Whether its effect can be undone.
+    /// Returns whether the effect can be undone.
     pub const fn is_compensable(&self) -> bool {
         matches!(self.reversibility, Reversibility::Compensable { .. })
     }
 
-    /// Whether this is the pivot: after it the saga only goes forward.
+    /// Returns whether the step is a pivot, after which the saga can only go forward.
     pub const fn is_irreversible(&self) -> bool {
         matches!(self.reversibility, Reversibility::Irreversible)
     }
 
-    /// Whether the value of the named input may be shown to a person.
+    /// Returns whether the value of the named input may be displayed, because it is not redacted.
     pub fn shows(&self, input: &str) -> bool {
         !self.redacted.contains(&input)
     }

@@ -1,24 +1,26 @@
-//! How `#[step]` writes down what every step declares: one short text, read where a contract is asked for.
+//! The outline of a step: a compact string that `#[step]` generates instead of a contract literal.
 //!
-//! Decides that form and nothing else. It exists for the compiler's sake: a contract spelled out as a nested struct
-//! costs `cargo check` more than the step's own body does, and most checks need two letters of it. Generated code only.
+//! The outline exists to save compile time. A nested struct literal costs `cargo check` more than the step's own body,
+//! and most checks need only two characters of the contract. Only generated code uses this format.
 //!
-//! Columns: the classes in 5, a space, the length of the name in 3, a space, that of all inputs in 4, a space; then the
-//! name, the inputs with a space between them, and the module, with a space before each. Nothing has to be looked for:
-//! the compiler takes its time over each letter.
+//! An example is `ok-ab 003 0010 pay card total shop::bank`. Spaces separate the fields: the flags (5 characters), the
+//! length of the name (3 digits), the length of the inputs (4 digits), the name, the inputs and the module. The lengths
+//! avoid scanning for separators, which is slow in constant evaluation.
 //!
-//! The classes are a letter for the reversibility (`c` compensable, `o` compensable with the output, `k` kept, `i`
-//! irreversible, `r` read-only), a letter for the idempotency (`i` idempotent, `k` by key, `n` not, `t` transactional),
-//! `!` if it requires other steps, `u` if it can be undone only for a time and `-` if neither, and two letters that
-//! most steps of other names have otherwise, so that comparing names costs little.
+//! | flag | meaning |
+//! | --- | --- |
+//! | 1 | `c` compensable, `o` compensable with the output, `k` kept, `i` irreversible, `r` read-only |
+//! | 2 | `i` idempotent, `k` idempotent by key, `n` not idempotent, `t` transactional |
+//! | 3 | `!` requires other steps, `u` can be undone only for a limited time, `-` neither |
+//! | 4, 5 | a hash of the name, which makes most comparisons of names cheap |
 
 use super::{Idempotency, Needs, Reversibility, StepContract};
 use core::time::Duration;
 
 impl StepContract {
-    /// Reads the short form; what it does not say has its default.
+    /// Parses an outline. Fields that it does not contain get their defaults.
     pub const fn read(outline: &'static str) -> StepContract {
-        // Written out: the compiler takes its time over each call, too.
+        // Unrolled, because function calls are slow in constant evaluation.
         let [class, idempotency, _, _, _, _, n2, n1, n0, _, i3, i2, i1, i0, ..] = outline.as_bytes() else {
             return StepContract::plain("", "", Reversibility::ReadOnly, Idempotency::Idempotent);
         };
@@ -95,16 +97,16 @@ impl core::fmt::Debug for Names {
     }
 }
 
-const fn digit(letter: u8, worth: usize) -> usize {
-    (letter - b'0') as usize * worth
+const fn digit(ascii: u8, place_value: usize) -> usize {
+    (ascii - b'0') as usize * place_value
 }
 
-/// What stands before and behind the first `mark`; all of it, and nothing, where there is none.
-pub(crate) const fn split(text: &'static str, mark: u8) -> (&'static str, &'static str) {
+/// Splits the text at the first `separator`. Returns `(text, "")` if there is none.
+pub(crate) const fn split(text: &'static str, separator: u8) -> (&'static str, &'static str) {
     let bytes = text.as_bytes();
     let mut end = 0;
     while end < bytes.len() {
-        if bytes[end] == mark {
+        if bytes[end] == separator {
             return (text.split_at(end).0, text.split_at(end + 1).1);
         }
         end += 1;
@@ -117,7 +119,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_contract_is_read_as_it_was_written() {
+    fn parses_an_outline() {
         let contract = StepContract::read("ok-ab 003 0010 pay card total shop::bank");
         assert_eq!((contract.module, contract.name), ("shop::bank", "pay"));
         assert_eq!(contract.reversibility, Reversibility::Compensable { needs: Needs::Output });
@@ -128,19 +130,19 @@ mod tests {
     }
 
     #[test]
-    fn a_contract_says_how_long_its_key_is_remembered() {
+    fn with_windows_sets_key_retention_and_undo_window() {
         let contract =
             StepContract::read("ik-ab 003 0004 pay card shop").with_windows(Some(Duration::from_secs(60)), None);
         assert_eq!((contract.module, contract.remembered()), ("shop", Some(Duration::from_secs(60))));
         assert_eq!(contract.inputs, ["card"]);
         let both = StepContract::read("ci-ab 003 0004 pay card shop").with_windows(None, Some(Duration::from_secs(7)));
         assert_eq!((both.remembered(), both.undone_within()), (None, Some(Duration::from_secs(7))));
-        let unsaid = StepContract::read("ik-ab 003 0004 pay card shop");
-        assert_eq!(unsaid.remembered(), None);
+        let undeclared = StepContract::read("ik-ab 003 0004 pay card shop");
+        assert_eq!(undeclared.remembered(), None);
     }
 
     #[test]
-    fn names_are_taken_one_by_one() {
+    fn split_first_returns_names_in_order() {
         let (first, rest) = Names::of("card total").split_first().unwrap();
         assert_eq!((first, rest.split_first()), ("card", Some(("total", Names::NONE))));
         assert_eq!(Names::NONE.split_first(), None);

@@ -1,45 +1,44 @@
-//! How often, and how far apart: retry policies and their arithmetic.
+//! Retry policies with exponential backoff.
 //!
-//! Decides delays from attempt numbers. Knows no clock; the jitter is given, not drawn, so that a decision can be
-//! repeated.
+//! The random value for the jitter is an argument, so that decisions are reproducible.
 
 use core::time::Duration;
 
-/// A bounded retry policy: `times` attempts in all, exponential delays between them, capped and optionally jittered.
+/// A retry policy: at most `times` attempts, with capped exponential backoff and optional jitter.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct Retry {
-    /// Attempts in all, the first included. At least 1.
+    /// The total number of attempts, including the first. At least 1.
     pub times: u32,
-    /// Delay before the second attempt.
+    /// The delay before the second attempt.
     pub base: Duration,
-    /// What each further delay is multiplied with. At least 1.
+    /// The multiplier for each further delay. At least 1.
     pub factor: f64,
     /// The longest delay.
     pub cap: Duration,
-    /// Whether a delay is shortened by up to half, so that many runs do not return in the same instant.
+    /// Whether each delay is randomly shortened by up to half, so that runs do not all retry at the same time.
     pub jitter: bool,
 }
 
 impl Retry {
-    /// One attempt, no second.
+    /// A single attempt, without retries.
     pub const ONCE: Retry =
         Retry { times: 1, base: Duration::from_millis(200), factor: 2.0, cap: Duration::from_secs(30), jitter: false };
 
-    /// What applies where a step declares nothing: 5 attempts, 200 ms doubling up to 30 s, jittered.
+    /// The default for steps: 5 attempts, 200 ms doubling up to 30 s, with jitter.
     pub const DEFAULT: Retry =
         Retry { times: 5, base: Duration::from_millis(200), factor: 2.0, cap: Duration::from_secs(30), jitter: true };
 
-    /// What applies to an undo where a step declares nothing: 8 attempts, 200 ms doubling up to 60 s, jittered.
+    /// The default for undos: 8 attempts, 200 ms doubling up to 60 s, with jitter.
     pub const DEFAULT_UNDO: Retry =
         Retry { times: 8, base: Duration::from_millis(200), factor: 2.0, cap: Duration::from_secs(60), jitter: true };
 
-    /// Without an end: delays that double from `base` up to `cap`.
+    /// Creates a policy with unlimited attempts, and delays that double from `base` up to `cap`.
     pub const fn doubling(base: Duration, cap: Duration) -> Retry {
         let base = if base.as_nanos() > cap.as_nanos() { cap } else { base };
         Retry { times: u32::MAX, base, factor: 2.0, cap, jitter: false }
     }
 
-    /// Ends the compilation if a policy that `retry = CONSTANT` names makes no sense. Used by generated code.
+    /// Fails compilation if the policy of `retry = CONSTANT` is invalid. Used by generated code.
     #[doc(hidden)]
     #[track_caller]
     pub const fn check(self) {
@@ -58,16 +57,16 @@ impl Retry {
         );
     }
 
-    /// Whether another attempt is allowed after `made` of them.
+    /// Returns whether another attempt is allowed after `made` attempts.
     pub const fn allows_another(&self, made: u32) -> bool {
         made < self.times
     }
 
-    /// The delay after attempt `made` (1 for the first), for `luck` in `0.0..=1.0`.
+    /// Returns the delay after attempt number `made` (1 for the first). `random`, in `0.0..=1.0`, sets the jitter.
     ///
-    /// Saturates at the cap for every attempt number; is never zero unless base and cap are, never negative, never
-    /// panics (the overflow that turned backoff into a busy loop in aws-sdk-java#874 and its like).
-    pub fn delay(&self, made: u32, luck: f64) -> Duration {
+    /// The delay saturates at the cap and is zero only if the base and the cap are. It cannot overflow or panic, so the
+    /// backoff cannot turn into a busy loop as it did in aws-sdk-java#874.
+    pub fn delay(&self, made: u32, random: f64) -> Duration {
         let exponent = f64::from(made.saturating_sub(1));
         let grown = self.base.as_secs_f64() * self.factor.max(1.0).powf(exponent);
         let cap = self.cap.max(self.base);
@@ -79,9 +78,8 @@ impl Retry {
         if !self.jitter {
             return full;
         }
-        // A float holds 53 bits of a duration: the product of a very long one can be a little longer, or no duration at
-        // all.
-        let shortened = full.as_secs_f64() * (1.0 - 0.5 * luck.clamp(0.0, 1.0));
+        // An `f64` has 53 bits of precision, so for a very long delay the product can round up or be out of range.
+        let shortened = full.as_secs_f64() * (1.0 - 0.5 * random.clamp(0.0, 1.0));
         Duration::try_from_secs_f64(shortened).unwrap_or(full).clamp(full / 2, full)
     }
 }
@@ -106,9 +104,9 @@ mod tests {
         }
 
         #[test]
-        fn jitter_shortens_by_at_most_half(made in 1u32..100, luck in 0.0f64..=1.0) {
-            let jittered = Retry::DEFAULT.delay(made, luck);
-            let full = Retry { jitter: false, ..Retry::DEFAULT }.delay(made, luck);
+        fn jitter_shortens_by_at_most_half(made in 1u32..100, random in 0.0f64..=1.0) {
+            let jittered = Retry::DEFAULT.delay(made, random);
+            let full = Retry { jitter: false, ..Retry::DEFAULT }.delay(made, random);
             prop_assert!(jittered <= full && jittered >= full / 2);
         }
     }

@@ -1,7 +1,7 @@
-//! How steps fail: errors that carry their class, the answers of a check, and what a body sees.
+//! Step failures: classified errors, the results of a check, and the error that a body receives.
 //!
-//! Decides what is kept of a failure: class, code, reference and a cut message. Free text can never keep a state from
-//! being stored (Shopify/maintenance_tasks#493), so it is cut here, on a character boundary, with a mark.
+//! The store keeps a failure's class, code, reference and message. These texts are truncated here, so that an oversized
+//! one can never prevent a state from being stored (Shopify/maintenance_tasks#493).
 
 use crate::contract::Class;
 use crate::journaled::Journaled;
@@ -11,13 +11,13 @@ use std::fmt;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::time::Duration;
 
-/// The longest message, code or reference kept of a failure, in bytes.
+/// The maximum length of a failure's message, code or reference, in bytes.
 pub(crate) const LONGEST_TEXT: usize = 2_048;
 
-/// The code of a failure that the blob store has caused: it was unavailable, or the wrong one.
+/// The code of a failure that is caused by an unavailable or wrong blob store.
 pub const BLOB_STORE_FAILED: &str = "blob_store_failed";
 
-/// The error of a step, which says whether the effect may be there. Derive it: `#[derive(Failure)]` with
+/// The error type of a step, which states whether the effect may exist. Use `#[derive(Failure)]`, with
 /// `#[failure(transient)]`, `#[failure(refused)]` or `#[failure(unknown)]` on every variant.
 #[diagnostic::on_unimplemented(
     message = "`{Self}` does not say what its failures prove",
@@ -25,44 +25,45 @@ pub const BLOB_STORE_FAILED: &str = "blob_store_failed";
     note = "if `{Self}` is not your own type, take `PlainFailure` and write `.map_err(|error| PlainFailure::unknown(error.to_string()))?`, or keep its text in a variant of your own error, marked `transient`, `refused` or `unknown`"
 )]
 pub trait Failure: Journaled + std::error::Error + Send + Sync + 'static {
-    /// Says whether the effect may be there, and whether another attempt can help.
+    /// Returns the class: whether the effect may exist, and whether a retry can help.
     fn class(&self) -> Class;
 
-    /// A short code for operators and metrics.
+    /// Returns a short code for operators and metrics.
     fn code(&self) -> Option<&str> {
         None
     }
 
-    /// The reference of the other side for this call, for example a payment ID or a request ID.
+    /// Returns the remote service's reference for this call, such as a payment ID or a request ID.
     fn reference(&self) -> Option<String> {
         None
     }
 
-    /// How long the other side wants no further attempt, as the header `Retry-After` of HTTP says. Such an attempt is
-    /// none of those that the step's policy counts; `within` and the saga's deadline hold as always. Nothing follows
-    /// from it for a class that is refused.
+    /// Returns the delay that the remote service requests before a retry, as in HTTP's `Retry-After` header.
+    ///
+    /// Such an attempt does not count towards the step's retry policy, but `within` and the saga's deadline still
+    /// apply. The delay is ignored if the class is refused.
     fn retry_after(&self) -> Option<Duration> {
         None
     }
 }
 
-/// A failure as the store keeps it for people. It never has a payload in it.
+/// A failure as it is stored for operators. It never contains a payload.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FailureReport {
-    /// What is known of the effect.
+    /// Whether the effect may exist, and whether a retry can help.
     pub class: Class,
-    /// A short code.
+    /// A short code for operators and metrics.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub code: Option<String>,
-    /// The external reference.
+    /// The remote service's reference for the call.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub reference: Option<String>,
-    /// The error's words with its sources, cut to 2 KiB.
+    /// The messages of the error and its sources, truncated to 2 KiB.
     pub message: String,
 }
 
 impl FailureReport {
-    /// Reports an error.
+    /// Creates the report of an error.
     pub fn of<E: Failure>(error: &E) -> FailureReport {
         FailureReport {
             class: error.class(),
@@ -72,7 +73,7 @@ impl FailureReport {
         }
     }
 
-    /// A failure as a store keeps it, as JSON; what is not one is shown as it stands.
+    /// Deserializes a stored report. Any other text becomes the message of a report with the class unknown.
     pub fn stored(text: &str) -> FailureReport {
         serde_json::from_str(text).unwrap_or_else(|_| FailureReport {
             class: Class::Unknown,
@@ -82,79 +83,78 @@ impl FailureReport {
         })
     }
 
-    /// A failure that the runtime saw itself: a timeout, a panic, a lost worker.
+    /// Creates the report of a failure that the runtime detected itself, such as a timeout, a panic or a lost worker.
     #[doc(hidden)]
     pub fn internal(class: Class, code: &str, message: impl AsRef<str>) -> FailureReport {
         FailureReport { class, code: Some(code.to_owned()), reference: None, message: cut(message.as_ref()) }
     }
 }
 
-/// Calls code of the user's that must not end more than itself.
+/// Calls user code, and returns `None` if it panics.
 pub fn catch_panic<T>(call: impl FnOnce() -> T) -> Option<T> {
     catch_unwind(AssertUnwindSafe(call)).ok()
 }
 
-/// The words of an error, also where its `Display` panics.
+/// Formats an error. Returns a placeholder if its `Display` panics.
 pub fn display_safely<E: fmt::Display + ?Sized>(error: &E) -> String {
     catch_panic(|| error.to_string()).unwrap_or_else(|| "an error whose `Display` panicked".to_owned())
 }
 
-/// The most sources of an error that are read: one may name itself as its source.
-const MOST_SOURCES: usize = 64;
+/// Bounds the walk along a chain of sources, which may be cyclic.
+const MAX_SOURCES: usize = 64;
 
-/// The error and its sources, joined with `: `, at most [`LONGEST_TEXT`] bytes; a chain without end is not followed for
-/// ever.
+/// Joins the messages of the error and its sources with `: `, and truncates them to [`LONGEST_TEXT`] bytes.
 fn with_sources(error: &dyn std::error::Error) -> String {
     let mut text = cut(&display_safely(error));
     let mut source = error.source();
-    for _ in 0..MOST_SOURCES {
+    for _ in 0..MAX_SOURCES {
         let Some(inner) = source else { break };
-        let words = display_safely(inner);
-        // `#[error(transparent)]` repeats its source's words.
-        if !text.ends_with(words.as_str()) {
+        let message = display_safely(inner);
+        // `#[error(transparent)]` repeats the message of its source.
+        if !text.ends_with(message.as_str()) {
             if text.len() >= LONGEST_TEXT {
                 break;
             }
-            text = cut(&format!("{text}: {words}"));
+            text = cut(&format!("{text}: {message}"));
         }
         source = inner.source();
-        if text.contains(CUT) {
+        if text.contains(TRUNCATION_MARKER) {
             break;
         }
     }
     text
 }
 
-const CUT: &str = " [cut]";
+const TRUNCATION_MARKER: &str = " [cut]";
 
-/// At most `LONGEST_TEXT` bytes of `text`, on a character boundary, with a mark if anything was dropped.
+/// Truncates `text` to at most `LONGEST_TEXT` bytes, on a character boundary. A truncated text ends in ` [cut]`.
 pub fn cut(text: &str) -> String {
     if text.len() <= LONGEST_TEXT {
         return text.to_owned();
     }
-    let end = (0..=LONGEST_TEXT - CUT.len()).rev().find(|at| text.is_char_boundary(*at)).unwrap_or(0);
-    format!("{}{CUT}", &text[..end])
+    let end = (0..=LONGEST_TEXT - TRUNCATION_MARKER.len()).rev().find(|at| text.is_char_boundary(*at)).unwrap_or(0);
+    format!("{}{TRUNCATION_MARKER}", &text[..end])
 }
 
-/// The answer of a step's check: whether the effect is there.
+/// The result of a step's check: whether the effect exists.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Found<T> {
-    /// The effect is there, and this is its output.
+    /// The effect exists, and this is its output.
     Applied(T),
-    /// The effect is not there. The engine trusts this only after the settle time that the step declares, because a
+    /// The effect does not exist. The engine trusts this only after the settle time that the step declares, because a
     /// late request may still arrive.
     NotApplied,
-    /// The other side is still working on it.
+    /// The remote service is still processing the request.
     Pending,
-    /// The other side cannot tell: it has no record, and that proves nothing.
+    /// The remote service has no record of the request, but that does not prove that the effect is absent.
     CannotTell,
 }
 
-/// The error that a saga's body gets when a step fails. **The effect is not there**: it never took place, or the engine
+/// The error that a saga's body gets when a step fails. **The effect does not exist**: it never happened, or the engine
 /// has undone it.
 ///
-/// It does not always have the step's own error `E`: a step whose attempts all timed out never returned one. Give the
-/// error type of your saga a variant for it:
+/// It does not always contain the step's own error `E`: a step whose attempts all timed out never returned one. Give
+/// the error type of your saga a variant for it:
 ///
 /// ```
 /// # use saga_model::exchange::StepError;
@@ -170,7 +170,7 @@ pub enum Found<T> {
 /// ```
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum StepError<E> {
-    /// The step returned this error, and the engine does not try it again.
+    /// The step returned this error, and the engine does not retry it.
     Failed(E),
     /// There is no error value: the step timed out or panicked, its worker was lost, or a person decided.
     Unanswered(Unanswered),
@@ -180,12 +180,12 @@ pub enum StepError<E> {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
 #[error("{message}")]
 pub struct Unanswered {
-    /// What happened, in words for people.
+    /// A human-readable description of the failure.
     pub message: String,
 }
 
 impl<E> StepError<E> {
-    /// The step's own error, if it returned one.
+    /// Returns the step's own error, if it returned one.
     pub fn error(&self) -> Option<&E> {
         match self {
             StepError::Failed(error) => Some(error),
@@ -212,13 +212,13 @@ impl<E: std::error::Error + 'static> std::error::Error for StepError<E> {
     }
 }
 
-/// A [`StepError`] as the journal and the core know it: the error is a payload.
+/// A [`StepError`] as it is journaled, with the error serialized.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum StepErrorRecord {
-    /// The step's error.
+    /// The serialized error of the step.
     Failed(Payload),
-    /// No error value; the words for people.
+    /// The description of a failure without an error value.
     Unanswered(String),
 }
 
@@ -227,13 +227,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn text_is_cut_on_a_character_boundary_with_a_mark() {
+    fn truncates_on_a_character_boundary_and_appends_a_marker() {
         for length in LONGEST_TEXT - 12..LONGEST_TEXT + 12 {
             let text = format!("{}🦀", "a".repeat(length));
             let kept = cut(&text);
             assert!(kept.len() <= LONGEST_TEXT);
             assert_eq!(kept == text, text.len() <= LONGEST_TEXT);
-            assert!(kept == text || kept.ends_with(CUT));
+            assert!(kept == text || kept.ends_with(TRUNCATION_MARKER));
         }
     }
 
@@ -262,23 +262,23 @@ mod tests {
         }
     }
 
-    /// Its own source, in the same words.
+    /// An error that is its own source.
     #[derive(Debug)]
-    struct Itself;
-    impl fmt::Display for Itself {
+    struct OwnSource;
+    impl fmt::Display for OwnSource {
         fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
             f.write_str("no reply")
         }
     }
-    impl std::error::Error for Itself {
+    impl std::error::Error for OwnSource {
         fn source(&self) -> Option<&(dyn std::error::Error + 'static)> {
-            Some(&Itself)
+            Some(&OwnSource)
         }
     }
 
     #[test]
-    fn a_chain_of_sources_without_end_is_cut() {
+    fn a_cyclic_source_chain_is_truncated() {
         assert!(with_sources(&Endless).len() <= LONGEST_TEXT);
-        assert_eq!(with_sources(&Itself), "no reply");
+        assert_eq!(with_sources(&OwnSource), "no reply");
     }
 }

@@ -1,62 +1,63 @@
-//! The inputs of a call as a body gives them, and why they may not be written or read.
+//! The serialized inputs of a call, and the errors from serializing and deserializing them.
 
 use crate::payload::{Payload, PayloadError};
 use crate::run::{CallNumber, RunId};
 
-/// Inputs that cannot be journaled.
+/// An error from serializing the inputs of a call.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum EncodeError {
-    /// serde refused one.
+    /// An input cannot be serialized.
     #[error("input `{name}`: {source}")]
     Input {
-        /// The parameter.
+        /// The name of the parameter.
         name: &'static str,
-        /// Why.
+        /// The serialization error.
         source: PayloadError,
     },
-    /// All inputs together are too large, or their codec refused them.
+    /// The inputs together are too large, or the codec rejected them.
     #[error(transparent)]
     Whole(#[from] PayloadError),
-    /// Evidence of a step that completed in another run.
+    /// An input is the evidence of a step that completed in another run.
     #[error("input `{name}` is evidence from run {other}: evidence holds only in the run that made it")]
     ForeignEvidence {
-        /// The parameter.
+        /// The name of the parameter.
         name: &'static str,
-        /// The run that made it.
+        /// The run that produced the evidence.
         other: RunId,
     },
 }
 
-/// Inputs that cannot be read back: the journal was written by other code, or changed by hand.
+/// An error from deserializing journaled inputs: the journal was written by different code, or edited by hand.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum DecodeError {
-    /// Not an object by parameter name.
+    /// The inputs are not a JSON object keyed by parameter name.
     #[error("the journaled inputs are not an object: {0}")]
     NotAnObject(String),
-    /// A parameter is not there.
+    /// The named parameter is missing.
     #[error("the journaled inputs have no `{0}`")]
     Missing(&'static str),
-    /// A parameter is of another type.
+    /// A parameter has a different type.
     #[error("journaled input `{name}`: {source}")]
     Input {
-        /// The parameter.
+        /// The name of the parameter.
         name: &'static str,
-        /// Why.
+        /// The deserialization error.
         source: PayloadError,
     },
-    /// A transactional step would work in another store than the engine's: its outcome could not be in the same commit.
+    /// A transactional step uses a different store than the engine, so its effect and its outcome cannot share a
+    /// commit.
     #[error(
         "the step is transactional, and its environment holds another store than the engine has: build both from the same one"
     )]
     OtherStore,
-    /// The evidence is not among the completed calls.
+    /// An input is the evidence of a call that has not completed.
     #[error("journaled input `{name}` refers to call {call}, which has no recorded output")]
     NoEvidence {
-        /// The parameter.
+        /// The name of the parameter.
         name: &'static str,
-        /// The call it refers to.
+        /// The call that the evidence refers to.
         call: CallNumber,
     },
 }

@@ -1,8 +1,8 @@
-//! How a body asks and is answered: the one place through which a body and whoever drives it talk.
+//! The channel between a saga's body and its driver: the body queues requests, and the driver supplies answers.
 //!
-//! Decides call numbers: in the order in which a body asks. That order follows from the order of the answers, which a
-//! replay repeats. A body that is polled leaves requests here or has been answered; it never sees a store, a clock or a
-//! cancel: suspension means only that it is not polled again.
+//! Calls are numbered in the order in which the body makes them. That order depends only on the order of the answers,
+//! which a replay reproduces. The body never sees a store, a clock or a cancellation; a suspended body is simply not
+//! polled.
 
 mod failure;
 mod inputs;
@@ -29,7 +29,7 @@ pub struct Saga {
     pub exchange: Exchange,
 }
 
-/// What a body asks for.
+/// A numbered request from a body to its driver.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Request {
     #[doc(hidden)]
@@ -98,7 +98,7 @@ pub enum RequestKind {
         /// The calls to end and undo, in ascending order.
         calls: Vec<CallNumber>,
     },
-    /// Stands for an unanswered request of such a branch. It gets no answer, but its number needs an entry.
+    /// A placeholder for an unanswered request of such a branch. It gets no answer, but its number needs an entry.
     Withdrawn,
     /// Reads the store's clock.
     Now,
@@ -106,7 +106,7 @@ pub enum RequestKind {
     Uuid,
 }
 
-/// When a wait ends by itself.
+/// The timeout of a wait.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Limit {
     /// After this duration, counted from the entry that starts the wait.
@@ -115,7 +115,7 @@ pub enum Limit {
     At(Timestamp),
 }
 
-/// Reads a message as the type that a wait is for, and answers with the value by which waits choose.
+/// Deserializes a signal as the type that a wait expects, and returns the value that waits match on, if any.
 #[derive(Clone, Copy)]
 pub struct SignalReader(pub fn(&Payload) -> Result<Option<String>, PayloadError>);
 
@@ -125,14 +125,14 @@ impl fmt::Debug for SignalReader {
     }
 }
 
-/// It follows from the name of the signal.
+/// Readers always compare equal, because the name of the signal determines the reader.
 impl PartialEq for SignalReader {
     fn eq(&self, _: &SignalReader) -> bool {
         true
     }
 }
 
-/// What it is answered.
+/// The driver's answer to a request.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Answer {
     /// The step completed with this output.
@@ -143,13 +143,13 @@ pub enum Answer {
     Signal(Option<Payload>),
     /// The sleep is over.
     Slept,
-    /// What was asked for is done, and has no value.
+    /// The request completed without a value.
     Nothing,
     /// A time, a UUID, or the ID of a detached run.
     Value(Payload),
 }
 
-/// Why a body cannot go on although nothing is wrong with the world.
+/// An error in the body or its journal that prevents the body from continuing.
 #[derive(Debug, Clone, PartialEq, thiserror::Error)]
 pub enum BodyFault {
     /// The arguments of a call cannot be serialized.
@@ -170,8 +170,8 @@ pub enum BodyFault {
         /// The deserialization error.
         source: PayloadError,
     },
-    /// An answer is of another kind than its request.
-    #[error("the body asked for a step and was answered with something else at call {call}")]
+    /// An answer does not match the kind of its request.
+    #[error("the answer to call {call} does not match the kind of its request")]
     Mismatch {
         /// The call that was answered.
         call: CallNumber,
@@ -184,19 +184,19 @@ pub enum BodyFault {
     Panicked(String),
 }
 
-/// The version under which a run began, and the numbers of the calls that it has taken back.
+/// The version under which a run started, and the call numbers that it has withdrawn.
 #[derive(Debug)]
 pub struct RunHistory {
     /// The version of the saga that started the run.
     pub version: u32,
-    /// The ranges of call numbers that rewinds took back.
+    /// The ranges of call numbers that rewinds have withdrawn.
     pub withdrawn: Vec<Range<u32>>,
 }
 
 impl State {
-    /// Moves on to a number that was not taken back.
-    fn pass_withdrawn(&mut self) {
-        let withdrawn = self.past.as_ref().map_or(&[][..], |past| &past.withdrawn);
+    /// Advances `next` past the withdrawn call numbers.
+    fn skip_withdrawn(&mut self) {
+        let withdrawn = self.history.as_ref().map_or(&[][..], |history| &history.withdrawn);
         while let Some(calls) = withdrawn.iter().find(|calls| calls.contains(&self.next)) {
             self.next = calls.end;
         }
@@ -206,9 +206,9 @@ impl State {
 #[derive(Debug, Default)]
 struct State {
     next: u32,
-    /// What a replay has to know of the run's past, where there is anything.
-    past: Option<Box<RunHistory>>,
-    asked: Vec<Request>,
+    /// The history that a replay needs; `None` for a run that has none.
+    history: Option<Box<RunHistory>>,
+    requests: Vec<Request>,
     answers: BTreeMap<CallNumber, Answer>,
     fault: Option<Box<BodyFault>>,
     /// The calls of the parts and branches that have failed, and whose error the body has handled.
@@ -216,7 +216,7 @@ struct State {
 }
 
 impl Saga {
-    /// A handle for one branch beside others. Used by generated code.
+    /// Returns the context for one of several concurrent branches. Used by generated code.
     #[doc(hidden)]
     pub fn branch(&mut self) -> Saga {
         Saga { exchange: self.exchange.clone() }
@@ -232,7 +232,7 @@ pub struct Exchange {
     scope: Option<Arc<Scope>>,
 }
 
-/// The calls of one branch of a race, or of a compound, including those of the branches within it.
+/// The calls of one branch of a race, or of a part or fork, including those of nested branches.
 #[derive(Debug)]
 pub struct Scope {
     calls: Mutex<Vec<CallNumber>>,
@@ -241,7 +241,7 @@ pub struct Scope {
 }
 
 impl Scope {
-    /// Lets [`Exchange::enter_scope`] remove it from the handle.
+    /// Marks the scope as ended, so that [`Exchange::enter_scope`] can remove it from the exchange.
     pub fn close(&self) {
         self.is_closed.store(true, Ordering::Relaxed);
     }
@@ -258,14 +258,14 @@ impl Exchange {
         Exchange { run, state: Arc::default(), scope: None }
     }
 
-    /// The same exchange for a branch of a race, and the list of that branch's calls.
+    /// Returns a clone for one branch of a race, and the scope that collects the branch's calls.
     pub fn scoped(&self) -> (Exchange, Arc<Scope>) {
         let scope =
             Arc::new(Scope { calls: Mutex::default(), outer: self.scope.clone(), is_closed: AtomicBool::new(false) });
         (Exchange { scope: Some(scope.clone()), ..self.clone() }, scope)
     }
 
-    /// Begins a scope on this very exchange.
+    /// Opens a scope on this exchange instead of on a clone.
     pub fn enter_scope(&mut self) -> Arc<Scope> {
         while let Some(closed) = self.scope.take_if(|scope| scope.is_closed.load(Ordering::Relaxed)) {
             self.scope.clone_from(&closed.outer);
@@ -277,12 +277,12 @@ impl Exchange {
 
     /// Records the calls of a failed part or branch whose error the body handled.
     pub fn note_failed(&self, calls: Vec<CallNumber>) {
-        self.with(|state| state.failed.extend(calls));
+        self.with_state(|state| state.failed.extend(calls));
     }
 
-    /// Takes the calls that have failed since the last time. The simulator checks them.
+    /// Removes and returns the calls recorded by `note_failed`. The simulator checks them.
     pub fn take_failed(&self) -> Vec<CallNumber> {
-        self.with(|state| std::mem::take(&mut state.failed))
+        self.with_state(|state| std::mem::take(&mut state.failed))
     }
 
     /// Returns the ID of the run.
@@ -290,22 +290,22 @@ impl Exchange {
         self.run
     }
 
-    fn with<T>(&self, act: impl FnOnce(&mut State) -> T) -> T {
-        // Nothing in here can panic half way, so a poisoned lock still guards a sound state.
-        act(&mut self.state.lock().unwrap_or_else(PoisonError::into_inner))
+    fn with_state<T>(&self, action: impl FnOnce(&mut State) -> T) -> T {
+        // No critical section can panic halfway, so the state is consistent even if the mutex is poisoned.
+        action(&mut self.state.lock().unwrap_or_else(PoisonError::into_inner))
     }
 
     /// Queues a request, and returns the call number assigned to it.
     pub fn ask(&self, kind: RequestKind) -> CallNumber {
-        self.with(|state| {
+        self.with_state(|state| {
             let call = CallNumber(state.next);
             state.next += 1;
-            state.pass_withdrawn();
-            // Most bodies ask for one thing at a time.
-            if state.asked.is_empty() {
-                state.asked.reserve_exact(1);
+            state.skip_withdrawn();
+            // Most bodies make one request at a time.
+            if state.requests.is_empty() {
+                state.requests.reserve_exact(1);
             }
-            state.asked.push(Request { call, kind });
+            state.requests.push(Request { call, kind });
             for scope in std::iter::successors(self.scope.as_deref(), |scope| scope.outer.as_deref()) {
                 scope.calls.lock().unwrap_or_else(PoisonError::into_inner).push(call);
             }
@@ -313,46 +313,46 @@ impl Exchange {
         })
     }
 
-    /// Before the body asks for anything.
-    pub fn set_history(&self, past: RunHistory) {
-        self.with(|state| {
-            state.past = Some(Box::new(past));
-            state.pass_withdrawn();
+    /// Sets the run's history. Call it before the body makes its first request.
+    pub fn set_history(&self, history: RunHistory) {
+        self.with_state(|state| {
+            state.history = Some(Box::new(history));
+            state.skip_withdrawn();
         });
     }
 
-    /// Whether the run began under this version of its saga, or a later one.
+    /// Returns whether the run started under this version of its saga, or a later one.
     pub fn began_since(&self, version: u32) -> bool {
-        self.with(|state| state.past.as_ref().is_none_or(|past| past.version >= version))
+        self.with_state(|state| state.history.as_ref().is_none_or(|history| history.version >= version))
     }
 
     /// Returns the number that the next request will get.
     pub fn next_call(&self) -> CallNumber {
-        self.with(|state| CallNumber(state.next))
+        self.with_state(|state| CallNumber(state.next))
     }
 
     /// Removes and returns the answer to a call, if it has arrived.
     pub fn take_answer(&self, call: CallNumber) -> Option<Answer> {
-        self.with(|state| state.answers.remove(&call))
+        self.with_state(|state| state.answers.remove(&call))
     }
 
     /// Records that the body cannot continue. Only the first fault is kept.
     pub fn fail(&self, fault: BodyFault) {
-        self.with(|state| {
+        self.with_state(|state| {
             state.fault.get_or_insert_with(|| Box::new(fault));
         });
     }
 
     /// Stores the answer to a call until the body is polled.
     pub fn answer(&self, call: CallNumber, answer: Answer) {
-        self.with(|state| state.answers.insert(call, answer));
+        self.with_state(|state| state.answers.insert(call, answer));
     }
 
-    /// What was asked since the last time, in order.
+    /// Removes and returns the queued requests in order, or the body's fault if it has one.
     pub fn take_requests(&self) -> Result<Vec<Request>, BodyFault> {
-        self.with(|state| match state.fault.take() {
+        self.with_state(|state| match state.fault.take() {
             Some(fault) => Err(*fault),
-            None => Ok(std::mem::take(&mut state.asked)),
+            None => Ok(std::mem::take(&mut state.requests)),
         })
     }
 }

@@ -1,6 +1,6 @@
-//! The forms of an idempotency key: how a key is converted to each, and how a text is parsed back to its call.
+//! The forms of an idempotency key: encoding a key in each form, and parsing it back to its call.
 //!
-//! Other systems store these keys, so **no encoding here may ever change**. It knows no journal and no store.
+//! Other systems store these keys, so **no encoding here may ever change**.
 
 mod pattern;
 mod short;
@@ -16,24 +16,24 @@ use uuid::Uuid;
 /// The form in which an idempotency key is sent. In every form, each call and each undo has a key of its own, which
 /// is the same for all attempts and workers.
 ///
-/// The other side takes two forms of a key for two keys. So a step, its check and its undo have to use the same form,
-/// and a step must not change its form while runs that have called it are open.
+/// The remote service treats two forms of a key as different keys. A step, its check and its undo must therefore use
+/// the same form, and a step must not change its form while runs that have called it are open.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 #[non_exhaustive]
 pub enum KeyForm {
     /// `run:call:step`, and `run:call:step:undo` for an undo: at least 40 characters.
     Long,
-    /// 32 digits and capital letters of Crockford's base32. The first is a letter from `G` to `Z`.
+    /// 32 characters of Crockford's base32, in upper case. The first is in the range `G` to `Z`.
     Short,
     /// A UUID with the syntax of version 4: 36 characters, in lower case.
     Uuid,
 }
 
 impl KeyForm {
-    /// Returns the form of a text that is a whole key, in any case. It does not tell whether a run has sent the key.
+    /// Returns the form of a complete key, ignoring case. It does not check whether a run has sent the key.
     ///
-    /// Short keys and UUIDs have check bits. One in a million random UUIDs passes for a key, and one in 40 million
-    /// random base32 texts. A text of 32 hexadecimal digits never does.
+    /// Short keys and UUIDs have check bits. One in a million random UUIDs is mistaken for a key, and one in 40 million
+    /// random base32 strings. A string of 32 hexadecimal digits never is.
     pub fn of(text: &str) -> Option<KeyForm> {
         let is_name = |step: &str| {
             let name = step.strip_prefix("r#").or_else(|| step.strip_prefix("R#")).unwrap_or(step);
@@ -69,8 +69,8 @@ impl KeyTarget {
         KeyTarget { run, call, is_undo: false }
     }
 
-    /// Converts `key`, the long key of this request. The key of an adopted effect stays as it is, because the other
-    /// side knows the effect by no other.
+    /// Converts `key`, the long key of this request, to `form`. The key of an adopted effect is returned unchanged,
+    /// because the remote service knows the effect only by that key.
     pub fn key_in(self, key: &str, form: KeyForm) -> String {
         match form {
             KeyForm::Short if key.starts_with(&self.prefix()) => short::encode(self),
@@ -83,7 +83,7 @@ impl KeyTarget {
         format!("{}:{}:", self.run, self.call)
     }
 
-    /// The call and the undo flag as one number of 33 bits.
+    /// Packs the call and the undo flag into 33 bits.
     fn index(self) -> u64 {
         (u64::from(self.call.0) << 1) | u64::from(self.is_undo)
     }
@@ -96,7 +96,7 @@ impl KeyTarget {
 /// The content of a key.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum ParsedKey<'a> {
-    /// A long key, with the name of the step in the case of the text.
+    /// A long key, with the name of the step exactly as it was written.
     Long(KeyTarget, &'a str),
     /// A short key that contains the whole ID of its run.
     Exact(KeyTarget),
@@ -105,7 +105,7 @@ pub enum ParsedKey<'a> {
 }
 
 impl ParsedKey<'_> {
-    /// Parses a key in any form and any case.
+    /// Parses a key in any form, ignoring case.
     pub fn of(text: &str) -> Option<ParsedKey<'_>> {
         let Some((run, rest)) = text.split_once(':') else {
             return match text.len() {
@@ -125,14 +125,14 @@ impl ParsedKey<'_> {
     }
 }
 
-/// The first `bits` bits, at most 64, of a SHA-256 of two numbers. Each `purpose` gives an independent hash.
+/// Returns the first `bits` bits, at most 64, of the SHA-256 of two numbers. Each `purpose` gives an independent hash.
 fn hash(purpose: &str, first: u128, second: u64, bits: u32) -> u64 {
     let hasher = Sha256::new().chain_update(purpose).chain_update(first.to_be_bytes());
     let digest = hasher.chain_update(second.to_be_bytes()).finalize();
     digest.iter().take(8).fold(0, |number, byte| (number << 8) | u64::from(*byte)) >> (64 - bits)
 }
 
-/// A number whose lowest `bits` bits are set.
+/// Returns a mask of the lowest `bits` bits.
 const fn ones(bits: u32) -> u128 {
     (1 << bits) - 1
 }

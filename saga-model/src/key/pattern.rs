@@ -1,4 +1,4 @@
-//! The UUID form of a key. Its 122 free bits have no room for a whole run ID and a call, so they are:
+//! The UUID form of a key. Its 122 free bits cannot hold a whole run ID and a call, so they are laid out as follows:
 //!
 //! | bits | content |
 //! | --- | --- |
@@ -18,8 +18,8 @@ const CHECK_BITS: u32 = 20;
 const PREFIX_BITS: u32 = 43;
 const MASKED_BITS: u32 = 59;
 
-/// Set in a prefix that has the first 42 bits of the ID. Otherwise the ID begins with 6 zero bits, as those of
-/// version 7 do until the year 2109, and the prefix has the next 42.
+/// Set in a prefix that holds the first 42 bits of the ID. Otherwise the ID begins with 6 zero bits, as version 7 UUIDs
+/// do until the year 2109, and the prefix holds the next 42.
 const FROM_FIRST_BIT: u64 = 1 << (PREFIX_BITS - 1);
 
 /// The part of a run's ID that a key in the [UUID form](crate::key::KeyForm::Uuid) contains. See
@@ -32,21 +32,21 @@ pub struct RunIdPattern {
 }
 
 impl RunIdPattern {
-    /// The range that has all matching IDs, in the order of their bytes or of their texts. It spans at most the runs
-    /// that were created in one millisecond.
+    /// Returns the range that contains all matching IDs, whether they are ordered as bytes or as text. It covers at
+    /// most the runs that were created in one millisecond.
     pub fn range(&self) -> RangeInclusive<RunId> {
         let free_bits = if self.prefix & FROM_FIRST_BIT == 0 { 80 } else { 86 };
         let first = u128::from(self.prefix & !FROM_FIRST_BIT) << free_bits;
         RunId(Uuid::from_u128(first))..=RunId(Uuid::from_u128(first | ones(free_bits)))
     }
 
-    /// Whether the key can belong to this run.
+    /// Returns whether the key can belong to this run.
     pub fn matches(&self, run: RunId) -> bool {
         self.target_in(run).is_some()
     }
 
-    /// The request that the key identifies among these runs. One in 2²⁶ other runs in the range matches by chance,
-    /// with a random call of 32 bits, so the lowest call is the right one.
+    /// Returns the request that the key identifies among these runs. One in 2²⁶ other runs in the range is a false
+    /// match, with a random 32-bit call number, so the match with the lowest call number is chosen.
     #[doc(hidden)]
     pub fn target_among(&self, runs: impl IntoIterator<Item = RunId>) -> Option<KeyTarget> {
         runs.into_iter().filter_map(|run| self.target_in(run)).min_by_key(|target| target.call)
@@ -56,6 +56,7 @@ impl RunIdPattern {
         (prefix(run) == self.prefix).then(|| KeyTarget::from_index(run, self.masked ^ mask(run)))?
     }
 
+    /// Returns the pattern that the key of this request contains.
     #[doc(hidden)]
     pub fn of(target: KeyTarget) -> RunIdPattern {
         RunIdPattern { prefix: prefix(target.run), masked: target.index() ^ mask(target.run) }

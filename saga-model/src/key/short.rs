@@ -3,9 +3,9 @@
 //! | for | header | UUID |
 //! | --- | --- | --- |
 //! | calls below 1024 | 1, a checksum of 20 bits, the call and the undo flag in 11 bits | the run ID |
-//! | other calls, and run IDs that no engine makes | 1, a checksum of 31 bits | the UUID form of the key |
+//! | other calls, and run IDs that no engine generates | 1, a checksum of 31 bits | the UUID form of the key |
 //!
-//! The leading 1 makes the first character a letter after `F`, so no number and no hexadecimal ID is a key.
+//! The leading 1 puts the first character after `F`, so a decimal or hexadecimal ID is never a key.
 
 use super::pattern::RunIdPattern;
 use super::{KeyTarget, ParsedKey, hash, ones};
@@ -31,7 +31,7 @@ pub(super) fn encode(target: KeyTarget) -> String {
     digits.map(|digit| char::from(ALPHABET[digit as usize])).collect()
 }
 
-/// `text` has [`LENGTH`] bytes.
+/// Parses a short key. `text` must be [`LENGTH`] bytes long.
 pub(super) fn decode(text: &str) -> Option<ParsedKey<'static>> {
     let number = |digits: &[u8]| {
         digits.iter().try_fold(0_u128, |number, byte| {
@@ -49,8 +49,8 @@ pub(super) fn decode(text: &str) -> Option<ParsedKey<'static>> {
     (exact_header(target) == Some(header)).then_some(ParsedKey::Exact(target))
 }
 
-/// The header of a key that contains the whole run ID, if the request fits into one. The version and the variant of
-/// the ID serve as further check bits.
+/// Returns the header of a key that contains the whole run ID, or `None` if the request does not fit. The version and
+/// the variant of the ID serve as further check bits.
 fn exact_header(target: KeyTarget) -> Option<u64> {
     let (id, index) = (target.run.0, target.index());
     let fits =

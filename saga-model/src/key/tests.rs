@@ -1,4 +1,4 @@
-//! Keys keep their encoding, differ from each other, parse back, and are not found where there is none.
+//! Tests that keys are stable, unique and parseable, and that other IDs are not mistaken for keys.
 
 use super::*;
 use proptest::prelude::*;
@@ -13,7 +13,7 @@ fn key(target: KeyTarget, form: KeyForm) -> String {
     target.key_in(&format!("{}pay_out{suffix}", target.prefix()), form)
 }
 
-/// Reproducible random bits.
+/// Returns reproducible random bits.
 fn random(seed: u64) -> u128 {
     (u128::from(hash("test", 0, seed, 64)) << 64) | u128::from(hash("test", 1, seed, 64))
 }
@@ -71,7 +71,7 @@ proptest! {
 }
 
 #[test]
-fn calls_and_undos_of_runs_from_one_millisecond_have_different_keys() {
+fn runs_from_the_same_millisecond_have_distinct_keys() {
     let (first, mut keys) = (TIME_ORDERED.parse::<Uuid>().unwrap().as_u128(), HashSet::new());
     for run in (first..first + 100).map(|id| RunId(Uuid::from_u128(id))) {
         for call in [0, 1, 2, 1_023, 1_024, 1_025, 1 << 31, u32::MAX].map(CallNumber) {
@@ -83,7 +83,7 @@ fn calls_and_undos_of_runs_from_one_millisecond_have_different_keys() {
 }
 
 #[test]
-fn the_key_of_an_adopted_effect_is_the_same_in_every_form() {
+fn an_adopted_key_is_the_same_in_every_form() {
     let target = KeyTarget::effect(TIME_ORDERED.parse().unwrap(), CallNumber(1));
     for foreign in ["order-17".to_owned(), format!("{RANDOM}:1:charge")] {
         assert_eq!(FORMS.map(|form| target.key_in(&foreign, form)), [&*foreign; 3]);
@@ -91,7 +91,7 @@ fn the_key_of_an_adopted_effect_is_the_same_in_every_form() {
 }
 
 #[test]
-fn other_ids_are_no_keys() {
+fn other_ids_are_not_keys() {
     for seed in 0..3_000 {
         let uuid = uuid::Builder::from_random_bytes(random(seed).to_be_bytes()).into_uuid();
         let digit = |index: u64| {
@@ -110,7 +110,7 @@ fn other_ids_are_no_keys() {
 }
 
 #[test]
-fn a_key_with_a_changed_or_missing_character_is_no_key() {
+fn a_corrupted_or_truncated_key_is_rejected() {
     for (call, form) in [(1, KeyForm::Short), (5_000, KeyForm::Short), (1, KeyForm::Uuid)] {
         let key = key(KeyTarget::effect(TIME_ORDERED.parse().unwrap(), CallNumber(call)), form);
         for index in 0..key.len() {

@@ -1,6 +1,6 @@
 //! An explicit `settle = "0s"`, as opposed to no `settle` at all.
 //!
-//! [`Verification::settle`] is no `Option`. Zero means that the step declares nothing, so an explicit zero is 1 ns,
+//! [`Verification::settle`] is not an `Option`. Zero means that the step declares nothing, so an explicit zero is 1 ns,
 //! which is below the resolution of a timestamp.
 
 use crate::contract::Verification;

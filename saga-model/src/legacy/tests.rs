@@ -140,7 +140,7 @@ fn wait_names_carry_the_matched_value() {
 }
 
 #[test]
-fn node_names_tell_undos_from_values_and_markers() {
+fn node_names_distinguish_undos_from_values_and_markers() {
     let nodes =
         [NodeKind::NOW, NodeKind::NEW_UUID, NodeKind::Value("begin again"), NodeKind::UNDO, NodeKind::Value("book")];
     assert_eq!(nodes.map(|node| node.undoes()), [None, None, None, Some("undo"), Some("book")]);

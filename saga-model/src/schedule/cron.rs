@@ -1,5 +1,5 @@
-//! The times of a cron text in a zone. croner finds the local times, and jiff the offsets. Decides what happens around
-//! a clock change.
+//! Cron expressions in a time zone, and their behaviour around clock changes. croner computes the local times, and jiff
+//! the UTC offsets.
 
 use super::dialects;
 use super::time::ScheduledTime;
@@ -13,7 +13,7 @@ use std::borrow::Cow;
 use std::fmt;
 use std::time::Duration;
 
-/// A cron text in a time zone. Write it with `cron!`, or read it from a configuration with [`Cron::new`].
+/// A cron expression in a time zone. Write it with `cron!`, or parse it from configuration with [`Cron::new`].
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Cron {
     text: Cow<'static, str>,
@@ -22,7 +22,7 @@ pub struct Cron {
     repeated: Repeated,
 }
 
-/// What happens to a time that does not exist, because the clocks go forward over it.
+/// The policy for a local time that does not exist, because the clocks go forward.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Skipped {
@@ -32,7 +32,7 @@ pub enum Skipped {
     Skip,
 }
 
-/// What happens to a time that comes twice, because the clocks go back.
+/// The policy for a local time that occurs twice, because the clocks go back.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Repeated {
@@ -44,24 +44,25 @@ pub enum Repeated {
     Both,
 }
 
-/// A cron text, a zone or a time that cannot be read.
+/// An invalid cron expression, time zone or time.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{0}")]
 pub struct CronError(String);
 
 impl Cron {
-    /// Checks a cron text and the IANA name of a zone while the program runs.
+    /// Validates a cron expression and the IANA name of a time zone at run time.
     ///
     /// # Errors
-    /// When the text or the zone is not valid, no date matches the text, or another cron dialect would run it on other
-    /// days.
+    /// Fails if the expression or the zone is invalid, if no date matches the expression, or if another cron dialect
+    /// would run it on different days.
     pub fn new(text: &str, zone: &str, skipped: Skipped, repeated: Repeated) -> Result<Cron, CronError> {
         let cron = Cron { text: text.trim().to_owned().into(), zone: zone.trim().to_owned().into(), skipped, repeated };
         cron.validated_calendar()?;
         Ok(cron)
     }
 
-    /// Applies the rules for new schedules. Stored ones use `Cron::calendar`: earlier releases accepted more.
+    /// Validates a new schedule. Stored schedules use the laxer `Cron::calendar`, because earlier releases accepted
+    /// more.
     #[doc(hidden)]
     pub fn validated_calendar(&self) -> Result<Calendar, CronError> {
         let (Cron { text, zone, .. }, calendar) = (self, self.calendar()?);
@@ -69,8 +70,8 @@ impl Cron {
         if !TimeZoneDatabase::bundled().get(zone).is_ok_and(|zone| !zone.is_unknown()) {
             return Err(unknown_zone(zone));
         }
-        if let Some(why) = dialects::ambiguity(text) {
-            return Err(CronError(format!("`{text}` is ambiguous. {why}")));
+        if let Some(reason) = dialects::ambiguity(text) {
+            return Err(CronError(format!("`{text}` is ambiguous. {reason}")));
         }
         if calendar.next(Timestamp(0)).is_none() {
             let advice = "for the last day of a month, write `L` as the day";
@@ -79,28 +80,28 @@ impl Cron {
         Ok(calendar)
     }
 
-    /// Used by `cron!`.
+    /// Creates a value that `cron!` has validated at compile time.
     #[doc(hidden)]
     pub const fn checked(text: &'static str, zone: &'static str, skipped: Skipped, repeated: Repeated) -> Cron {
         Cron { text: Cow::Borrowed(text), zone: Cow::Borrowed(zone), skipped, repeated }
     }
 
-    /// Its times after an instant, in order.
+    /// Returns the scheduled times after `instant`, in order.
     pub fn times_after(&self, instant: Timestamp) -> impl Iterator<Item = ScheduledTime> + use<> {
         let calendar = self.calendar().ok();
         let next = move |after: Timestamp| calendar.as_ref()?.next(after);
         std::iter::successors(next(instant), move |time| next(time.instant()))
     }
 
-    /// Reads the ends of a period as a person types them: `2026-03-01`, `2026-03-01 14:30`, or RFC 3339. A time without
-    /// an offset is in the zone of the schedule, and a date stands for its whole day.
+    /// Parses the bounds of a period: `2026-03-01`, `2026-03-01 14:30`, or RFC 3339. A time without an offset is in the
+    /// schedule's zone, and a date includes the whole day.
     ///
     /// # Errors
-    /// When one of them is something else.
+    /// Fails if a bound has none of these formats.
     pub fn period(&self, from: &str, to: &str) -> Result<(Timestamp, Timestamp), CronError> {
         let zone = self.calendar()?.zone;
-        let read = |text: &str, is_end: bool| {
-            let in_the_zone = |_| {
+        let parse_bound = |text: &str, is_end: bool| {
+            let parse_local = |_| {
                 let local: DateTime = text.parse()?;
                 let is_date = !text.contains([' ', 'T', 't']);
                 let local = zone.to_ambiguous_timestamp(if is_end && is_date {
@@ -110,15 +111,15 @@ impl Cron {
                 });
                 if is_end { local.later() } else { local.compatible() }
             };
-            let wrong = |_| {
-                CronError(format!("`{text}` is no time: write 2026-03-01, 2026-03-01 14:30 or 2026-03-01T14:30:00Z"))
+            let invalid = |_| {
+                CronError(format!("`{text}` is not a time: write 2026-03-01, 2026-03-01 14:30 or 2026-03-01T14:30:00Z"))
             };
             text.parse()
-                .or_else(in_the_zone)
+                .or_else(parse_local)
                 .map(|instant: jiff::Timestamp| Timestamp(instant.as_microsecond()))
-                .map_err(wrong)
+                .map_err(invalid)
         };
-        Ok((read(from.trim(), false)?, read(to.trim(), true)?))
+        Ok((parse_bound(from.trim(), false)?, parse_bound(to.trim(), true)?))
     }
 
     pub(crate) fn calendar(&self) -> Result<Calendar, CronError> {
@@ -126,7 +127,7 @@ impl Cron {
         let pattern = CronParser::builder().year(Year::Disallowed).build().parse(text).map_err(|error| {
             let fields = "write minute, hour, day, month and weekday, such as `30 2 * * MON-FRI`";
             CronError(format!(
-                "`{text}` is no cron text ({error}): {}",
+                "`{text}` is not a valid cron expression ({error}): {}",
                 dialects::foreign_syntax(text).unwrap_or(fields)
             ))
         })?;
@@ -146,7 +147,7 @@ impl fmt::Display for Cron {
     }
 }
 
-/// A [`Cron`] with its text parsed and its zone loaded.
+/// A [`Cron`] with its expression parsed and its zone loaded.
 pub struct Calendar {
     pattern: croner::Cron,
     zone: TimeZone,
@@ -157,8 +158,8 @@ pub struct Calendar {
 const SECOND: SignedDuration = SignedDuration::from_secs(1);
 
 impl Calendar {
-    /// The first time after an instant. Between two clock changes the offset is fixed, so the search goes from one
-    /// change to the next.
+    /// Returns the first scheduled time after `after`. The offset is constant between two clock changes, so the search
+    /// proceeds from one change to the next.
     pub(crate) fn next(&self, after: Timestamp) -> Option<ScheduledTime> {
         let mut from = jiff::Timestamp::from_second(after.0.div_euclid(1_000_000).max(-1) + 1).ok()?;
         loop {
@@ -185,7 +186,7 @@ impl Calendar {
         }
     }
 
-    /// The first and the last time after `after` and up to `until`. It bisects, so that a long period costs little.
+    /// Returns the first and the last scheduled time in `(after, until]`. Bisection keeps long periods cheap.
     pub(super) fn between(&self, after: Timestamp, mut until: Timestamp) -> Option<(ScheduledTime, ScheduledTime)> {
         let first = self.next(after).filter(|first| first.instant() <= until)?;
         let mut last = first;
@@ -199,7 +200,7 @@ impl Calendar {
         Some((first, last))
     }
 
-    /// An instant in the zone.
+    /// Converts a timestamp to the calendar's zone.
     pub fn time(&self, instant: Timestamp) -> ScheduledTime {
         let instant = jiff::Timestamp::from_microsecond(instant.0).unwrap_or_default();
         ScheduledTime { instant, offset: self.zone.to_offset(instant) }

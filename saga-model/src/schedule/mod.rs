@@ -1,6 +1,6 @@
-//! Schedules start runs by the calendar. Make one with `Client::schedule` and `cron!`.
+//! Schedules, which start runs at the times of a cron expression. Create one with `Client::schedule` and `cron!`.
 //!
-//! This module decides which times get a run. It knows no store, and the present time is an argument.
+//! This module only computes which times get a run. The current time is always an argument.
 
 mod cron;
 mod dialects;

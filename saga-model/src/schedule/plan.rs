@@ -1,6 +1,6 @@
-//! A schedule as its store keeps it. Decides which of the times that have come get a run, and when.
+//! The stored state of a schedule, and the policies that determine which due times get a run.
 //!
-//! A time that has come is skipped, or joins the backlog. Runs start from the backlog only.
+//! A due time is either skipped or added to the backlog. Runs start only from the backlog.
 
 use super::cron::{Cron, CronError};
 use super::time::ScheduledTime;
@@ -11,55 +11,55 @@ use std::collections::VecDeque;
 use std::fmt;
 use std::time::Duration;
 
-/// Which times get a run after no worker was there to start them.
+/// The policy for times that passed while no worker was available.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Missed {
-    /// None of them.
+    /// None of them gets a run.
     RunNone,
-    /// The last one, unless a later time is due anyway.
+    /// The last one gets a run, unless a later time is due anyway.
     RunLast,
-    /// All of them, oldest first.
+    /// All of them get a run, oldest first.
     #[default]
     RunAll,
 }
 
-/// What happens to a time at which the schedule's last run has not ended.
+/// The policy for a time at which the schedule's previous run is still open.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Overlap {
-    /// It gets no run.
+    /// The time gets no run.
     Skip,
-    /// Its run starts when the runs before it have ended.
+    /// The run starts when the earlier runs have ended.
     #[default]
     Wait,
-    /// Its run starts at once.
+    /// The run starts immediately.
     SideBySide,
 }
 
-/// What a person or a program does with a schedule.
+/// An action that an operator or a program applies to a schedule.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum ScheduleAction {
-    /// Times get no run from now on, and the backlog waits. Runs that have started go on.
+    /// Skips all further times, and holds the backlog. Runs that have started continue.
     Pause,
-    /// Times get runs again. Those of the pause get none.
+    /// Ends a pause. Times that passed during the pause get no run.
     Resume,
-    /// Starts one run for the present time, before the backlog, and also during a pause.
+    /// Starts one run for the current time, ahead of the backlog, even during a pause.
     RunNow,
-    /// Starts a run for each past time in a period that has none. Both ends belong to the period.
+    /// Starts a run for each past time in the period that does not have one yet.
     Backfill {
-        /// The first instant.
+        /// The start of the period, inclusive.
         from: Timestamp,
-        /// The last instant.
+        /// The end of the period, inclusive.
         to: Timestamp,
     },
-    /// Removes the schedule and its backlog. Runs that have started go on.
+    /// Removes the schedule and its backlog. Runs that have started continue.
     Delete,
 }
 
 impl ScheduleAction {
-    /// The name of the action in audit records.
+    /// Returns the name of the action in audit records.
     #[doc(hidden)]
     pub fn verb(self) -> &'static str {
         match self {
@@ -72,22 +72,22 @@ impl ScheduleAction {
     }
 }
 
-/// Who paused a schedule.
+/// The record of who paused a schedule, and why.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Pause {
-    /// The person or the program.
+    /// The person or program that paused the schedule.
     pub by: String,
-    /// The reason.
+    /// The reason that was given for the pause.
     pub why: String,
 }
 
-/// The most times in one backfill: more are likely a typing error.
+/// The maximum number of times in one backfill. A longer period is probably a typo.
 pub(crate) const LONGEST_BACKFILL: usize = 10_000;
 
 const MICROSECOND: Duration = Duration::from_micros(1);
 
-/// What the author declares.
+/// The declared configuration of a schedule.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Declaration {
     /// The name of the saga to start.
@@ -130,7 +130,7 @@ impl Declaration {
     }
 }
 
-/// Times that follow each other. They keep their cron text when the schedule gets another one.
+/// A range of consecutive scheduled times. It keeps its cron expression if the schedule's expression changes.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 struct Period {
     cron: Cron,
@@ -157,38 +157,39 @@ impl Period {
 pub struct Plan {
     #[doc(hidden)]
     pub declared: Declaration,
-    /// All times up to here are skipped, started or in the backlog.
+    /// Every time up to this one has been skipped, started or added to the backlog.
     seen_until: Timestamp,
-    /// The times of "run now".
+    /// The times requested by [`ScheduleAction::RunNow`].
     requested: VecDeque<ScheduledTime>,
     backlog: VecDeque<Period>,
     #[doc(hidden)]
     pub paused: Option<Pause>,
-    /// The tenant and the key of the run that started last.
+    /// The tenant and the key of the most recently started run.
     #[doc(hidden)]
     pub last_run: Option<(String, String)>,
-    /// The times that were skipped last, and why.
+    /// The most recently skipped times, and the reason.
     #[doc(hidden)]
     pub skipped: Option<String>,
-    /// Why the last worker could not start a run.
+    /// The reason that the last worker could not start a run.
     #[doc(hidden)]
     pub problem: Option<String>,
-    /// No worker with the declared version has been seen yet: its rollout is still to come.
+    /// Whether no worker with the declared version has been seen yet, because its rollout is pending.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     #[doc(hidden)]
     pub awaits_rollout: bool,
-    /// How many times the last action has added to the backlog.
+    /// The number of times that the last action added to the backlog.
     #[serde(skip)]
     #[doc(hidden)]
     pub added: usize,
 }
 
-/// The key of a time's run: no time can get two.
+/// Returns the key of the run for a scheduled time. The key prevents a second run for the same time.
 pub fn key(name: &str, time: Timestamp) -> String {
     format!("{name}@{}", time.to_string().replace(".000000Z", "Z"))
 }
 
 impl Plan {
+    /// Creates the state of a new schedule, which covers the times after `now`.
     #[doc(hidden)]
     pub fn new(declared: Declaration, now: Timestamp) -> Plan {
         Plan {
@@ -205,14 +206,14 @@ impl Plan {
         }
     }
 
-    /// Whether a declaration of this version is outdated. `running` is the highest version of a live worker. A version
-    /// that has come and gone was rolled back, and gives way.
+    /// Returns whether the stored declaration takes precedence over one of `version`. `running` is the highest version
+    /// of a live worker. If the stored version's workers have come and gone, it was rolled back and loses precedence.
     #[doc(hidden)]
     pub fn outranks(&self, version: u32, running: Option<u32>) -> bool {
         version < self.declared.version && (self.awaits_rollout || running >= Some(self.declared.version))
     }
 
-    /// Replaces the declaration, and keeps the backlog and a pause.
+    /// Replaces the declaration. The backlog and any pause are kept.
     #[doc(hidden)]
     pub fn declare(&mut self, declared: Declaration, running: Option<u32>) {
         let is_unseen = self.awaits_rollout || declared.version > self.declared.version;
@@ -224,30 +225,30 @@ impl Plan {
         self.seen_until.max(self.declared.from.minus(MICROSECOND))
     }
 
-    /// The times that have not come yet.
+    /// Returns the times that are not due yet.
     #[doc(hidden)]
     pub fn upcoming(&self) -> impl Iterator<Item = ScheduledTime> {
         self.declared.cron.times_after(self.cursor()).take_while(|time| time.instant() <= self.declared.until)
     }
 
-    /// The times that have come and wait for their runs, in the order in which they start.
+    /// Returns the due times that wait for a run, in the order in which they will start.
     #[doc(hidden)]
     pub fn backlog(&self) -> impl Iterator<Item = ScheduledTime> {
         self.requested.iter().copied().chain(self.backlog.iter().flat_map(Period::times))
     }
 
-    /// Whether a run is to start as soon as the overlap policy allows.
+    /// Returns whether a run should start as soon as the overlap policy allows.
     #[doc(hidden)]
     pub fn has_work(&self) -> bool {
         !self.requested.is_empty() || self.paused.is_none() && !self.backlog.is_empty()
     }
 
-    /// Decides about the times that have come. `is_busy`: the last run has not ended.
+    /// Queues or skips the times that are due at `now`. `is_busy` is whether the previous run is still open.
     #[doc(hidden)]
     pub fn advance(&mut self, now: Timestamp, is_busy: bool) -> Result<(), CronError> {
         let calendar = self.declared.cron.calendar()?;
         let (after, until) = (self.cursor(), now.min(self.declared.until));
-        // A clock that steps back repeats no time.
+        // Never move back, so that no time is repeated if the clock does.
         self.seen_until = self.seen_until.max(now);
         if self.paused.is_some() {
             return Ok(());
@@ -278,9 +279,9 @@ impl Plan {
         Ok(())
     }
 
-    fn skip(&mut self, (first, last): (ScheduledTime, ScheduledTime), why: &str) {
+    fn skip(&mut self, (first, last): (ScheduledTime, ScheduledTime), reason: &str) {
         self.skipped =
-            Some(if first == last { format!("{first}: {why}") } else { format!("{first} to {last}: {why}") });
+            Some(if first == last { format!("{first}: {reason}") } else { format!("{first} to {last}: {reason}") });
     }
 
     fn queue(&mut self, first: ScheduledTime, last: ScheduledTime) {
@@ -293,7 +294,7 @@ impl Plan {
         }
     }
 
-    /// Takes the next time out of the backlog, if its run may start now.
+    /// Removes and returns the next time of the backlog, if its run may start now.
     #[doc(hidden)]
     pub fn take(&mut self, is_busy: bool) -> Option<ScheduledTime> {
         if !self.has_work() || is_busy && self.declared.overlap != Overlap::SideBySide {
@@ -308,20 +309,20 @@ impl Plan {
         })
     }
 
-    /// The plan after an action at `now`, up to which it has been advanced; none after a delete.
+    /// Applies an action to a plan that has been advanced to `now`. Returns `None` if the action deletes the schedule.
     #[doc(hidden)]
     pub fn after(
         mut self,
         action: ScheduleAction,
         by: &str,
-        why: &str,
+        reason: &str,
         now: Timestamp,
     ) -> Result<Option<Plan>, String> {
         let calendar = self.declared.cron.calendar().map_err(|error| error.to_string());
         match action {
             ScheduleAction::Delete => return Ok(None),
             ScheduleAction::Pause => {
-                self.paused = self.paused.or(Some(Pause { by: by.to_owned(), why: why.to_owned() }))
+                self.paused = self.paused.or(Some(Pause { by: by.to_owned(), why: reason.to_owned() }))
             }
             ScheduleAction::Resume => self.paused = None,
             ScheduleAction::RunNow => {
@@ -336,7 +337,7 @@ impl Plan {
                 if period.times().nth(LONGEST_BACKFILL).is_some() {
                     return Err(format!("the period has more than {LONGEST_BACKFILL} times: backfill it in parts"));
                 }
-                // The key of a run cannot stop a second one for its time once that run has been archived.
+                // Never queue a time twice: its key prevents a second run only until the first one is archived.
                 let is_new = |time: &ScheduledTime| !self.backlog.iter().any(|queued| queued.contains(*time));
                 let times: Vec<ScheduledTime> = period.times().filter(is_new).collect();
                 self.added = times.len();

@@ -1,4 +1,4 @@
-//! Which times get runs, by each policy.
+//! Tests of which scheduled times get a run under each policy.
 
 use super::plan::{Declaration, Plan};
 use super::{Cron, Missed, Overlap, Repeated, ScheduleAction, ScheduledTime, Skipped};
@@ -18,7 +18,7 @@ fn hourly(missed: Missed, overlap: Overlap) -> Plan {
     Plan::new(Declaration { missed, overlap, ..declared }, minute(0))
 }
 
-/// The minutes that get runs when a worker looks at `now`.
+/// Returns the minutes that get runs when a worker polls at `now`.
 fn started(plan: &mut Plan, now: i64, is_busy: bool) -> Vec<i64> {
     plan.advance(minute(now), is_busy).unwrap();
     std::iter::from_fn(|| plan.take(is_busy)).map(|time| time.instant().0 / minute(1).0).collect()
@@ -26,11 +26,11 @@ fn started(plan: &mut Plan, now: i64, is_busy: bool) -> Vec<i64> {
 
 fn act(mut plan: Plan, action: ScheduleAction, now: i64) -> Result<Plan, String> {
     plan.advance(minute(now), false).unwrap();
-    plan.after(action, "anna", "why", minute(now)).map(Option::unwrap)
+    plan.after(action, "anna", "maintenance", minute(now)).map(Option::unwrap)
 }
 
 #[test]
-fn missed_times_get_no_run_the_last_or_all() {
+fn missed_times_follow_the_missed_policy() {
     for (missed, late, on_time) in [
         (Missed::RunNone, vec![], vec![180]),
         (Missed::RunLast, vec![180], vec![180]),
@@ -45,20 +45,20 @@ fn missed_times_get_no_run_the_last_or_all() {
 }
 
 #[test]
-fn a_time_beside_an_open_run_is_skipped_waits_or_starts() {
-    for (overlap, beside, behind) in [
+fn overlapping_times_follow_the_overlap_policy() {
+    for (overlap, while_busy, afterwards) in [
         (Overlap::Skip, vec![], vec![]),
         (Overlap::Wait, vec![], vec![60, 120]),
         (Overlap::SideBySide, vec![60, 120], vec![]),
     ] {
         let mut plan = hourly(Missed::RunNone, overlap);
-        assert_eq!([started(&mut plan, 60, true), started(&mut plan, 120, true)].concat(), beside);
-        assert_eq!(started(&mut plan, 150, false), behind);
+        assert_eq!([started(&mut plan, 60, true), started(&mut plan, 120, true)].concat(), while_busy);
+        assert_eq!(started(&mut plan, 150, false), afterwards);
     }
 }
 
 #[test]
-fn a_long_backlog_takes_no_more_room_and_a_clock_that_steps_back_repeats_nothing() {
+fn the_backlog_stays_compact_and_tolerates_a_clock_reset() {
     let mut plan = hourly(Missed::RunAll, Overlap::Wait);
     for hour in (1..=200).chain(150..=200) {
         plan.advance(minute(60 * hour), true).unwrap();
@@ -68,7 +68,7 @@ fn a_long_backlog_takes_no_more_room_and_a_clock_that_steps_back_repeats_nothing
 }
 
 #[test]
-fn a_pause_drops_its_times_keeps_the_backlog_and_lets_a_requested_run_start() {
+fn a_pause_skips_times_keeps_the_backlog_and_allows_run_now() {
     let paused = act(hourly(Missed::RunAll, Overlap::Wait), ScheduleAction::Pause, 70).unwrap();
     let mut paused = act(paused, ScheduleAction::RunNow, 130).unwrap();
     assert_eq!(started(&mut paused, 131, false), [130]);
@@ -81,7 +81,7 @@ fn a_pause_drops_its_times_keeps_the_backlog_and_lets_a_requested_run_start() {
 }
 
 #[test]
-fn only_times_from_the_beginning_to_the_end_of_a_schedule_count() {
+fn only_times_within_the_bounds_get_runs() {
     let mut plan = hourly(Missed::RunAll, Overlap::Wait);
     (plan.declared.from, plan.declared.until) = (minute(120), minute(180));
     assert_eq!(started(&mut plan, 900, false), [120, 180]);
@@ -89,14 +89,14 @@ fn only_times_from_the_beginning_to_the_end_of_a_schedule_count() {
 }
 
 #[test]
-fn texts_that_cannot_be_read_say_what_to_write() {
-    for (text, zone, words) in [
-        ("61 * * * *", "UTC", "no cron text"),
-        ("", "UTC", "no cron text"),
+fn parse_errors_suggest_what_to_write() {
+    for (text, zone, expected) in [
+        ("61 * * * *", "UTC", "not a valid cron expression"),
+        ("", "UTC", "not a valid cron expression"),
         ("0 0 30 2 *", "UTC", "no date"),
         ("@daily", "Berlin", "IANA name"),
     ] {
-        assert!(cron(text, zone).unwrap_err().contains(words), "{text} {zone}");
+        assert!(cron(text, zone).unwrap_err().contains(expected), "{text} {zone}");
     }
     let berlin = cron("@daily", "Europe/Berlin").unwrap();
     let (from, to) = berlin.period("2026-03-29 01:30", "2026-03-29").unwrap();
@@ -105,7 +105,7 @@ fn texts_that_cannot_be_read_say_what_to_write() {
 }
 
 #[test]
-fn the_time_replaces_its_placeholder_and_no_text_that_looks_like_it() {
+fn the_time_replaces_the_placeholder_but_not_lookalike_strings() {
     let time: ScheduledTime = "2026-04-01T00:00:00+02:00".parse().unwrap();
     let text = serde_json::to_string(&ScheduledTime::EACH).unwrap();
     let inputs = Payload::of(&(ScheduledTime::EACH, text.clone())).unwrap();

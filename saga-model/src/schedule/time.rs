@@ -1,4 +1,4 @@
-//! A time of a schedule, as a saga gets it. Decides its text, and how it gets into a run's input.
+//! The scheduled time that a saga receives, and its substitution into a run's input.
 
 use crate::payload::Payload;
 use crate::run::Timestamp;
@@ -8,37 +8,37 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer, de::Error};
 use std::fmt;
 use std::str::FromStr;
 
-/// The time for which a schedule starts a run. A run that starts late, or by a backfill, has the time at which it
+/// The time for which a schedule starts a run. A run that starts late, or from a backfill, gets the time at which it
 /// should have started.
 ///
-/// Its text and its JSON are RFC 3339 with the zone's offset, such as `2026-03-29T03:00:00+02:00`. A test can `parse`
-/// one.
+/// It displays and serializes as RFC 3339 with the zone's offset, such as `2026-03-29T03:00:00+02:00`. Tests can
+/// `parse` that format.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 pub struct ScheduledTime {
     pub(super) instant: jiff::Timestamp,
     pub(super) offset: Offset,
 }
 
-/// The JSON of [`ScheduledTime::EACH`] has this one field. No text of a user's can look like it: within a text, quotes
-/// are escaped.
+/// The only field in the JSON of [`ScheduledTime::EACH`]. A user's string cannot be mistaken for that object, because
+/// quotes within strings are escaped.
 const PLACEHOLDER: &str = "$scheduled_time";
 
 impl ScheduledTime {
-    /// Stands for the time of each run in the input that you give to `Client::schedule`.
+    /// A placeholder for the time of each run, for use in the input that you pass to `Client::schedule`.
     pub const EACH: ScheduledTime = ScheduledTime { instant: jiff::Timestamp::MIN, offset: Offset::UTC };
 
-    /// The instant.
+    /// Returns the time without its offset.
     pub fn instant(self) -> Timestamp {
         Timestamp(self.instant.as_microsecond())
     }
 
-    /// The year, the month and the day in the schedule's zone.
+    /// Returns the year, month and day in the schedule's zone.
     pub fn date(self) -> (i16, u8, u8) {
         let local = self.offset.to_datetime(self.instant);
         (local.year(), local.month().unsigned_abs(), local.day().unsigned_abs())
     }
 
-    /// The input with this time in place of [`ScheduledTime::EACH`].
+    /// Returns the input with [`ScheduledTime::EACH`] replaced by this time.
     #[doc(hidden)]
     pub fn put_into(self, inputs: &Payload) -> Payload {
         Payload::from_bytes(
