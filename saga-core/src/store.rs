@@ -35,27 +35,27 @@ pub use saga_store::{
 };
 pub use saga_store::{Capability, OperatorState, OperatorStateStore, RunQuery, StateChange, StoredState};
 
-/// The audit records: who did what, when, why, from where, and with which result.
+/// The audit log: a record of each operator action, with its actor, time, reason, origin and result.
 ///
-/// Each record has a hash over its text and the hash of the record before it, so that a later change or removal is found. Knows no store: each
-/// store keeps the text exactly as it is made here.
+/// Each record's hash covers its text and the previous record's hash, so a later change or deletion can be detected. A
+/// store must keep the text byte for byte.
 pub mod audit {
     #[allow(deprecated, reason = "released names")]
     pub use crate::legacy::Deed;
     pub use saga_store::audit::{Actor, ActorKind, AuditEntry, AuditFilter, AuditRecord, Changed, Recorded};
 }
 
-/// The limits that every store keeps, with the same answers: checked here, before anything is stored.
+/// The size limits of all stores, and the functions that validate a write before it is stored.
 pub mod limits {
     pub use saga_store::limits::{
         LARGEST_ENTRY, LARGEST_PAYLOAD, LONGEST_BATCH, LONGEST_NAME, LONGEST_NOTE, check, deed, name, tenant,
     };
 }
 
-/// The answers that every store gives to the same request: what is refused, in which order, and when a run is due next.
+/// The storage rules: which writes are refused, in which order of precedence, and when a run is due next.
 ///
-/// Decides from the few facts of a run's head that stand in `Standing`. Knows no database: a store reads the facts, asks
-/// here within its transaction, and writes what follows. So stores cannot disagree.
+/// These are pure functions, so all stores agree. A store that implements [`Store`] directly loads a `Standing`, calls
+/// them in its transaction, and writes the result. A [`backend`] does not need them.
 pub mod rules {
     #[allow(deprecated, reason = "released names")]
     pub use crate::legacy::SET_ASIDE;
@@ -67,16 +67,15 @@ pub mod rules {
     };
 }
 
-/// The part of a store that some writes touch: loaded by a store with a database, judged here, and written back as differences.
+/// Working sets: the rows that some writes touch, loaded into memory so that the rules can be applied to them.
 ///
-/// Decides nothing of its own: the writes are done by the memory store's code, on what was loaded. So a database that locks the rows
-/// which `Touched` names, loads them, and stores the `Changes`, gives the same answers as every other store, in a handful
-/// of statements however many writes there are. Knows no database.
+/// A database locks and loads the rows that `Touched` names, and then stores the `Changes`. That takes a few statements
+/// for any number of writes, and gives the same results in every store.
 pub mod working {
     pub use saga_store::working::{Changes, ItemKind, LoadedItem, LoadedRun, NewItem, ToTell, Touched, WorkingSet};
 }
 
-/// The suite that every store must pass, with the same answers. A third party runs it in a ten-line test:
+/// The conformance suite that every store must pass. Run it from a test:
 ///
 /// ```
 /// use saga_core::store::conformance::{Fresh, run};
@@ -92,16 +91,16 @@ pub mod working {
 /// }
 /// ```
 ///
-/// Every case begins with a new, empty store and answers with a text, which is compared with the expected one; `answers`
-/// gives the texts, so that two stores can be compared line by line. A store whose clock cannot be moved leaves
-/// `Fresh::with_clock` out: then spans really pass, and the cases that turn the clock back are left out.
+/// Each case starts with a new, empty store and returns lines of text, which are compared with the expected ones.
+/// `answers` returns those lines, so that two stores can be compared. If your store's clock cannot be set, omit
+/// `Fresh::with_clock`: the cases then wait in real time, and those that set the clock back are skipped.
 #[cfg(feature = "conformance")]
 pub mod conformance {
     #[doc(hidden)]
     pub use saga_store_suite::MinimalStore;
     pub use saga_store_suite::{Bench, Case, Fresh, answers, run, run_part, suite};
 
-    /// The usual requests, with as few words as possible: for the cases of the suite, and for what a store tests by itself.
+    /// Builders of typical requests, for the suite's cases and for a store's own tests.
     pub mod requests {
         pub use saga_store_suite::requests::{append, definition, entry, head_in, new_run, post, question, signal};
     }

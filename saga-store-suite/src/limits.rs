@@ -20,9 +20,9 @@ super::cases! {
          "running length 1001 fence 1 leased due later claims 0"];
     "a message and a note have limits", messages =>
         ["posted 1", "the note: 8193 bytes over 8192", "the message: 8388609 bytes over 8388608", "the sender: bad text", "1 items"];
-    "what is sent once has a mark of 1 to 255 bytes without control characters", marks =>
-        ["posted 1", "the mark of what is sent once: bad text", "the mark of what is sent once: bad text",
-         "the mark of what is sent once: bad text", "1 items"];
+    "a deduplication ID has 1 to 255 bytes without control characters", marks =>
+        ["posted 1", "a deduplication ID: bad text", "a deduplication ID: bad text",
+         "a deduplication ID: bad text", "1 items"];
     "a run with the largest entries can still be cancelled and listed", still_usable => ["appended", "posted 1", "1 runs"];
     "an oversized write does not disturb its neighbours", neighbours =>
         ["created", "the input: 10485760 bytes over 1048576", "created", "2 runs"];

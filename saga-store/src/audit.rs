@@ -1,7 +1,7 @@
-//! The audit records: who did what, when, why, from where, and with which result.
+//! The audit log: a record of each operator action, with its actor, time, reason, origin and result.
 //!
-//! Each record has a hash over its text and the hash of the record before it, so that a later change or removal is found. Knows no store: each
-//! store keeps the text exactly as it is made here.
+//! Each record's hash covers its text and the previous record's hash, so a later change or deletion can be detected. A
+//! store must keep the text byte for byte.
 
 use super::error::{Refused, StoreError};
 use saga_model::run::{RunId, Timestamp};
@@ -9,12 +9,12 @@ use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 use uuid::Uuid;
 
-/// A person or a program that acts.
+/// The person or program that performs an action.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Actor {
-    /// The ID, which never changes.
+    /// A stable identifier, such as a login name.
     pub id: String,
-    /// The name, for people.
+    /// The display name.
     pub name: String,
     /// Whether it is a person or a program.
     pub kind: ActorKind,
@@ -28,51 +28,51 @@ pub enum ActorKind {
     Person,
     /// A program with its own key.
     Key,
-    /// This library, or what runs it.
+    /// This library, or the application that embeds it.
     System,
 }
 
-/// One action of a person or a program, also if it was refused.
+/// A record of one action, whether it was accepted or refused.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AuditRecord {
-    /// The person or the program.
+    /// The person or program that acted.
     pub actor: Actor,
-    /// Its role.
+    /// The actor's role at the time.
     pub role: String,
-    /// Where the request came from: an address, or the name of a program.
+    /// The source of the request: a network address, or the name of a program.
     pub origin: String,
-    /// The action, in a word: `cancel`, `retry`, `note`.
+    /// The name of the action, such as `cancel`, `retry` or `note`.
     pub action: String,
-    /// The run that it is about.
+    /// The affected run, if any.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub run: Option<RunId>,
-    /// The review that it is about.
+    /// The number of the affected review, if any.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub review: Option<u32>,
-    /// The saga that it is about.
+    /// The name of the affected saga, if any.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub saga: Option<String>,
-    /// The length of the journal that the person had seen.
+    /// The journal length that the actor saw when deciding.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub seen: Option<u64>,
-    /// The reason, in the actor's words.
+    /// The reason that the actor gave.
     pub why: String,
-    /// More about the action, for example the person that a review was assigned to, or the effects that are left.
+    /// Further details, such as the assignee of a review or the effects that remain.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub detail: String,
-    /// The batch that it is part of.
+    /// The batch that the action belongs to, if any.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub batch: Option<Uuid>,
 }
 
 impl AuditRecord {
-    /// Whether this ended what somebody had proposed: turned it down, took it back, or decided something else.
+    /// Returns whether this action ended a proposal by `person`, by rejecting it, withdrawing it or deciding otherwise.
     pub fn gave_up_proposal_of(&self, person: &str) -> bool {
         self.detail.contains(&format!("what {person} proposed"))
     }
 
-    /// What was done, in words for people: `cancel`, `escalate to legal`, `turned down what anna proposed: abandon`. Empty for a note: its reason is all
-    /// of it.
+    /// Returns a readable description of the action, such as `cancel` or `escalate to legal`. It is empty for a note,
+    /// which consists only of its reason.
     pub fn in_words(&self) -> String {
         let (action, detail) = (self.action.replace('_', " "), &self.detail);
         match action.as_str() {
@@ -91,14 +91,14 @@ impl AuditRecord {
 /// An audit record with its number, its time and its result.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Recorded {
-    /// Its number in the store: 1 for the first, without gaps.
+    /// The position in the audit log, starting at 1 and without gaps.
     pub number: u64,
-    /// The time on the store's clock, as text in RFC 3339.
+    /// The time on the store's clock. It is serialized in RFC 3339 format.
     #[serde(with = "saga_model::run::text")]
     pub at: Timestamp,
-    /// The action.
+    /// The action and its actor.
     pub deed: AuditRecord,
-    /// Why it was refused; nothing if it was done.
+    /// The reason for the refusal, or `None` if the action was performed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub refused: Option<String>,
 }
@@ -106,19 +106,20 @@ pub struct Recorded {
 /// A stored audit record: its content, its exact text, and its hash.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct AuditEntry {
-    /// The content.
+    /// The deserialized record.
     pub recorded: Recorded,
     /// The exact text that is stored, a line of JSON.
     pub text: String,
-    /// The SHA-256 of the previous record's hash followed by this text, in hexadecimal digits. For the first record, of its text alone.
+    /// The hexadecimal SHA-256 of the previous record's hash followed by `text`. For the first record, it covers only
+    /// `text`.
     pub hash: String,
 }
 
 impl AuditEntry {
-    /// Makes the record that follows `last`, the number and the hash of the newest record.
+    /// Creates the entry that follows `last`, which is the number and hash of the newest entry.
     ///
     /// # Errors
-    /// When it cannot be written as JSON.
+    /// Fails if the record cannot be serialized.
     pub fn after(
         last: Option<(u64, &str)>,
         at: Timestamp,
@@ -132,10 +133,10 @@ impl AuditEntry {
         Ok(AuditEntry { recorded, text, hash })
     }
 
-    /// Reads a stored record.
+    /// Deserializes a stored entry, without verifying its hash.
     ///
     /// # Errors
-    /// When the text is not an audit record.
+    /// Fails if the text is not an audit record.
     pub fn kept(text: String, hash: String) -> Result<AuditEntry, serde_json::Error> {
         Ok(AuditEntry { recorded: serde_json::from_str(&text)?, text, hash })
     }
@@ -152,27 +153,28 @@ impl AuditEntry {
     ) -> Result<AuditEntry, StoreError> {
         let cause = match AuditEntry::kept(text, hash) {
             Ok(entry) if entry.is_found_by(columns) => return Ok(entry),
-            Ok(entry) => format!("what stands beside entry {} is not what it says", entry.recorded.number),
+            Ok(entry) => format!("the columns of entry {} do not match its text", entry.recorded.number),
             Err(error) => error.to_string(),
         };
         Err(StoreError::NotAStore(format!("the audit records are damaged: {cause}")))
     }
 
-    /// The answer that was given then, for a repeated request.
+    /// Returns the recorded result, as the response to a repeated request.
     pub fn answered(&self) -> Result<Changed, Refused> {
         match &self.recorded.refused {
-            Some(why) => Err(Refused::Rejected(why.clone())),
+            Some(reason) => Err(Refused::Rejected(reason.clone())),
             None => Ok(Changed::Done { at: self.recorded.at }),
         }
     }
 
-    /// Whether what stands beside the text, so that entries can be found by it, is what the text says: number, actor, action, run and batch.
-    pub fn is_found_by(&self, beside: (u64, &str, &str, Option<RunId>, Option<Uuid>)) -> bool {
+    /// Returns whether the indexed columns match the text. They are the number, actor ID, action, run and batch.
+    pub fn is_found_by(&self, columns: (u64, &str, &str, Option<RunId>, Option<Uuid>)) -> bool {
         let Recorded { number, deed, .. } = &self.recorded;
-        beside == (*number, deed.actor.id.as_str(), deed.action.as_str(), deed.run, deed.batch)
+        columns == (*number, deed.actor.id.as_str(), deed.action.as_str(), deed.run, deed.batch)
     }
 
-    /// Whether this record is unchanged and follows the record with the hash `before`. The first record follows `""`.
+    /// Returns whether this entry is unmodified and follows the entry with the hash `before`. The first entry follows
+    /// `""`.
     pub fn follows(&self, before: &str) -> bool {
         self.hash == chained(before, &self.text)
     }
@@ -182,30 +184,30 @@ fn chained(before: &str, text: &str) -> String {
     saga_model::payload::hex(&Sha256::new().chain_update(before).chain_update(text).finalize())
 }
 
-/// What became of a change that was not refused.
+/// The result of an accepted operator action.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Changed {
-    /// It is done.
+    /// The action was performed.
     Done {
-        /// When.
+        /// The time of the action, on the store's clock.
         at: Timestamp,
     },
-    /// These runs are removed.
+    /// These runs were deleted.
     Purged(Vec<RunId>),
 }
 
-/// Selects audit records.
+/// A filter for audit records. All conditions that are set must match.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct AuditFilter {
-    /// Only about this run.
+    /// Only records about this run.
     pub run: Option<RunId>,
-    /// Only of this batch.
+    /// Only records of this batch.
     pub batch: Option<Uuid>,
-    /// Only by this actor.
+    /// Only records of the actor with this ID.
     pub actor: Option<String>,
-    /// Only this action.
+    /// Only records with this action name.
     pub action: Option<String>,
-    /// Lists the newest first. "After a record" then means the records that were written before it, and after 0 comes the newest.
+    /// Lists the newest first. The cursor `after` then selects older records, and 0 starts at the newest.
     pub newest_first: bool,
 }
 
@@ -213,7 +215,7 @@ pub struct AuditFilter {
 mod tests {
     use super::*;
 
-    fn deed(why: &str) -> AuditRecord {
+    fn record(reason: &str) -> AuditRecord {
         AuditRecord {
             actor: Actor { id: "u1".to_owned(), name: "Anna".to_owned(), kind: ActorKind::Person },
             role: "operator".to_owned(),
@@ -223,16 +225,16 @@ mod tests {
             review: None,
             saga: None,
             seen: None,
-            why: why.to_owned(),
+            why: reason.to_owned(),
             detail: String::new(),
             batch: None,
         }
     }
 
     #[test]
-    fn an_entry_that_was_changed_or_taken_out_breaks_the_chain() {
-        let first = AuditEntry::after(None, Timestamp(1), deed("a"), None).unwrap();
-        let second = AuditEntry::after(Some((1, &first.hash)), Timestamp(2), deed("b"), None).unwrap();
+    fn a_modified_or_deleted_entry_breaks_the_chain() {
+        let first = AuditEntry::after(None, Timestamp(1), record("a"), None).unwrap();
+        let second = AuditEntry::after(Some((1, &first.hash)), Timestamp(2), record("b"), None).unwrap();
         assert!(first.follows("") && second.follows(&first.hash) && !second.follows(""));
         let changed = AuditEntry::kept(second.text.replace("\"b\"", "\"c\""), second.hash.clone()).unwrap();
         assert!(!changed.follows(&first.hash));

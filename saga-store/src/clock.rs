@@ -1,4 +1,4 @@
-//! Where a store that has no clock of its own takes the time from. Decides nothing about what is due.
+//! Clocks for in-process stores.
 
 use saga_model::run::Timestamp;
 use std::fmt;
@@ -6,29 +6,29 @@ use std::sync::atomic::{AtomicI64, AtomicU64, Ordering};
 use std::sync::{Arc, LazyLock};
 use std::time::{Duration, Instant, SystemTime};
 
-/// A source of time for stores inside this process. A store with a server behind it uses the server's clock instead.
+/// A source of time for in-process stores. A store on a database server uses the server's clock instead.
 pub trait Clock: fmt::Debug + Send + Sync + 'static {
-    /// The time.
+    /// Returns the current time.
     fn now(&self) -> Timestamp;
 
-    /// How much time has passed since any beginning, whatever happens to the clock; `None` if the clock never jumps. Leases are judged by it, see
-    /// [`Pace`](super::Pace).
+    /// Returns the monotonic time since an arbitrary origin, or `None` if this clock never jumps. [`Pace`](super::Pace)
+    /// uses it to detect jumps.
     fn steady(&self) -> Option<Duration> {
         None
     }
 
-    /// Whether it follows the time of a tokio runtime, which other threads do not see.
+    /// Returns whether the clock follows a tokio runtime's time, which other threads do not see.
     fn is_virtual(&self) -> bool {
         false
     }
 
-    /// The time as a store uses it: within the instants that every store can keep.
+    /// Returns the current time, clamped to the range that every store can represent.
     fn reading(&self) -> Timestamp {
         self.now().clamp(Timestamp(0), Timestamp::LATEST)
     }
 }
 
-/// The clock of the machine.
+/// The system's wall clock.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct SystemClock;
 
@@ -39,26 +39,28 @@ impl Clock for SystemClock {
     }
 
     fn steady(&self) -> Option<Duration> {
-        static BEGINNING: LazyLock<Instant> = LazyLock::new(Instant::now);
-        Some(BEGINNING.elapsed())
+        static ORIGIN: LazyLock<Instant> = LazyLock::new(Instant::now);
+        Some(ORIGIN.elapsed())
     }
 }
 
-/// The time of the tokio runtime, for tests with paused time (`#[tokio::test(start_paused = true)]`): there it skips every wait, and a saga that sleeps
-/// for a day ends at once. Give it to a [`MemoryStore`](super::MemoryStore). It begins on 2026-01-01. Clones show the same time.
+/// A clock that follows the tokio runtime's time, starting at 2026-01-01. Clones show the same time.
+///
+/// Give it to a [`MemoryStore`](super::MemoryStore) in a test with `#[tokio::test(start_paused = true)]`. Every wait is
+/// then skipped, so a saga that sleeps for a day ends immediately.
 #[derive(Debug, Clone)]
 pub struct VirtualClock {
-    began: tokio::time::Instant,
+    origin: tokio::time::Instant,
     skipped: Arc<AtomicU64>,
 }
 
 impl VirtualClock {
-    /// A clock that begins now.
+    /// Creates a clock whose origin is the runtime's current time.
     pub fn start() -> VirtualClock {
-        VirtualClock { began: tokio::time::Instant::now(), skipped: Arc::default() }
+        VirtualClock { origin: tokio::time::Instant::now(), skipped: Arc::default() }
     }
 
-    /// Skips a time in which nothing happens.
+    /// Advances the clock over an idle period.
     #[cfg(feature = "simulate")]
     #[doc(hidden)]
     pub fn skip(&self, time: Duration) {
@@ -68,8 +70,8 @@ impl VirtualClock {
 
 impl Clock for VirtualClock {
     fn now(&self) -> Timestamp {
-        const BEGAN: Timestamp = Timestamp(1_767_225_600_000_000);
-        BEGAN.plus(self.began.elapsed() + Duration::from_nanos(self.skipped.load(Ordering::SeqCst)))
+        const EPOCH: Timestamp = Timestamp(1_767_225_600_000_000);
+        EPOCH.plus(self.origin.elapsed() + Duration::from_nanos(self.skipped.load(Ordering::SeqCst)))
     }
 
     fn is_virtual(&self) -> bool {
@@ -77,22 +79,22 @@ impl Clock for VirtualClock {
     }
 }
 
-/// A clock that stands still until it is moved, for tests. Clones show the same time.
+/// A clock for tests that moves only when it is set. Clones show the same time.
 #[derive(Debug, Clone)]
 pub struct ManualClock(Arc<AtomicI64>);
 
 impl ManualClock {
-    /// A clock that shows `at`.
+    /// Creates a clock that shows `at`.
     pub fn at(at: Timestamp) -> ManualClock {
         ManualClock(Arc::new(AtomicI64::new(at.0)))
     }
 
-    /// Moves it to `at`, forwards or back.
+    /// Sets the clock to `at`, which may be in the past.
     pub fn set(&self, at: Timestamp) {
         self.0.store(at.0, Ordering::SeqCst);
     }
 
-    /// Moves it forwards.
+    /// Advances the clock.
     pub fn advance(&self, by: Duration) {
         self.set(self.now().plus(by));
     }

@@ -1,13 +1,13 @@
-//! When the leases of other workers are over, although a clock jumps.
+//! Protection of leases against clock jumps.
 //!
-//! Decides by the time that passed. When a clock jumps forwards, as after a resumed machine or a correction, all leases seem to be over at once, and
-//! their workers had no time to renew them: until they had, leases are judged by the old time.
+//! When a clock jumps forward, as after a suspend or a correction, all leases appear to expire at once. They are
+//! therefore compared with the time before the jump until their workers have had time to renew them.
 
 use saga_model::run::Timestamp;
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
-/// What a store saw of its clock.
+/// A detector of forward jumps in a store's clock.
 #[derive(Debug, Default)]
 pub struct Pace(Mutex<Option<Seen>>);
 
@@ -15,13 +15,13 @@ pub struct Pace(Mutex<Option<Seen>>);
 struct Seen {
     at: Timestamp,
     steady: Duration,
-    /// Since when the clock is ahead.
+    /// The monotonic time at which the jump was first seen.
     ahead: Option<Duration>,
 }
 
 impl Pace {
-    /// The time by which to judge leases. `steady` is the time that passed since any beginning, see [`Clock::steady`](super::Clock::steady); `lease` is
-    /// how long a lease lasts.
+    /// Returns the time to compare lease expiries with. `steady` is the reading of
+    /// [`Clock::steady`](super::Clock::steady), and `lease` is the duration of a lease.
     pub fn judged(&self, now: Timestamp, steady: Option<Duration>, lease: Duration) -> Timestamp {
         let Some(steady) = steady else { return now };
         let mut seen = self.0.lock().unwrap_or_else(PoisonError::into_inner);
@@ -41,7 +41,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn after_a_jump_leases_are_judged_by_the_old_time_until_they_could_be_renewed() {
+    fn a_forward_jump_is_ignored_for_one_lease() {
         let (pace, lease) = (Pace::default(), Duration::from_secs(20));
         let judged = |now: i64, steady| {
             pace.judged(Timestamp(now * 1_000_000), Some(Duration::from_secs(steady)), lease).0 / 1_000_000

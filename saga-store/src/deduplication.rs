@@ -1,17 +1,19 @@
-//! Deduplication IDs, as a contract: how long a store remembers one, and how a client reads the message that has it.
+//! The lifetime of deduplication IDs, and the lookup of messages by them.
 
 use super::{InboxItem, StoreFuture};
 use saga_model::run::RunId;
 
-/// A store that can say which message has a deduplication ID: see [`Store::deduplication`](super::Store::deduplication).
+/// A store that can look up a message by its deduplication ID: see
+/// [`Store::deduplication`](super::Store::deduplication).
 ///
-/// Such a store keeps an ID ([`InboxPost::once`](super::InboxPost::once)) for exactly as long as its message counts:
+/// Such a store keeps an ID ([`InboxPost::once`](super::InboxPost::once)) for exactly as long as its message is
+/// relevant:
 ///
-/// - An ID holds over all turns of an endless saga. If a turn is removed while the saga is open, the open turn takes
+/// - An ID applies to all turns of an endless saga. If a turn is removed while the saga is open, the open turn takes
 ///   over the items that have an ID.
 /// - Removing the run that has a key frees the IDs of all its turns, so that a new run under that key inherits none.
 /// - The commit of a `went_back` entry frees the IDs of the signals that the run had received from the call `to` on.
 pub trait DeduplicationStore: Send + Sync {
-    /// Returns the item that has this ID for `run`, received or not, and the turn whose inbox holds it.
+    /// Returns the item that has this ID for `run`, consumed or not, and the turn whose inbox holds it.
     fn sent_once(&self, run: RunId, once: &str) -> StoreFuture<'_, Option<(RunId, InboxItem)>>;
 }

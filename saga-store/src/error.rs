@@ -1,10 +1,10 @@
-//! The errors of a store: it fails, or it refuses a write.
+//! Store failures, and refusals of individual writes.
 
 use saga_model::decide::State;
 use saga_model::journal::Action;
 use saga_model::run::{RunId, Timestamp};
 
-/// The store failed. The request itself was fine.
+/// A failure of the store, as opposed to an invalid request.
 #[derive(Debug, Clone, thiserror::Error)]
 #[non_exhaustive]
 pub enum StoreError {
@@ -16,41 +16,42 @@ pub enum StoreError {
         "the store has schema {found}, and this library supports schemas up to {known}: upgrade the library, or use the store that belongs to it"
     )]
     NewerSchema {
-        /// The schema of the store.
+        /// The store's schema version.
         found: u32,
         /// The newest schema that this library supports.
         known: u32,
     },
-    /// An older version of this library has made the store, and it was opened with `existing`, which changes nothing.
+    /// The store has an older schema, and was opened with `existing`, which does not migrate it.
     #[error(
         "the store has schema {found}, and this program needs schema {known}: upgrade the store, but only when no worker with an older version uses it any more"
     )]
     OlderSchema {
-        /// The schema of the store.
+        /// The store's schema version.
         found: u32,
         /// The schema that this program needs.
         known: u32,
     },
-    /// The database does not give the guarantees that sagas need, for example that committed data is on the disk.
+    /// The database lacks a guarantee that sagas need, such as durable commits.
     #[error("the store is not safe for sagas: {0}")]
     Unsafe(String),
-    /// Somebody removed or replaced the store's file, or only an older primary of a replicated database answers. New writes would be lost, so the store
-    /// acknowledges none until you open it again, or until the file or a current primary is back.
+    /// The store's file was deleted or replaced, or only a stale primary of a replicated database responds. New writes
+    /// would be lost, so none is acknowledged until the store is reopened, or the file or a current primary is back.
     #[error("the store is no longer the one that was opened: {0}")]
     Replaced(String),
-    /// This is not a store of this library, or it is damaged.
+    /// The database was not created by this library, or is damaged.
     #[error("this is not a usable store: {0}")]
     NotAStore(String),
 }
 
-/// The store refused one write, and changed nothing. The audit records and the JSON of the `saga` command have these texts.
+/// The reason why a store refused a write. Nothing was changed. The messages appear in audit records and in the JSON
+/// output of the `saga` command.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum Refused {
-    /// Another worker has claimed the run since then, or this worker gave its lease back.
+    /// Another worker has claimed the run, or this worker has released its lease.
     #[error("run {run} was claimed by another worker: fence {fence} is stale")]
     StaleFence {
-        /// The run.
+        /// The ID of the run.
         run: RunId,
         /// The fence in the write.
         fence: u64,
@@ -58,17 +59,17 @@ pub enum Refused {
     /// The journal is longer than the one that the write is based on.
     #[error("the journal of run {run} has {found} entries, not {expected}")]
     WrongLength {
-        /// The run.
+        /// The ID of the run.
         run: RunId,
         /// The length that the write is based on.
         expected: u64,
-        /// The length of the journal.
+        /// The actual length of the journal.
         found: u64,
     },
     /// The inbox has a new item that the write does not take into account.
     #[error("the inbox of run {run} has an item {last} that was not seen")]
     InboxMoved {
-        /// The run.
+        /// The ID of the run.
         run: RunId,
         /// The number of the last item.
         last: u64,
@@ -79,31 +80,31 @@ pub enum Refused {
     /// The key belongs to a run of another saga or with another input, or to a cancelled run with another start time.
     #[error("the key `{key}` belongs to run {run}, which has another {other}")]
     KeyTaken {
-        /// The key.
+        /// The requested key.
         key: String,
-        /// The run it belongs to.
+        /// The run that has the key.
         run: RunId,
-        /// What differs: `saga`, `input`, `start time` or `beginning`. A store also answers `version`; the client then
-        /// compares the inputs.
+        /// The difference: `saga`, `input`, `start time` or `beginning`. A store can also return `version`; the client
+        /// then compares the inputs.
         other: &'static str,
     },
     /// A different message was sent under this deduplication ID before.
     #[error("the deduplication ID `{id}` was used for a different message to run {run}: give each message its own ID")]
     DeduplicationIdTaken {
-        /// The ID.
+        /// The reused deduplication ID.
         id: String,
-        /// The run.
+        /// The ID of the receiving run.
         run: RunId,
     },
     /// The run has ended.
     #[error("run {run} is already {state}")]
     AlreadyEnded {
-        /// The run.
+        /// The ID of the run.
         run: RunId,
-        /// How it ended.
+        /// Its terminal state.
         state: State,
     },
-    /// A cancel was refused: the run is undoing its effects already.
+    /// A cancel was refused: the run is already undoing its effects.
     #[error("run {0} is already unwinding")]
     AlreadyUnwinding(RunId),
     /// A cancel was refused: the run has, or may have, an effect that cannot be undone.
@@ -112,65 +113,65 @@ pub enum Refused {
     /// A decision was refused: the review is not open.
     #[error("review {review} of run {run} is not open")]
     ReviewNotOpen {
-        /// The run.
+        /// The ID of the run.
         run: RunId,
-        /// The review.
+        /// The review's number within the run.
         review: u32,
     },
-    /// A decision was refused: a worker is about to carry out another one.
+    /// A decision was refused: another one is pending.
     #[error("a decision on review {review} of run {run} was already requested by {by} at {at}")]
     AlreadyRequested {
-        /// The run.
+        /// The ID of the run.
         run: RunId,
-        /// The review.
+        /// The review's number within the run.
         review: u32,
-        /// Who was first.
+        /// The author of the pending decision.
         by: String,
-        /// When.
+        /// The time at which it was requested.
         at: Timestamp,
     },
-    /// Nobody has proposed a decision that waits for a second person.
+    /// The review has no proposal that awaits approval.
     #[error("no decision on review {review} of run {run} waits for a second person")]
     NothingProposed {
-        /// The run.
+        /// The ID of the run.
         run: RunId,
-        /// The review.
+        /// The review's number within the run.
         review: u32,
     },
     /// A decision was refused: the review does not offer it.
     #[error("review {review} of run {run} does not offer {action}")]
     NotOffered {
-        /// The run.
+        /// The ID of the run.
         run: RunId,
-        /// The review.
+        /// The review's number within the run.
         review: u32,
-        /// What was decided.
+        /// The requested action.
         action: Action,
     },
     /// A decision was refused: it needs evidence, and the note is empty.
-    #[error("say on what evidence: the note about review {review} of run {run} is empty")]
+    #[error("evidence is required: the note about review {review} of run {run} is empty")]
     NoEvidence {
-        /// The run.
+        /// The ID of the run.
         run: RunId,
-        /// The review.
+        /// The review's number within the run.
         review: u32,
     },
-    /// Something is larger than its limit.
+    /// A value exceeds its size limit.
     #[error("{what} has {size} {unit}; the limit is {limit}")]
     TooLarge {
-        /// What.
+        /// A description of the value, such as `the input`.
         what: &'static str,
-        /// Its size.
+        /// The actual size, in `unit`.
         size: usize,
-        /// The limit.
+        /// The largest allowed size, in `unit`.
         limit: usize,
-        /// What is counted: bytes, or entries.
+        /// Either `bytes` or `entries`.
         unit: &'static str,
     },
     /// A name is empty, too long, or has control characters.
     #[error("{what} must be 1 to {limit} bytes of text without control characters")]
     BadText {
-        /// What.
+        /// A description of the name, such as `a key`.
         what: &'static str,
         /// The limit in bytes.
         limit: usize,

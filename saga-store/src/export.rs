@@ -1,6 +1,6 @@
-//! A run outside of its store, as a line of JSON: the format of exports and archives.
+//! The format of exports and archives: one line of JSON per run.
 //!
-//! Decides that format, whose version is the field `format`. Entries stand as the store has them, so encoded payloads stay encoded.
+//! The field `format` holds the version. Entries are exported as they are stored, so encoded payloads stay encoded.
 
 use super::working::{Changes, LoadedRun};
 use super::{DefinitionRow, InboxItem, ReviewRow, RunRow, StoredEntry, rules};
@@ -16,19 +16,19 @@ use serde_json::value::RawValue;
 
 const FORMAT: u32 = 1;
 
-/// All that a store has of one run, apart from the audit records and the pieces in a blob store.
+/// All stored data of one run, except its audit records and blobs.
 #[derive(Debug, Clone, PartialEq)]
 #[non_exhaustive]
 pub struct ExportedRun {
-    /// Its summary, without a lease.
+    /// The run's summary, without a lease.
     pub row: RunRow,
-    /// Its journal.
+    /// The journal entries, in order.
     pub journal: Vec<StoredEntry>,
-    /// Its reviews.
+    /// The open and settled reviews.
     pub reviews: Vec<ReviewRow>,
-    /// The items of its inbox that it has not taken up.
+    /// The unconsumed inbox items.
     pub unread: Vec<InboxItem>,
-    /// Its definition as JSON text. An export has it with the first run of each definition.
+    /// The definition as JSON. An export includes it only with the first run of each definition.
     pub machine: Option<String>,
 }
 
@@ -107,7 +107,7 @@ struct Settled {
     at: Timestamp,
 }
 
-/// Stored bytes: as they are if they are a JSON object on one line, and otherwise as a text in Base64.
+/// Stored bytes, embedded verbatim if they are a single-line JSON object, and otherwise as a Base64 string.
 #[derive(Serialize, Deserialize)]
 #[serde(transparent)]
 struct Body(Box<RawValue>);
@@ -167,24 +167,25 @@ impl ExportedRun {
         }
     }
 
-    /// Whether the journal names data of this run in a blob store, which an export does not have. A `Blob` within an encoded payload is not seen:
-    /// `Export::has_blobs` sees it.
+    /// Returns whether the run refers to its own data in a blob store, which an export does not include. This misses a
+    /// `Blob` inside an encoded payload; `Export::has_blobs` finds those too.
     pub fn has_blobs(&self) -> bool {
         let mut bodies = self.journal.iter().map(|entry| &entry.body).chain(self.unread.iter().map(|item| &item.body));
         bodies.any(|body| self.is_blob_in(body))
     }
 
-    /// Whether a `Blob` of this run is written in the text: as one that stands for a large payload, or, with escaped quotes, within a payload.
+    /// Returns whether `text` contains a `Blob` of this run, either in place of a large payload or, with escaped
+    /// quotes, inside a payload.
     #[doc(hidden)]
     pub fn is_blob_in(&self, text: &[u8]) -> bool {
         let text = String::from_utf8_lossy(text);
         text.contains("sha256") && text.replace('\\', "").contains(&format!("\"run\":\"{}\",\"sha256\":", self.row.run))
     }
 
-    /// Writes it as one line, without the line break.
+    /// Serializes the run as one line, without a line break.
     ///
     /// # Errors
-    /// When it cannot be written as JSON.
+    /// Fails if the run cannot be serialized.
     pub fn to_line(&self) -> serde_json::Result<String> {
         let RunRow {
             run, tenant, key, definition, owner, state, step, why, error, past_pivot, created, updated, ..
@@ -223,10 +224,10 @@ impl ExportedRun {
         })
     }
 
-    /// Reads such a line.
+    /// Parses a line written by [`ExportedRun::to_line`].
     ///
     /// # Errors
-    /// Why it is none, in words that do not quote it.
+    /// Fails if the line is not an exported run in a supported format. The message never quotes the line.
     pub fn from_line(text: &str) -> Result<ExportedRun, String> {
         #[derive(Deserialize)]
         struct Versioned {

@@ -1,16 +1,15 @@
-//! How the runs of several tenants share the workers of one store: each tenant in turn, and none more at once than it may.
+//! Fairness among tenants: round-robin order and concurrency limits.
 //!
-//! Decides the order in which due runs are taken, and how many. Knows no database: a store finds what is due and asks here, or says the
-//! same in its own language.
+//! A store either passes its due runs to [`in_turn`], or expresses the same order in SQL.
 
 use std::collections::BTreeMap;
 
-/// How many runs of one tenant all workers of a store together may work on at once. Nobody is limited unless it is said.
+/// Per-tenant limits on the number of runs that all workers of a store execute at once. The default is unlimited.
 ///
-/// A run counts while a worker has it: that waits for nothing, or has just begun to. Runs that wait for a signal, a time, a child or a
-/// person count for nothing. Runs without a tenant are not limited.
+/// A run counts while it is leased: while it executes, and briefly after it starts to wait. Runs that are suspended for
+/// a signal, a timer, a child or a review do not count. Runs without a tenant are never limited.
 ///
-/// Every worker keeps the limits that it was given, so all workers of a store should be given the same.
+/// Each worker enforces the limits that it was given, so give all workers of a store the same ones.
 ///
 /// ```
 /// # use saga_store::TenantLimits;
@@ -27,52 +26,55 @@ pub struct TenantLimits {
 }
 
 impl TenantLimits {
-    /// No tenant is limited.
+    /// Returns limits that restrict no tenant.
     pub fn none() -> TenantLimits {
         TenantLimits::default()
     }
 
-    /// At most `most` runs of each tenant that is not named.
+    /// Limits each tenant to `most` runs, unless [`TenantLimits::and`] overrides that.
     pub fn each(most: u32) -> TenantLimits {
         TenantLimits { each: Some(most), named: BTreeMap::new() }
     }
 
-    /// And at most `most` of this one. With 0 its runs rest until another limit is given.
+    /// Sets the limit of one tenant. A limit of 0 suspends its runs until the limit is changed.
     #[must_use]
     pub fn and(mut self, tenant: impl Into<String>, most: u32) -> TenantLimits {
         self.named.insert(tenant.into(), most);
         self
     }
 
-    /// How many runs of a tenant may be worked on at once, if that is limited.
+    /// Returns the limit that applies to a tenant, if any.
     pub fn of(&self, tenant: &str) -> Option<u32> {
         if tenant.is_empty() { None } else { self.named.get(tenant).copied().or(self.each) }
     }
 
-    /// The limit of each tenant that is not named.
+    /// Returns the limit of the tenants that have none of their own.
     pub fn of_each(&self) -> Option<u32> {
         self.each
     }
 
-    /// The limits of those that are named.
+    /// Returns the tenants that have their own limit, with that limit.
     pub fn named(&self) -> impl Iterator<Item = (&str, u32)> {
         self.named.iter().map(|(tenant, most)| (tenant.as_str(), *most))
     }
 
-    /// Whether nobody is limited.
+    /// Returns whether no tenant is limited.
     pub fn is_none(&self) -> bool {
         self.each.is_none() && self.named.is_empty()
     }
 
-    /// How many more runs of a tenant may be taken, of which workers have `held`; at most `limit`.
+    /// Returns how many more runs may be claimed for a tenant that has `held` leased runs, capped at `limit`.
     pub fn room(&self, tenant: &str, held: usize, limit: usize) -> usize {
         let most = self.of(tenant).map_or(usize::MAX, |most| usize::try_from(most).unwrap_or(usize::MAX));
         most.saturating_sub(held).min(limit)
     }
 }
 
-/// The runs that a claim takes, in their order: the first of each tenant, then the second of each, and so on; among tenants the first
-/// after `after` first. `waiting` has the runs of each tenant, the oldest due first, and no more of one than there is room for.
+/// Returns up to `limit` runs in round-robin order: the first run of each tenant, then the second, and so on. Each
+/// round starts with the first tenant after `after`.
+///
+/// `waiting` must hold each tenant's runs in order of due time, already truncated to the tenant's
+/// [capacity](TenantLimits::room).
 pub fn in_turn<R>(waiting: BTreeMap<String, Vec<R>>, after: &str, limit: usize) -> Vec<R> {
     let mut ranked: Vec<((usize, bool, String), R)> = Vec::new();
     for (tenant, runs) in waiting {
@@ -102,7 +104,7 @@ mod tests {
     }
 
     #[test]
-    fn room_is_what_the_limit_leaves() {
+    fn capacity_is_the_limit_minus_the_leased_runs() {
         let limits = TenantLimits::each(3).and("big", 9).and("none", 0);
         assert_eq!([limits.room("a", 1, 9), limits.room("a", 4, 9), limits.room("big", 1, 5)], [2, 0, 5]);
         assert_eq!(

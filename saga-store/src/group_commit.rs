@@ -1,17 +1,17 @@
-//! Decides what travels in one commit, and when a commit begins. Knows neither what a job is nor what commits it, a task or a thread.
+//! A queue for group commit, independent of the job type and of whether a task or a thread commits.
 //!
-//! A commit takes whatever arrived while the one before it ran, so the queue adds no delay. Whoever adds a job may get a [`Turn`], and then has to
-//! see to it that the waiting jobs are committed.
+//! Each commit takes the jobs that arrived during the previous one, so the queue adds no delay. A caller that adds a
+//! job may receive a [`Turn`], and is then responsible for committing the waiting jobs.
 
 use std::collections::VecDeque;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-/// How a queue groups its jobs.
+/// The settings of a [`CommitQueue`].
 #[derive(Debug, Clone, Copy)]
 pub struct Grouping {
-    /// A group takes no more jobs when it has this weight: no answer waits for too many others.
+    /// The weight at which a group is full. It bounds the latency of each job.
     pub largest: usize,
-    /// A second commit begins beside the first when so many jobs wait. `None`: never.
+    /// The number of waiting jobs at which a second, concurrent commit starts. `None` means never.
     pub second_from: Option<usize>,
 }
 
@@ -24,33 +24,33 @@ pub struct CommitQueue<J> {
 
 #[derive(Debug)]
 struct State<J> {
-    /// Each with its weight.
+    /// Each job with its weight.
     waiting: VecDeque<(J, usize)>,
     turns: usize,
 }
 
 impl<J> CommitQueue<J> {
-    /// An empty queue.
+    /// Creates an empty queue.
     pub fn new(grouping: Grouping) -> Arc<Self> {
         Arc::new(CommitQueue { grouping, state: Mutex::new(State { waiting: VecDeque::new(), turns: 0 }) })
     }
 
-    /// Adds a job. Without a turn for the caller, one that is under way takes the job.
+    /// Adds a job. Returns `None` if an active committer will take it.
     pub fn push(self: &Arc<Self>, job: J, weight: usize) -> Option<Turn<J>> {
         let mut state = self.state();
         state.waiting.push_back((job, weight));
-        self.begins(&mut state).then(|| Turn { queue: Arc::clone(self), is_over: false })
+        self.try_start(&mut state).then(|| Turn { queue: Arc::clone(self), is_over: false })
     }
 
-    /// Counts one more turn, if one is to begin now.
-    fn begins(&self, state: &mut State<J>) -> bool {
-        let begins = match state.turns {
+    /// Registers another committer if one is needed, and returns whether it did.
+    fn try_start(&self, state: &mut State<J>) -> bool {
+        let is_needed = match state.turns {
             0 => !state.waiting.is_empty(),
             1 => self.grouping.second_from.is_some_and(|many| state.waiting.len() >= many),
             _ => false,
         };
-        state.turns += usize::from(begins);
-        begins
+        state.turns += usize::from(is_needed);
+        is_needed
     }
 
     fn state(&self) -> MutexGuard<'_, State<J>> {
@@ -58,7 +58,7 @@ impl<J> CommitQueue<J> {
     }
 }
 
-/// The duty to commit: take a group, commit it, and ask whether there is more.
+/// The obligation to commit: take a [group](Turn::group), commit it, and call [`Turn::again`].
 #[derive(Debug)]
 #[must_use = "the jobs wait for this turn"]
 pub struct Turn<J> {
@@ -67,12 +67,12 @@ pub struct Turn<J> {
 }
 
 impl<J> Turn<J> {
-    /// How many jobs wait.
+    /// Returns the number of waiting jobs.
     pub fn waiting(&self) -> usize {
         self.queue.state().waiting.len()
     }
 
-    /// The oldest jobs, as many as fit into one commit. Another turn may have taken them all.
+    /// Takes as many of the oldest jobs as fit into one commit. The result is empty if another committer took them all.
     pub fn group<G: FromIterator<J>>(&self) -> G {
         let (mut state, mut total) = (self.queue.state(), 0);
         let fits = |(_, weight): &&(J, usize)| {
@@ -82,31 +82,31 @@ impl<J> Turn<J> {
         let count = state.waiting.iter().take_while(fits).count();
         let group = state.waiting.drain(..count).map(|(job, _)| job).collect();
         if state.waiting.is_empty() {
-            // A burst must not keep its memory for good.
+            // Releases the memory that a burst allocated.
             state.waiting.shrink_to(self.queue.grouping.largest);
         }
         group
     }
 
-    /// Ends the turn, unless enough has arrived for another commit.
+    /// Returns `Some` if enough jobs are waiting for another commit, and otherwise ends the obligation.
     pub fn again(mut self) -> Option<Turn<J>> {
         let mut state = self.queue.state();
         state.turns -= 1;
-        self.is_over = !self.queue.begins(&mut state);
+        self.is_over = !self.queue.try_start(&mut state);
         drop(state);
         (!self.is_over).then_some(self)
     }
 }
 
 impl<J> Drop for Turn<J> {
-    /// A turn is dropped before its end when its committer panics or its runtime is gone. Nobody may wait for ever then: the last turn drops the
-    /// waiting jobs, and with them the channels of their answers.
+    /// A committer is dropped early if it panics or its runtime shuts down. The last one then drops the waiting jobs,
+    /// which closes their reply channels, so that no caller waits forever.
     fn drop(&mut self) {
         if !self.is_over {
             let mut state = self.queue.state();
             state.turns -= 1;
-            let forsaken = (state.turns == 0).then(|| std::mem::take(&mut state.waiting));
-            drop((state, forsaken));
+            let abandoned = (state.turns == 0).then(|| std::mem::take(&mut state.waiting));
+            drop((state, abandoned));
         }
     }
 }
@@ -116,7 +116,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_second_commit_begins_where_many_wait_and_a_third_never() {
+    fn a_backlog_starts_a_second_commit_but_never_a_third() {
         let queue = CommitQueue::new(Grouping { largest: 9, second_from: Some(2) });
         let first = queue.push(1, 1).unwrap();
         assert_eq!(first.group::<Vec<u8>>(), [1]);
@@ -133,7 +133,7 @@ mod tests {
     }
 
     #[test]
-    fn a_group_ends_at_its_weight_and_takes_a_heavier_job_alone() {
+    fn groups_are_bounded_by_weight_and_heavy_jobs_go_alone() {
         let queue = CommitQueue::new(Grouping { largest: 4, second_from: None });
         let turn = queue.push(9, 9).unwrap();
         assert!([1, 3, 2].into_iter().all(|weight| queue.push(weight, weight).is_none()));
@@ -142,7 +142,7 @@ mod tests {
     }
 
     #[test]
-    fn jobs_are_dropped_with_the_last_turn_that_could_commit_them() {
+    fn jobs_are_dropped_with_the_last_committer() {
         let (queue, job) = (CommitQueue::new(Grouping { largest: 9, second_from: Some(1) }), Arc::new(()));
         let (first, second) = (queue.push(job.clone(), 1), queue.push(job.clone(), 1));
         drop(first);

@@ -1,27 +1,27 @@
-//! The kinds of inbox items, and the names under which stores keep them.
+//! The kinds of inbox items, and their stored names.
 
 use super::writes::InboxKind;
 use saga_model::journal::QUARANTINE_REVIEW;
 
-/// The kinds of inbox items, by the names under which stores keep them.
+/// The kind of a stored inbox item.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum ItemKind {
     /// A signal with this name.
     Signal(String),
     /// A request to cancel.
     Cancel,
-    /// A child's word.
+    /// A message from a child run.
     Child,
-    /// The parent's word.
+    /// A message from the parent run.
     Parent,
     /// A decision about the review with this number.
     Decision(u32),
 }
 
 impl ItemKind {
-    /// The kind of what is posted.
-    pub fn of(poster: &InboxKind) -> ItemKind {
-        match poster {
+    /// Returns the kind under which a posted item is stored.
+    pub fn of(kind: &InboxKind) -> ItemKind {
+        match kind {
             InboxKind::Signal { name } => ItemKind::Signal(name.clone()),
             InboxKind::Cancel => ItemKind::Cancel,
             InboxKind::Child => ItemKind::Child,
@@ -31,7 +31,8 @@ impl ItemKind {
         }
     }
 
-    /// The kind with this name; `signal`: the signal's name. Which review a decision is about is not told here.
+    /// Parses a stored name. `signal` is the name of a signal. A decision gets the review number 0, because the name
+    /// does not include it.
     pub fn named(name: &str, signal: Option<String>) -> ItemKind {
         match name {
             "signal" => ItemKind::Signal(signal.unwrap_or_default()),
@@ -42,7 +43,7 @@ impl ItemKind {
         }
     }
 
-    /// Its name in a store.
+    /// Returns the stored name.
     pub fn name(&self) -> &'static str {
         match self {
             ItemKind::Signal(_) => "signal",
@@ -53,7 +54,7 @@ impl ItemKind {
         }
     }
 
-    /// The signal's name, if it is one.
+    /// Returns the signal's name, if the item is a signal.
     pub fn signal(&self) -> Option<&str> {
         match self {
             ItemKind::Signal(name) => Some(name),
@@ -61,7 +62,7 @@ impl ItemKind {
         }
     }
 
-    /// The review's number, if it is a decision.
+    /// Returns the review's number, if the item is a decision.
     pub fn review(&self) -> Option<u32> {
         match self {
             ItemKind::Decision(review) => Some(*review),
@@ -69,7 +70,8 @@ impl ItemKind {
         }
     }
 
-    /// A signal, or a child's word: it waits until the run asks for it. See [`wants`](super::rules::wants).
+    /// Returns whether the item is a signal or a child's message, which stays in the inbox until the run waits for it.
+    /// See [`wants`](super::rules::wants).
     pub fn is_message(&self) -> bool {
         matches!(self, ItemKind::Signal(_) | ItemKind::Child)
     }

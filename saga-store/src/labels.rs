@@ -5,17 +5,18 @@ use saga_model::run::Timestamp;
 use std::ops::Bound;
 use std::str::FromStr;
 
-/// A condition on one label. A saga's labels make them, as in `order::customer().is("C-17")`. People write them as `customer=C-17` or `cents>=1000`.
+/// A condition on one label. Build it from a saga's labels, as in `order::customer().is("C-17")`, or parse it from text
+/// such as `customer=C-17` or `cents>=1000`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct LabelFilter {
-    /// The first and the last term of each range that fits.
+    /// The first and last term of each matching range.
     pub(crate) ranges: Vec<(String, String)>,
 }
 
-/// A text that is no condition on a label.
+/// The error for text that is not a valid [`LabelFilter`].
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error(
-    "write `name=value`; or compare with a whole number or an instant, as in `cents>=1000` or `due<2026-03-01T00:00:00Z`"
+    "expected `name=value`, or a comparison with an integer or a timestamp such as `cents>=1000` or `due<2026-03-01T00:00:00Z`"
 )]
 #[non_exhaustive]
 pub struct BadLabelFilter;
@@ -27,7 +28,7 @@ impl LabelFilter {
         LabelFilter { ranges: vec![(term.clone(), term)] }
     }
 
-    /// `of` makes a value of the label's type from a number.
+    /// Creates a range condition. `of` converts a number to the label's type.
     #[doc(hidden)]
     pub fn within(name: &str, from: Bound<i128>, to: Bound<i128>, of: fn(i128) -> LabelValue) -> LabelFilter {
         let end = |bound: Bound<i128>, inwards: i128, open: i128| match bound {
@@ -38,7 +39,8 @@ impl LabelFilter {
         LabelFilter { ranges: vec![(of(end(from, 1, i128::MIN)).term(name), of(end(to, -1, i128::MAX)).term(name))] }
     }
 
-    /// The first and the last term of each range. A run fits if it has a `labelled` entry whose `step` lies in one of them, compared byte by byte.
+    /// Returns the first and last term of each range. A run matches if it has a `labelled` entry whose `step` is in one
+    /// of them, compared byte by byte.
     pub fn ranges(&self) -> &[(String, String)] {
         &self.ranges
     }
@@ -56,13 +58,13 @@ impl FromStr for LabelFilter {
         let (name, rest) = text.split_at(text.find(['=', '<', '>']).ok_or(BadLabelFilter)?);
         let (sign, value) = rest.split_at(if rest.starts_with(">=") || rest.starts_with("<=") { 2 } else { 1 });
         let (name, value) = (name.trim(), value.trim());
-        if name.is_empty() || !name.chars().all(|letter| letter.is_alphanumeric() || letter == '_') {
+        if name.is_empty() || !name.chars().all(|c| c.is_alphanumeric() || c == '_') {
             return Err(BadLabelFilter);
         }
         let number = value.parse().ok().map(|number| (number, LabelValue::Number as fn(i128) -> LabelValue));
         let ordered = number.or_else(|| Some((instant(value)?.0.into(), time)));
         if sign == "=" {
-            // Nobody here knows whether the label is a text that looks like a number.
+            // The label's type is unknown here, and a text label may look like a number.
             let mut filter = LabelFilter::is(name, LabelValue::Text(value.to_owned()));
             filter.ranges.extend(ordered.into_iter().flat_map(|(value, of)| LabelFilter::is(name, of(value)).ranges));
             return Ok(filter);
@@ -74,7 +76,7 @@ impl FromStr for LabelFilter {
     }
 }
 
-/// An instant or the beginning of a day, in UTC.
+/// Parses a UTC timestamp, or a date as its midnight.
 fn instant(text: &str) -> Option<Timestamp> {
     let (day, time) = text.split_once('T').unwrap_or((text, "00:00:00Z"));
     let time = time.strip_suffix('Z')?;

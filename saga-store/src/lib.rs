@@ -68,29 +68,30 @@ use std::future::Future;
 use std::pin::Pin;
 use std::time::Duration;
 
-/// A boxed answer of a store.
+/// The boxed future that store methods return.
 pub type StoreFuture<'a, T> = Pin<Box<dyn Future<Output = Result<T, StoreError>> + Send + 'a>>;
 
-/// A store in whose transactions the steps of a saga can take part: what such a step writes beside the runs, and the entry that says
-/// that it is done, are one commit.
+/// A store whose transactions a step can join, so that the step's own writes and the journal entry of its completion
+/// are one commit.
 ///
-/// Each transaction reads what was committed before it, and locks what it writes. It belongs to one attempt, and is gone with it: what
-/// was not finished leaves no trace.
+/// A transaction reads committed data and locks the rows that it writes. It belongs to one attempt, and is rolled back
+/// unless it is finished.
 ///
-/// `T` is a transaction, for the step's own statements.
+/// `T` is the transaction type, on which the step runs its statements.
 #[diagnostic::on_unimplemented(
-    message = "`{Self}` is no store whose transactions are `{T}`",
-    label = "a `transactional` step works in its engine's store: write `cx: &StepCx<PgStore>, tx: &mut PgTransaction`, or the same of SQLite"
+    message = "`{Self}` is not a store with transactions of type `{T}`",
+    label = "a `transactional` step uses its engine's store: write `cx: &StepCx<PgStore>, tx: &mut PgTransaction`, or the SQLite equivalent"
 )]
 pub trait TransactionalStore<T>: Store + Clone {
-    /// Whether both are the same store: they share what they store, not only where.
+    /// Returns whether both are handles to the same store. It is not enough that they use the same database server.
     fn is(&self, other: &Self) -> bool;
 
-    /// Begins one, for a step that may take so long. Where a server keeps it open, the server ends it when nothing was heard of it for longer than
-    /// that: its worker has vanished, and what it locked is waited for by others.
+    /// Begins a transaction for a step whose timeout is `within`. A database server should end the transaction when it
+    /// has been idle for longer, so that a lost worker does not keep its locks.
     fn begin(&self, within: Duration) -> StoreFuture<'_, T>;
 
-    /// The same for the engine: a transaction that the step cannot end itself, where the database can refuse that.
+    /// Like [`TransactionalStore::begin`], but prevents the step from ending the transaction itself, if the database
+    /// can enforce that. The engine calls this one.
     fn begin_for_a_step(&self, within: Duration) -> StoreFuture<'_, T> {
         self.begin(within)
     }
@@ -98,87 +99,93 @@ pub trait TransactionalStore<T>: Store + Clone {
     /// Rolls back the transaction of a step that failed.
     ///
     /// # Errors
-    /// When the store had failed, so that the step's own statements could not succeed. The step is not to blame then: the engine makes the same
-    /// attempt again.
+    /// Fails if the store itself had failed, so that the step's statements could not succeed. The engine then repeats
+    /// the attempt instead of counting it as the step's failure.
     fn roll_back(&self, transaction: T) -> StoreFuture<'_, ()> {
         drop(transaction);
         Box::pin(std::future::ready(Ok(())))
     }
 
-    /// Does the append in the transaction and commits both, or neither. [`Refused::Rejected`] also where the database does not
-    /// accept what the step wrote, such as a constraint that is checked at the end.
+    /// Applies the append in the transaction, and commits both atomically. Returns [`Refused::Rejected`] if the
+    /// database rejects the step's writes, for example because of a deferred constraint.
     ///
     /// # Errors
-    /// When it is not known whether it was committed. The journal tells: it has the append's entries, or it has not.
+    /// Fails if the outcome of the commit is unknown. The caller finds out by looking for the append's entries in the
+    /// journal.
     fn finish(&self, transaction: T, append: Append) -> StoreFuture<'_, Result<Written, Refused>>;
 }
 
-/// Where runs live. See the [module](self) for the contract.
+/// Storage for runs. The [module documentation](self) states the contract.
+///
+/// To support another database, implement [`Backend`](backend::Backend), which is much smaller than this trait.
 pub trait Store: Any + Send + Sync {
-    /// The time by the store's clock.
+    /// Returns the time on the store's clock.
     fn now(&self) -> StoreFuture<'_, Timestamp>;
 
-    /// Makes writes durable, together. The answers are in the order of the writes. A store that fails after some of them answers for those
-    /// alone: what is not answered is not refused, and the caller repeats it.
+    /// Commits writes durably, and returns their results in order. If the store fails part-way, it returns the results
+    /// up to that point, and the caller retries the rest.
     ///
-    /// An engine has up to two such requests under way, in no order, and both may concern the same run: something is posted to it while it is
-    /// appended to. Only appends of one run follow each other.
+    /// An engine has up to two calls in flight, in no particular order. Both may affect the same run, as when one posts
+    /// to it and the other appends. Only the appends of one run are sequential.
     ///
     /// # Errors
-    /// Only when *nothing* was written and none of the writes is known to be at fault: the caller repeats all of them.
-    /// A busy store is retried inside and never shows here.
+    /// Fails only if *nothing* was written and no write is known to be at fault; the caller then retries all of them. A
+    /// busy database is retried internally, and never causes an error.
     fn commit(&self, writes: Vec<Write>) -> StoreFuture<'_, Vec<Result<Written, Refused>>>;
 
-    /// Ends a turn of an endless saga with `append`, and creates the next one, in one commit or not at all. The answer is that of the append.
+    /// Atomically ends a turn of an endless saga with `append` and creates the next turn. Returns the result of the
+    /// append.
     ///
-    /// - `next` takes over the key, whatever key it has. The run that ends gets [`rules::retired_key`].
-    /// - The signals that were not taken up move to `next`, with their numbers and times. Its inbox goes on counting.
-    /// - [`InboxPost::once`] holds over all turns that are in the store.
+    /// - `next` takes over the key, regardless of its own `key` field. The ended turn gets [`rules::retired_key`].
+    /// - Unconsumed signals move to `next`, with their numbers and times. Its inbox continues the numbering.
+    /// - [`InboxPost::once`] applies across all stored turns.
     fn begin_again(&self, append: Append, next: NewRun) -> StoreFuture<'_, Result<Written, Refused>> {
         drop((append, next));
         Box::pin(std::future::ready(Ok(Err(legacy::endless_sagas_unsupported()))))
     }
 
-    /// Takes runs that are due and whose definition the worker has; raises their fences. Each tenant gets one in turn, its oldest due
-    /// first, see [`in_turn`]; and none gets more than [`Claim::limits`] says, with those that other workers have.
+    /// Leases due runs whose definition the worker has, and increments their fences. Tenants are served
+    /// [round-robin](in_turn), each in order of due time. [`Claim::limits`] also counts the runs that other workers
+    /// hold.
     ///
-    /// A leased run whose lease has ended is due. Ended runs, and runs in review with an empty inbox, are never due.
+    /// A run whose lease has expired is due. Ended runs, and runs in review with an empty inbox, are never due.
     fn claim(&self, claim: Claim) -> StoreFuture<'_, Vec<Claimed>>;
 
-    /// Ends when somebody else may have made runs due since this was called, so that an idle worker need not wait for its next look.
+    /// Completes when another process may have made runs due since this call, so that an idle worker need not wait for
+    /// its next poll.
     ///
-    /// A hint and no more: it may come for nothing, and it may not come. A store that hears of nothing never ends it.
+    /// This is only a hint: wakeups may be spurious or lost. The default never completes.
     fn changed(&self) -> Pin<Box<dyn Future<Output = ()> + Send + '_>> {
         Box::pin(std::future::pending())
     }
 
-    /// The channel on which this store tells of the writes that [`RunUpdates::among`] picks, and of each turn that ends, whichever process made them. Without one,
-    /// those who wait for a run ask the store four times a second.
+    /// Returns the channel that announces the writes selected by [`RunUpdates::among`] and the end of each turn, from
+    /// any process. Without one, clients that wait for a run poll four times a second.
     fn news(&self) -> Option<RunUpdates> {
         None
     }
 
-    /// Prolongs all leases of a worker by `lease` from now, in one statement, and keeps the worker in the list of live
-    /// workers. Answers with the leases that it still holds; a run that is missing was lost.
+    /// Extends all leases of a worker to `lease` from now, in one statement, and keeps the worker listed as live.
+    /// Returns the leases that it still holds; it has lost any others.
     fn renew(&self, worker: &WorkerId, lease: Duration) -> StoreFuture<'_, Vec<Lease>>;
 
-    /// The entries of a run's journal with a sequence number above `after`, in order, at most `limit`.
+    /// Returns up to `limit` journal entries with a sequence number above `after`, in order.
     fn journal(&self, run: RunId, after: u64, limit: u32) -> StoreFuture<'_, Vec<StoredEntry>>;
 
-    /// The first entries of several journals, at most `limit` of each, in the order of the runs: what a worker asks that took many. A store may
-    /// answer with fewer journals, or none: the others are asked for one by one.
+    /// Returns the first `limit` entries of each journal, in the order of `runs`. A worker calls this after claiming
+    /// many runs. A store may return fewer journals or none; the rest are then read one by one.
     fn journals(&self, runs: Vec<RunId>, limit: u32) -> StoreFuture<'_, Vec<Vec<StoredEntry>>> {
         let _ = (runs, limit);
         Box::pin(std::future::ready(Ok(Vec::new())))
     }
 
-    /// The items of a run's inbox that no entry has taken up, with a number above `after`, in order, at most `limit`.
+    /// Returns up to `limit` unconsumed inbox items with a number above `after`, in order.
     fn inbox(&self, run: RunId, after: u64, limit: u32) -> StoreFuture<'_, Vec<InboxItem>>;
 
-    /// The head of a run.
+    /// Returns the summary of a run, or `None` if it does not exist.
     fn run(&self, run: RunId) -> StoreFuture<'_, Option<RunRow>>;
 
-    /// Those of these runs that have ended, or are not there: what somebody asks who waits for many of them.
+    /// Returns those of `runs` that have ended or do not exist. Clients use it to wait for many runs at once.
     fn ended(&self, runs: Vec<RunId>) -> StoreFuture<'_, Vec<RunId>> {
         Box::pin(async move {
             let mut ended = Vec::new();
@@ -194,8 +201,8 @@ pub trait Store: Any + Send + Sync {
     /// The IDs of the stored runs that match the pattern, in any order; almost always one or none. Keys in the
     /// [UUID form](saga_model::key::KeyForm::Uuid) are resolved by it.
     ///
-    /// Read [`RunIdPattern::range`] from the index of run IDs, and keep those that [`RunIdPattern::matches`]. The default
-    /// has no index: it lists runs, newest first, until a page has a match.
+    /// Read [`RunIdPattern::range`] from the index of run IDs, and keep those that [`RunIdPattern::matches`]. The
+    /// default has no index: it lists runs, newest first, until a page has a match.
     fn runs_matching(&self, pattern: RunIdPattern) -> StoreFuture<'_, Vec<RunId>> {
         Box::pin(async move {
             let mut walk = RunWalk::new(RunFilter::default());
@@ -209,10 +216,11 @@ pub trait Store: Any + Send + Sync {
         })
     }
 
-    /// The run that was started for this tenant with this key.
+    /// Returns the run with this tenant and key.
     fn find(&self, tenant: &str, key: &str) -> StoreFuture<'_, Option<RunRow>>;
 
-    /// Runs, newest first, a page at a time. Rows that cannot be read are left out here and listed by [`Store::quarantined`].
+    /// Returns a page of matching runs, newest first. Rows that cannot be decoded are omitted; [`Store::quarantined`]
+    /// lists them.
     fn list(&self, filter: RunFilter, page: Page) -> StoreFuture<'_, Vec<RunRow>>;
 
     /// Returns up to `limit` matching runs, newest first, starting after [`RunQuery::after`].
@@ -222,11 +230,11 @@ pub trait Store: Any + Send + Sync {
         Box::pin(legacy::query_runs(self, query, limit))
     }
 
-    /// Reviews, oldest first, a page at a time; only open ones if asked.
+    /// Returns a page of all reviews, or only of the open ones, oldest first.
     fn reviews(&self, only_open: bool, page: Page) -> StoreFuture<'_, Vec<ReviewRow>>;
 
-    /// Those of these reviews that are settled, replaced by a later one with the same number, or removed. Each is given
-    /// by its run, its number and the time at which it was opened. The default reads all reviews of the store.
+    /// Returns those of `reviews` that are settled, deleted, or replaced by a later one with the same number. Each is
+    /// identified by its run, number and opening time. The default reads all reviews of the store.
     fn ended_reviews(&self, reviews: Vec<(RunId, u32, Timestamp)>) -> StoreFuture<'_, Vec<(RunId, u32, Timestamp)>> {
         Box::pin(async move {
             let (mut unseen, mut ended) = (reviews, Vec::new());
@@ -252,92 +260,102 @@ pub trait Store: Any + Send + Sync {
         })
     }
 
-    /// Takes at most `limit` open reviews whose owner is to be told, longest due first. One is due when it is opened or goes to
-    /// somebody else, and, unless [`Store::notified`] is told so, again after [`rules::notify_again`]: whoever takes it may be
-    /// lost before anybody was told. Several takers at once get different ones.
+    /// Takes up to `limit` notices for the owners of open reviews, longest due first. Concurrent callers get different
+    /// ones.
+    ///
+    /// A notice is due when its review is opened or escalated. Because the caller may crash before sending it, it
+    /// becomes due again at [`rules::notify_again`] unless [`Store::notified`] is called.
     fn notices(&self, wait: Duration, limit: u32) -> StoreFuture<'_, Vec<Notice>>;
 
-    /// That owner was told of that review: not again. Changes nothing if it has meanwhile been opened anew, or has another
-    /// owner, who is still to be told.
+    /// Records that a notice was delivered. Does nothing if the review has since been reopened or has another owner,
+    /// who still needs a notice.
     fn notified(&self, notice: &Notice) -> StoreFuture<'_, ()>;
 
-    /// As [`Store::notified`], but the owner is told again at this instant, as if for the first time. A store without it sends no reminders.
+    /// Like [`Store::notified`], but schedules another notice for `at`, with a fresh attempt count. The default sends
+    /// no reminders.
     fn remind(&self, notice: &Notice, at: Timestamp) -> StoreFuture<'_, ()> {
         let _ = at;
         self.notified(notice)
     }
 
-    /// Quarantines a run because it cannot be read or does not fit its code. It keeps its state, its lease ends, a review
-    /// with that reason and the number 0 is opened once, for the owner that the run was created with, and it becomes due again
-    /// after `retry_in`, in case it is repaired: the next append that gets it further settles the review, see
-    /// [`rules::is_progress`]. To be quarantined again changes neither the age nor the owner of a review that is open. Refused like an append if the run has ended or the fence is stale.
-    fn quarantine(&self, aside: QuarantineRequest, retry_in: Duration) -> StoreFuture<'_, Result<(), Refused>>;
+    /// Quarantines a run that cannot be decoded or does not match its code.
+    ///
+    /// The run keeps its state and loses its lease. Review 0 is opened with the given reason, for the owner that the
+    /// run was created with. If that review is already open, it keeps its age and its owner. The run becomes due again
+    /// after `retry_in`, in case it has been repaired; the next append that [makes progress](rules::is_progress)
+    /// settles the review.
+    ///
+    /// Like an append, this is refused if the run has ended or the fence is stale.
+    fn quarantine(&self, request: QuarantineRequest, retry_in: Duration) -> StoreFuture<'_, Result<(), Refused>>;
 
-    /// Sets aside, as `DefinitionMissing`, at most `limit` runs that have been due for `grace` while no worker with their
-    /// definition lived, oldest due first, and answers which. They stay due, so that a worker with the definition takes them at
-    /// once. Any worker may ask at any time: who is asked about already is not asked about again.
+    /// Quarantines, as `DefinitionMissing`, up to `limit` runs that have been due for `grace` while no live worker had
+    /// their definition. Returns them, longest due first.
+    ///
+    /// They stay due, so a worker with the definition claims them immediately. Any worker may call this at any time:
+    /// runs that are already quarantined are skipped.
     fn sweep(&self, grace: Duration, limit: u32) -> StoreFuture<'_, Vec<RunId>>;
 
-    /// The quarantined runs, and runs whose row cannot be read.
+    /// Returns a page of the quarantined runs, including runs whose row cannot be decoded.
     fn quarantined(&self, page: Page) -> StoreFuture<'_, Vec<Quarantined>>;
 
-    /// Makes a worker and its definitions known, in place of those that it had. Answers, for each, with the number of open runs
-    /// of the same saga and version under another fingerprint: more than zero means that its body was changed under an unchanged
+    /// Registers a worker and replaces its definitions. For each definition, returns the number of open runs with the
+    /// same saga and version but another fingerprint. A nonzero count means that the body changed without a new
     /// version.
     fn enroll(&self, worker: &WorkerId, definitions: Vec<DefinitionRow>, lease: Duration) -> StoreFuture<'_, Vec<u64>>;
 
-    /// A worker leaves: it is no longer listed, and leases that it still has end now. A renewal does not bring it back. What it
-    /// could run stays on record for [`rules::FORGET_WORKERS`], for [`Store::sweep`].
+    /// Deregisters a worker and ends its leases. A later renewal does not register it again. Its definitions are kept
+    /// for [`rules::FORGET_WORKERS`], because [`Store::sweep`] needs them.
     fn leave(&self, worker: &WorkerId) -> StoreFuture<'_, ()>;
 
-    /// Keeps what a worker says of its claims, in place of what it said before, until it is forgotten: [`Store::workers`] lists it. A store without
-    /// operators need not.
+    /// Replaces the claim statistics that [`Store::workers`] returns for a worker. Only stores that support operators
+    /// need this.
     fn report(&self, worker: &WorkerId, claims: ClaimFigures) -> StoreFuture<'_, ()> {
         let _ = (worker, claims);
         Box::pin(std::future::ready(Ok(())))
     }
 
-    /// Keeps the machines of these definitions, as JSON text, for people and programs that do not have their code. A store without
-    /// operators need not.
-    fn describe(&self, machines: Vec<(DefinitionRow, String)>) -> StoreFuture<'_, ()> {
-        drop(machines);
+    /// Stores the JSON descriptions of these definitions, for tools that do not have their code. Only stores that
+    /// support operators need this.
+    fn describe(&self, descriptions: Vec<(DefinitionRow, String)>) -> StoreFuture<'_, ()> {
+        drop(descriptions);
         Box::pin(std::future::ready(Ok(())))
     }
 
-    /// The text that [`Store::describe`] kept for this definition last, if any.
+    /// Returns the latest description that [`Store::describe`] stored for this definition.
     fn described(&self, definition: &DefinitionRow) -> StoreFuture<'_, Option<String>> {
         let _ = definition;
         Box::pin(std::future::ready(Ok(None)))
     }
 
-    /// The sagas whose runs no worker may take up at the moment, because an operator said so.
+    /// Returns the saga versions that an operator has paused. Workers do not claim their runs.
     fn paused(&self) -> StoreFuture<'_, Vec<PausedRow>> {
         Box::pin(std::future::ready(Ok(Vec::new())))
     }
 
-    /// The part of the store that keeps schedules, if it has one.
+    /// Returns the store's support for schedules, if any.
     fn schedules(&self) -> Option<&dyn ScheduleStore> {
         None
     }
 
-    /// Whether the open transaction of a [`TransactionalStore`] blocks every other write. A run then writes nothing else while one of its
-    /// transactional steps is under way.
+    /// Returns whether an open transaction of a [`TransactionalStore`] blocks all other writes. If so, a run writes
+    /// nothing else while one of its transactional steps is in flight.
     fn has_one_writer(&self) -> bool {
         false
     }
 
-    /// The part of the store that keeps registers, if it has one. Sagas with a `limit` or with `alone` need it.
+    /// Returns the store's support for registers, if any. Sagas with `limit` or `alone` need it.
     fn registers(&self) -> Option<&dyn RegisterStore> {
         None
     }
 
-    /// The part of the store that reads the message with a deduplication ID, if it has one. Without it, a client
-    /// cannot tell a different message under a used ID from a duplicate.
+    /// Returns the store's support for looking up deduplication IDs, if any. Without it, a client cannot distinguish a
+    /// duplicate from a different message that reuses an ID.
     fn deduplication(&self) -> Option<&dyn DeduplicationStore> {
         None
     }
 
-    /// Returns whether the store has an optional capability. An engine asks for those that its sagas need when it starts.
+    /// Returns whether the store has an optional capability. An engine asks for those that its sagas need when it
+    /// starts.
     ///
     /// The default inspects the other methods, so it is correct for any store and any wrapper. To detect
     /// [`Store::begin_again`], it calls that method for a run that does not exist.
@@ -351,15 +369,15 @@ pub trait Store: Any + Send + Sync {
         Vec::new()
     }
 
-    /// The live workers and what they can run.
+    /// Returns the live workers and their definitions.
     fn workers(&self) -> StoreFuture<'_, Vec<WorkerRow>>;
 
-    /// Why the store cannot keep what workers write at the moment, in words for people, where that is to be mended by them: a table or a privilege is
-    /// missing. Nothing if it can, and where a store does not know.
+    /// Describes a problem that prevents workers from writing until an administrator fixes it, such as a missing table
+    /// or privilege. Returns `None` if there is none, or if the store cannot detect it.
     fn trouble(&self) -> StoreFuture<'_, Option<String>> {
         Box::pin(std::future::ready(Ok(None)))
     }
 
-    /// Numbers for dashboards.
+    /// Returns counts of runs, reviews and workers, for dashboards.
     fn health(&self) -> StoreFuture<'_, Health>;
 }

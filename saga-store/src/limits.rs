@@ -1,4 +1,4 @@
-//! The limits that every store keeps, with the same answers: checked here, before anything is stored.
+//! The size limits of all stores, and the functions that validate a write before it is stored.
 
 use super::audit::AuditRecord;
 use super::error::Refused;
@@ -9,19 +9,19 @@ pub use saga_model::payload::LARGEST_PAYLOAD;
 /// The longest tenant, key, saga name, signal name, owner or worker name: 255 bytes.
 pub const LONGEST_NAME: usize = 255;
 
-/// The largest entry: a payload, its escapes and what stands around it.
+/// The largest journal entry in bytes. It allows for a payload, its escaping and the surrounding JSON.
 pub const LARGEST_ENTRY: usize = 8 * LARGEST_PAYLOAD;
 
-/// The longest free text (reasons, notes, messages): 8 KiB. Longer texts are refused at the door, never stored cut.
+/// The longest free text (reasons, notes, messages): 8 KiB. Longer text is refused, never truncated.
 pub const LONGEST_NOTE: usize = 8 * 1_024;
 
-/// The most entries in one append, and items in one page.
+/// The maximum number of entries in one append, and of items in one page.
 pub const LONGEST_BATCH: u32 = 1_000;
 
-/// A name: 1 to [`LONGEST_NAME`] bytes without control characters.
+/// Validates a name: 1 to [`LONGEST_NAME`] bytes without control characters. `what` describes it in the error.
 ///
 /// # Errors
-/// [`Refused::BadText`].
+/// Returns [`Refused::BadText`] if the name is invalid.
 pub fn name(what: &'static str, text: &str) -> Result<(), Refused> {
     if text.is_empty() || text.len() > LONGEST_NAME || text.chars().any(char::is_control) {
         return Err(Refused::BadText { what, limit: LONGEST_NAME });
@@ -29,10 +29,10 @@ pub fn name(what: &'static str, text: &str) -> Result<(), Refused> {
     Ok(())
 }
 
-/// A tenant: a name, or nothing.
+/// Validates a tenant, which is a [name] or empty.
 ///
 /// # Errors
-/// [`Refused::BadText`].
+/// Returns [`Refused::BadText`] if the tenant is invalid.
 pub fn tenant(text: &str) -> Result<(), Refused> {
     if text.is_empty() { Ok(()) } else { name("a tenant", text) }
 }
@@ -49,10 +49,10 @@ fn entries(entries: &[NewEntry]) -> Result<(), Refused> {
     entries.iter().try_for_each(|entry| size("an entry", entry.body.len(), LARGEST_ENTRY))
 }
 
-/// Checks a write before it is stored. Every store calls this first.
+/// Validates the names and sizes of a write. Every store calls this first.
 ///
 /// # Errors
-/// [`Refused::TooLarge`] or [`Refused::BadText`].
+/// Returns [`Refused::TooLarge`] or [`Refused::BadText`].
 pub fn check(write: &Write) -> Result<(), Refused> {
     match write {
         Write::Create(run) => new(run),
@@ -84,30 +84,32 @@ pub fn new(run: &NewRun) -> Result<(), Refused> {
 pub fn post(post: &InboxPost) -> Result<(), Refused> {
     name("the sender", &post.by)?;
     size("the note", post.note.len(), LONGEST_NOTE)?;
-    post.once.as_deref().map_or(Ok(()), |once| name("the mark of what is sent once", once))?;
+    post.once.as_deref().map_or(Ok(()), |once| name("a deduplication ID", once))?;
     match &post.kind {
         InboxKind::Aside(QuarantineDecision::Escalate { owner }) => name("an owner", owner)?,
-        InboxKind::Aside(QuarantineDecision::Abandon { entries: ending, relatives: told, .. }) => {
+        InboxKind::Aside(QuarantineDecision::Abandon { entries: ending, relatives: related, .. }) => {
             entries(ending)?;
-            relatives(told)?;
+            relatives(related)?;
         }
         _ => {}
     }
     size("the message", post.body.len(), LARGEST_ENTRY)
 }
 
-/// Checks what is to be written down about a deed, before anything is done.
+/// Validates an audit record, before its action is performed.
 ///
 /// # Errors
-/// [`Refused::TooLarge`] or [`Refused::BadText`].
-pub fn deed(deed: &AuditRecord) -> Result<(), Refused> {
-    name("an actor", &deed.actor.id)?;
-    name("an action", &deed.action)?;
-    for (what, text) in [("an actor's name", &deed.actor.name), ("a role", &deed.role), ("an origin", &deed.origin)] {
+/// Returns [`Refused::TooLarge`] or [`Refused::BadText`].
+pub fn deed(record: &AuditRecord) -> Result<(), Refused> {
+    name("an actor", &record.actor.id)?;
+    name("an action", &record.action)?;
+    for (what, text) in
+        [("an actor's name", &record.actor.name), ("a role", &record.role), ("an origin", &record.origin)]
+    {
         size(what, text.len(), LONGEST_NAME)?;
     }
-    size("the reason", deed.why.len(), LONGEST_NOTE)?;
-    size("what belongs to a deed", deed.detail.len(), LONGEST_NOTE)
+    size("the reason", record.why.len(), LONGEST_NOTE)?;
+    size("the detail of an audit record", record.detail.len(), LONGEST_NOTE)
 }
 
 fn relatives(relatives: &[RelatedWrite]) -> Result<(), Refused> {

@@ -1,6 +1,7 @@
-//! What a store keeps for the people who look after its runs: a record of what they did, what they arranged among themselves, and batches.
+//! Storage for operators: the audit log, assignments, proposals, pauses and batches.
 //!
-//! Decides that nothing is done without its entry in the record: both are one transaction. A store that only runs sagas need not have it.
+//! Every action is committed in one transaction with its audit record. A store that only runs sagas need not support
+//! any of this.
 
 use super::audit::{AuditEntry, AuditFilter, AuditRecord, Changed};
 use super::limits::LONGEST_BATCH;
@@ -15,75 +16,78 @@ use serde::Serialize;
 use std::time::Duration;
 use uuid::Uuid;
 
-/// A store that operators work with.
+/// A store that supports operator actions and queries.
 pub trait OperatorStore: Store {
-    /// Does it, and writes down who did it, in one transaction. What is refused leaves no trace but that it was, and why.
+    /// Applies a change and appends its audit record, in one transaction. A refused change stores only the record, with
+    /// the reason for the refusal.
     ///
-    /// A deed of a batch about a run is done once: whoever does it again is answered as the first time, and nothing is written down.
+    /// An action with both a batch and a run is idempotent: repeating it returns the first result and records nothing.
     ///
     /// # Errors
-    /// The outer ones mean that nothing is written down, and so nothing was done.
-    fn act(&self, change: Change, deed: AuditRecord) -> StoreFuture<'_, Result<Changed, Refused>>;
+    /// The outer error means that nothing was recorded, and so nothing was changed.
+    fn act(&self, change: Change, record: AuditRecord) -> StoreFuture<'_, Result<Changed, Refused>>;
 
-    /// The record, from the entry after the one with this number on, in the order that the filter says, at most `limit`. Nothing ever changes or removes one.
+    /// Returns up to `limit` matching audit records after the one numbered `after`, in the filter's order. Records are
+    /// never changed or deleted.
     fn audit(&self, filter: AuditFilter, after: u64, limit: u32) -> StoreFuture<'_, Vec<AuditEntry>>;
 
-    /// How many runs a list has, by state, without those that have none.
+    /// Counts the matching runs by state, omitting states that have none.
     fn count(&self, filter: RunFilter) -> StoreFuture<'_, Vec<(State, u64)>>;
 
-    /// Reviews, with what is arranged about them, oldest first, a page at a time.
+    /// Returns a page of matching reviews with their assignees and proposals, oldest first.
     fn questions(&self, filter: ReviewFilter, page: Page) -> StoreFuture<'_, Vec<ListedReview>>;
 
-    /// The definitions that workers described, by name and version.
+    /// Returns the definitions that workers have described, ordered by saga and version.
     fn machines(&self) -> StoreFuture<'_, Vec<DescriptionRow>>;
 
-    /// Batches, newest first.
+    /// Returns a page of batches, newest first.
     fn batches(&self, page: Page) -> StoreFuture<'_, Vec<BatchRow>>;
 
-    /// The batch with this identity.
+    /// Returns the batch with this ID.
     fn batch(&self, batch: Uuid) -> StoreFuture<'_, Option<BatchRow>>;
 
-    /// What people should know about the store itself, in words that say what to do: that its files grow without end, for one.
+    /// Returns actionable warnings about the store itself, for example that its files grow without bound.
     fn warnings(&self) -> StoreFuture<'_, Vec<String>> {
         Box::pin(std::future::ready(Ok(Vec::new())))
     }
 
-    /// Messages of the outbox that could not be delivered: first the dead letters, then those that a relay tries again; oldest first, a page at a time.
-    /// A store without an outbox has none.
+    /// Returns a page of the outbox's undelivered messages: first the dead letters, then those that are being retried,
+    /// each oldest first. A store without an outbox has none.
     fn undelivered_messages(&self, page: Page) -> StoreFuture<'_, Vec<UndeliveredRow>> {
         let _ = page;
         Box::pin(std::future::ready(Ok(Vec::new())))
     }
 
-    /// Retries or skips one of them, and writes down who did it, in one transaction. Refused where there is no such message, and where a relay is sending
-    /// it at this moment.
+    /// Retries or skips an undelivered message and appends the audit record, in one transaction. Refuses if the message
+    /// does not exist or a relay is sending it.
     ///
     /// # Errors
-    /// As for [`OperatorStore::act`].
+    /// Fails like [`OperatorStore::act`].
     fn settle_message(
         &self,
         message: Uuid,
         action: MessageAction,
-        deed: AuditRecord,
+        record: AuditRecord,
     ) -> StoreFuture<'_, Result<Changed, Refused>> {
         let _ = action;
-        refuse(self, rules::no_such_message(message), deed)
+        refuse(self, rules::no_such_message(message), record)
     }
 
-    /// Changes a review that does not stop its run, without a worker, and writes down who did it, in one transaction: opens one about a
-    /// [`Discrepancy`](saga_model::journal::Discrepancy), also of a run that has ended, or settles or escalates one. Refused if the review to open is there
-    /// already, or the review to change is not open.
+    /// Changes a non-blocking review without a worker and appends the audit record, in one transaction.
+    ///
+    /// It can settle or escalate a review, or open one about a [`Discrepancy`](saga_model::journal::Discrepancy), even
+    /// for an ended run. Refuses if the review to open already exists, or the review to change is not open.
     ///
     /// # Errors
-    /// As for [`OperatorStore::act`].
+    /// Fails like [`OperatorStore::act`].
     fn change_review(
         &self,
         run: RunId,
         change: ReviewChange,
-        deed: AuditRecord,
+        record: AuditRecord,
     ) -> StoreFuture<'_, Result<Changed, Refused>> {
         drop((run, change));
-        refuse(self, Refused::Rejected("this store has to implement `OperatorStore::change_review`".to_owned()), deed)
+        refuse(self, Refused::Rejected("this store has to implement `OperatorStore::change_review`".to_owned()), record)
     }
 
     /// Returns those of these runs that nothing needs any more. A run is needed:
@@ -93,18 +97,18 @@ pub trait OperatorStore: Store {
     /// - while an open run names it in a `uses_blobs` entry;
     /// - while a later turn is open, if it has answered a request and has received a message with a deduplication ID.
     ///
-    /// The answer is a forecast: [`OperatorStore::remove`] decides again. The default returns all runs.
+    /// The result is a forecast: [`OperatorStore::remove`] decides again. The default returns all runs.
     fn removable(&self, runs: Vec<RunId>) -> StoreFuture<'_, Vec<RunId>> {
         Box::pin(std::future::ready(Ok(runs)))
     }
 
-    /// As [`Change::Purge`], for those of these runs that are [removable](OperatorStore::removable).
+    /// Like [`Change::Purge`], but deletes those of `runs` that are [removable](OperatorStore::removable).
     ///
     /// # Errors
-    /// As for [`OperatorStore::act`].
-    fn remove(&self, runs: Vec<RunId>, deed: AuditRecord) -> StoreFuture<'_, Result<Changed, Refused>> {
+    /// Fails like [`OperatorStore::act`].
+    fn remove(&self, runs: Vec<RunId>, record: AuditRecord) -> StoreFuture<'_, Result<Changed, Refused>> {
         drop(runs);
-        refuse(self, Refused::Rejected("this store has to implement `OperatorStore::remove`".to_owned()), deed)
+        refuse(self, Refused::Rejected("this store has to implement `OperatorStore::remove`".to_owned()), record)
     }
 
     /// Returns the part of the store that keeps the state of operator actions, if it has one.
@@ -162,137 +166,139 @@ impl dyn OperatorStateStore + '_ {
     }
 }
 
-/// Writes down a refusal, and answers with it.
+/// Records a refusal in the audit log, and returns it.
 fn refuse<S: OperatorStore + ?Sized>(
     store: &S,
     refused: Refused,
-    deed: AuditRecord,
+    record: AuditRecord,
 ) -> StoreFuture<'_, Result<Changed, Refused>> {
     Box::pin(async move {
-        store.act(Change::Refuse(refused.to_string()), deed).await.map(|recorded| recorded.and(Err(refused)))
+        store.act(Change::Refuse(refused.to_string()), record).await.map(|recorded| recorded.and(Err(refused)))
     })
 }
 
-/// What an operator does about a message that could not be delivered.
+/// An operator's decision about an undelivered message.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum MessageAction {
-    /// A relay sends it again. If it held its key, it goes first; otherwise it goes behind the messages that its key has now.
+    /// Sends it again. If it was blocking its key, it goes first; otherwise it is queued after the key's current
+    /// messages.
     Retry,
-    /// It is removed, and nobody gets it. The next message of its key can go.
+    /// Deletes it without delivering it, which unblocks its key.
     Skip,
 }
 
 /// A message that could not be delivered.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct UndeliveredRow {
-    /// Its identity.
+    /// The message's ID.
     pub message: Uuid,
-    /// Its key.
+    /// The ordering key.
     pub key: String,
-    /// Its topic.
+    /// The destination topic.
     pub topic: String,
-    /// How many bytes its body has.
+    /// The size of the body in bytes.
     pub size: u64,
-    /// When it was written.
+    /// The time at which the step wrote it.
     #[serde(serialize_with = "saga_model::run::as_text")]
     pub written: Timestamp,
-    /// How often it was sent.
+    /// The number of delivery attempts so far.
     pub attempts: u32,
-    /// Why it did not arrive the last time.
+    /// The error of the last attempt.
     pub error: String,
-    /// When it became a dead letter; nothing while a relay tries again.
+    /// The time at which it became a dead letter, or `None` while it is being retried.
     #[serde(serialize_with = "saga_model::run::optional_as_text")]
     pub dead_since: Option<Timestamp>,
-    /// Whether the next messages of its key wait for it.
+    /// Whether it blocks later messages with the same key.
     pub holds_key: bool,
 }
 
-/// What is done.
+/// The change that an operator action makes to the store.
 #[derive(Debug, Clone)]
 pub enum Change {
-    /// Nothing but the entry in the record: a note.
+    /// Appends only the audit record, as for a note.
     Record,
-    /// Nothing: it was refused before it came here, for this reason.
+    /// Records that the caller has already refused the action, for this reason.
     Refuse(String),
-    /// Something is put into a run's inbox. If it decides a review, the journal must have the length that [`AuditRecord::seen`] names, or it is
-    /// refused with `WrongLength`; and a proposal about that review is gone.
+    /// Posts an item to a run's inbox. If the item decides a review, any proposal for that review is deleted, and the
+    /// journal's length must equal [`AuditRecord::seen`] or the change is refused with `WrongLength`.
     Post(InboxPost),
-    /// A run begins. Refused with `KeyTaken` also where a run with the same key was started with the same input.
+    /// Starts a run. Refused with `KeyTaken` if the key exists, even with the same input.
     Begin(Box<NewRun>),
-    /// An open review is given to somebody, or to nobody.
+    /// Assigns or unassigns an open review.
     Assign {
-        /// The run.
+        /// The ID of the run.
         run: RunId,
-        /// The review.
+        /// The review's number within the run.
         review: u32,
-        /// To whom.
+        /// The new assignee, or `None` to unassign the review.
         to: Option<String>,
     },
-    /// A decision that needs a second person waits for one. Refused with `AlreadyRequested` while another one waits.
+    /// Stores a decision that needs a second person's approval. Refused with `AlreadyRequested` if another one is
+    /// pending.
     Propose {
-        /// The run.
+        /// The ID of the run.
         run: RunId,
-        /// The review.
+        /// The review's number within the run.
         review: u32,
-        /// What is proposed; its time is filled in.
+        /// The proposed decision. The store sets its time.
         proposal: Proposal,
     },
-    /// The proposal about a review is taken back. Refused with `ReviewNotOpen` where there is none.
+    /// Withdraws the proposal for a review. Refused with `NothingProposed` if there is none.
     Withdraw {
-        /// The run.
+        /// The ID of the run.
         run: RunId,
-        /// The review.
+        /// The review's number within the run.
         review: u32,
     },
-    /// No worker takes up runs of this saga and version any more.
+    /// Stops workers from claiming runs of this saga and version.
     Pause {
-        /// The saga.
+        /// The saga's name.
         saga: String,
-        /// Its version.
+        /// The version to pause.
         version: u32,
     },
-    /// They do again.
+    /// Ends a pause.
     Resume {
-        /// The saga.
+        /// The saga's name.
         saga: String,
-        /// Its version.
+        /// The version to resume.
         version: u32,
     },
-    /// A list of runs is frozen, to be worked off one by one.
+    /// Creates a batch: a fixed list of runs to process one by one.
     Freeze(NewBatch),
-    /// What is left of a batch is not worked off.
+    /// Stops a batch, leaving its remaining items unprocessed.
     Stop(Uuid),
-    /// Removes at most `limit` [removable](OperatorStore::removable) runs that ended longer than `ended_for` ago, oldest
-    /// first.
+    /// Removes at most `limit` [removable](OperatorStore::removable) runs that ended longer than `ended_for` ago,
+    /// oldest first.
     Purge {
-        /// How long ago they must have ended.
+        /// The minimum time since the run ended.
         ended_for: Duration,
-        /// At most how many.
+        /// The maximum number of runs to delete.
         limit: u32,
     },
 }
 
-/// Which reviews to list.
+/// A filter for reviews. All conditions that are set must match.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct ReviewFilter {
-    /// Settled ones too.
+    /// Includes settled reviews as well as open ones.
     pub settled: bool,
-    /// Only of this run.
+    /// Only reviews of this run.
     pub run: Option<RunId>,
-    /// Only of this saga.
+    /// Only reviews of this saga.
     pub saga: Option<String>,
-    /// Only for this owner.
+    /// Only reviews with this owner.
     pub owner: Option<String>,
-    /// Only for this reason.
+    /// Only reviews opened for this reason.
     pub reason: Option<Reason>,
-    /// Only those that were given to this person.
+    /// Only reviews assigned to this person.
     pub assignee: Option<String>,
 }
 
-/// A review, and what is arranged about it.
+/// A review, joined with its run, assignee and proposal.
 #[derive(Debug, Clone, PartialEq)]
 pub struct ListedReview {
-    /// The review.
+    /// The review's own row.
     pub review: ReviewRow,
     /// The tenant of its run.
     pub tenant: String,
@@ -302,75 +308,75 @@ pub struct ListedReview {
     pub definition: DefinitionRow,
     /// The length of its run's journal.
     pub length: u64,
-    /// Who looks after it.
+    /// The person that the review is assigned to.
     pub assignee: Option<String>,
-    /// What waits for a second person.
+    /// The decision that awaits a second person's approval.
     pub proposal: Option<Proposal>,
 }
 
 /// A definition that a worker described.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct DescriptionRow {
-    /// Which.
+    /// The saga, version and fingerprint.
     pub definition: DefinitionRow,
-    /// Its machine as JSON text: see [`StoredDefinition`](saga_model::definition::StoredDefinition).
+    /// The description as JSON: see [`StoredDefinition`](saga_model::definition::StoredDefinition).
     pub machine: String,
-    /// How many of its runs have not ended.
+    /// The number of open runs with this definition.
     pub open: u64,
 }
 
-/// A saga whose runs no worker takes up.
+/// A paused saga version. Workers do not claim its runs.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct PausedRow {
-    /// The saga.
+    /// The saga's name.
     pub saga: String,
-    /// Its version.
+    /// The paused version.
     pub version: u32,
-    /// Who paused it.
+    /// The ID of the actor who paused it.
     pub by: String,
-    /// When.
+    /// The start of the pause.
     pub at: Timestamp,
-    /// Why.
+    /// The reason that the actor gave.
     pub why: String,
 }
 
 /// A new batch.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct NewBatch {
-    /// Its identity.
+    /// The batch's ID.
     pub batch: Uuid,
-    /// What is done to each, as the one who works it off understands it.
+    /// The action to apply to each item. The store does not interpret it.
     pub what: String,
-    /// The runs, and the review of each that it is about. A run is in it once.
+    /// The distinct runs, each with the review that the action applies to, if any.
     pub items: Vec<(RunId, Option<u32>)>,
 }
 
-/// A batch.
+/// A stored batch and its progress.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct BatchRow {
-    /// What was frozen.
+    /// The ID, action and items that it was created with.
     pub frozen: NewBatch,
-    /// By whom.
+    /// The ID of the actor who created it.
     pub by: String,
-    /// When.
+    /// The creation time.
     pub at: Timestamp,
-    /// Why.
+    /// The reason that the actor gave.
     pub why: String,
-    /// How many of its items were done.
+    /// The number of items whose action was performed.
     pub done: u64,
-    /// How many were refused.
+    /// The number of items whose action was refused.
     pub refused: u64,
-    /// Who stopped it, and when.
+    /// The actor and time of the stop, if it was stopped.
     pub stopped: Option<(String, Timestamp)>,
 }
 
 impl BatchRow {
-    /// How many of its items are still to be worked off; none once it is stopped.
+    /// Returns the number of items that remain to be processed, which is 0 once the batch is stopped.
     pub fn left(&self) -> u64 {
         if self.stopped.is_some() { 0 } else { self.untouched() }
     }
 
-    /// Of how many of its items nothing is on record.
+    /// Returns the number of items that have no audit record.
     pub fn untouched(&self) -> u64 {
         (self.frozen.items.len() as u64).saturating_sub(self.done + self.refused)
     }

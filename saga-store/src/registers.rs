@@ -1,13 +1,14 @@
-//! Named texts that all workers share, and change by compare-and-swap. Limits, `alone` and alerts keep their state in them. Knows nothing of what they mean.
+//! Registers: named strings that all workers share and update by compare-and-swap. Limits, `alone` and alerts keep
+//! their state in them.
 
 use super::StoreFuture;
 
 /// A store that keeps registers: see [`Store::registers`](super::Store::registers).
 pub trait RegisterStore: Send + Sync {
-    /// The names and values of the registers whose names are not before `from`, by the bytes of their names, at most `limit`.
+    /// Returns the names and values of up to `limit` registers, in byte order of their names, starting at `from`.
     fn registers_from(&self, from: &str, limit: u32) -> StoreFuture<'_, Vec<(String, String)>>;
 
-    /// Gives a register a value, or removes it, if it has the `expected` one; `None` expects that it is not there. Answers whether it did. At least one
-    /// of the two is given.
+    /// Sets a register to `value` if its current value is `expected`, and returns whether it did. `None` stands for an
+    /// absent register. At least one of the two is `Some`.
     fn swap_register(&self, name: &str, expected: Option<String>, value: Option<String>) -> StoreFuture<'_, bool>;
 }

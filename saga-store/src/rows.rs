@@ -1,4 +1,4 @@
-//! What is read from a store.
+//! The rows that a store returns, and the filters that select them.
 
 use saga_model::decide::State;
 use saga_model::definition::Fingerprint;
@@ -8,12 +8,12 @@ use saga_model::run::{CallNumber, RunId, Timestamp};
 use std::fmt;
 use std::time::Duration;
 
-/// Names the definition of a saga that a run follows, or that a worker has.
+/// The identifier of a saga definition that a run follows or a worker has.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub struct DefinitionRow {
     /// The saga's name.
     pub saga: String,
-    /// Its version.
+    /// The version that the saga declares.
     pub version: u32,
     /// The fingerprint of the definition.
     pub fingerprint: Fingerprint,
@@ -29,181 +29,183 @@ impl DefinitionRow {
 /// The summary of a run.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct RunRow {
-    /// Its ID.
+    /// The run's unique ID.
     pub run: RunId,
-    /// Its tenant; empty if it has none.
+    /// The tenant, or an empty string if the run has none.
     pub tenant: String,
-    /// Its key: a tenant has no two runs with the same.
+    /// The key, which is unique within the tenant.
     pub key: String,
-    /// Its definition.
+    /// The definition that the run follows.
     pub definition: DefinitionRow,
-    /// Who has to decide about the run if it is quarantined: the owner that its saga declared when the run started.
+    /// The owner that the saga declared when the run started. A quarantine review goes to this owner.
     pub owner: String,
-    /// Its state.
+    /// The state after the last journal entry.
     pub state: State,
-    /// The step it is at.
+    /// The name of the current step, if any.
     pub step: Option<String>,
-    /// Why it is not moving.
+    /// The reason why the run is waiting, if it is.
     pub why: Option<String>,
-    /// The last error.
+    /// The message of the last error, if any.
     pub error: Option<String>,
-    /// Whether an irreversible effect is there or possible.
+    /// Whether an irreversible effect exists or may exist.
     pub past_pivot: bool,
     /// Whether a cancel was accepted.
     pub cancel_requested: bool,
-    /// The length of its journal.
+    /// The number of journal entries.
     pub length: u64,
-    /// The number of the last item in its inbox; 0 if there was none.
+    /// The number of the last inbox item, or 0 if there has been none.
     pub inbox_last: u64,
-    /// Signals that no wait has taken up.
+    /// The number of signals that the run has not consumed.
     pub unconsumed_signals: u64,
-    /// Raised by every claim.
+    /// The fencing token, which every claim increments.
     pub fence: u64,
-    /// Who has it.
+    /// The worker that holds the lease, if any.
     pub worker: Option<WorkerId>,
-    /// When it is due, or its lease ends; `None` if it waits for something to arrive, or has ended.
+    /// The due time or, for a leased run, the end of the lease. `None` if the run waits for an inbox item or has ended.
     pub due: Option<Timestamp>,
-    /// The claims since the last append, with entries or without, the creator's included. A worker that appends, releases the run, or quarantines it for
-    /// another reason than a crash loop has not crashed.
+    /// The number of claims since the last append, including the creator's. It detects crash loops, so it is reset by
+    /// any append (even an empty one that releases the run), and by a quarantine for any reason other than a crash
+    /// loop.
     pub claims: u32,
-    /// Why it is quarantined.
+    /// The cause of the quarantine, if the run is quarantined.
     pub quarantined: Option<String>,
-    /// When it was created.
+    /// The creation time.
     pub created: Timestamp,
-    /// When its last entry was written.
+    /// The time of the last journal entry.
     pub updated: Timestamp,
 }
 
 impl RunRow {
-    /// Whether the run has ended as cancelled, or has accepted a cancel.
+    /// Returns whether the run has ended as cancelled, or has accepted a cancel.
     pub fn is_cancelled(&self) -> bool {
         self.cancel_requested || self.state == State::Cancelled
     }
 }
 
-/// A claimed run. Its row could be read; its journal has not been looked at.
+/// A claimed run. Its row was decoded, but its journal has not been read.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Claimed {
-    /// The head, with the new fence.
+    /// The run's summary, with the new fence.
     pub row: RunRow,
     /// The time of the claim.
     pub at: Timestamp,
-    /// Since when it was due.
+    /// The time at which the run became due.
     pub due: Timestamp,
-    /// The worker that had it and did not renew its lease in time, if one had.
+    /// The previous worker, if its lease expired.
     pub lost_by: Option<WorkerId>,
 }
 
 /// A lease that a worker holds.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Lease {
-    /// The run.
+    /// The ID of the leased run.
     pub run: RunId,
-    /// The fence.
+    /// The fence under which it was claimed.
     pub fence: u64,
     /// The number of the last item in its inbox.
     pub inbox_last: u64,
 }
 
-/// An entry as stored.
+/// A stored journal entry.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct StoredEntry {
-    /// Its number: 1 for the first.
+    /// The position in the journal, starting at 1.
     pub sequence: u64,
-    /// When it was written.
+    /// The time of the write, on the store's clock.
     pub at: Timestamp,
-    /// Its kind.
+    /// The entry's kind, such as `attempt_started`.
     pub kind: String,
-    /// The call it is about.
+    /// The call that the entry belongs to, if any.
     pub call: Option<CallNumber>,
-    /// The step it is about.
+    /// The name of the step that the entry belongs to, if any.
     pub step: Option<String>,
     /// The entry, as JSON text.
     pub body: Vec<u8>,
 }
 
-/// An inbox item as stored.
+/// A stored inbox item.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct InboxItem {
-    /// Its number in the run's inbox: 1 for the first.
+    /// The position in the run's inbox, starting at 1.
     pub number: u64,
-    /// When it arrived.
+    /// The arrival time, on the store's clock.
     pub at: Timestamp,
     /// The item, as JSON text.
     pub body: Vec<u8>,
-    /// Who sent it.
+    /// The name of the sender.
     pub by: String,
-    /// Why.
+    /// The sender's note, which may be empty.
     pub note: String,
 }
 
 /// A review: a decision that waits for a person.
 #[derive(Debug, Clone, PartialEq)]
 pub struct ReviewRow {
-    /// The run.
+    /// The ID of the run.
     pub run: RunId,
-    /// The saga.
+    /// The name of the run's saga.
     pub saga: String,
-    /// Its number in the run.
+    /// The review's number within the run.
     pub review: u32,
-    /// The call it is about.
+    /// The call under review, if any.
     pub call: Option<CallNumber>,
-    /// The step it is about.
+    /// The name of the step under review, if any.
     pub step: Option<String>,
-    /// Why it was opened.
+    /// The reason for opening the review.
     pub reason: Reason,
-    /// Its owner: the team or person that has to decide.
+    /// The team or person that has to decide.
     pub owner: String,
-    /// How often it was escalated to another owner.
+    /// The number of escalations so far.
     pub level: u32,
-    /// The last answer.
+    /// The report of the latest failure.
     pub last: FailureReport,
-    /// The first error.
+    /// The report of the first failure, if it is known.
     pub first: Option<FailureReport>,
-    /// The possible decisions.
+    /// The actions that the review offers.
     pub actions: Vec<Action>,
-    /// When it was opened.
+    /// The opening time.
     pub opened: Timestamp,
-    /// An accepted decision that a worker has yet to carry out: by whom, and when.
+    /// The author and time of an accepted decision that a worker has yet to apply.
     pub requested: Option<(String, Timestamp)>,
-    /// How it was settled: the decision, by whom, and when.
+    /// The decision, its author and its time, once the review is settled.
     pub settled: Option<(String, String, Timestamp)>,
 }
 
-/// The message to the owner of a new review. It has no payload and no text of an error: only people who may read the store see those.
+/// A notification for the owner of a review. It contains no payload and no error message, because those are only for
+/// people with access to the store.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Notice {
-    /// The run.
+    /// The ID of the run.
     pub run: RunId,
-    /// The saga.
+    /// The name of the run's saga.
     pub saga: String,
     /// The number of the review in the run.
     pub review: u32,
-    /// The call it is about.
+    /// The call under review, if any.
     pub call: Option<CallNumber>,
-    /// The step it is about.
+    /// The name of the step under review, if any.
     pub step: Option<String>,
-    /// Why the review was opened.
+    /// The reason for opening the review.
     pub reason: Reason,
     /// The owner: the team or person to notify.
     pub owner: String,
     /// The code of the last error.
     pub code: Option<String>,
-    /// The reference of the other side for the call.
+    /// The remote service's reference for the call.
     pub reference: Option<String>,
-    /// The possible decisions.
+    /// The actions that the review offers.
     pub actions: Vec<Action>,
-    /// When the review was opened.
+    /// The review's opening time.
     pub opened: Timestamp,
     /// The number of this attempt to notify the owner: 1 for the first.
     pub attempt: u32,
-    /// How many periods of the signal's `remind` have passed since the review was opened: 0 in the first notice.
+    /// The number of `remind` periods of the signal since the review was opened: 0 in the first notice.
     pub reminder: u32,
 }
 
 impl Notice {
-    /// The notice about a review.
+    /// Creates the notice for a review.
     pub fn of(row: ReviewRow, attempt: u32) -> Notice {
         let ReviewRow { run, saga, review, call, step, reason, owner, last, actions, opened, .. } = row;
         let FailureReport { code, reference, .. } = last;
@@ -214,111 +216,111 @@ impl Notice {
 /// A quarantined run.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Quarantined {
-    /// The ID of the run, as text: the ID itself may be what cannot be read.
+    /// The ID of the run. It is text, because the ID itself may be damaged.
     pub run: String,
-    /// The fence it was claimed under, if it was.
+    /// The fence of its last claim, if it was ever claimed.
     pub fence: Option<u64>,
-    /// Who has to decide about it.
+    /// The team or person that has to decide.
     pub owner: String,
-    /// Why: `JournalBroken`, `DefinitionMissing` or `CrashLoop`.
+    /// One of `JournalBroken`, `DefinitionMissing` and `CrashLoop`.
     pub reason: Reason,
-    /// The cause, in words.
+    /// A description of the problem.
     pub cause: String,
-    /// When its review was opened. A row that cannot be read has no review until a worker finds it.
+    /// The opening time of its review. A row that cannot be decoded has no review until a worker finds it.
     pub since: Option<Timestamp>,
 }
 
 /// A running worker.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct WorkerRow {
-    /// Its ID.
+    /// The ID of this worker process.
     pub worker: WorkerId,
-    /// When it counts as stopped, unless it reports again.
+    /// The time after which it counts as stopped, unless it renews.
     pub until: Timestamp,
     /// The definitions of the sagas that it can run.
     pub definitions: Vec<DefinitionRow>,
-    /// Figures about its claims.
+    /// Statistics about its claims.
     pub claims: ClaimFigures,
 }
 
-/// Figures about a worker's claims, for people: see [`super::Store::report`].
+/// Statistics about a worker's claims, for operators: see [`super::Store::report`].
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct ClaimFigures {
-    /// How many runs it has taken over from workers that did not renew their lease in time.
+    /// The number of runs that it took over from workers whose lease expired.
     pub taken_over: u64,
     /// The longest time in the last minute or two that a due run waited until this worker claimed it.
     pub waited: Duration,
 }
 
-/// Which runs to list.
+/// A filter for runs. All conditions that are set must match.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct RunFilter {
-    /// Only in these states; all if empty.
+    /// Only runs in these states. An empty list matches all.
     pub states: Vec<State>,
-    /// Only of this saga.
+    /// Only runs of this saga.
     pub saga: Option<String>,
-    /// Only of this version.
+    /// Only runs of this version.
     pub version: Option<u32>,
-    /// Only of this tenant; those without one if empty.
+    /// Only runs of this tenant. An empty string matches the runs without a tenant.
     pub tenant: Option<String>,
-    /// Only with this key.
+    /// Only runs with this key.
     pub key: Option<String>,
-    /// Only at this step.
+    /// Only runs that are at this step.
     pub step: Option<String>,
-    /// Only with this text in the key, the error, or the reason why the run is not moving. Upper and lower case of Latin letters are the same.
+    /// Only runs with this text in their `key`, `error` or `why`, ignoring ASCII case.
     pub text: Option<String>,
-    /// Only with an open review for this reason.
+    /// Only runs with an open review for this reason.
     pub reason: Option<Reason>,
-    /// Only with a review, open or settled, whose last error has this reference from the remote service. Set it before
-    /// calling [`RunFilter::label`], which appends to it. [`RunQuery`](crate::RunQuery) has no such restriction.
+    /// Only runs with a review, open or settled, whose last error has this reference from the remote service. Set it
+    /// before calling [`RunFilter::label`], which appends to it. [`RunQuery`](crate::RunQuery) has no such restriction.
     pub reference: Option<String>,
-    /// Only created at this instant or later.
+    /// Only runs created at or after this time.
     pub created_from: Option<Timestamp>,
-    /// Only created before this instant.
+    /// Only runs created before this time.
     pub created_before: Option<Timestamp>,
-    /// Only without an entry since this instant.
+    /// Only runs whose last entry was written before this time.
     pub still_since: Option<Timestamp>,
 }
 
-/// Which part of a list.
+/// An offset and a limit, for pagination.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Page {
-    /// How many to skip.
+    /// The number of rows to skip.
     pub skip: u64,
-    /// At most how many; at most [`super::limits::LONGEST_BATCH`].
+    /// The maximum number of rows, capped at [`super::limits::LONGEST_BATCH`].
     pub limit: u32,
 }
 
 impl Page {
-    /// The first page of this size.
+    /// Returns the first page of this size.
     pub const fn first(limit: u32) -> Page {
         Page { skip: 0, limit }
     }
 }
 
-/// Numbers for dashboards.
+/// Counts for dashboards.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Health {
-    /// Runs by state, in the order of [`State::ALL`].
+    /// The number of runs in each state, in the order of [`State::ALL`].
     pub runs: Vec<(State, u64)>,
-    /// Runs that are due and not claimed.
+    /// The number of runs that are due and not claimed.
     pub due: u64,
-    /// Open reviews.
+    /// The number of open reviews.
     pub open_reviews: u64,
-    /// Quarantined runs.
+    /// The number of quarantined runs.
     pub quarantined: u64,
-    /// Running workers.
+    /// The number of live workers.
     pub workers: u64,
-    /// Open runs whose definition no running worker has.
+    /// The number of open runs whose definition no live worker has.
     pub without_worker: u64,
 }
 
-/// The identity of one start of a worker process: never used twice, whatever the worker is called.
+/// The ID of one worker process. It is never reused, even after a restart with the same name.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub struct WorkerId(pub String);
 
 impl WorkerId {
-    /// A new identity for a worker with this name.
+    /// Generates a new ID for a worker with this name.
     pub fn fresh(name: &str) -> WorkerId {
         WorkerId(format!("{name}/{}", uuid::Uuid::now_v7()))
     }
@@ -330,17 +332,17 @@ impl fmt::Display for WorkerId {
     }
 }
 
-/// A decision that waits for a second person.
+/// A decision that awaits a second person's approval.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Proposal {
-    /// Who proposed it: the actor's id.
+    /// The ID of the actor who proposed it.
     pub by: String,
-    /// When.
+    /// The time of the proposal.
     pub at: Timestamp,
-    /// What.
+    /// The proposed action.
     pub action: Action,
-    /// On what evidence.
+    /// The evidence that the actor gave.
     pub note: String,
-    /// The decision itself, as an inbox takes it.
+    /// The decision, serialized as the body of an inbox item.
     pub body: Vec<u8>,
 }

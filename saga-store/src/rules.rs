@@ -1,7 +1,7 @@
-//! The answers that every store gives to the same request: what is refused, in which order, and when a run is due next.
+//! The storage rules: which writes are refused, in which order of precedence, and when a run is due next.
 //!
-//! Decides from the few facts of a run's head that stand in [`Standing`]. Knows no database: a store reads the facts, asks
-//! here within its transaction, and writes what follows. So stores cannot disagree.
+//! These are pure functions, so all stores agree. The caller loads a [`Standing`], calls them in its transaction, and
+//! writes the result.
 
 use super::audit::{AuditFilter, AuditRecord};
 use super::error::Refused;
@@ -15,39 +15,39 @@ use saga_model::journal::{Reason, ReviewKind};
 use saga_model::run::{RunId, Timestamp};
 use std::time::Duration;
 
-/// The number of the review that stands for a quarantined run. Reviews of the journal begin at 1.
+/// The number of a run's quarantine review. Reviews in the journal start at 1.
 pub use saga_model::journal::QUARANTINE_REVIEW;
 
-/// Who is asked about a quarantined run where its record does not tell its saga's owner.
+/// The fallback owner of a quarantine review, for a run whose row names none.
 pub const OPERATORS: &str = "operators";
 
-/// The facts of a run that decide about a write.
+/// The fields of a run that determine whether a write is accepted.
 #[derive(Debug, Clone, Copy)]
 pub struct Standing {
-    /// The run.
+    /// The ID of the run.
     pub run: RunId,
-    /// Its state.
+    /// The state after the last journal entry.
     pub state: State,
     /// The fence of its last claim.
     pub fence: u64,
-    /// Whether a worker has it.
+    /// Whether a worker holds its lease.
     pub leased: bool,
     /// The length of its journal.
     pub length: u64,
     /// The number of the last item in its inbox.
     pub inbox_last: u64,
-    /// Whether an irreversible effect is there or possible.
+    /// Whether an irreversible effect exists or may exist.
     pub past_pivot: bool,
     /// The inbox number of the cancel that was accepted.
     pub cancel: Option<u64>,
 }
 
-/// Who has a run after a write, and when it is due.
+/// The lease and due time of a run after a write.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Ownership {
-    /// As before.
+    /// The lease is unchanged.
     Kept,
-    /// Nobody; due then.
+    /// The run has no lease, and is due at this time, if any.
     Free(Option<Timestamp>),
 }
 
@@ -66,10 +66,10 @@ impl Standing {
         Err(Refused::StaleFence { run: self.run, fence })
     }
 
-    /// Whether entries may be appended. A lease that has ended is good until somebody else claims the run.
+    /// Checks an append. An expired lease stays valid until another worker claims the run.
     ///
     /// # Errors
-    /// The first that applies of `AlreadyEnded`, `StaleFence`, `WrongLength`, `InboxMoved`.
+    /// Returns the first that applies of `AlreadyEnded`, `StaleFence`, `WrongLength` and `InboxMoved`.
     pub fn append(&self, append: &Append) -> Result<(), Refused> {
         self.open()?;
         self.held(append.fence)?;
@@ -82,27 +82,27 @@ impl Standing {
         }
     }
 
-    /// Whether the run may be quarantined by whoever claimed it under `fence`, or by anybody if that is not given.
+    /// Checks a request to quarantine the run. If `fence` is given, it must be that of the current lease.
     ///
     /// # Errors
-    /// `AlreadyEnded` or `StaleFence`.
+    /// Returns `AlreadyEnded` or `StaleFence`.
     pub fn set_aside(&self, fence: Option<u64>) -> Result<(), Refused> {
         self.open()?;
         fence.map_or(Ok(()), |fence| self.held(fence))
     }
 
-    /// Whether a signal, or a relative's word, is accepted.
+    /// Checks a signal, or a message from a child or the parent.
     ///
     /// # Errors
-    /// `AlreadyEnded`.
+    /// Returns `AlreadyEnded` if the run has ended.
     pub fn signal(&self) -> Result<(), Refused> {
         self.open()
     }
 
-    /// Whether a cancel is accepted; the number of the one that was accepted before, if any.
+    /// Checks a cancel. Returns the inbox number of an earlier accepted cancel, if any.
     ///
     /// # Errors
-    /// `AlreadyEnded`, `AlreadyUnwinding` or `PastPivot`.
+    /// Returns `AlreadyEnded`, `AlreadyUnwinding` or `PastPivot`.
     pub fn cancel(&self) -> Result<Option<u64>, Refused> {
         self.open()?;
         if self.state == State::Unwinding {
@@ -114,19 +114,20 @@ impl Standing {
         Ok(self.cancel)
     }
 
-    /// Whether a decision is accepted. `question` is, if it is there and open, who requested one already, and when.
+    /// Checks a decision. `pending` is `None` if the review is not open. Otherwise it holds the author and time of the
+    /// pending decision, if there is one.
     ///
     /// # Errors
-    /// `AlreadyEnded`, `ReviewNotOpen` or `AlreadyRequested`.
-    pub fn decision(&self, review: u32, question: Option<Option<(String, Timestamp)>>) -> Result<(), Refused> {
+    /// Returns `AlreadyEnded`, `ReviewNotOpen` or `AlreadyRequested`.
+    pub fn decision(&self, review: u32, pending: Option<Option<(String, Timestamp)>>) -> Result<(), Refused> {
         self.open()?;
-        self.arrange(review, question.filter(|_| review != QUARANTINE_REVIEW))
+        self.arrange(review, pending.filter(|_| review != QUARANTINE_REVIEW))
     }
 
-    /// Whether the run is still as somebody saw it who decides a review of it.
+    /// Checks that the journal still has the length that an operator saw when deciding.
     ///
     /// # Errors
-    /// `WrongLength`.
+    /// Returns `WrongLength` if the lengths differ.
     pub fn is_as_seen(&self, seen: Option<u64>) -> Result<(), Refused> {
         match seen {
             Some(expected) if expected != self.length => {
@@ -136,35 +137,36 @@ impl Standing {
         }
     }
 
-    /// Whether something may be arranged about a review. `question` as for [`Standing::decision`]; a request that does not matter
-    /// is left out.
+    /// Checks an assignment or a proposal. `pending` is as in [`Standing::decision`]; pass `Some(None)` to ignore a
+    /// pending decision.
     ///
     /// # Errors
-    /// `AlreadyEnded`, `ReviewNotOpen` or `AlreadyRequested`.
-    pub fn arrange(&self, review: u32, question: Option<Option<(String, Timestamp)>>) -> Result<(), Refused> {
+    /// Returns `AlreadyEnded`, `ReviewNotOpen` or `AlreadyRequested`.
+    pub fn arrange(&self, review: u32, pending: Option<Option<(String, Timestamp)>>) -> Result<(), Refused> {
         if !ReviewKind::of(review).is_discrepancy() {
             self.open()?;
         }
-        match question {
+        match pending {
             None => Err(Refused::ReviewNotOpen { run: self.run, review }),
             Some(None) => Ok(()),
             Some(Some((by, at))) => Err(Refused::AlreadyRequested { run: self.run, review, by, at }),
         }
     }
 
-    /// Whether a decision about the quarantined run is accepted. `question`: why the open review was opened, if there is one.
+    /// Checks a decision on a quarantined run. `reason` is that of its quarantine review, if one is open.
     ///
     /// # Errors
-    /// The first that applies of `AlreadyEnded`, `ReviewNotOpen`, `NotOffered`, `NoEvidence`, `WrongLength`, `InboxMoved`.
+    /// Returns the first that applies of `AlreadyEnded`, `ReviewNotOpen`, `NotOffered`, `NoEvidence`, `WrongLength` and
+    /// `InboxMoved`.
     pub fn decide_aside(
         &self,
-        question: Option<Reason>,
+        reason: Option<Reason>,
         decision: &QuarantineDecision,
         note: &str,
     ) -> Result<(), Refused> {
         self.open()?;
         let (run, review) = (self.run, QUARANTINE_REVIEW);
-        let reason = question.ok_or(Refused::ReviewNotOpen { run, review })?;
+        let reason = reason.ok_or(Refused::ReviewNotOpen { run, review })?;
         let action = decision.action();
         if !actions_aside(reason).contains(&action) {
             return Err(Refused::NotOffered { run, review, action });
@@ -182,10 +184,10 @@ impl Standing {
     }
 }
 
-/// Whether a decision may be proposed while this one waits for a second person.
+/// Checks a new proposal. `waiting` is the review's existing proposal, if any.
 ///
 /// # Errors
-/// `AlreadyRequested`.
+/// Returns `AlreadyRequested` if there is one.
 pub fn propose(run: RunId, review: u32, waiting: Option<&Proposal>) -> Result<(), Refused> {
     match waiting {
         None => Ok(()),
@@ -193,7 +195,7 @@ pub fn propose(run: RunId, review: u32, waiting: Option<&Proposal>) -> Result<()
     }
 }
 
-/// The review that a post decides.
+/// Returns the review that a post decides, if it is a decision.
 pub fn decides(post: &InboxPost) -> Option<(RunId, u32)> {
     match &post.kind {
         InboxKind::Decision { review } => Some((post.run, *review)),
@@ -202,64 +204,66 @@ pub fn decides(post: &InboxPost) -> Option<(RunId, u32)> {
     }
 }
 
-/// Whether a run that an operator begins did begin: one that was there already under its key began in another way.
+/// Checks that an operator's start created a new run.
 ///
 /// # Errors
-/// `KeyTaken`.
+/// Returns `KeyTaken` if a run with the key already existed.
 pub fn begun(written: Written) -> Result<(), Refused> {
     match written {
-        Written::Existing(there) => {
-            Err(Refused::KeyTaken { key: there.key.clone(), run: there.run, other: "beginning" })
+        Written::Existing(existing) => {
+            Err(Refused::KeyTaken { key: existing.key.clone(), run: existing.run, other: "beginning" })
         }
         _ => Ok(()),
     }
 }
 
-/// Where the record has what a deed is answered with instead of being done: one of a batch about a run is done once.
-pub fn done_once(deed: &AuditRecord) -> Option<AuditFilter> {
-    let is_item = deed.batch.is_some() && deed.run.is_some();
-    is_item.then(|| AuditFilter { run: deed.run, batch: deed.batch, ..AuditFilter::default() })
+/// Returns the filter that finds an earlier record of the same action, if the action is a batch item. Such an action is
+/// performed once, and repeats get the recorded result.
+pub fn done_once(record: &AuditRecord) -> Option<AuditFilter> {
+    let is_item = record.batch.is_some() && record.run.is_some();
+    is_item.then(|| AuditFilter { run: record.run, batch: record.batch, ..AuditFilter::default() })
 }
 
-/// What the record says of runs that are removed: how many, and the first of them by name.
-pub fn purged(deed: &mut AuditRecord, runs: &[RunId]) {
+/// Adds the number of purged runs, and the first 100 IDs, to an audit record.
+pub fn purged(record: &mut AuditRecord, runs: &[RunId]) {
     let named: Vec<String> = runs.iter().take(100).map(RunId::to_string).collect();
     let more = if runs.len() > named.len() { " and others" } else { "" };
-    deed.detail.push_str(&format!("; {} runs removed: {}{more}", runs.len(), named.join(" ")));
+    record.detail.push_str(&format!("; {} runs removed: {}{more}", runs.len(), named.join(" ")));
 }
 
-/// Why a batch cannot be stopped.
+/// Returns the refusal for a batch that does not exist.
 pub fn no_such_batch(batch: uuid::Uuid) -> Refused {
     Refused::Rejected(format!("there is no batch {batch}"))
 }
 
-/// What the record says of a message that an operator retries or skips.
-pub fn settled(deed: &mut AuditRecord, topic: &str, key: &str, error: &str) {
-    deed.detail.push_str(&format!(", topic `{}`, key `{}`: {}", cut(topic), cut(key), cut(error)));
+/// Adds the details of a retried or skipped message to an audit record.
+pub fn settled(record: &mut AuditRecord, topic: &str, key: &str, error: &str) {
+    record.detail.push_str(&format!(", topic `{}`, key `{}`: {}", cut(topic), cut(key), cut(error)));
 }
 
-/// Why nothing can be done about a message.
+/// Returns the refusal for a message that is not among the undelivered ones.
 pub fn no_such_message(message: uuid::Uuid) -> Refused {
     Refused::Rejected(format!(
         "no message {message} waits to be retried or skipped: it was delivered or skipped already"
     ))
 }
 
-/// Why nothing can be done about a message at this moment.
+/// Returns the refusal for a message that a relay is sending.
 pub fn on_its_way(message: uuid::Uuid) -> Refused {
-    Refused::Rejected(format!("a relay is sending the message {message} at this moment: look again in a minute"))
+    Refused::Rejected(format!("a relay is sending the message {message}: try again in a minute"))
 }
 
-/// Whether a run that is there may answer for a new one with the same key.
+/// Checks that a start with an existing key is a repeat of that run's start. Each tuple holds the saga, version and
+/// input digest.
 ///
 /// # Errors
-/// `KeyTaken`, with the first difference.
-pub fn same_run(key: &str, run: RunId, there: (&str, u32, &str), wanted: (&str, u32, &str)) -> Result<(), Refused> {
-    let other = if there.0 != wanted.0 {
+/// Returns `KeyTaken` with the first difference.
+pub fn same_run(key: &str, run: RunId, existing: (&str, u32, &str), wanted: (&str, u32, &str)) -> Result<(), Refused> {
+    let other = if existing.0 != wanted.0 {
         "saga"
-    } else if there.1 != wanted.1 {
+    } else if existing.1 != wanted.1 {
         "version"
-    } else if there.2 != wanted.2 {
+    } else if existing.2 != wanted.2 {
         "input"
     } else {
         return Ok(());
@@ -267,42 +271,43 @@ pub fn same_run(key: &str, run: RunId, there: (&str, u32, &str), wanted: (&str, 
     Err(Refused::KeyTaken { key: key.to_owned(), run, other })
 }
 
-/// The run's identity is taken: two different runs were given the same one.
+/// Returns the refusal for a new run whose ID belongs to a different run.
 pub fn identity_taken(run: RunId) -> Refused {
-    Refused::Rejected(format!("there is a run {run} already, with another key"))
+    Refused::Rejected(format!("run {run} already exists with another key"))
 }
 
-/// Whether a review with this number may be opened.
+/// Checks that a review may be opened. `exists` is whether the run already has a review with this number.
 ///
 /// # Errors
-/// `Rejected` if the number is kept for quarantined runs, or if there is one that stops its run. Another one that is there stays as it is.
-pub fn open_review(run: RunId, review: u32, there: bool) -> Result<(), Refused> {
+/// Returns `Rejected` if the number is reserved for quarantine, or if a blocking review with it exists. Opening an
+/// existing non-blocking review is accepted, and changes nothing.
+pub fn open_review(run: RunId, review: u32, exists: bool) -> Result<(), Refused> {
     if review == QUARANTINE_REVIEW {
-        return Err(Refused::Rejected(format!("review {QUARANTINE_REVIEW} is kept for runs that are set aside")));
+        return Err(Refused::Rejected(format!("review {QUARANTINE_REVIEW} is reserved for quarantined runs")));
     }
-    if there && !ReviewKind::of(review).is_non_blocking() {
+    if exists && !ReviewKind::of(review).is_non_blocking() {
         return Err(Refused::Rejected(format!("run {run} has a review {review} already")));
     }
     Ok(())
 }
 
-/// The stamp of what is written now to a run that was last written to at `updated`: a clock that steps back does not make
-/// a journal run backwards.
+/// Returns the timestamp for a write to a run that was last updated at `updated`. Journal times never decrease, even if
+/// the clock steps back.
 pub fn stamp(now: Timestamp, updated: Timestamp) -> Timestamp {
     now.max(updated).min(Timestamp::LATEST)
 }
 
-/// When a released run is due.
+/// Returns the due time of a released run.
 pub fn instant(due: Due, now: Timestamp) -> Option<Timestamp> {
     match due {
         Due::Now => Some(now),
-        Due::After(span) => Some(now.plus(span)),
+        Due::After(delay) => Some(now.plus(delay)),
         Due::At(at) => Some(at.clamp(Timestamp(0), Timestamp::LATEST)),
         Due::Never => None,
     }
 }
 
-/// Who has a run after an append. `wanted`: its inbox has something that makes it due; see [`wants`].
+/// Returns the lease and due time after an append. `wanted` is whether an inbox item makes the run due: see [`wants`].
 pub fn ownership(state: State, then: LeaseAction, now: Timestamp, wanted: bool) -> Ownership {
     match then {
         _ if state.is_terminal() => Ownership::Free(None),
@@ -312,16 +317,17 @@ pub fn ownership(state: State, then: LeaseAction, now: Timestamp, wanted: bool) 
     }
 }
 
-/// Whether an inbox item that was not taken up makes a released run due now: a cancel, a decision or a parent's word always; a
-/// message, that is a signal or a child's word, only if the append did not see it. A run that waits for another one would be claimed
-/// for ever.
+/// Returns whether an unconsumed inbox item makes a released run due immediately.
+///
+/// A cancel, a decision or a parent's message always does. A signal or a child's message (`is_message`) does only if
+/// the append has not seen it; otherwise a run that waits for a different message would be claimed in an endless loop.
 pub fn wants(is_message: bool, number: u64, seen: Option<u64>) -> bool {
     !is_message || number > seen.unwrap_or(0)
 }
 
-/// Why an append is refused whose child cannot begin.
+/// Returns the refusal for an append whose child has an ID or key that is taken.
 pub fn child_taken(child: RunId, key: &str) -> Refused {
-    Refused::Rejected(format!("the child {child} cannot begin: its identity or its key `{key}` is taken"))
+    Refused::Rejected(format!("the child {child} cannot start: its ID or its key `{key}` is taken"))
 }
 
 /// The key of a turn that has handed its key over to the next turn. It may be longer than a key that a caller can give.
@@ -329,23 +335,24 @@ pub fn retired_key(key: &str, run: RunId) -> String {
     format!("{key}#{run}")
 }
 
-/// The key that a run was started with, also if it has handed it over.
+/// Returns the key that a run was started with, even if it has since been retired.
 pub fn original_key(key: &str, run: RunId) -> &str {
-    key.rsplit_once('#').filter(|(_, behind)| behind.parse() == Ok(run)).map_or(key, |(key, _)| key)
+    key.rsplit_once('#').filter(|(_, suffix)| suffix.parse() == Ok(run)).map_or(key, |(key, _)| key)
 }
 
-/// At most how many rows a page has.
+/// Caps a page size at [`LONGEST_BATCH`].
 pub fn page(limit: u32) -> usize {
     limit.min(LONGEST_BATCH) as usize
 }
 
-/// A cause in words, short enough to be stored for certain.
-pub fn cause(words: &str) -> String {
-    cut(words)
+/// Truncates the cause of a quarantine to a length that every store accepts.
+pub fn cause(text: &str) -> String {
+    cut(text)
 }
 
-/// The review that stands for a quarantined run. The run is tried again by itself, and an accepted append settles it.
-pub fn set_aside_review(run: RunId, saga: &str, owner: &str, reason: Reason, words: &str, at: Timestamp) -> ReviewRow {
+/// Creates the review for a quarantined run. The run is retried automatically, and an append that makes progress
+/// settles the review.
+pub fn set_aside_review(run: RunId, saga: &str, owner: &str, reason: Reason, cause: &str, at: Timestamp) -> ReviewRow {
     ReviewRow {
         run,
         saga: saga.to_owned(),
@@ -355,7 +362,7 @@ pub fn set_aside_review(run: RunId, saga: &str, owner: &str, reason: Reason, wor
         reason,
         owner: if owner.is_empty() { OPERATORS } else { owner }.to_owned(),
         level: 0,
-        last: FailureReport::internal(Class::Unknown, reason.name(), words),
+        last: FailureReport::internal(Class::Unknown, reason.name(), cause),
         first: None,
         actions: actions_aside(reason),
         opened: at,
@@ -364,40 +371,42 @@ pub fn set_aside_review(run: RunId, saga: &str, owner: &str, reason: Reason, wor
     }
 }
 
-/// Whether an append gets a run further that was quarantined, so that its review is settled: it writes down more than that attempts
-/// were lost and are made once more, or it puts the run to rest. What is tried again in vain is one review, however often.
+/// Returns whether an append shows that a quarantined run works again, which settles its review. It must suspend the
+/// run, or record more than lost and restarted attempts. Unsuccessful retries therefore share one review.
 pub fn is_progress(append: &Append) -> bool {
-    let rests = matches!(append.then, LeaseAction::Release(Due::At(_) | Due::Never));
-    rests || append.entries.iter().any(|entry| !matches!(entry.kind, "attempt_lost" | "attempt_started"))
+    let suspends = matches!(append.then, LeaseAction::Release(Due::At(_) | Due::Never));
+    suspends || append.entries.iter().any(|entry| !matches!(entry.kind, "attempt_lost" | "attempt_started"))
 }
 
-/// Whether a worker that sets a run aside for this reason has shown that the run does not take it down: its claims are forgotten then.
+/// Returns whether a quarantine for this reason shows that the run does not crash its worker. If so, its claim count is
+/// reset.
 pub fn is_no_crash(reason: Reason) -> bool {
     reason != Reason::CrashLoop
 }
 
-/// How [`set_aside_review`] is settled when the run goes on: the decision and by whom.
+/// The decision and author that settle a [quarantine review](set_aside_review) when the run recovers.
 pub const REPAIRED: (&str, &str) = ("repaired", "the store");
 
-/// Why a run is not moving whose definition no worker has.
+/// Returns the quarantine cause for a run whose definition no worker has.
 pub fn definition_missing(definition: &DefinitionRow) -> String {
     let DefinitionRow { saga, version, fingerprint } = definition;
     format!("no running worker has {saga} v{version} with fingerprint {fingerprint}")
 }
 
-/// The instant before which a run must have become due, and the last worker with its definition been lost, for a person to
-/// be asked about it. Workers that stop and start again within `grace` are missed by nobody.
+/// Returns the cutoff for quarantining a run without a worker. The run must have become due, and the last worker with
+/// its definition must have stopped, before this time. A restart within `grace` therefore opens no review.
 pub fn missing_since(now: Timestamp, grace: Duration) -> Timestamp {
     now.minus(grace)
 }
 
-/// The longest time between two attempts to tell the owner of a review.
+/// The maximum backoff between attempts to notify the owner of a review.
 pub const LONGEST_NOTIFY_WAIT: Duration = Duration::from_secs(3_600);
 
-/// When the owner of a review is to be told again, after this many attempts: after `wait`, doubled with each attempt.
+/// Returns the time of the next attempt to notify a review's owner. The backoff starts at `wait` and doubles with each
+/// attempt.
 pub fn notify_again(now: Timestamp, wait: Duration, attempts: u32) -> Timestamp {
     now.plus(Retry::doubling(wait, LONGEST_NOTIFY_WAIT).delay(attempts, 0.0))
 }
 
-/// How long a worker that is gone stays on record: it tells since when nobody has its definitions.
+/// The time for which a stopped worker's row is kept. The row shows how long its definitions have been unavailable.
 pub const FORGET_WORKERS: Duration = Duration::from_secs(7 * 24 * 3_600);

@@ -1,4 +1,4 @@
-//! What a store keeps of schedules. Decides that a schedule's progress and the runs that it starts are one commit. Knows no cron text.
+//! Storage for schedules. A schedule's progress and the runs that it starts are committed together.
 
 use super::audit::AuditRecord;
 use super::{NewRun, Refused, StoreFuture};
@@ -6,54 +6,56 @@ use saga_model::run::{RunId, Timestamp};
 
 /// A store that keeps schedules: see [`Store::schedules`](super::Store::schedules).
 pub trait ScheduleStore: Send + Sync {
-    /// The schedules whose names are not before `from`, by the bytes of their names, at most `limit`.
+    /// Returns up to `limit` schedules, in byte order of their names, starting at `from`.
     fn schedules_from(&self, from: &str, limit: u32) -> StoreFuture<'_, Vec<ScheduleRow>>;
 
-    /// The schedules of these sagas, or of all, that are due at `at` or wait for a run that is no longer open. The earliest due come first, at most `limit`.
+    /// Returns up to `limit` schedules that are due at `at` or wait for a run that is no longer open, earliest due
+    /// first. `None` for `sagas` selects all sagas.
     fn due_schedules(&self, sagas: Option<Vec<String>>, at: Timestamp, limit: u32)
     -> StoreFuture<'_, Vec<ScheduleRow>>;
 
-    /// Does all of the write, or nothing. Answers `false` if the schedule is no longer as expected.
+    /// Applies the write atomically. Returns `false`, and changes nothing, if the stored plan is not the expected one.
     fn write_schedule(&self, write: ScheduleWrite) -> StoreFuture<'_, bool>;
 }
 
 /// A stored schedule.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ScheduleRow {
-    /// Its name.
+    /// The schedule's unique name.
     pub name: String,
     /// The saga that it starts.
     pub saga: String,
-    /// When a worker has to look at it next.
+    /// The time at which a worker must next evaluate it.
     pub due: Option<Timestamp>,
-    /// A worker also has to look when this run has ended.
+    /// A run whose end also makes the schedule due.
     pub waits_for: Option<RunId>,
     /// Its declaration and its progress, as JSON text.
     pub plan: String,
 }
 
-/// A change of one schedule.
+/// A compare-and-swap on one schedule.
 #[derive(Debug, Clone)]
 pub struct ScheduleWrite {
-    /// Its name.
+    /// The schedule's name.
     pub name: String,
-    /// The plan that the change was computed from; none for a new schedule.
+    /// The plan that the change was computed from, or `None` for a new schedule.
     pub expected: Option<String>,
-    /// The schedule afterwards; none to delete it.
+    /// The new row, or `None` to delete the schedule.
     pub row: Option<ScheduleRow>,
     /// The runs to create: see [`ScheduleWrite::started`].
     pub starts: Vec<NewRun>,
-    /// Who did it, if an operator did.
+    /// The audit record, if an operator made the change.
     pub record: Option<AuditRecord>,
 }
 
 impl ScheduleWrite {
-    /// Whether the write goes on after this answer to one of its starts. A key that is taken means that the time has its run.
+    /// Checks the result of one of the starts. A taken key is not an error: it means that this occurrence already has
+    /// its run.
     ///
     /// # Errors
-    /// Every other refusal.
-    pub fn started<T>(answer: Result<T, Refused>) -> Result<(), Refused> {
-        match answer {
+    /// Returns any other refusal.
+    pub fn started<T>(result: Result<T, Refused>) -> Result<(), Refused> {
+        match result {
             Ok(_) | Err(Refused::KeyTaken { .. }) => Ok(()),
             Err(refused) => Err(refused),
         }

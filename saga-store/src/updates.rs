@@ -1,62 +1,63 @@
-//! How a store tells those who wait for a run that they should look now. A hint: nothing depends on it but their speed.
+//! Notifications that wake clients who wait for a run. They are hints, and affect only latency.
 
 use super::writes::{Append, InboxKind, Write};
 use saga_model::run::RunId;
 use std::sync::Arc;
 use tokio::sync::broadcast;
 
-/// So many hints wait for a listener. One that falls further behind hears of all runs.
-const KEPT: usize = 64;
+/// The number of notifications buffered per listener. A listener that lags further is notified about all runs.
+const CAPACITY: usize = 64;
 
-/// The channel through which a store says that runs have ended, answered a request or opened a review. Clones are the same channel.
+/// A channel on which a store announces that runs have ended, answered a request or opened a review. Clones share the
+/// channel.
 #[derive(Debug, Clone)]
 pub struct RunUpdates(broadcast::Sender<Heard>);
 
-/// One hint.
+/// A notification that some runs may have changed.
 #[derive(Debug, Clone)]
 pub struct Heard(Option<Arc<[RunId]>>);
 
-/// Hears what is told from its creation on.
+/// A subscription that receives the notifications sent after its creation.
 #[derive(Debug)]
 pub struct Listener(broadcast::Receiver<Heard>);
 
 impl Default for RunUpdates {
     fn default() -> RunUpdates {
-        RunUpdates(broadcast::Sender::new(KEPT))
+        RunUpdates(broadcast::Sender::new(CAPACITY))
     }
 }
 
 impl RunUpdates {
-    /// Says that there is news of these runs. Call it after their commit.
+    /// Announces that these runs have changed. Call it after the commit.
     pub fn tell(&self, runs: &[RunId]) {
         if !runs.is_empty() && self.0.receiver_count() > 0 {
-            // It fails only if nobody listens any more.
+            // Sending fails only if no listener is left.
             let _ = self.0.send(Heard(Some(runs.into())));
         }
     }
 
-    /// Says that there may be news of any run.
+    /// Announces that any run may have changed.
     pub fn tell_of_all(&self) {
         let _ = self.0.send(Heard(None));
     }
 
-    /// Begins to listen.
+    /// Subscribes to the channel.
     pub fn listen(&self) -> Listener {
         Listener(self.0.subscribe())
     }
 
-    /// The runs of which these writes are news.
+    /// Returns the runs to announce after committing these writes.
     pub fn among(writes: &[Write]) -> Vec<RunId> {
-        let news = |write: &Write| match write {
-            Write::Append(append) => is_news(append).then_some(append.run),
+        let updated = |write: &Write| match write {
+            Write::Append(append) => wakes_clients(append).then_some(append.run),
             Write::Post(post) => matches!(post.kind, InboxKind::Aside(_)).then_some(post.run),
             Write::Create(_) => None,
         };
-        writes.iter().filter_map(news).collect()
+        writes.iter().filter_map(updated).collect()
     }
 }
 
-fn is_news(append: &Append) -> bool {
+fn wakes_clients(append: &Append) -> bool {
     let settles_a_request =
         |kind: &str| matches!(kind, "request_answered" | "branches_lost" | "unwind_started" | "went_back" | "held");
     append.head.state.is_terminal()
@@ -65,7 +66,7 @@ fn is_news(append: &Append) -> bool {
 }
 
 impl Listener {
-    /// Waits for the next hint. It never ends once the store is gone.
+    /// Waits for the next notification. Never completes once the store has been dropped.
     pub async fn next(&mut self) -> Heard {
         match self.0.recv().await {
             Ok(heard) => heard,
@@ -76,12 +77,12 @@ impl Listener {
 }
 
 impl Heard {
-    /// The runs that it names; `None` stands for all.
+    /// Returns the affected runs, or `None` if any run may be affected.
     pub fn runs(&self) -> Option<&[RunId]> {
         self.0.as_deref()
     }
 
-    /// Whether it may be about this run.
+    /// Returns whether this run may be affected.
     pub fn concerns(&self, run: RunId) -> bool {
         self.runs().is_none_or(|runs| runs.contains(&run))
     }

@@ -1,4 +1,4 @@
-//! What is written to a store.
+//! The write requests that a store accepts, and their results.
 
 use super::fairness::TenantLimits;
 use super::rows::{DefinitionRow, ReviewRow, RunRow, WorkerId};
@@ -7,29 +7,29 @@ use saga_model::journal::{Action, Reason};
 use saga_model::run::{CallNumber, RunId, Timestamp};
 use std::time::Duration;
 
-/// One write.
+/// An atomic write: see [`Store::commit`](crate::Store::commit).
 #[derive(Debug, Clone)]
 pub enum Write {
-    /// A new run, unless its key is known.
+    /// Creates a run, unless its key exists.
     Create(NewRun),
-    /// More entries of a run.
+    /// Appends entries to a run's journal.
     Append(Append),
-    /// An item for a run's inbox.
+    /// Adds an item to a run's inbox.
     Post(InboxPost),
 }
 
 /// A new run.
 #[derive(Debug, Clone)]
 pub struct NewRun {
-    /// Its identity.
+    /// The run's unique ID.
     pub run: RunId,
-    /// Whose it is; empty for nobody's.
+    /// The tenant, or an empty string for none.
     pub tenant: String,
-    /// Its key: its tenant has no other run with it.
+    /// The key, which is unique within the tenant.
     pub key: String,
-    /// Its definition.
+    /// The definition that the run follows.
     pub definition: DefinitionRow,
-    /// Who is asked about it when it is quarantined: the owner that its saga declares.
+    /// The owner that the saga declares. A quarantine review goes to this owner.
     pub owner: String,
     /// The digest of its input; the same key with another digest is a conflict.
     pub input_digest: String,
@@ -37,117 +37,121 @@ pub struct NewRun {
     pub input_size: usize,
     /// Its first entries, `started` first.
     pub entries: Vec<NewEntry>,
-    /// Its head after them.
+    /// The run's summary after those entries.
     pub head: RunSummary,
-    /// Whether the creator claims it (fence 1), and for how long. Not if it has ended already.
+    /// The worker and lease duration, if the creator claims the run (with fence 1). Ignored if the run has already
+    /// ended.
     pub claim: Option<(WorkerId, Duration)>,
-    /// What happens to it next, if it is not claimed; [`LeaseAction::Keep`] is due now.
+    /// The due time of a run that is not claimed. [`LeaseAction::Keep`] makes it due now.
     pub then: LeaseAction,
 }
 
-/// An entry to be written: the store adds its number and its time.
+/// A journal entry to write. The store adds its sequence number and time.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct NewEntry {
-    /// Its kind.
+    /// The entry's kind, such as `attempt_started`.
     pub kind: &'static str,
-    /// The call it is about.
+    /// The call that the entry belongs to, if any.
     pub call: Option<CallNumber>,
-    /// The step it is about. In a `labelled` entry: the term by which [`RunFilter::label`](super::RunFilter::label) finds the run.
+    /// The name of the step that the entry belongs to, if any. In a `labelled` entry, the term by which
+    /// [`RunFilter::label`](super::RunFilter::label) finds the run.
     pub step: Option<String>,
     /// The entry, as JSON text.
     pub body: Vec<u8>,
 }
 
-/// More entries of a run.
+/// New journal entries for a leased run, and the changes that are committed with them.
 #[derive(Debug, Clone)]
 pub struct Append {
-    /// The run.
+    /// The ID of the run.
     pub run: RunId,
-    /// The fence it was claimed under.
+    /// The fence under which it was claimed.
     pub fence: u64,
     /// The length of the journal that the entries were computed from.
     pub length: u64,
-    /// The entries; none, to release only.
+    /// The new entries. Empty if the append only releases the run.
     pub entries: Vec<NewEntry>,
-    /// The head after them.
+    /// The run's summary after the entries.
     pub head: RunSummary,
-    /// If given: refused with [`super::Refused::InboxMoved`] when the inbox has an item above this number.
+    /// If set, the append is refused with [`super::Refused::InboxMoved`] when the inbox has an item above this number.
     pub inbox_seen: Option<u64>,
-    /// Inbox items that these entries take up.
+    /// The numbers of the inbox items that the entries consume.
     pub inbox_taken: Vec<u64>,
-    /// What these entries do to reviews.
+    /// The changes to the run's reviews.
     pub reviews: Vec<ReviewChange>,
-    /// What is written to other runs in the same commit: all of it with these entries, or none.
+    /// The writes to other runs, which are committed atomically with the entries.
     pub relatives: Vec<RelatedWrite>,
-    /// What happens to the lease.
+    /// Whether to keep or release the lease.
     pub then: LeaseAction,
 }
 
-/// A write to another run that belongs to an append: to a child or the parent.
+/// A write to a child or the parent, as part of an append.
 #[derive(Debug, Clone)]
 pub enum RelatedWrite {
-    /// A child begins. If its key or its identity is taken, whatever the run there is, the append is refused with
-    /// [`super::Refused::Rejected`].
+    /// Starts a child. If any run has its key or its ID, the append is refused with [`super::Refused::Rejected`].
     Begin(Box<NewRun>),
-    /// A child or the parent is told something. Not if it has ended, or was never there: that is no fault of the append.
+    /// Posts a message to a child or the parent. If that run has ended or does not exist, the message is dropped and
+    /// the append still succeeds.
     Tell(Box<InboxPost>),
 }
 
-/// What happens to a run after a write. A run that has ended is free and never due, whatever is asked.
+/// The change to a run's lease after a write. An ended run is always released and never due.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum LeaseAction {
-    /// The lease goes on.
+    /// Keeps the lease.
     Keep,
-    /// The lease ends; the run is due as said. A cancel, a decision or a parent's word in the inbox that was not taken up makes it
-    /// due now, and so does a signal or a child's word above [`Append::inbox_seen`]; those that were seen do not, or a run that waits
-    /// for another would spin.
+    /// Releases the lease, and sets the due time.
+    ///
+    /// The run is due immediately instead if its inbox has an unconsumed cancel, decision or parent's message, or a
+    /// signal or child's message above [`Append::inbox_seen`]. Messages that were already seen do not count, because a
+    /// run that waits for a different one would spin.
     Release(Due),
 }
 
-/// When a run is due.
+/// The due time of a released run.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Due {
-    /// Now.
+    /// Immediately.
     Now,
-    /// After this span, by the store's clock.
+    /// After this duration, on the store's clock.
     After(Duration),
-    /// At this instant, which came from the store; outside of what a store keeps, the nearest instant that it does.
+    /// At this time, which must be based on the store's clock. It is clamped to the range that stores can represent.
     At(Timestamp),
-    /// Only when something arrives.
+    /// Only when an inbox item arrives.
     Never,
 }
 
-/// What an append does to the list of reviews. A change to a review that is not open changes nothing.
+/// A change to a run's reviews. Changing a review that is not open has no effect.
 #[derive(Debug, Clone, PartialEq)]
 pub enum ReviewChange {
-    /// A review is opened. The store fills in `run`, `saga`, `opened` and leaves the rest as given. The append is rejected if
-    /// there is one with that number, or if it is [`super::rules::QUARANTINE_REVIEW`].
+    /// Opens a review. The store sets `run`, `saga` and `opened`. The append is rejected if a blocking review with that
+    /// number exists, or if the number is [`super::rules::QUARANTINE_REVIEW`].
     Open(Box<ReviewRow>),
-    /// A review is settled.
+    /// Settles a review.
     Settle {
-        /// Its number.
+        /// The review's number within the run.
         review: u32,
-        /// How, in a word.
+        /// The name of the decision, such as `retry`.
         decision: String,
-        /// By whom.
+        /// The author of the decision.
         by: String,
     },
-    /// A review goes to somebody else.
+    /// Hands a review to another owner.
     Escalate {
-        /// Its number.
+        /// The review's number within the run.
         review: u32,
-        /// To whom.
+        /// The new owner.
         owner: String,
     },
-    /// A decision could not be carried out: another may be requested.
+    /// Clears a pending decision that could not be applied, so that another can be requested.
     Refuse {
-        /// Its number.
+        /// The review's number within the run.
         review: u32,
     },
 }
 
 impl ReviewChange {
-    /// The number of the review.
+    /// Returns the number of the review.
     pub fn review(&self) -> u32 {
         match self {
             ReviewChange::Open(row) => row.review,
@@ -161,71 +165,73 @@ impl ReviewChange {
 /// An item for a run's inbox.
 #[derive(Debug, Clone)]
 pub struct InboxPost {
-    /// The run.
+    /// The ID of the receiving run.
     pub run: RunId,
-    /// Its kind, which decides when it is accepted.
+    /// The kind, which determines when the item is accepted.
     pub kind: InboxKind,
     /// The item, as JSON text.
     pub body: Vec<u8>,
-    /// Who sends it.
+    /// The name of the sender.
     pub by: String,
-    /// Why.
+    /// The sender's note, which may be empty.
     pub note: String,
-    /// If given: a second post with the same value to the same run is answered with the first one's number, also after the end.
+    /// The deduplication ID. A second post to the run with the same ID returns the first one's number, even after the
+    /// run has ended.
     pub once: Option<String>,
 }
 
-/// Kinds of inbox items, and when they are accepted.
+/// The kind of an inbox item, which determines when it is accepted.
 #[derive(Debug, Clone)]
 pub enum InboxKind {
-    /// Accepted until the run has ended.
+    /// A signal. Accepted until the run has ended.
     Signal {
         /// The signal's name.
         name: String,
     },
-    /// Accepted while the run goes forward, before its pivot; a second one is answered with the first one's number.
+    /// A cancel. Accepted while the run goes forward and is before its pivot. A second one returns the first one's
+    /// number.
     Cancel,
-    /// From a child: accepted until the run has ended.
+    /// A message from a child. Accepted until the run has ended.
     Child,
-    /// From the parent: accepted until the run has ended, also when a cancel is not.
+    /// A message from the parent. Accepted until the run has ended, even when a cancel is not.
     Parent,
-    /// Accepted while the review is open and no other decision on it is on its way. A run takes it up.
+    /// A decision for a worker to apply. Accepted while the review is open and has no pending decision.
     Decision {
-        /// The review.
+        /// The review's number within the run.
         review: u32,
     },
-    /// A decision about the review of a quarantined run. Accepted while that review is open and offers it. The store
-    /// carries it out with this write, since there may be no worker that could; the item counts as taken up.
+    /// A decision on a quarantine review. Accepted while that review is open and offers it. The store applies it in
+    /// this write, because no worker may be able to, and stores the item as consumed.
     Aside(QuarantineDecision),
 }
 
-/// What is decided about a quarantined run.
+/// An operator's decision on a quarantined run.
 #[derive(Debug, Clone)]
 pub enum QuarantineDecision {
-    /// It is tried again: due now unless somebody has it, its claims forgotten, the review settled.
+    /// Settles the review, resets the claim count, and makes the run due unless it is leased.
     Retry,
-    /// The review goes to somebody else, and nothing else changes.
+    /// Hands the review to another owner, and changes nothing else.
     Escalate {
-        /// To whom.
+        /// The new owner.
         owner: String,
     },
-    /// The run ends, whoever has it, and all its reviews are settled. Refused with an empty note.
+    /// Ends the run, even if it is leased, and settles its reviews. Refused if the note is empty.
     Abandon {
         /// The length of the journal that this was computed from.
         length: u64,
         /// The number of the last item in the inbox at that time.
         inbox_last: u64,
-        /// The entries that end it. They follow whatever the journal has, also beyond its length.
+        /// The entries that end the run. They follow all stored entries, even any beyond the journal's recorded length.
         entries: Vec<NewEntry>,
-        /// The head after them.
+        /// The run's summary after the entries.
         head: RunSummary,
-        /// What is written to other runs in the same commit.
+        /// The writes to other runs in the same commit.
         relatives: Vec<RelatedWrite>,
     },
 }
 
 impl QuarantineDecision {
-    /// The kind of the decision.
+    /// Returns the kind of the decision.
     pub fn action(&self) -> Action {
         match self {
             QuarantineDecision::Retry => Action::Retry,
@@ -235,64 +241,64 @@ impl QuarantineDecision {
     }
 }
 
-/// A run to quarantine.
+/// A request to quarantine a run.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct QuarantineRequest {
-    /// The run.
+    /// The ID of the run.
     pub run: RunId,
-    /// The fence it was claimed under, if it was.
+    /// The fence under which it was claimed, if it was.
     pub fence: Option<u64>,
-    /// Why: `JournalBroken`, `DefinitionMissing` or `CrashLoop`.
+    /// One of `JournalBroken`, `DefinitionMissing` and `CrashLoop`.
     pub reason: Reason,
-    /// The cause, in words.
+    /// A description of the problem.
     pub cause: String,
 }
 
-/// What became of an accepted write.
+/// The result of an accepted write.
 #[derive(Debug, Clone)]
 pub enum Written {
     /// The run was created.
     Created {
-        /// When.
+        /// The creation time.
         at: Timestamp,
     },
-    /// The run was there already, with the same saga, version and input.
+    /// The run already existed, with the same saga, version and input.
     Existing(Box<RunRow>),
     /// The entries were appended.
     Appended {
-        /// When.
+        /// The timestamp of the entries.
         at: Timestamp,
-        /// The relatives that were told something, with the numbers in their inboxes.
+        /// The related runs that received a message, each with the message's inbox number.
         told: Vec<(RunId, u64)>,
     },
     /// The item is in the inbox.
     Posted {
-        /// Its number.
+        /// The item's number in the inbox.
         number: u64,
-        /// When.
+        /// The item's arrival time.
         at: Timestamp,
     },
 }
 
-/// A request for runs.
+/// A worker's request to lease due runs.
 #[derive(Debug, Clone)]
 pub struct Claim {
-    /// Who asks.
+    /// The claiming worker.
     pub worker: WorkerId,
-    /// For how long.
+    /// The duration of each lease.
     pub lease: Duration,
-    /// At most how many.
+    /// The maximum number of runs.
     pub limit: u32,
-    /// What it can run.
+    /// The definitions that the worker can run.
     pub definitions: Vec<DefinitionRow>,
-    /// Whose turn it is: the first tenant after this name, by the bytes of its name, and so on around.
+    /// The round-robin cursor: the claim starts with the first tenant after this name in byte order, and wraps around.
     pub after: String,
-    /// How many runs a tenant may have at once.
+    /// The per-tenant concurrency limits.
     pub limits: TenantLimits,
 }
 
 impl Claim {
-    /// A request that begins with the first tenant and limits nobody.
+    /// Creates a claim that starts with the first tenant and has no tenant limits.
     pub fn new(worker: WorkerId, lease: Duration, limit: u32, definitions: Vec<DefinitionRow>) -> Claim {
         Claim { worker, lease, limit, definitions, after: String::new(), limits: TenantLimits::none() }
     }

@@ -31,15 +31,15 @@ pub trait DueRuns {
 /// Returns the first error of `due`.
 pub async fn select_due<D: DueRuns>(due: &mut D, claim: &Claim, limit: usize) -> Result<Vec<D::Run>, D::Error> {
     let leased = if claim.limits.is_none() { HashMap::new() } else { due.leased().await? };
-    let room = |tenant: &str| claim.limits.room(tenant, leased.get(tenant).copied().unwrap_or(0), limit);
+    let capacity = |tenant: &str| claim.limits.room(tenant, leased.get(tenant).copied().unwrap_or(0), limit);
     let mut waiting: BTreeMap<String, Vec<D::Run>> = BTreeMap::new();
     let oldest = due.oldest(None, limit + 1).await?;
     // Usually the claim has room for all due runs, and one lookup is enough.
     if oldest.len() <= limit {
         for (tenant, run) in oldest {
-            let room = room(&tenant);
+            let capacity = capacity(&tenant);
             let runs = waiting.entry(tenant).or_default();
-            runs.extend((runs.len() < room).then_some(run));
+            runs.extend((runs.len() < capacity).then_some(run));
         }
         return Ok(in_turn(waiting, &claim.after, limit));
     }
@@ -48,7 +48,7 @@ pub async fn select_due<D: DueRuns>(due: &mut D, claim: &Claim, limit: usize) ->
         match next {
             None if !wrapped => (next, wrapped) = (due.next_tenant(None).await?, true),
             Some(tenant) if !wrapped || tenant <= claim.after => {
-                let runs = due.oldest(Some(&tenant), room(&tenant)).await?;
+                let runs = due.oldest(Some(&tenant), capacity(&tenant)).await?;
                 // A name that is not valid UTF-8 is decoded lossily, and would be returned forever.
                 next = due.next_tenant(Some(&tenant)).await?.filter(|next| *next > tenant);
                 if !runs.is_empty() {

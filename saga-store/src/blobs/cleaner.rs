@@ -1,5 +1,7 @@
-//! Removes the pieces of runs that are gone. That a store lacks a run proves nothing, because the run may belong to
-//! another store: pieces go only with evidence that they are this store's.
+//! Garbage collection of the pieces of deleted runs.
+//!
+//! A run that is missing from this store may belong to another one, so pieces are deleted only with evidence that this
+//! store wrote them.
 
 use super::BlobStore;
 use super::ownership::{Marker, Record, Records};
@@ -13,34 +15,34 @@ use uuid::Uuid;
 /// must leave the record to the other workers.
 const KEEP_RECORDS: Duration = Duration::from_secs(7 * 86_400);
 
-/// Who asked for the cleaning.
+/// The caller of a cleanup.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Caller {
     /// A worker, which may have been given any blob store.
     Worker,
-    /// A program that has chosen to clean this blob store. Less evidence is enough for pieces without a marker.
+    /// An application that explicitly cleans this blob store. Unmarked pieces then need less evidence.
     Program,
 }
 
 /// Cleans one blob store for one store of runs.
 pub struct Cleaner<'a> {
-    place: &'a dyn BlobStore,
+    blobs: &'a dyn BlobStore,
     runs: &'a dyn Store,
     caller: Caller,
-    /// A copy of the store's records. For a store without registers, this is all there is.
+    /// A cache of the store's records. For a store without registers, it is the only copy.
     records: BTreeMap<RunId, Record>,
 }
 
 impl<'a> Cleaner<'a> {
-    pub(super) fn new(place: &'a dyn BlobStore, runs: &'a dyn Store, caller: Caller) -> Cleaner<'a> {
-        Cleaner { place, runs, caller, records: BTreeMap::new() }
+    pub(super) fn new(blobs: &'a dyn BlobStore, runs: &'a dyn Store, caller: Caller) -> Cleaner<'a> {
+        Cleaner { blobs, runs, caller, records: BTreeMap::new() }
     }
 
     /// Removes the pieces of this store's deleted runs, unless they are younger than `grace`.
     pub async fn clean(&mut self, grace: Duration) -> Result<(), StoreError> {
         let now = self.runs.now().await?;
         // Listed before the records are read: a record is written before its run's first piece.
-        let owners: BTreeSet<RunId> = self.place.owners().await?.into_iter().collect();
+        let owners: BTreeSet<RunId> = self.blobs.owners().await?.into_iter().collect();
         let mut store = None;
         if let Some(records) = self.runs.registers().map(Records) {
             self.records = records.all().await?;
@@ -56,7 +58,7 @@ impl<'a> Cleaner<'a> {
         let orphans: Vec<RunId> = owners.intersection(&gone).copied().collect();
         let unmarked_before = self.unmarked_before(&owners, now).map(|before| before.minus(grace));
         for (run, before) in self.removals(&orphans, store, now.minus(grace), unmarked_before).await? {
-            self.place.remove(run, before).await?;
+            self.blobs.remove(run, before).await?;
         }
         for run in gone.difference(&owners) {
             self.expire(*run, now).await?;
@@ -64,30 +66,30 @@ impl<'a> Cleaner<'a> {
         Ok(())
     }
 
-    /// Records and marks a run of this store whose writer did not.
+    /// Adds the record and the marker for a run of this store whose writer did not.
     async fn adopt(&mut self, run: RunId, store: Option<Uuid>) -> Result<(), StoreError> {
         if self.records.contains_key(&run) {
             return Ok(());
         }
-        match Marker::read(self.place, run).await? {
+        match Marker::read(self.blobs, run).await? {
             // Both stores have the run, so one is a copy of the other.
             Some(marker) if marker.store.is_some() && marker.store != store => Ok(()),
             Some(marker) => {
                 self.set_record(run, Some(Record::default())).await?;
-                if marker.store == store { Ok(()) } else { Marker { store }.write(self.place, run).await }
+                if marker.store == store { Ok(()) } else { Marker { store }.write(self.blobs, run).await }
             }
             None => {
                 let unmarked_run_created = self.runs.run(run).await?.map(|row| row.created);
                 self.set_record(run, Some(Record { unmarked_run_created, gone_since: None })).await?;
-                Marker { store }.write(self.place, run).await
+                Marker { store }.write(self.blobs, run).await
             }
         }
     }
 
-    /// The time before which pieces without a marker count as this store's.
+    /// Returns the time before which unmarked pieces count as this store's.
     fn unmarked_before(&self, owners: &BTreeSet<RunId>, now: Timestamp) -> Option<Timestamp> {
-        // The store used this place when its last unmarked run began. Later pieces may be those of a store from which
-        // this one was copied.
+        // The store used this blob store when its last unmarked run started. Later pieces may belong to a store from
+        // which this one was copied.
         let last = owners.iter().filter_map(|run| self.records.get(run)?.unmarked_run_created).max();
         let was_first = owners.first().is_some_and(|run| self.records.contains_key(run));
         match self.caller {
@@ -96,7 +98,7 @@ impl<'a> Cleaner<'a> {
         }
     }
 
-    /// The orphans whose pieces go, each with the time before which they must have been written.
+    /// Returns the orphans whose pieces may be deleted, each with the cutoff for their write time.
     async fn removals(
         &self,
         orphans: &[RunId],
@@ -104,7 +106,7 @@ impl<'a> Cleaner<'a> {
         before: Timestamp,
         unmarked_before: Option<Timestamp>,
     ) -> Result<Vec<(RunId, Timestamp)>, StoreError> {
-        // A program has no memory of the runs that a store without registers had.
+        // Unlike a worker, a one-off call does not remember the runs that a store without registers had.
         let ignores_anonymous_markers = store.is_none() && self.caller == Caller::Program;
         let (mut removals, mut unproven) = (Vec::new(), 0_usize);
         for &run in orphans {
@@ -112,7 +114,7 @@ impl<'a> Cleaner<'a> {
                 removals.push((run, before));
                 continue;
             }
-            match Marker::read(self.place, run).await?.map(|marker| marker.store) {
+            match Marker::read(self.blobs, run).await?.map(|marker| marker.store) {
                 Some(Some(marked)) if Some(marked) == store => {
                     tracing::warn!(
                         %run,
@@ -135,7 +137,8 @@ impl<'a> Cleaner<'a> {
         Ok(removals)
     }
 
-    /// Removes, in two steps, the record of a run that is gone with its pieces.
+    /// Expires the record of a run that has been deleted with its pieces: notes the time first, and deletes the record
+    /// after [`KEEP_RECORDS`].
     async fn expire(&mut self, run: RunId, now: Timestamp) -> Result<(), StoreError> {
         let Some(&record) = self.records.get(&run) else { return Ok(()) };
         match record.gone_since {
@@ -155,7 +158,7 @@ impl<'a> Cleaner<'a> {
     }
 }
 
-/// Those of these runs that the store does not have.
+/// Returns those of `runs` that are not in the store.
 pub(super) async fn gone(store: &dyn Store, runs: &BTreeSet<RunId>) -> Result<BTreeSet<RunId>, StoreError> {
     let (runs, mut gone) = (Vec::from_iter(runs.iter().copied()), BTreeSet::new());
     for batch in runs.chunks(limits::LONGEST_BATCH as usize) {

@@ -9,7 +9,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 type Pieces = BTreeMap<(RunId, String), (Timestamp, Vec<u8>)>;
 
-/// A blob store in memory. Clones share what they hold.
+/// A blob store in memory. Clones share their data.
 #[derive(Clone, Default)]
 pub struct MemoryBlobs(Arc<Mutex<Pieces>>);
 

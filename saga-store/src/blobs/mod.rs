@@ -1,6 +1,6 @@
-//! Data that is too large for a journal. It is kept in a [`BlobStore`], in pieces that are named by their digests, and belongs to one run.
+//! Storage for data that is too large for a journal.
 //!
-//! Knows nothing of journals: the engine decides what goes here.
+//! A blob belongs to one run. It is kept in a [`BlobStore`] as pieces that are named by their digests.
 
 mod cleaner;
 mod error;
@@ -25,31 +25,32 @@ use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// A blob is cut into pieces of this size, 4 MiB, before a codec encodes them.
+/// The size of a blob's pieces before a codec encodes them: 4 MiB.
 pub const PIECE: usize = 4 << 20;
 
-/// The largest input or output with a blob store, 128 MiB. A worker has all values of a run in memory.
+/// The largest input or output if a blob store is configured: 128 MiB. A worker holds all values of a run in memory.
 pub const LARGEST_VALUE: usize = 128 << 20;
 
-/// A place for the pieces of blobs. `SqliteStore` and `PgStore` are one, and so is every store of the crate `object_store`, through `ObjectBlobs`.
+/// Storage for the pieces of blobs. `SqliteStore` and `PgStore` implement it, and `ObjectBlobs` adapts any store of the
+/// `object_store` crate.
 pub trait BlobStore: Send + Sync + 'static {
-    /// Keeps a piece. It is durable when this returns. The same digest may come again; either copy may be kept.
+    /// Stores a piece durably. If the same digest is stored again, either copy may be kept.
     ///
     /// `digest` is the SHA-256 of `bytes`, except for one small piece of each run, which names the run's store.
     /// Of that piece, the later copy should be kept.
     fn put(&self, run: RunId, digest: &str, bytes: Vec<u8>) -> StoreFuture<'_, ()>;
 
-    /// The piece, if it is there. The caller checks it.
+    /// Returns the piece, if it exists. The caller verifies its digest.
     fn get(&self, run: RunId, digest: &str) -> StoreFuture<'_, Option<Vec<u8>>>;
 
-    /// The runs that have pieces, each once.
+    /// Returns the distinct runs that have pieces.
     fn owners(&self) -> StoreFuture<'_, Vec<RunId>>;
 
-    /// Removes those pieces of a run that were written before this instant.
+    /// Deletes the pieces of a run that were written before `written_before`.
     fn remove(&self, run: RunId, written_before: Timestamp) -> StoreFuture<'_, ()>;
 }
 
-/// A blob store, and the size from which payloads go there. Pass it to `EngineBuilder::blobs` and
+/// A blob store, and the size above which payloads are offloaded to it. Pass it to `EngineBuilder::blobs` and
 /// `Client::with_blobs`. Cheap to clone.
 #[derive(Clone)]
 pub struct Blobs {
@@ -67,12 +68,12 @@ impl fmt::Debug for Blobs {
 }
 
 impl Blobs {
-    /// Keeps payloads of more than 256 KiB there.
+    /// Offloads payloads larger than 256 KiB to `store`.
     pub fn new(store: impl BlobStore) -> Blobs {
         Blobs { store: Arc::new(store), above: 256 << 10, runs: None }
     }
 
-    /// Keeps payloads of more than this many bytes there. More than [`LARGEST_PAYLOAD`] counts as that.
+    /// Sets the size above which payloads are offloaded. It is capped at [`LARGEST_PAYLOAD`].
     #[must_use]
     pub fn above(self, bytes: usize) -> Blobs {
         Blobs { above: bytes.min(LARGEST_PAYLOAD), ..self }
@@ -107,7 +108,7 @@ impl Blobs {
     /// view of all of them.
     ///
     /// # Errors
-    /// When one of the two stores does not answer.
+    /// Fails if one of the two stores does not respond.
     pub async fn clean_unchecked(&self, runs: &dyn Store, grace: Duration) -> Result<(), StoreError> {
         let before = runs.now().await?.minus(grace);
         let owners = self.store.owners().await?.into_iter().collect();
@@ -117,13 +118,13 @@ impl Blobs {
         Ok(())
     }
 
-    /// The cleaner of a worker.
+    /// Returns the cleaner that a worker runs periodically.
     #[doc(hidden)]
     pub fn cleaner<'a>(&'a self, runs: &'a dyn Store) -> Cleaner<'a> {
         Cleaner::new(&*self.store, runs, Caller::Worker)
     }
 
-    /// The same blob store for the runs of this store.
+    /// Binds the blob store to the store that holds its runs.
     #[doc(hidden)]
     pub fn for_store(self, runs: Arc<dyn Store>) -> Blobs {
         Blobs { runs: Some(runs), ..self }

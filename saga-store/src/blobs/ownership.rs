@@ -1,7 +1,8 @@
 //! The evidence that the pieces of a run belong to one store: a record in that store, and a marker among the pieces.
 //!
 //! The record is written first. So a marker that names a store which lacks the record proves that the store was copied
-//! or restored. Ownership is per run, and nothing is claimed for a whole blob store: any number of stores can share one.
+//! or restored. Ownership is per run, and nothing is claimed for a whole blob store: any number of stores can share
+//! one.
 
 use super::BlobStore;
 use crate::{RegisterStore, StoreError, limits};
@@ -15,7 +16,7 @@ use uuid::Uuid;
 /// The register with the ID of the store.
 const STORE_ID: &str = "blob-store-id";
 
-/// The name of a record's register is this and the ID of its run.
+/// The prefix of a record's register name. The run ID follows it.
 const RECORD_PREFIX: &str = "blobs-of ";
 
 /// A piece that names the store of its run. Releases up to 0.1.1 wrote none.
@@ -26,18 +27,18 @@ pub(super) struct Marker {
 }
 
 impl Marker {
-    /// It has the form of a digest, which is all that a blob store has to accept.
+    /// Returns the marker's name. It looks like a digest, because a blob store need not accept other names.
     fn name(run: RunId) -> String {
         hex(&Sha256::digest(format!("marker of {run}")))
     }
 
-    pub(super) async fn read(place: &dyn BlobStore, run: RunId) -> Result<Option<Marker>, StoreError> {
-        let bytes = place.get(run, &Marker::name(run)).await?;
+    pub(super) async fn read(blobs: &dyn BlobStore, run: RunId) -> Result<Option<Marker>, StoreError> {
+        let bytes = blobs.get(run, &Marker::name(run)).await?;
         Ok(bytes.map(|bytes| serde_json::from_slice(&bytes).unwrap_or_default()))
     }
 
-    pub(super) async fn write(self, place: &dyn BlobStore, run: RunId) -> Result<(), StoreError> {
-        place.put(run, &Marker::name(run), serde_json::json!(self).to_string().into_bytes()).await
+    pub(super) async fn write(self, blobs: &dyn BlobStore, run: RunId) -> Result<(), StoreError> {
+        blobs.put(run, &Marker::name(run), serde_json::json!(self).to_string().into_bytes()).await
     }
 }
 
@@ -47,7 +48,7 @@ pub(super) struct Record {
     /// The creation time of the run, if its pieces were found without a marker.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) unmarked_run_created: Option<Timestamp>,
-    /// When a worker first found neither the run nor its pieces.
+    /// The time at which a worker first found neither the run nor its pieces.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) gone_since: Option<Timestamp>,
 }
@@ -86,7 +87,7 @@ impl Records<'_> {
         }
     }
 
-    /// Changes nothing if another worker was faster.
+    /// Replaces a record by compare-and-swap. Does nothing if another worker has changed it.
     pub(super) async fn swap(self, run: RunId, old: Option<Record>, new: Option<Record>) -> Result<(), StoreError> {
         let text = |record: Record| serde_json::json!(record).to_string();
         self.0.swap_register(&format!("{RECORD_PREFIX}{run}"), old.map(text), new.map(text)).await.map(drop)
@@ -95,7 +96,7 @@ impl Records<'_> {
 
 /// Marks a run's pieces before the first of them is written.
 pub(super) async fn mark(
-    place: &dyn BlobStore,
+    blobs: &dyn BlobStore,
     records: Option<Records<'_>>,
     run: RunId,
     in_transaction: bool,
@@ -109,14 +110,14 @@ pub(super) async fn mark(
             Err(error) => tracing::warn!(%run, %error, "could not record the run's blobs; a worker does that later"),
         }
     }
-    // An anonymous marker must not replace one with a name.
+    // An anonymous marker must not replace one that names a store.
     if marker.store.is_none() {
-        match Marker::read(place, run).await {
+        match Marker::read(blobs, run).await {
             Ok(Some(_)) => return Ok(()),
             Err(error) if in_transaction => return Err(error),
-            // A client may lack the right to read.
+            // A client may lack read permission.
             Ok(None) | Err(_) => {}
         }
     }
-    marker.write(place, run).await
+    marker.write(blobs, run).await
 }

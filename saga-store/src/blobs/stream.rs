@@ -1,7 +1,7 @@
-//! Writes and reads a blob piece by piece.
+//! Streaming reads and writes of blobs.
 //!
-//! Decides its form: the pieces, and one more piece that lists their digests, a line each. The digest of that list names the blob. No byte reaches a
-//! reader before its piece is checked.
+//! A blob consists of its pieces and a list of their digests, one per line, which is stored as one more piece. The
+//! digest of that list identifies the blob. Each piece is verified before a reader sees any of it.
 
 use super::ownership::{self, Records};
 use super::{BlobError, BlobStore, Blobs, PIECE};
@@ -14,8 +14,8 @@ use std::fmt;
 use std::sync::{Arc, OnceLock};
 use tokio::sync::OnceCell;
 
-/// Names data in the blob store. It is small, so it can be an input or an output. The data stays until the run that
-/// wrote it is removed, which does not happen while an open run has the blob.
+/// A reference to data in the blob store. It is small, so it can be an input or an output. The data stays until the run
+/// that wrote it is purged, which does not happen while an open run has the blob.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Blob {
     run: RunId,
@@ -26,13 +26,13 @@ pub struct Blob {
 }
 
 impl Blob {
-    /// How many bytes were written.
+    /// Returns the size in bytes, before encoding.
     pub fn size(&self) -> u64 {
         self.size
     }
 
-    /// The runs that wrote the blobs within a value. `json` is its compact text, in which the fields of a blob have the
-    /// order of their declaration.
+    /// Returns the runs that wrote the blobs within a value. `json` must be compact, with the fields of each blob in
+    /// declaration order.
     #[doc(hidden)]
     pub fn owners_in(json: &[u8]) -> impl Iterator<Item = RunId> {
         const AFTER_OWNER: &str = "\",\"sha256\":\"";
@@ -44,11 +44,11 @@ impl Blob {
     }
 }
 
-/// The blob store as one run uses it.
+/// One run's handle to the blob store.
 pub struct BlobAccess {
     blobs: Blobs,
     codec: Option<Arc<dyn PayloadCodec>>,
-    /// The owner of what is written.
+    /// The run that owns the blobs written through this handle.
     run: RunId,
     /// A transactional step holds a lock or a connection that another write to its store could wait for.
     in_transaction: bool,
@@ -77,7 +77,7 @@ impl BlobAccess {
         self.outage.get_or_init(|| BlobError::Unavailable("simulated".to_owned()));
     }
 
-    fn place(&self) -> Result<&dyn BlobStore, BlobError> {
+    fn store(&self) -> Result<&dyn BlobStore, BlobError> {
         self.outage.get().cloned().map_or(Ok(&*self.blobs.store), Err)
     }
 
@@ -86,7 +86,7 @@ impl BlobAccess {
         BlobAccess { in_transaction, ..self }
     }
 
-    /// The first failure of the blob store itself. The step may have turned it into any error of its own.
+    /// Returns the first failure of the blob store itself. The step may have converted it into an error of its own.
     pub fn failure(&self) -> Option<&BlobError> {
         self.failure.get()
     }
@@ -100,12 +100,12 @@ impl BlobAccess {
     async fn put(&self, piece: Vec<u8>) -> Result<String, BlobError> {
         let digest = hex(&Sha256::digest(&piece));
         let put = async {
-            let place = self.place()?;
+            let store = self.store()?;
             if let Some(runs) = &self.blobs.runs {
                 let records = runs.registers().map(Records);
-                self.marked.get_or_try_init(|| ownership::mark(place, records, self.run, self.in_transaction)).await?;
+                self.marked.get_or_try_init(|| ownership::mark(store, records, self.run, self.in_transaction)).await?;
             }
-            Ok(place.put(self.run, &digest, piece).await?)
+            Ok(store.put(self.run, &digest, piece).await?)
         };
         put.await.inspect_err(|error| self.observe(error))?;
         Ok(digest)
@@ -122,8 +122,8 @@ impl BlobAccess {
         read.await.inspect_err(|error| self.observe(error))
     }
 
-    /// A missing bucket, a wrong prefix and an unmounted folder all answer "not found". That answer is believed only if
-    /// the blob's run is gone, or if the blob store has the blob's list of pieces and so is the right one.
+    /// A missing bucket, a wrong prefix and an unmounted folder all report "not found". That is trusted only if the
+    /// blob's run is gone, or if the blob store has the blob's list of pieces and so is the right one.
     async fn is_misplaced(&self, blob: &Blob) -> Result<bool, BlobError> {
         let Some(runs) = self.blobs.runs.as_ref().filter(|_| is_digest(&blob.sha256)) else { return Ok(false) };
         Ok(runs.run(blob.run).await?.is_some() && self.blobs.store.get(blob.run, &blob.sha256).await?.is_none())
@@ -131,11 +131,11 @@ impl BlobAccess {
 
     async fn get(&self, owner: RunId, digest: &str) -> Result<Vec<u8>, BlobError> {
         let name = || cut(&format!("{owner}/{digest}"));
-        // A blob may come from outside, and its digest becomes part of a path.
+        // A blob may come from untrusted input, and its digest becomes part of a path.
         if !is_digest(digest) {
             return Err(BlobError::Missing(name()));
         }
-        let piece = self.place()?.get(owner, digest).await?.ok_or_else(|| BlobError::Missing(name()))?;
+        let piece = self.store()?.get(owner, digest).await?.ok_or_else(|| BlobError::Missing(name()))?;
         if hex(&Sha256::digest(&piece)) == digest { Ok(piece) } else { Err(BlobError::Damaged(name())) }
     }
 }
@@ -148,14 +148,14 @@ fn codec_failed(error: CodecError) -> BlobError {
     BlobError::Codec(cut(&error.to_string()))
 }
 
-/// Writes a blob. It holds at most one piece in memory. After an error, begin with a new writer.
+/// A streaming writer of a blob. It buffers at most one piece. After an error, start over with a new writer.
 #[must_use = "the blob exists only after `finish`"]
 pub struct BlobWriter {
     access: Arc<BlobAccess>,
     piece: Vec<u8>,
     digests: String,
     size: u64,
-    /// Set while a piece is on its way: if that fails or is dropped, the blob would have a gap.
+    /// Set while a piece is in flight. If that write fails or is cancelled, the blob would have a gap.
     is_broken: bool,
 }
 
@@ -171,10 +171,10 @@ impl BlobWriter {
         BlobWriter { access, piece: Vec::new(), digests: String::new(), size: 0, is_broken: false }
     }
 
-    /// Adds bytes.
+    /// Appends bytes to the blob.
     ///
     /// # Errors
-    /// When the blob store does not answer, or the codec fails.
+    /// Fails if the blob store is unreachable or the codec fails.
     pub async fn write(&mut self, mut bytes: &[u8]) -> Result<(), BlobError> {
         while !bytes.is_empty() {
             let (fits, rest) = bytes.split_at(bytes.len().min(PIECE - self.piece.len()));
@@ -187,10 +187,10 @@ impl BlobWriter {
         Ok(())
     }
 
-    /// Stores the rest, and returns the blob's name.
+    /// Flushes the last piece, and returns the reference to the blob.
     ///
     /// # Errors
-    /// As [`BlobWriter::write`], and if an earlier write has failed.
+    /// Fails like [`BlobWriter::write`], and also if an earlier write has failed.
     pub async fn finish(mut self) -> Result<Blob, BlobError> {
         self.send_piece().await?;
         let sha256 = self.access.put(self.digests.into_bytes()).await?;
@@ -216,12 +216,12 @@ impl BlobWriter {
     }
 }
 
-/// Reads a blob, one checked piece at a time.
+/// A streaming reader of a blob. It verifies each piece.
 #[derive(Debug)]
 pub struct BlobReader {
     access: Arc<BlobAccess>,
     blob: Blob,
-    /// Those of the pieces that are left, the next one last.
+    /// The digests of the remaining pieces, in reverse order.
     digests: Vec<String>,
 }
 
@@ -234,10 +234,11 @@ impl BlobReader {
         Ok(BlobReader { access, blob: blob.clone(), digests })
     }
 
-    /// Returns the next piece, of at most [`PIECE`] bytes; `None` at the end. After an error, the next call tries the same piece again.
+    /// Returns the next piece of at most [`PIECE`] bytes, or `None` at the end. After an error, the next call retries
+    /// the same piece.
     ///
     /// # Errors
-    /// When the blob store does not answer, the piece is missing or damaged, or the codec fails.
+    /// Fails if the blob store is unreachable, the piece is missing or damaged, or the codec fails.
     pub async fn next(&mut self) -> Result<Option<Vec<u8>>, BlobError> {
         let Some(digest) = self.digests.last() else { return Ok(None) };
         let stored = self.access.read(&self.blob, digest).await?;

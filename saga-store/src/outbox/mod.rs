@@ -1,6 +1,6 @@
 //! The outbox: a step writes messages in its transaction, and a relay delivers them after the commit.
 //!
-//! Messages with the same key are delivered in the order of their commits. Knows no saga, no database and no broker.
+//! Messages with the same key are delivered in commit order.
 
 mod relay;
 mod target;
@@ -17,88 +17,91 @@ use uuid::Uuid;
 /// A message in the outbox.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Message {
-    /// Its ID, the same for every delivery. A consumer drops a repeated message by it.
+    /// The ID, which is the same in every attempt. Consumers use it to deduplicate.
     pub id: Uuid,
-    /// Its key. Messages with the same key are delivered one after the other.
+    /// The ordering key. Messages with the same key are delivered one at a time.
     pub key: String,
-    /// Its number among the messages with this key, in the order of their commits. When none is left, the numbers begin again at 1.
+    /// The position among the messages with this key, in commit order. Numbering restarts at 1 when the key has no
+    /// messages left.
     pub number: u64,
-    /// Its topic: where it goes.
+    /// The destination topic.
     pub topic: String,
-    /// Its content.
+    /// The payload, exactly as the step wrote it.
     pub body: Vec<u8>,
     /// The number of this delivery attempt: 1 for the first.
     pub attempt: u32,
-    /// When it was written, on the store's clock.
+    /// The time at which it was written, on the store's clock.
     pub written: Timestamp,
 }
 
 impl Message {
-    /// This attempt to deliver it.
+    /// Returns the identifier of this delivery attempt.
     pub fn delivery(&self) -> Delivery {
         Delivery { message: self.id, attempt: self.attempt }
     }
 }
 
-/// One attempt to deliver a message. The relay needs it to report the result, because another relay may have taken the message since.
+/// One attempt to deliver a message. The relay needs it to report the result, because another relay may have taken the
+/// message since.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Delivery {
     /// The ID of the message.
     pub message: Uuid,
-    /// Its number: see [`Message::attempt`].
+    /// The attempt's number: see [`Message::attempt`].
     pub attempt: u32,
 }
 
-/// The messages that are committed and not yet delivered.
+/// A queue of messages that are committed but not yet delivered.
 pub trait Outbox: Send + Sync + 'static {
-    /// Takes at most `limit` messages, each the first of its key, that nobody else has, and holds them for `hold`: whoever took them
-    /// may be lost, and then they are taken again. So there is never more than one message of a key on its way, and none overtakes
-    /// another.
+    /// Reserves up to `limit` messages for the duration `hold`. Each is the first of its key and is not already
+    /// reserved, so a key has at most one message in flight and its order is preserved. If the caller crashes, the
+    /// messages become available again when the reservation expires.
     ///
-    /// Keys have their turn in the order of their bytes, beginning behind `after`, and with the first one again behind the last.
+    /// Keys are served round-robin in byte order, starting after `after` and wrapping around.
     fn take(&self, after: &str, limit: u32, hold: Duration) -> StoreFuture<'_, Vec<Message>>;
 
-    /// These arrived: they are gone, and the next of their keys can be taken. One that somebody else has taken meanwhile stays with him.
+    /// Deletes delivered messages, which unblocks their keys. Skips any that another relay has since reserved.
     fn delivered(&self, deliveries: Vec<Delivery>) -> StoreFuture<'_, ()>;
 
-    /// This one did not arrive: it can be taken again after `pause`, unless somebody else has it meanwhile.
+    /// Makes a message available again after `pause`, unless another relay has since reserved it.
     fn failed(&self, delivery: Delivery, pause: Duration) -> StoreFuture<'_, ()>;
 
-    /// The same, with the reason, which the outbox keeps for operators. The relay calls only this one. An outbox that keeps neither reasons nor dead
-    /// letters need not have it: it tries such a message again after an hour.
+    /// Like [`Outbox::failed`], but also stores the error for operators and supports dead letters. The relay calls only
+    /// this method. The default discards the error, and retries a dead letter after an hour.
     fn undelivered(&self, delivery: Delivery, why: String, next: AfterFailure) -> StoreFuture<'_, ()> {
         drop(why);
         let pause = if let AfterFailure::Retry { pause } = next { pause } else { Duration::from_secs(3_600) };
         self.failed(delivery, pause)
     }
 
-    /// The targets that a message is checked for when a step writes it. An outbox that checks none need not have it.
+    /// Returns the targets that validate a message when a step writes it. The default has none.
     fn targets(&self) -> Targets {
         Targets::default()
     }
 }
 
-/// What becomes of a message that did not arrive.
+/// The next step for a message whose delivery failed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum AfterFailure {
-    /// It can be taken again after this pause.
+    /// Retry it after a backoff.
     Retry {
-        /// The pause.
+        /// The time to wait before the next attempt.
         pause: Duration,
     },
-    /// It becomes a dead letter: it is kept, and taken again only if an operator says so.
+    /// Keep it as a dead letter, which only an operator can retry.
     Dead {
-        /// Whether the next messages with its key wait until an operator has retried or skipped it. Otherwise they go on at once.
+        /// Whether later messages with its key wait until an operator has retried or skipped it.
         holds_key: bool,
     },
 }
 
-/// Why a message was not delivered. The log has its text.
+/// A delivery error. The relay logs its message.
 pub type PublishError = Box<dyn std::error::Error + Send + Sync>;
 
 /// Delivers messages to a broker, a queue or a webhook.
 ///
-/// The relay calls it at least once for each message, and in order for messages with the same key. After a crash it repeats the call.
+/// The relay calls it at least once for each message, and in order for messages with the same key. After a crash it
+/// repeats the call.
 ///
 /// ```
 /// # use saga_store::outbox::{Message, Publish, PublishError};
@@ -112,18 +115,19 @@ pub type PublishError = Box<dyn std::error::Error + Send + Sync>;
 /// }
 /// ```
 pub trait Publish: Send + Sync + 'static {
-    /// Delivers the message. Return only when the other side has stored it.
+    /// Delivers the message. Return only when the remote service has stored it.
     ///
     /// # Errors
-    /// When the message may not have arrived. The relay tries again, after a time that doubles with each try. After an [`Undeliverable`] it does not: the
-    /// message becomes a dead letter.
+    /// Return an error if the message may not have arrived. The relay retries with exponential backoff, except after an
+    /// [`Undeliverable`], which makes the message a dead letter.
     fn publish(&self, message: &Message) -> impl Future<Output = Result<(), PublishError>> + Send;
 
-    /// Whether the target can take such a message at all. Stores ask this when a step writes the message, so that the step fails, and not the delivery.
-    /// Check what is certain without asking the target, such as the form of a topic or the largest size of a body. The default accepts everything.
+    /// Validates a message for this target. Stores call this when a step writes the message, so that the step fails
+    /// instead of the delivery. Check only what is certain without contacting the target, such as the syntax of a topic
+    /// or the maximum size of a body. The default accepts everything.
     ///
     /// # Errors
-    /// What was expected, and what to do.
+    /// Return an error that says what was expected and how to fix it.
     fn accepts(&self, topic: &str, key: &str, body: &[u8]) -> Result<(), Undeliverable> {
         let _ = (topic, key, body);
         Ok(())

@@ -1,6 +1,6 @@
-//! The relay: delivers the messages of the outbox until you stop it.
+//! The relay, which delivers the messages of an outbox until it is stopped.
 //!
-//! A message that cannot be delivered delays only messages with the same key. All keys get their turn. Decides which message becomes a dead letter.
+//! Keys are served round-robin, and a failing message delays only the messages with the same key.
 
 use super::{AfterFailure, Delivery, Message, Outbox, Publish, PublishError, Undeliverable};
 use saga_model::contract::Retry;
@@ -14,21 +14,23 @@ use tokio::task::{Id, JoinError, JoinHandle, JoinSet};
 #[derive(Debug, Clone)]
 #[non_exhaustive]
 pub struct RelaySettings {
-    /// How many messages the relay delivers at once, each with another key. The default is 64.
+    /// The maximum number of concurrent deliveries, each for a different key. The default is 64.
     pub at_once: u32,
-    /// How often an idle relay looks into the outbox. The default is 200 milliseconds.
+    /// The interval at which an idle relay polls the outbox. The default is 200 milliseconds.
     pub poll: Duration,
-    /// How long one delivery may take. The default is 10 seconds.
+    /// The timeout of one delivery. The default is 10 seconds.
     pub within: Duration,
-    /// The pause after a first failure. It doubles with each try, up to `longest_pause`. The default is one second.
+    /// The backoff after the first failure. It doubles with each attempt, up to `longest_pause`. The default is one
+    /// second.
     pub pause: Duration,
-    /// The longest pause. The default is a minute.
+    /// The maximum backoff. The default is one minute.
     pub longest_pause: Duration,
-    /// How many attempts a message gets before it becomes a dead letter. The default is `None`, no limit: when the target is away for a day, its messages
-    /// arrive afterwards. An [`Undeliverable`] message becomes a dead letter at once.
+    /// The number of attempts after which a message becomes a dead letter. The default, `None`, retries forever, so
+    /// messages survive a long outage of the target. An [`Undeliverable`] message becomes a dead letter immediately.
     pub attempts: Option<u32>,
-    /// Whether the next messages of a key wait behind a dead letter until an operator retries or skips it. The default is `true`: they may depend on it.
-    /// With `false` they go on at once, and a dead letter that is retried arrives after them.
+    /// Whether a dead letter blocks later messages with its key until an operator retries or skips it. The default is
+    /// `true`, because they may depend on it. With `false`, they continue, and a retried dead letter arrives after
+    /// them.
     pub hold_keys: bool,
 }
 
@@ -52,7 +54,7 @@ const COUNTERS: [(&str, &str); 3] = [
     ("saga_messages_failed_total", "Failed attempts to deliver a message of the outbox."),
 ];
 
-/// A running relay. Any number of relays can work on one outbox, in any processes. If you drop it, it stops without waiting for its deliveries.
+/// A running relay. Any number of relays, in any processes, can share one outbox. Dropping it aborts its deliveries.
 #[derive(Debug)]
 pub struct Relay {
     stop: watch::Sender<bool>,
@@ -62,7 +64,7 @@ pub struct Relay {
 impl Relay {
     /// Starts a relay. Call it within a tokio runtime.
     pub fn start(outbox: impl Outbox, publisher: impl Publish, settings: RelaySettings) -> Relay {
-        // At 0, so that an alert sees the first increase.
+        // Initialized to 0, so that an alert sees the first increase.
         for (name, description) in COUNTERS {
             metrics::describe_counter!(name, description);
             metrics::counter!(name).increment(0);
@@ -70,11 +72,11 @@ impl Relay {
         let (stop, stopped) = watch::channel(false);
         let publisher = Arc::new(publisher);
         outbox.targets().add(&publisher);
-        let working = Working { outbox: Arc::new(outbox), publisher, settings };
-        Relay { stop, task: Some(tokio::spawn(working.run(stopped))) }
+        let task = RelayTask { outbox: Arc::new(outbox), publisher, settings };
+        Relay { stop, task: Some(tokio::spawn(task.run(stopped))) }
     }
 
-    /// Stops the relay: it begins no more deliveries, and waits for the running ones.
+    /// Stops the relay, and waits for the deliveries in flight.
     pub async fn stop(mut self) {
         self.stop.send_replace(true);
         if let Some(task) = self.task.take() {
@@ -92,20 +94,20 @@ impl Drop for Relay {
     }
 }
 
-struct Working<O, P> {
+struct RelayTask<O, P> {
     outbox: Arc<O>,
     publisher: Arc<P>,
     settings: RelaySettings,
 }
 
-/// The deliveries that have not ended. A task that panics takes its message along: so that is kept beside it.
+/// The deliveries in flight. Their messages are kept outside the tasks, so that a panic does not lose them.
 #[derive(Default)]
-struct UnderWay {
+struct InFlight {
     tasks: JoinSet<Result<(), PublishError>>,
     messages: HashMap<Id, Arc<Message>>,
 }
 
-impl UnderWay {
+impl InFlight {
     fn ended(&mut self, ended: Result<(Id, Result<(), PublishError>), JoinError>) -> Option<Ended> {
         let (id, outcome) = match ended {
             Ok(ended) => ended,
@@ -125,30 +127,30 @@ impl UnderWay {
     }
 }
 
-/// A delivery that has ended, and what was wrong with it if it failed.
+/// A message and the result of its delivery.
 type Ended = (Arc<Message>, Result<(), PublishError>);
 
-impl<O: Outbox, P: Publish> Working<O, P> {
+impl<O: Outbox, P: Publish> RelayTask<O, P> {
     async fn run(self, mut stopped: watch::Receiver<bool>) {
-        let mut under_way = UnderWay::default();
-        let mut arrived = Vec::new();
+        let mut in_flight = InFlight::default();
+        let mut delivered = Vec::new();
         // The key that was served last.
         let mut after = String::new();
         loop {
-            self.acknowledge(&mut arrived).await;
+            self.acknowledge(&mut delivered).await;
             let is_stopped = *stopped.borrow();
             if !is_stopped {
-                self.begin(&mut under_way, &mut after).await;
-            } else if under_way.tasks.is_empty() {
+                self.start_deliveries(&mut in_flight, &mut after).await;
+            } else if in_flight.tasks.is_empty() {
                 return;
             }
             tokio::select! {
-                Some(ended) = under_way.next() => {
-                    // And all that ended while the outbox was busy: they share one answer.
-                    let others: Vec<Ended> = std::iter::from_fn(|| under_way.try_next()).collect();
+                Some(ended) = in_flight.next() => {
+                    // Acknowledge all deliveries that ended while the outbox was busy in one call.
+                    let others: Vec<Ended> = std::iter::from_fn(|| in_flight.try_next()).collect();
                     for (message, outcome) in std::iter::once(ended).chain(others) {
                         match outcome {
-                            Ok(()) => arrived.push(message.delivery()),
+                            Ok(()) => delivered.push(message.delivery()),
                             Err(error) => self.failed(&message, &error).await,
                         }
                     }
@@ -159,16 +161,16 @@ impl<O: Outbox, P: Publish> Working<O, P> {
         }
     }
 
-    /// Begins as many deliveries as there is room for.
-    async fn begin(&self, under_way: &mut UnderWay, after: &mut String) {
-        let room = self.settings.at_once.saturating_sub(u32::try_from(under_way.tasks.len()).unwrap_or(u32::MAX));
-        if room == 0 {
+    /// Starts as many deliveries as the concurrency limit allows.
+    async fn start_deliveries(&self, in_flight: &mut InFlight, after: &mut String) {
+        let capacity = self.settings.at_once.saturating_sub(u32::try_from(in_flight.tasks.len()).unwrap_or(u32::MAX));
+        if capacity == 0 {
             return;
         }
-        // Longer than all that a delivery may take, so that nobody takes what is still on its way.
+        // Longer than any delivery, so that no other relay takes a message that is still in flight.
         let hold = self.settings.within * 2 + Duration::from_secs(5);
-        let messages = self.outbox.take(after, room, hold).await.unwrap_or_else(|error| {
-            tracing::warn!(%error, "the outbox does not answer");
+        let messages = self.outbox.take(after, capacity, hold).await.unwrap_or_else(|error| {
+            tracing::warn!(%error, "could not read the outbox");
             Vec::new()
         });
         if let Some(last) = last_served(after, &messages) {
@@ -176,25 +178,25 @@ impl<O: Outbox, P: Publish> Working<O, P> {
         }
         for message in messages.into_iter().map(Arc::new) {
             let (publisher, within, sent) = (self.publisher.clone(), self.settings.within, message.clone());
-            let task = under_way.tasks.spawn(async move {
-                // The step that wrote it may have run where there was no such target.
+            let task = in_flight.tasks.spawn(async move {
+                // The step that wrote the message may have run in a process without this target.
                 publisher.accepts(&sent.topic, &sent.key, &sent.body)?;
                 let published = tokio::time::timeout(within, publisher.publish(&sent)).await;
                 published.unwrap_or_else(|_| Err(format!("no answer within {within:?}").into()))
             });
-            under_way.messages.insert(task.id(), message);
+            in_flight.messages.insert(task.id(), message);
         }
     }
 
-    /// Takes away what arrived. What the outbox does not hear now, it is told again.
-    async fn acknowledge(&self, arrived: &mut Vec<Delivery>) {
-        if arrived.is_empty() {
+    /// Deletes the delivered messages from the outbox. After a failure, they stay in `delivered` for the next call.
+    async fn acknowledge(&self, delivered: &mut Vec<Delivery>) {
+        if delivered.is_empty() {
             return;
         }
-        match self.outbox.delivered(arrived.clone()).await {
+        match self.outbox.delivered(delivered.clone()).await {
             Ok(()) => {
-                metrics::counter!("saga_messages_delivered_total").increment(arrived.len() as u64);
-                arrived.clear();
+                metrics::counter!("saga_messages_delivered_total").increment(delivered.len() as u64);
+                delivered.clear();
             }
             Err(error) => {
                 tracing::warn!(%error, "could not store which messages were delivered; they may be sent again")
@@ -205,13 +207,13 @@ impl<O: Outbox, P: Publish> Working<O, P> {
     async fn failed(&self, message: &Message, error: &PublishError) {
         let Message { id, topic, attempt, .. } = message;
         metrics::counter!("saga_messages_failed_total").increment(1);
-        let (why, never) = (error.to_string(), Undeliverable::within(&**error).is_some());
-        let next = if never || self.settings.attempts.is_some_and(|most| *attempt >= most) {
+        let (why, is_permanent) = (error.to_string(), Undeliverable::within(&**error).is_some());
+        let next = if is_permanent || self.settings.attempts.is_some_and(|most| *attempt >= most) {
             metrics::counter!("saga_messages_dead_total").increment(1);
-            tracing::error!(%id, topic, attempt, why, "gave up a message: an operator has to retry or skip it, see `saga outbox list`");
+            tracing::error!(%id, topic, attempt, why, "a message became a dead letter: an operator has to retry or skip it, see `saga outbox list`");
             AfterFailure::Dead { holds_key: self.settings.hold_keys }
         } else {
-            tracing::warn!(%id, topic, attempt, why, "could not deliver a message; the relay tries again");
+            tracing::warn!(%id, topic, attempt, why, "could not deliver a message; the relay will retry");
             let pause = Retry::doubling(self.settings.pause, self.settings.longest_pause).delay(*attempt, 0.0);
             AfterFailure::Retry { pause }
         };
@@ -221,7 +223,7 @@ impl<O: Outbox, P: Publish> Working<O, P> {
     }
 }
 
-/// The last of these keys, counted from the one behind `after`.
+/// Returns the last of the messages' keys, in the round-robin order that starts after `after`.
 fn last_served(after: &str, messages: &[Message]) -> Option<String> {
     messages.iter().map(|message| &message.key).max_by_key(|key| (key.as_str() <= after, *key)).cloned()
 }

@@ -1,13 +1,14 @@
-//! What a target can never take. Decides that a step learns of it when it writes the message, and that a relay does not send it again.
+//! Messages that a target can never accept. They fail the step that writes them, and a relay does not retry them.
 
 use super::Publish;
 use std::error::Error;
 use std::fmt;
 use std::sync::{Arc, Mutex, PoisonError, Weak};
 
-/// The target can never take this message as it is: its topic is not valid there, or its body is too large. Sending it again does not help.
+/// A permanent delivery error, such as an invalid topic or an oversized body. Retrying does not help.
 ///
-/// If [`Publish::publish`] fails with this error, or with one that was caused by it, the relay gives the message up, and it becomes a dead letter.
+/// If [`Publish::publish`] fails with this error, or with one that has it as a source, the message becomes a dead
+/// letter.
 ///
 /// ```
 /// # use saga_store::outbox::{PublishError, Undeliverable};
@@ -26,13 +27,14 @@ use std::sync::{Arc, Mutex, PoisonError, Weak};
 pub struct Undeliverable(String);
 
 impl Undeliverable {
-    /// Makes the error. `why` says what was expected and what to do. People read it, also in the store.
-    pub fn new(why: impl Into<String>) -> Undeliverable {
-        Undeliverable(why.into())
+    /// Creates the error. `reason` should say what was expected and how to fix it. It is stored, and shown to
+    /// operators.
+    pub fn new(reason: impl Into<String>) -> Undeliverable {
+        Undeliverable(reason.into())
     }
 
-    /// Finds it in an error or in what caused the error. Errors of `publish` in a step can be examined with it: a message that the target can never take
-    /// should make the step fail for good.
+    /// Searches an error and its sources for an `Undeliverable`. Use it on the error of `publish` in a step: a message
+    /// that the target can never accept should fail the step permanently.
     pub fn within<'a>(error: &'a (dyn Error + 'static)) -> Option<&'a Undeliverable> {
         // An error may name itself as its source.
         std::iter::successors(Some(error), |error| (*error).source()).take(64).find_map(|error| error.downcast_ref())
@@ -47,9 +49,10 @@ impl fmt::Display for Undeliverable {
 
 impl Error for Undeliverable {}
 
-/// The targets of an outbox. Steps that write a message ask them whether they can take it.
+/// The targets of an outbox, which validate each message that a step writes.
 ///
-/// A [`Relay`](super::Relay) adds its own target when it starts. Where the steps run in another process than the relay, add the target there too:
+/// A [`Relay`](super::Relay) adds its own target when it starts. If the steps run in another process than the relay,
+/// add the target there too:
 ///
 /// ```
 /// # use saga_store::outbox::{Outbox, Publish};
@@ -63,7 +66,7 @@ impl Error for Undeliverable {}
 #[derive(Clone, Default)]
 pub struct Targets(Arc<Mutex<Vec<Weak<dyn Target>>>>);
 
-/// The part of [`Publish`] that needs no future.
+/// The dyn-compatible part of [`Publish`].
 trait Target: Send + Sync {
     fn accepts(&self, topic: &str, key: &str, body: &[u8]) -> Result<(), Undeliverable>;
 }
@@ -81,7 +84,7 @@ impl fmt::Debug for Targets {
 }
 
 impl Targets {
-    /// Adds a target. It counts until `target` is dropped.
+    /// Adds a target. It stays registered until `target` is dropped.
     pub fn add<P: Publish>(&self, target: &Arc<P>) {
         let target: Arc<dyn Target> = target.clone();
         let mut targets = self.0.lock().unwrap_or_else(PoisonError::into_inner);
@@ -92,9 +95,9 @@ impl Targets {
     /// Checks a message before it is written.
     ///
     /// # Errors
-    /// The answer of the first target that can never take it.
+    /// Returns the error of the first target that rejects the message.
     pub fn accept(&self, topic: &str, key: &str, body: &[u8]) -> Result<(), Undeliverable> {
-        // Asked without the lock: a target may take its time.
+        // Release the lock first, because a target may be slow.
         let targets: Vec<_> =
             self.0.lock().unwrap_or_else(PoisonError::into_inner).iter().filter_map(Weak::upgrade).collect();
         targets.iter().try_for_each(|target| target.accepts(topic, key, body))

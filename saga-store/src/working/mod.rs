@@ -212,9 +212,9 @@ impl WorkingSet {
     }
 
     /// Adds a review and its pending notice.
-    pub fn load_review(&mut self, review: ReviewRow, to_tell: Option<ToTell>) {
-        self.table.put_review(review.clone(), to_tell);
-        self.reviews.insert((review.run, review.review), (review, to_tell));
+    pub fn load_review(&mut self, review: ReviewRow, notice: Option<ToTell>) {
+        self.table.put_review(review.clone(), notice);
+        self.reviews.insert((review.run, review.review), (review, notice));
     }
 
     /// Returns the runs as they were loaded.

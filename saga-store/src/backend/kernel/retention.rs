@@ -22,12 +22,12 @@ pub(super) async fn purge<T: Transaction>(tx: &mut T, before: Timestamp, limit: 
     while locked.len() < limit && before > Timestamp(0) {
         let page: Vec<RunRow> = tx.rows(Query::OldRuns { before, after, limit: LONGEST_BATCH }).await?;
         let mut candidates = ids(&removable(tx, &page).await?);
-        let room = limit - locked.len();
+        let remaining = limit - locked.len();
         // Candidates beyond the limit stay ahead of the cursor, in case some of the others are locked.
-        let last_used = candidates.get(room - 1).and_then(|last| page.iter().find(|row| row.run == *last));
+        let last_used = candidates.get(remaining - 1).and_then(|last| page.iter().find(|row| row.run == *last));
         let Some(last) = last_used.or(page.last()) else { break };
         after = (last.created, last.run);
-        candidates.truncate(room);
+        candidates.truncate(remaining);
         locked.extend(lock(tx, &candidates).await?);
     }
     delete(tx, locked).await
