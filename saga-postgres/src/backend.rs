@@ -3,12 +3,12 @@
 use crate::claim_cursor::ClaimCursor;
 use crate::dedicated_connection::{BEGIN, DedicatedConnection, work};
 use crate::fault::Fault;
+use crate::kernel_transaction::Tx;
 use crate::lease_clock::LeaseClock;
-use crate::listen_notify::Hints;
+use crate::listen_notify::Notifier;
 use crate::pooled_connection::Pool;
 use crate::servers::{Servers, warnings};
 use crate::statements::Statements;
-use crate::tx::Tx;
 use crate::writer::Writer;
 use crate::{claim, grants, mutation, query, workers};
 use saga_model::run::{RunId, Timestamp};
@@ -27,7 +27,7 @@ pub(crate) struct PgBackend {
     pub(crate) servers: Servers,
     pub(crate) pool: Pool,
     /// Whether the last commit failed because of the schema or its privileges.
-    pub(crate) unfit: Arc<AtomicBool>,
+    pub(crate) schema_broken: Arc<AtomicBool>,
     pub(crate) claims: Arc<Mutex<DedicatedConnection>>,
     pub(crate) cursor: ClaimCursor,
     /// For renewals and everything that precedes one, which must not wait for a full pool.
@@ -40,7 +40,7 @@ pub(crate) struct PgBackend {
     /// An injected clock, which replaces the server's.
     pub(crate) clock: Option<Arc<dyn Clock>>,
     pub(crate) lease_clock: Arc<LeaseClock>,
-    pub(crate) hints: Option<Hints>,
+    pub(crate) notifier: Option<Notifier>,
 }
 
 impl PgBackend {
@@ -53,15 +53,18 @@ impl PgBackend {
     }
 
     async fn warnings(&self) -> Result<Rows, StoreError> {
-        let Some(found) = self.servers.warnings().await.map_err(Fault::store)? else { return Ok(Rows::default()) };
+        let Some(found) = self.servers.warnings().await.map_err(Fault::into_store_error)? else {
+            return Ok(Rows::default());
+        };
         let statements = self.statements();
-        let more = self.pool.read(work!(connection, [statements] warnings::of_the_primary(connection, &statements)));
+        let more = self.pool.perform(work!(connection, [statements] warnings::for_primary(connection, &statements)));
         Ok([found, more.await?].concat().into())
     }
 
     async fn trouble(&self) -> Result<Rows, StoreError> {
-        let (statements, unfit) = (self.statements(), self.unfit.load(Ordering::Acquire));
-        let missing = self.pool.read(work!(connection, [statements] grants::missing(connection, &statements, unfit)));
+        let (statements, schema_broken) = (self.statements(), self.schema_broken.load(Ordering::Acquire));
+        let missing =
+            self.pool.perform(work!(connection, [statements] grants::missing(connection, &statements, schema_broken)));
         Ok(missing.await?.into_iter().collect())
     }
 }
@@ -70,7 +73,7 @@ impl Backend for PgBackend {
     fn now(&self) -> StoreFuture<'_, Timestamp> {
         match self.reading() {
             Some(now) => Box::pin(std::future::ready(Ok(now))),
-            None => Box::pin(self.pool.read(work!(connection, [] workers::now(connection)))),
+            None => Box::pin(self.pool.perform(work!(connection, [] workers::now(connection)))),
         }
     }
 
@@ -78,7 +81,7 @@ impl Backend for PgBackend {
         let dedicated = match query {
             Query::Warnings => return Box::pin(self.warnings()),
             Query::Trouble => return Box::pin(self.trouble()),
-            // After a jump, every worker would seem to have been gone for a long time.
+            // After a clock jump, every worker would seem to have been gone for a long time.
             Query::Orphans { .. } if self.lease_clock.has_jumped() => return Box::pin(async { Ok(Rows::default()) }),
             Query::Journals { .. } | Query::EndedRuns(_) => Some(&self.journals),
             Query::Pauses | Query::OtherFingerprints(_) => Some(&self.leases),
@@ -88,9 +91,9 @@ impl Backend for PgBackend {
         let work = work!(connection, [statements, query] query::query(connection, &statements, &query, clock));
         match dedicated {
             Some(dedicated) => {
-                Box::pin(async move { dedicated.lock().await.perform(work).await.map_err(Fault::store) })
+                Box::pin(async move { dedicated.lock().await.perform(work).await.map_err(Fault::into_store_error) })
             }
-            None => Box::pin(self.pool.read(work)),
+            None => Box::pin(self.pool.perform(work)),
         }
     }
 
@@ -103,11 +106,11 @@ impl Backend for PgBackend {
         };
         let (statements, clock, mutation) = (self.statements(), self.reading(), Arc::new(mutation));
         let work = work!(connection, [statements, mutation] mutation::apply(connection, &statements, &mutation, clock));
-        let Some(dedicated) = dedicated else { return Box::pin(self.pool.read(work)) };
+        let Some(dedicated) = dedicated else { return Box::pin(self.pool.perform(work)) };
         Box::pin(async move {
             let mut dedicated = dedicated.lock().await;
             let applied = if is_one_statement { dedicated.perform(work).await } else { dedicated.transact(work).await };
-            applied.map_err(Fault::store)
+            applied.map_err(Fault::into_store_error)
         })
     }
 
@@ -116,37 +119,37 @@ impl Backend for PgBackend {
         Box::pin(async move {
             if job.is_repeatable() {
                 let work = work!(connection, [statements, job] run_and_commit(connection, &statements, &job, clock));
-                return self.pool.read(work).await.map(Ok);
+                return self.pool.perform(work).await.map(Ok);
             }
             let work = work!(connection, [statements, job] run(connection, &statements, &job, clock));
             match self.operators.lock().await.transact(work).await {
                 Ok((output, due)) => {
-                    self.cursor.is_due(due);
+                    self.cursor.mark_due(due);
                     Ok(Ok(output))
                 }
-                Err(fault) => fault.refusal().map(Err).ok_or_else(|| fault.store()),
+                Err(fault) => fault.refusal().map(Err).ok_or_else(|| fault.into_store_error()),
             }
         })
     }
 
     fn claim(&self, claim: Claim) -> StoreFuture<'_, Vec<Claimed>> {
         Box::pin(async move {
-            let limited = !claim.limits.is_none();
+            let has_limits = !claim.limits.is_none();
             let mut dedicated = self.claims.lock().await;
             let (statements, clock) = (self.statements(), self.reading());
-            let judged = match (self.clock.as_deref().zip(clock), self.lease_clock.known()) {
-                (Some((injected, now)), _) => self.lease_clock.by(injected, now, claim.lease),
-                (None, Some(judged)) => judged,
+            let lease_time = match (self.clock.as_deref().zip(clock), self.lease_clock.cached()) {
+                (Some((injected, now)), _) => self.lease_clock.injected(injected, now, claim.lease),
+                (None, Some(lease_time)) => lease_time,
                 (None, None) => {
                     let now = dedicated.perform(work!(connection, [] workers::now(connection))).await;
-                    self.lease_clock.saw(now.map_err(Fault::store)?, claim.lease)
+                    self.lease_clock.observe(now.map_err(Fault::into_store_error)?, claim.lease)
                 }
             };
-            let (from, request) = (self.cursor.place(&claim.definitions, clock), claim.clone());
-            let work = work!(connection, [statements, request] claim::claim(connection, &statements, &request, clock, judged, from));
-            let claimed = if limited { dedicated.transact(work).await } else { dedicated.perform(work).await };
-            let (claimed, seen) = claimed.map_err(Fault::store)?;
-            self.cursor.saw(&claim.definitions, from, seen);
+            let (from, request) = (self.cursor.position(&claim.definitions, clock), claim.clone());
+            let work = work!(connection, [statements, request] claim::claim(connection, &statements, &request, clock, lease_time, from));
+            let claimed = if has_limits { dedicated.transact(work).await } else { dedicated.perform(work).await };
+            let (claimed, scan) = claimed.map_err(Fault::into_store_error)?;
+            self.cursor.record(&claim.definitions, from, scan);
             Ok(claimed)
         })
     }
@@ -157,7 +160,7 @@ impl Backend for PgBackend {
             let (statements, clock) = (self.statements(), self.reading());
             let work =
                 work!(connection, [statements, worker] workers::renew(connection, &statements, &worker, lease, clock));
-            self.leases.lock().await.perform(work).await.map_err(Fault::store)
+            self.leases.lock().await.perform(work).await.map_err(Fault::into_store_error)
         })
     }
 
@@ -166,16 +169,16 @@ impl Backend for PgBackend {
     }
 
     fn updates(&self) -> Option<RunUpdates> {
-        self.hints.as_ref().map(Hints::news)
+        self.notifier.as_ref().map(Notifier::updates)
     }
 
     fn publish(&self, runs: &[RunId]) {
-        self.hints.iter().for_each(|hints| hints.tell(runs));
+        self.notifier.iter().for_each(|notifier| notifier.notify_updated(runs));
     }
 
     fn changed(&self) -> Pin<Box<dyn Future<Output = ()> + Send + '_>> {
-        match &self.hints {
-            Some(hints) => Box::pin(hints.heard()),
+        match &self.notifier {
+            Some(notifier) => Box::pin(notifier.wait_for_due()),
             None => Box::pin(std::future::pending()),
         }
     }

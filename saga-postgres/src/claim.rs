@@ -1,15 +1,15 @@
-//! Claims: which of the runs that are due a worker gets.
+//! Claims: leases due runs to a worker.
 //!
-//! Decides how due runs are found without looking at history, that workers which claim at the same time get different ones, and that they
-//! do not pass a tenant's limit together. In which order runs are taken is [`saga_store::in_turn`], said in SQL.
+//! The cost of a claim does not depend on the number of ended runs. Concurrent claims get disjoint runs, and together
+//! stay within each tenant's limit. The SQL implements the order of [`saga_store::in_turn`].
 
-use crate::claim_cursor::{Place, Seen};
-use crate::escape::kept;
+use crate::claim_cursor::{Position, Scan};
+use crate::escape::escape;
 use crate::fault::Fault;
-use crate::instant::Instant;
 use crate::rows::{self, Columns, RUN, UNCONSUMED};
 use crate::statements::Statements;
-use crate::workers::{columns, distinct, span};
+use crate::timestamptz::Timestamptz;
+use crate::workers::{columns, distinct, interval};
 use saga_model::journal::Reason;
 use saga_model::run::{RunId, Timestamp};
 use saga_store::{Claim, Claimed, DefinitionRow, WorkerId, rules};
@@ -19,17 +19,19 @@ use std::sync::LazyLock;
 use std::time::Duration;
 use uuid::Uuid;
 
-/// Where limits are kept: claims go one after the other, and each sees what the one before it took. A worker that stands still in the
-/// middle of it must not hold up the others.
-const TURN: &str = "
+/// Serializes claims that have tenant limits, so that each counts the leases of the previous one. The timeout keeps a
+/// stalled worker from blocking the others.
+const LOCK_CLAIMS: &str = "
     SET LOCAL idle_in_transaction_session_timeout = '2s';
     SELECT FROM {schema}.saga_turn FOR UPDATE";
 
-/// Due runs: a range of a partial index for each definition, however many runs there are. Only where more are due than are asked for, the
-/// tenants are gone through: one step in an index for each, beginning after the one that was served last, until there are enough.
+/// Selects and leases due runs.
 ///
-/// First it is counted how many of each tenant are to be taken, then so many are locked. Whoever is being written to is left to the
-/// next claim.
+/// `front` reads one range of a partial index per definition. Only if more runs are due than requested does the
+/// statement skip-scan the tenants: one index lookup each, starting after the last tenant served, until it has enough.
+///
+/// It first computes each tenant's share, then locks that many rows. Rows that are already locked are left for the next
+/// claim.
 static CLAIM: LazyLock<String> = LazyLock::new(|| {
     format!(
         "WITH RECURSIVE clock AS MATERIALIZED (SELECT coalesce($1::timestamptz, clock_timestamp()) AS at),
@@ -71,7 +73,7 @@ static CLAIM: LazyLock<String> = LazyLock::new(|| {
          turns AS MATERIALIZED (
              SELECT t.*, room.runs AS room FROM clock, (SELECT * FROM later UNION ALL SELECT * FROM earlier) t
              LEFT JOIN limits USING (tenant) LEFT JOIN held USING (tenant)
-             CROSS JOIN LATERAL (SELECT {ROOM} AS runs) room
+             CROSS JOIN LATERAL (SELECT {CAPACITY} AS runs) room
              CROSS JOIN LATERAL (
                  SELECT FROM {{schema}}.saga_runs r
                  WHERE r.saga = t.saga AND r.version = t.version AND r.fingerprint = t.fingerprint AND r.tenant = t.tenant
@@ -79,7 +81,7 @@ static CLAIM: LazyLock<String> = LazyLock::new(|| {
              WHERE room.runs > 0
              LIMIT $5 * (SELECT count(*) FROM d)),
          waiting AS (
-             SELECT f.saga, f.version, f.fingerprint, f.tenant, f.due, f.run, {ROOM} AS room
+             SELECT f.saga, f.version, f.fingerprint, f.tenant, f.due, f.run, {CAPACITY} AS room
              FROM front f LEFT JOIN limits USING (tenant) LEFT JOIN held USING (tenant)
              WHERE (SELECT count(*) FROM front) <= $5
              UNION ALL
@@ -110,95 +112,96 @@ static CLAIM: LazyLock<String> = LazyLock::new(|| {
     )
 });
 
-/// Nothing is looked at that is before `$13, $14`: see [`crate::claim_cursor`]. Nothing is taken that this worker has, or another one whose lease is not over by
-/// `$15`: see [`crate::lease_clock`].
+/// The condition for a claimable run. It skips everything before the cursor `$13, $14` (see [`crate::claim_cursor`]),
+/// this worker's own runs, and runs whose lease has not expired by `$15` (see [`crate::lease_clock`]).
 const DUE: &str = "r.due <= clock.at AND (r.due, r.run) >= ($13, $14)
                    AND (r.worker IS NULL OR r.worker <> $6 AND r.due <= $15)";
 
-/// How many more runs of a tenant may be taken: see [`saga_store::TenantLimits::room`].
-const ROOM: &str = "CASE WHEN tenant = '' OR coalesce(limits.most, $12::bigint) IS NULL THEN $5
+/// The number of further runs that a tenant may get: see [`saga_store::TenantLimits::room`].
+const CAPACITY: &str = "CASE WHEN tenant = '' OR coalesce(limits.most, $12::bigint) IS NULL THEN $5
                          ELSE greatest(least($5, coalesce(limits.most, $12::bigint) - coalesce(held.runs, 0)), 0) END";
 
-/// Claims what is not before `from`. Where limits are kept, in a transaction. Also answers with what it saw.
+/// Claims runs at or after `from`, and also returns the input for the cursor. With tenant limits, call it in a
+/// transaction.
 pub(crate) async fn claim(
     connection: &mut PgConnection,
     statements: &Statements,
     claim: &Claim,
     clock: Option<Timestamp>,
-    judged: Timestamp,
-    from: Option<Place>,
-) -> Result<(Vec<Claimed>, Seen), Fault> {
+    lease_time: Timestamp,
+    from: Option<Position>,
+) -> Result<(Vec<Claimed>, Scan), Fault> {
     let (due, run) = from.unwrap_or((Timestamp(0), RunId(Uuid::nil())));
     let definitions: Vec<&DefinitionRow> = distinct(&claim.definitions);
     let (sagas, versions, fingerprints) = columns(&definitions);
-    let (tenants, most): (Vec<_>, Vec<_>) =
-        claim.limits.named().map(|(tenant, most)| (kept(tenant), i64::from(most))).unzip();
+    let (tenants, limits): (Vec<_>, Vec<_>) =
+        claim.limits.named().map(|(tenant, limits)| (escape(tenant), i64::from(limits))).unzip();
     if !claim.limits.is_none() {
-        (&mut *connection).execute(statements.get(TURN)).await?;
+        (&mut *connection).execute(statements.get(LOCK_CLAIMS)).await?;
     }
     let found = sqlx::query(statements.get(&CLAIM))
-        .bind(clock.map(Instant))
+        .bind(clock.map(Timestamptz))
         .bind(sagas)
         .bind(versions)
         .bind(fingerprints)
         .bind(i64::from(claim.limit))
-        .bind(kept(&claim.worker.0))
-        .bind(span(claim.lease))
-        .bind(Instant(Timestamp::LATEST))
-        .bind(kept(&claim.after))
+        .bind(escape(&claim.worker.0))
+        .bind(interval(claim.lease))
+        .bind(Timestamptz(Timestamp::LATEST))
+        .bind(escape(&claim.after))
         .bind(tenants)
-        .bind(most)
+        .bind(limits)
         .bind(claim.limits.of_each().map(i64::from))
-        .bind(Instant(due))
+        .bind(Timestamptz(due))
         .bind(run.0)
-        .bind(Instant(judged))
+        .bind(Timestamptz(lease_time))
         .fetch_all(&mut *connection)
         .await?;
-    let (mut claimed, mut seen) =
-        (Vec::with_capacity(found.len()), Seen { at: Timestamp(0), left: None, took: Duration::ZERO });
+    let (mut claimed, mut scan) =
+        (Vec::with_capacity(found.len()), Scan { at: Timestamp(0), left: None, took: Duration::ZERO });
     for row in &found {
-        seen = saw(row)?;
+        scan = decode_scan(row)?;
         if Columns::from(row, 1).next::<Option<Uuid>>()?.is_none() {
             continue;
         }
-        match taken(row) {
+        match decode_claimed(row) {
             Ok(run) => claimed.push(run),
             Err(cause) => {
                 let run = Columns::from(row, 1).run()?;
                 tracing::error!(%run, %cause, "cannot read a run's row; the run is quarantined");
-                let words = rules::cause(&format!("the run's row cannot be read: {cause}"));
-                let query = sqlx::query(statements.get(SET_UNREADABLE_ASIDE))
+                let message = rules::cause(&format!("the run's row cannot be read: {cause}"));
+                let query = sqlx::query(statements.get(QUARANTINE_UNREADABLE))
                     .bind(run.0)
-                    .bind(kept(&words))
+                    .bind(escape(&message))
                     .bind(Reason::JournalBroken.name())
-                    .bind(span(UNREADABLE_RETRY));
+                    .bind(interval(UNREADABLE_RETRY));
                 query.execute(&mut *connection).await?;
             }
         }
     }
-    Ok((claimed, seen))
+    Ok((claimed, scan))
 }
 
-/// What each row says of the whole, behind the run that was taken, if any was.
-fn saw(found: &PgRow) -> Result<Seen, sqlx::Error> {
+/// Decodes the trailing columns, which describe the whole claim. They are present even if no run was claimed.
+fn decode_scan(found: &PgRow) -> Result<Scan, sqlx::Error> {
     let more = &mut Columns::from(found, 1 + rows::RUN_COLUMNS + 3);
-    let (at, due, run) = (more.instant()?, more.maybe_instant()?, more.next::<Option<Uuid>>()?);
-    let (began, ended) = (more.instant()?, more.instant()?);
-    Ok(Seen { at, left: due.zip(run.map(RunId)), took: ended.since(began) })
+    let (at, due, run) = (more.timestamp()?, more.maybe_timestamp()?, more.next::<Option<Uuid>>()?);
+    let (started, ended) = (more.timestamp()?, more.timestamp()?);
+    Ok(Scan { at, left: due.zip(run.map(RunId)), took: ended.since(started) })
 }
 
-fn taken(found: &PgRow) -> Result<Claimed, sqlx::Error> {
-    let (head, _) = rows::run(&mut Columns::from(found, 1))?;
+fn decode_claimed(found: &PgRow) -> Result<Claimed, sqlx::Error> {
+    let (summary, _) = rows::run(&mut Columns::from(found, 1))?;
     let more = &mut Columns::from(found, 1 + rows::RUN_COLUMNS);
-    let row = saga_store::RunRow { unconsumed_signals: more.number()?, ..head };
-    let (at, lost_by) = (more.instant()?, more.words()?.map(WorkerId));
-    Ok(Claimed { row, at, due: Columns::of(found).instant()?, lost_by })
+    let row = saga_store::RunRow { unconsumed_signals: more.number()?, ..summary };
+    let (at, lost_by) = (more.timestamp()?, more.maybe_text()?.map(WorkerId));
+    Ok(Claimed { row, at, due: Columns::of(found).timestamp()?, lost_by })
 }
 
-/// How long a row that cannot be read is left alone before it is looked at again, in case somebody has repaired it.
+/// The delay before an undecodable row is claimed again, in case it has been repaired.
 const UNREADABLE_RETRY: Duration = Duration::from_secs(300);
 
-/// The tables refuse most of what could not be read; constraints can be dropped.
-const SET_UNREADABLE_ASIDE: &str = "
+/// Constraints reject most undecodable rows, but they can be dropped.
+const QUARANTINE_UNREADABLE: &str = "
     UPDATE {schema}.saga_runs
     SET quarantined = $2, quarantined_as = $3, worker = NULL, due = clock_timestamp() + $4 WHERE run = $1";

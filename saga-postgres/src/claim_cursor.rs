@@ -1,101 +1,102 @@
-//! Where a claim begins to look.
+//! The index position at which a claim starts scanning.
 //!
-//! Decides that claims which follow each other do not step over what the ones before them took. PostgreSQL leaves the place of a changed row in
-//! an index until it cleans up, and beside an old snapshot it cannot: each claim would walk past all that were claimed since.
+//! PostgreSQL keeps the index entries of updated rows until it vacuums them, and an old snapshot prevents that. Without
+//! a cursor, each claim would scan the dead entries of every run claimed since that snapshot.
 
-use crate::listen_notify::Hints;
+use crate::listen_notify::Notifier;
 use saga_model::run::{RunId, Timestamp};
 use saga_store::DefinitionRow;
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
-/// At least so often a claim looks at all that is due, unless that takes long. Until then it may pass over a run that became due in the past, because
-/// whoever wrote it took that long, or because somebody mended it by hand.
-const HOLDS: Duration = Duration::from_secs(1);
+/// The interval between full scans, unless they are slow. In between, a claim can miss a run whose due time is before
+/// the cursor, because its commit was slow or because it was edited by hand.
+const FULL_SCAN_INTERVAL: Duration = Duration::from_secs(1);
 
-/// So much of the time, at most, goes into looks at all: one in this.
-const SHARE: u32 = 50;
+/// Full scans take at most 1/50 of the time.
+const FULL_SCAN_RATIO: u32 = 50;
 
-/// Whoever makes a run due says since when before it is committed. So long ago is looked at each time.
-const LATE: Duration = Duration::from_millis(500);
+/// A due time is computed before it is committed, so every claim scans at least this far into the past.
+const LOOKBACK: Duration = Duration::from_millis(500);
 
-/// Other definitions are claimed when a saga is paused, or goes on: so many lists are known, at most.
-const MOST_LISTS: usize = 16;
+/// The maximum number of cached cursors. Pausing or resuming a saga changes the list of definitions, which adds one.
+const MAX_FLOORS: usize = 16;
 
-/// By age, as runs are claimed.
-pub(crate) type Place = (Timestamp, RunId);
+/// A position in the claim order: by due time, then by ID.
+pub(crate) type Position = (Timestamp, RunId);
 
-/// What a claim saw.
+/// The result of a claim's scan.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Seen {
-    /// When it looked, by the clock that says what is due.
+pub(crate) struct Scan {
+    /// The time of the scan, by the store's clock.
     pub(crate) at: Timestamp,
-    /// The first of all that were due and that it did not take.
-    pub(crate) left: Option<Place>,
-    /// How long the server worked on it. The client cannot tell: it may have waited for a new primary, or for a standby.
+    /// The first due run that the claim did not take.
+    pub(crate) left: Option<Position>,
+    /// The execution time on the server. The client's measurement could include a wait for a new primary or a standby.
     pub(crate) took: Duration,
 }
 
-/// Nothing that is due is before this place.
+/// A lower bound on the positions of due runs.
 #[derive(Debug, Clone, Copy)]
 struct Floor {
-    place: Place,
-    /// When that was seen, by the clock that says what is due.
+    position: Position,
+    /// The time of the scan that found it, by the store's clock.
     at: Timestamp,
-    /// Until when it is believed.
+    /// The time of the next full scan.
     until: Instant,
 }
 
-/// The first places at which something may be due, for each list of definitions. Clones are the same.
+/// One [`Floor`] per list of definitions. Clones share their state.
 #[derive(Clone, Default)]
 pub(crate) struct ClaimCursor {
     floors: Arc<Mutex<HashMap<Vec<DefinitionRow>, Floor>>>,
-    hints: Option<Hints>,
+    notifier: Option<Notifier>,
 }
 
 impl ClaimCursor {
-    /// One that tells other workers of what is due, too.
-    pub(crate) fn new(hints: Option<Hints>) -> ClaimCursor {
-        ClaimCursor { hints, ..ClaimCursor::default() }
+    /// Creates a cursor that also notifies other workers of due runs.
+    pub(crate) fn new(notifier: Option<Notifier>) -> ClaimCursor {
+        ClaimCursor { notifier, ..ClaimCursor::default() }
     }
 
     fn floors(&self) -> MutexGuard<'_, HashMap<Vec<DefinitionRow>, Floor>> {
         self.floors.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// What is before this place need not be looked at. `now`: by the store's own clock, if it has one, which may be set back.
-    pub(crate) fn place(&self, definitions: &[DefinitionRow], now: Option<Timestamp>) -> Option<Place> {
+    /// Returns the position to start at, or `None` for a full scan. `now` is the reading of an injected clock, which
+    /// may have been set back.
+    pub(crate) fn position(&self, definitions: &[DefinitionRow], now: Option<Timestamp>) -> Option<Position> {
         let floor = self.floors().get(definitions).copied();
-        let is_believed = |floor: &Floor| Instant::now() < floor.until && now.is_none_or(|now| now >= floor.at);
-        floor.filter(is_believed).map(|floor| floor.place)
+        let is_valid = |floor: &Floor| Instant::now() < floor.until && now.is_none_or(|now| now >= floor.at);
+        floor.filter(is_valid).map(|floor| floor.position)
     }
 
-    /// What a claim saw that began at `from`.
-    pub(crate) fn saw(&self, definitions: &[DefinitionRow], from: Option<Place>, seen: Seen) {
+    /// Records the result of a scan that started at `from`.
+    pub(crate) fn record(&self, definitions: &[DefinitionRow], from: Option<Position>, scan: Scan) {
         let mut floors = self.floors();
         let until = match (from, floors.remove(definitions)) {
-            (None, _) => Instant::now() + HOLDS.max(seen.took * SHARE),
-            // The server's clock was set back: what is due now may be before it.
-            (Some(_), Some(floor)) if seen.at < floor.at => return,
+            (None, _) => Instant::now() + FULL_SCAN_INTERVAL.max(scan.took * FULL_SCAN_RATIO),
+            // The server's clock was set back, so runs may become due before the floor.
+            (Some(_), Some(floor)) if scan.at < floor.at => return,
             (Some(_), Some(floor)) => floor.until,
-            // Something older became due meanwhile.
+            // An earlier run became due during the claim.
             (Some(_), None) => return,
         };
-        let late = i64::try_from(LATE.as_micros()).unwrap_or_default();
-        let recent = (Timestamp(seen.at.0.saturating_sub(late).max(0)), RunId(uuid::Uuid::nil()));
-        let place = seen.left.map_or(recent, |left| left.min(recent));
-        if floors.len() >= MOST_LISTS {
+        let lookback = i64::try_from(LOOKBACK.as_micros()).unwrap_or_default();
+        let recent = (Timestamp(scan.at.0.saturating_sub(lookback).max(0)), RunId(uuid::Uuid::nil()));
+        let position = scan.left.map_or(recent, |left| left.min(recent));
+        if floors.len() >= MAX_FLOORS {
             floors.clear();
         }
-        floors.insert(definitions.to_vec(), Floor { place, at: seen.at, until });
+        floors.insert(definitions.to_vec(), Floor { position, at: scan.at, until });
     }
 
-    /// Runs that nobody has are due since then, if there are any.
-    pub(crate) fn is_due(&self, due: Option<Timestamp>) {
+    /// Records that unleased runs are due since `due`, and notifies other workers. Does nothing for `None`.
+    pub(crate) fn mark_due(&self, due: Option<Timestamp>) {
         let Some(due) = due else { return };
-        self.floors().retain(|_, floor| floor.place.0 < due);
-        self.hints.iter().for_each(Hints::say);
+        self.floors().retain(|_, floor| floor.position.0 < due);
+        self.notifier.iter().for_each(Notifier::notify_due);
     }
 }
 
@@ -104,58 +105,58 @@ mod tests {
     use super::*;
 
     const NOW: i64 = 1_000_000_000;
-    const SOON: Duration = Duration::from_millis(1);
+    const FAST: Duration = Duration::from_millis(1);
 
-    fn seen(at: i64, left: Option<i64>) -> Seen {
-        Seen { at: Timestamp(at), left: left.map(|due| (Timestamp(due), RunId::fresh())), took: SOON }
+    fn scan(at: i64, left: Option<i64>) -> Scan {
+        Scan { at: Timestamp(at), left: left.map(|due| (Timestamp(due), RunId::fresh())), took: FAST }
     }
 
-    fn begins(cursor: &ClaimCursor) -> Option<i64> {
-        cursor.place(&[], None).map(|(due, _)| due.0)
+    fn start(cursor: &ClaimCursor) -> Option<i64> {
+        cursor.position(&[], None).map(|(due, _)| due.0)
     }
 
     #[test]
-    fn a_claim_begins_where_the_one_before_left_something_or_a_moment_ago() {
+    fn claim_starts_at_the_first_unclaimed_run_or_the_lookback() {
         let cursor = ClaimCursor::default();
-        assert_eq!(begins(&cursor), None);
-        cursor.saw(&[], None, seen(NOW, None));
-        assert_eq!(begins(&cursor), Some(NOW - 500_000));
-        cursor.saw(&[], cursor.place(&[], None), seen(NOW + 9, Some(5)));
-        assert_eq!(begins(&cursor), Some(5));
+        assert_eq!(start(&cursor), None);
+        cursor.record(&[], None, scan(NOW, None));
+        assert_eq!(start(&cursor), Some(NOW - 500_000));
+        cursor.record(&[], cursor.position(&[], None), scan(NOW + 9, Some(5)));
+        assert_eq!(start(&cursor), Some(5));
         let other = saga_core::store::conformance::requests::definition();
-        assert_eq!(cursor.place(&[other], None), None, "nobody looked for these");
+        assert_eq!(cursor.position(&[other], None), None, "these definitions were never scanned");
     }
 
     #[test]
-    fn all_is_looked_at_now_and_then_and_less_often_where_that_takes_long() {
+    fn slow_full_scans_are_less_frequent() {
         let cursor = ClaimCursor::default();
         let until = |cursor: &ClaimCursor| cursor.floors().get([].as_slice()).unwrap().until;
-        cursor.saw(&[], None, seen(NOW, None));
+        cursor.record(&[], None, scan(NOW, None));
         let first = until(&cursor);
-        cursor.saw(&[], cursor.place(&[], None), seen(NOW, None));
-        assert_eq!(until(&cursor), first, "the second looked at a part");
-        cursor.saw(&[], None, Seen { took: Duration::from_secs(1), ..seen(NOW, None) });
+        cursor.record(&[], cursor.position(&[], None), scan(NOW, None));
+        assert_eq!(until(&cursor), first, "the second scan was partial");
+        cursor.record(&[], None, Scan { took: Duration::from_secs(1), ..scan(NOW, None) });
         assert!(until(&cursor) > Instant::now() + Duration::from_secs(40));
     }
 
     #[test]
-    fn what_became_due_before_the_front_is_looked_at_also_where_a_claim_is_under_way() {
+    fn run_due_before_the_floor_resets_it_even_during_a_claim() {
         let cursor = ClaimCursor::default();
-        cursor.saw(&[], None, seen(NOW, None));
-        let from = cursor.place(&[], None);
-        cursor.is_due(Some(Timestamp(NOW)));
-        assert_eq!(cursor.place(&[], None), from);
-        cursor.is_due(Some(Timestamp(4)));
-        cursor.saw(&[], from, seen(NOW, None));
-        assert_eq!(begins(&cursor), None);
+        cursor.record(&[], None, scan(NOW, None));
+        let from = cursor.position(&[], None);
+        cursor.mark_due(Some(Timestamp(NOW)));
+        assert_eq!(cursor.position(&[], None), from);
+        cursor.mark_due(Some(Timestamp(4)));
+        cursor.record(&[], from, scan(NOW, None));
+        assert_eq!(start(&cursor), None);
     }
 
     #[test]
-    fn a_clock_that_was_set_back_has_all_looked_at() {
+    fn clock_set_back_forces_a_full_scan() {
         let cursor = ClaimCursor::default();
-        cursor.saw(&[], None, seen(NOW, None));
-        assert_eq!(cursor.place(&[], Some(Timestamp(NOW - 1))), None);
-        cursor.saw(&[], cursor.place(&[], None), seen(NOW - 1, None));
-        assert_eq!(begins(&cursor), None);
+        cursor.record(&[], None, scan(NOW, None));
+        assert_eq!(cursor.position(&[], Some(Timestamp(NOW - 1))), None);
+        cursor.record(&[], cursor.position(&[], None), scan(NOW - 1, None));
+        assert_eq!(start(&cursor), None);
     }
 }

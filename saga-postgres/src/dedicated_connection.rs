@@ -1,8 +1,6 @@
-//! A connection that is kept for one purpose, so that no other work can take it: writing, or renewing leases.
-//!
-//! Decides how long it is waited for, and when it is opened anew.
+//! A connection reserved for one purpose, such as commits or lease renewals, with its retry and reconnect logic.
 
-use crate::fault::{Fault, Meaning, meaning};
+use crate::fault::{ErrorClass, Fault, classify};
 use crate::servers::{Primary, Servers};
 use crate::session::Session;
 use saga_store::StoreError;
@@ -12,23 +10,23 @@ use std::pin::Pin;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-/// How often a transaction is repeated because of others before the store says that it is not available.
-const MOST_CONFLICTS: u32 = 50;
+/// The number of retries after conflicts, before the store reports that it is unavailable.
+const MAX_CONFLICTS: u32 = 50;
 
-/// What is done with a connection, as often as it must be tried.
-pub(crate) trait Work<T>: for<'c> Fn(&'c mut PgConnection) -> Working<'c, T> + Send + Sync {}
+/// An operation on a connection that can be retried.
+pub(crate) trait Work<T>: for<'c> Fn(&'c mut PgConnection) -> Attempt<'c, T> + Send + Sync {}
 
-impl<T, F: for<'c> Fn(&'c mut PgConnection) -> Working<'c, T> + Send + Sync> Work<T> for F {}
+impl<T, F: for<'c> Fn(&'c mut PgConnection) -> Attempt<'c, T> + Send + Sync> Work<T> for F {}
 
-/// One try.
-pub(crate) type Working<'c, T> = Pin<Box<dyn Future<Output = Result<T, Fault>> + Send + 'c>>;
+/// One attempt of a [`Work`].
+pub(crate) type Attempt<'c, T> = Pin<Box<dyn Future<Output = Result<T, Fault>> + Send + 'c>>;
 
-/// Says what a closure is, so that the compiler reads it as one for every connection.
-pub(crate) fn work_of<T, F: for<'c> Fn(&'c mut PgConnection) -> Working<'c, T> + Send + Sync>(work: F) -> F {
+/// Makes the compiler infer a closure that is generic over the connection's lifetime.
+pub(crate) fn work_of<T, F: for<'c> Fn(&'c mut PgConnection) -> Attempt<'c, T> + Send + Sync>(work: F) -> F {
     work
 }
 
-/// Makes [`Work`] of a call: what it needs is cloned for each try.
+/// Wraps an async call as [`Work`]. The listed values are cloned for each attempt.
 macro_rules! work {
     ($connection:ident, [$($value:ident),*] $call:expr) => {
         $crate::dedicated_connection::work_of(move |$connection: &mut sqlx::PgConnection| {
@@ -39,69 +37,71 @@ macro_rules! work {
 }
 pub(crate) use work;
 
-/// What was silent for so long may have been closed by its server, or forgotten by a firewall on the way, which says nothing.
-const SILENT: Duration = Duration::from_secs(10);
+/// A connection that was idle this long may have been closed by the server, or silently dropped by a firewall.
+const MAX_IDLE: Duration = Duration::from_secs(10);
 
-/// A connection, open or not.
+/// A connection to the primary that is opened on demand.
 pub(crate) struct DedicatedConnection {
     session: Session,
     servers: Servers,
     connection: Option<Open>,
-    /// Something was asked, and whoever asked may have gone away in the middle of it.
+    /// Set during a request. If it is set before one, the previous future was dropped halfway.
     in_use: bool,
-    /// Counts what is committed, where a commit must not be done again without being asked for.
-    mark: Option<Mark>,
+    /// Present if a commit whose response was lost must not be retried blindly.
+    counter: Option<CommitCounter>,
 }
 
 struct Open {
     connection: PgConnection,
     primary: Arc<Primary>,
-    /// When it was last asked for.
-    asked: Instant,
+    /// The time of the last request.
+    last_used: Instant,
 }
 
 impl DedicatedConnection {
-    /// A dedicated connection to the primary, with sessions of its own.
+    /// Creates a connection with the store's session settings.
     pub(crate) fn to(servers: &Servers) -> DedicatedConnection {
-        let session = Session::of(servers.within);
-        DedicatedConnection { session, servers: servers.clone(), connection: None, in_use: false, mark: None }
+        let session = Session::new(servers.timeout);
+        DedicatedConnection { session, servers: servers.clone(), connection: None, in_use: false, counter: None }
     }
 
-    /// As [`DedicatedConnection::to`], for transactions that must not be done twice: a commit whose answer is lost is looked up.
+    /// Like [`DedicatedConnection::to`], for transactions that are not idempotent: the outcome of a commit whose
+    /// response is lost is looked up.
     pub(crate) fn counting(servers: &Servers, schema: &str) -> DedicatedConnection {
-        DedicatedConnection { mark: Some(Mark::of(schema)), ..DedicatedConnection::to(servers) }
+        DedicatedConnection { counter: Some(CommitCounter::new(schema)), ..DedicatedConnection::to(servers) }
     }
 
-    /// One that works as this does, beside it.
+    /// Creates a second connection with the same settings.
     pub(crate) fn another(&self) -> DedicatedConnection {
-        let mark = self.mark.as_ref().map(|mark| Mark::of(&mark.schema));
-        DedicatedConnection { session: self.session.clone(), mark, ..DedicatedConnection::to(&self.servers) }
+        let counter = self.counter.as_ref().map(|counter| CommitCounter::new(&counter.schema));
+        DedicatedConnection { session: self.session.clone(), counter, ..DedicatedConnection::to(&self.servers) }
     }
 
-    /// Whether it has a connection that was well a moment ago.
+    /// Returns whether the connection is open and was used recently.
     pub(crate) fn is_ready(&self) -> bool {
-        self.connection.as_ref().is_some_and(|open| open.asked.elapsed() < SILENT && !open.primary.is_left())
+        self.connection.as_ref().is_some_and(|open| open.last_used.elapsed() < MAX_IDLE && !open.primary.is_abandoned())
     }
 
-    /// From now on its statements are planned once: half of a small commit's time is their plans. Rows are found by their keys then, however
-    /// small a table was on that day. Only for statements to which that is always the best way.
-    pub(crate) fn plan_once(&mut self) {
+    /// Switches to cached generic plans, because planning is half the time of a small commit. Forces index lookups, so
+    /// that a plan made for a small table stays good. Use it only for statements where an index lookup is always best.
+    pub(crate) fn use_generic_plans(&mut self) {
         self.session = self.session.clone().with(&[
             ("plan_cache_mode", "force_generic_plan"),
             ("enable_seqscan", "off"),
             ("enable_hashjoin", "off"),
             ("enable_mergejoin", "off"),
-            // What is switched off counts as dear, and what is dear would be compiled.
+            // Disabled plan types get a huge cost, which would trigger JIT compilation.
             ("jit", "off"),
         ]);
         self.connection = None;
     }
 
-    /// From now on, a commit whose answer is lost is looked up. Rows of writers that are long gone are taken away.
+    /// Starts to count commits, so that one whose response is lost can be looked up. Deletes the counters of old
+    /// writers.
     pub(crate) async fn count_commits(&mut self, schema: &str) -> Result<(), Fault> {
-        let forget = format!("DELETE FROM {schema}.saga_writers WHERE seen < clock_timestamp() - interval '7 days'");
-        self.transact(work!(connection, [forget] forgotten(connection, forget))).await?;
-        self.mark = Some(Mark::of(schema));
+        let delete = format!("DELETE FROM {schema}.saga_writers WHERE seen < clock_timestamp() - interval '7 days'");
+        self.transact(work!(connection, [delete] execute(connection, delete))).await?;
+        self.counter = Some(CommitCounter::new(schema));
         Ok(())
     }
 
@@ -109,60 +109,64 @@ impl DedicatedConnection {
         Ok(&mut self.open(false).await?.connection)
     }
 
-    /// `asking`: something is asked of it now. Where no connection can be had, nothing was asked.
-    async fn open(&mut self, asking: bool) -> Result<&mut Open, Fault> {
-        let open = match self.connection.take().filter(|open| !open.primary.is_left()) {
-            Some(open) => Open { asked: Instant::now(), ..open },
+    /// Connects if necessary. `starts_request` marks the start of a request, but only if connecting succeeds.
+    async fn open(&mut self, starts_request: bool) -> Result<&mut Open, Fault> {
+        let open = match self.connection.take().filter(|open| !open.primary.is_abandoned()) {
+            Some(open) => Open { last_used: Instant::now(), ..open },
             None => Box::pin(connect(&self.servers, &self.session)).await?,
         };
-        self.in_use |= asking;
+        self.in_use |= starts_request;
         Ok(self.connection.insert(open))
     }
 
-    /// Does one statement, or several that need not be done together: repeats it while others are in the way, and once more on a new
-    /// connection if the old one was lost.
+    /// Runs `work` without a transaction. Retries after conflicts, and once on a new connection if the old one was
+    /// lost.
     pub(crate) async fn perform<T: Send>(&mut self, work: impl Work<T>) -> Result<T, Fault> {
-        self.persist(false, work).await
+        self.retry(false, work).await
     }
 
-    /// Does one statement once. After a failure it is not known whether it was done.
+    /// Runs `work` without retries. After an error, its outcome is unknown.
     pub(crate) async fn perform_once<T: Send>(&mut self, work: impl Work<T>) -> Result<T, Fault> {
         self.close_if_in_use();
-        self.alone(&work).await
+        self.attempt_autocommit(&work).await
     }
 
-    /// The same in a transaction, which it commits.
+    /// Like [`DedicatedConnection::perform`], but in a transaction, which it commits.
     pub(crate) async fn transact<T: Send>(&mut self, work: impl Work<T>) -> Result<T, Fault> {
-        self.persist(true, work).await
+        self.retry(true, work).await
     }
 
-    async fn persist<T: Send>(&mut self, together: bool, work: impl Work<T>) -> Result<T, Fault> {
-        let mut patience = Patience::default();
+    async fn retry<T: Send>(&mut self, in_transaction: bool, work: impl Work<T>) -> Result<T, Fault> {
+        let mut retries = RetryState::default();
         loop {
             self.close_if_in_use();
-            let outcome = if together { self.once(&work).await } else { self.alone(&work).await };
+            let outcome = if in_transaction {
+                self.attempt_transaction(&work).await
+            } else {
+                self.attempt_autocommit(&work).await
+            };
             match outcome {
                 Ok(value) => return Ok(value),
-                Err(fault) => patience.again(fault).await?,
+                Err(fault) => retries.backoff(fault).await?,
             }
         }
     }
 
-    async fn alone<T: Send>(&mut self, work: &impl Work<T>) -> Result<T, Fault> {
+    async fn attempt_autocommit<T: Send>(&mut self, work: &impl Work<T>) -> Result<T, Fault> {
         let Open { connection, primary, .. } = self.open(true).await?;
-        let outcome = primary.in_time(work(connection)).await;
-        self.used(&outcome);
+        let outcome = primary.with_timeout(work(connection)).await;
+        self.end_request(&outcome);
         outcome
     }
 
-    async fn once<T: Send>(&mut self, work: &impl Work<T>) -> Result<T, Fault> {
-        let begin = match &mut self.mark {
-            Some(mark) => mark.begin(),
+    async fn attempt_transaction<T: Send>(&mut self, work: &impl Work<T>) -> Result<T, Fault> {
+        let begin = match &mut self.counter {
+            Some(counter) => counter.begin(),
             None => BEGIN.to_owned(),
         };
         let Open { connection, primary, .. } = self.open(true).await?;
-        let outcome = match primary.in_time(attempt(connection, work, begin)).await {
-            Ok(value) => match primary.in_time(connection.execute("COMMIT")).await {
+        let outcome = match primary.with_timeout(begin_and_run(connection, work, begin)).await {
+            Ok(value) => match primary.with_timeout(connection.execute("COMMIT")).await {
                 Ok(_) => Ok(value),
                 Err(fault) if fault.is_lost() => {
                     self.close();
@@ -173,16 +177,16 @@ impl DedicatedConnection {
             Err(fault) => Err(fault),
         };
         if matches!(&outcome, Err(fault) if !fault.is_lost()) {
-            // What was begun must not stay open.
-            let rolled_back = primary.in_time(connection.execute("ROLLBACK")).await;
-            self.used(&rolled_back);
+            // The transaction must not stay open.
+            let rolled_back = primary.with_timeout(connection.execute("ROLLBACK")).await;
+            self.end_request(&rolled_back);
         }
-        self.used(&outcome);
+        self.end_request(&outcome);
         outcome
     }
 
-    /// After the answer: a connection that was lost is not used again.
-    fn used<T>(&mut self, outcome: &Result<T, Fault>) {
+    /// Ends a request, and discards the connection if it was lost.
+    fn end_request<T>(&mut self, outcome: &Result<T, Fault>) {
         if matches!(outcome, Err(fault) if fault.is_lost()) {
             self.close();
         }
@@ -195,74 +199,75 @@ impl DedicatedConnection {
         }
     }
 
-    /// Without a word to the server: it would be waited for again.
+    /// Drops the connection without a graceful shutdown, which could block on an unresponsive server.
     pub(crate) fn close(&mut self) {
         self.in_use = false;
         self.connection = None;
     }
 
-    /// What became of the last transaction, whose commit was not answered. Without a mark it may be done again.
+    /// Looks up whether the last transaction, whose response was lost, committed. Without a counter it returns `false`,
+    /// because a retry is harmless.
     ///
     /// # Errors
-    /// When it could not be found out. Then it must not be done again here.
+    /// Fails if the outcome cannot be determined. The transaction must then not be retried.
     async fn was_committed(&mut self) -> Result<bool, Fault> {
-        let Some(mark) = self.mark.clone() else { return Ok(false) };
-        let until = Instant::now() + ASK_FOR;
+        let Some(counter) = self.counter.clone() else { return Ok(false) };
+        let until = Instant::now() + LOOKUP_TIMEOUT;
         loop {
-            let error = match self.last_commit(&mark).await {
-                Ok(number) => return Ok(number == mark.commits),
-                Err(fault) => fault.words(),
+            let error = match self.last_commit(&counter).await {
+                Ok(number) => return Ok(number == counter.commits),
+                Err(fault) => fault.message(),
             };
             self.close();
             if Instant::now() >= until {
-                let words = "the connection was lost during a commit, and the store could not find out whether the commit succeeded";
-                return Err(Fault::Store(StoreError::Unavailable(format!("{words}: {error}"))));
+                let message =
+                    "the connection was lost during a commit, and the store could not determine whether it succeeded";
+                return Err(Fault::Store(StoreError::Unavailable(format!("{message}: {error}"))));
             }
-            tokio::time::sleep(ASK_AGAIN_AFTER).await;
+            tokio::time::sleep(LOOKUP_INTERVAL).await;
         }
     }
 
-    /// Waits for a session of ours that may still be committing: it has the row. This is a write, so that its answer waits for the standby: a read could
-    /// show a commit that a fail-over takes back a moment later.
-    async fn last_commit(&mut self, mark: &Mark) -> Result<i64, Fault> {
+    /// Returns the number of the last commit. The row lock waits for our old session, which may still be committing.
+    /// The lookup is a write so that it waits for the standby: a read could see a commit that a failover then loses.
+    async fn last_commit(&mut self, counter: &CommitCounter) -> Result<i64, Fault> {
         let Open { connection, primary, .. } = self.open(false).await?;
-        let row = primary.in_time(sqlx::raw_sql(AssertSqlSafe(mark.ask())).fetch_one(connection)).await?;
+        let row = primary.with_timeout(sqlx::raw_sql(AssertSqlSafe(counter.lookup())).fetch_one(connection)).await?;
         Ok(row.try_get(0)?)
     }
 }
 
 async fn connect(servers: &Servers, session: &Session) -> Result<Open, Fault> {
     let primary = servers.primary().await?;
-    Ok(Open { connection: primary.connect(session).await?, primary, asked: Instant::now() })
+    Ok(Open { connection: primary.connect(session).await?, primary, last_used: Instant::now() })
 }
 
-/// A row of `saga_writers` that every transaction of a dedicated connection counts up. The number of a transaction would not do: a server that crashed
-/// gives the same number to another one.
+/// A row of `saga_writers` that each transaction of the connection increments. Transaction IDs would not work, because
+/// a server can reuse them after a crash.
 #[derive(Debug, Clone)]
-struct Mark {
+struct CommitCounter {
     schema: String,
     writer: uuid::Uuid,
     commits: i64,
 }
 
-impl Mark {
-    /// Of a dedicated connection that has committed nothing yet.
-    fn of(schema: &str) -> Mark {
-        Mark { schema: schema.to_owned(), writer: uuid::Uuid::new_v4(), commits: 0 }
+impl CommitCounter {
+    fn new(schema: &str) -> CommitCounter {
+        CommitCounter { schema: schema.to_owned(), writer: uuid::Uuid::new_v4(), commits: 0 }
     }
 
-    /// Begins a transaction and counts it, in one message.
+    /// Returns SQL that begins a transaction and counts it, in one round trip.
     fn begin(&mut self) -> String {
         self.commits += 1;
-        let Mark { schema, writer, commits } = self;
+        let CommitCounter { schema, writer, commits } = self;
         format!(
             "{BEGIN}; INSERT INTO {schema}.saga_writers VALUES ('{writer}', {commits}, clock_timestamp()) \
              ON CONFLICT (writer) DO UPDATE SET commits = excluded.commits, seen = excluded.seen"
         )
     }
 
-    fn ask(&self) -> String {
-        let Mark { schema, writer, .. } = self;
+    fn lookup(&self) -> String {
+        let CommitCounter { schema, writer, .. } = self;
         format!(
             "INSERT INTO {schema}.saga_writers VALUES ('{writer}', 0, clock_timestamp()) \
              ON CONFLICT (writer) DO UPDATE SET seen = excluded.seen RETURNING commits"
@@ -270,42 +275,42 @@ impl Mark {
     }
 }
 
-/// How long, and with which pause, the server is asked what became of a commit.
-const ASK_FOR: Duration = Duration::from_secs(60);
-const ASK_AGAIN_AFTER: Duration = Duration::from_millis(100);
+/// The timeout and the retry interval for looking up the outcome of a commit.
+const LOOKUP_TIMEOUT: Duration = Duration::from_secs(60);
+const LOOKUP_INTERVAL: Duration = Duration::from_millis(100);
 
-/// Whatever the session's default isolation is: the rows are locked, and what is read after that is what is there.
+/// Overrides the session's default isolation level: after locking a row, a statement must see its latest version.
 pub(crate) const BEGIN: &str = "BEGIN ISOLATION LEVEL READ COMMITTED";
 
-async fn attempt<T: Send>(connection: &mut PgConnection, work: &impl Work<T>, begin: String) -> Result<T, Fault> {
+async fn begin_and_run<T: Send>(connection: &mut PgConnection, work: &impl Work<T>, begin: String) -> Result<T, Fault> {
     connection.execute(AssertSqlSafe(begin)).await?;
     work(connection).await
 }
 
-/// What was tried already.
+/// The retries that one operation has used.
 #[derive(Default)]
-pub(crate) struct Patience {
+pub(crate) struct RetryState {
     conflicts: u32,
     lost: bool,
 }
 
-impl Patience {
-    /// Waits until it is worth to try again.
+impl RetryState {
+    /// Waits until the next attempt should start.
     ///
     /// # Errors
-    /// The fault itself, if it is not.
-    pub(crate) async fn again(&mut self, fault: Fault) -> Result<(), Fault> {
+    /// Returns `fault` if it should not be retried.
+    pub(crate) async fn backoff(&mut self, fault: Fault) -> Result<(), Fault> {
         let Fault::Sql(error) = &fault else { return Err(fault) };
-        match meaning(error) {
-            Meaning::Conflict if self.conflicts < MOST_CONFLICTS => {
+        match classify(error) {
+            ErrorClass::Conflict if self.conflicts < MAX_CONFLICTS => {
                 self.conflicts += 1;
-                // Two that get in each other's way must not do so in step.
-                let spread = u64::from(uuid::Uuid::new_v4().as_bytes()[0] % 8);
-                tokio::time::sleep(Duration::from_millis(spread * u64::from(self.conflicts.min(8)))).await;
+                // Jitter keeps two conflicting transactions from retrying in lockstep.
+                let jitter = u64::from(uuid::Uuid::new_v4().as_bytes()[0] % 8);
+                tokio::time::sleep(Duration::from_millis(jitter * u64::from(self.conflicts.min(8)))).await;
                 Ok(())
             }
-            Meaning::Failure if !self.lost => {
-                tracing::debug!(%error, "a write failed; the store tries again on a new connection");
+            ErrorClass::Failure if !self.lost => {
+                tracing::debug!(%error, "a statement failed; retrying on a new connection");
                 self.lost = true;
                 Ok(())
             }
@@ -314,7 +319,7 @@ impl Patience {
     }
 }
 
-async fn forgotten(connection: &mut PgConnection, forget: String) -> Result<(), Fault> {
-    connection.execute(AssertSqlSafe(forget)).await?;
+async fn execute(connection: &mut PgConnection, sql: String) -> Result<(), Fault> {
+    connection.execute(AssertSqlSafe(sql)).await?;
     Ok(())
 }

@@ -1,14 +1,14 @@
-//! A search for runs, as a condition on `saga_runs r` with 17 parameters.
+//! Translates a run filter to a condition on `saga_runs r` with 17 parameters.
 
-use crate::escape::kept;
-use crate::instant::Instant;
+use crate::escape::escape;
 use crate::statements::Statements;
+use crate::timestamptz::Timestamptz;
 use saga_store::{RunFilter, RunQuery};
 use sqlx::postgres::{PgArguments, Postgres};
 use sqlx::query::Query;
 
-/// `lower` with the collation "C" knows the Latin alphabet only, as promised.
-const WANTED: &str = r#"
+/// With the collation "C", `lower` folds only ASCII letters, as [`RunFilter`] documents.
+const CONDITION: &str = r#"
     ($1::text[] IS NULL OR r.state = ANY($1)) AND ($2::text IS NULL OR r.saga = $2)
     AND ($3::bigint IS NULL OR r.version = $3) AND ($4::text IS NULL OR r.tenant = $4)
     AND ($5::text IS NULL OR r.key = $5) AND ($6::text IS NULL OR r.step = $6)
@@ -23,8 +23,8 @@ const WANTED: &str = r#"
     AND ($12::timestamptz IS NULL OR r.updated < $12)
     AND ($16::timestamptz IS NULL OR (r.created, r.run) < ($16, $17::uuid))"#;
 
-/// The rest of the condition, without labels and with them. They are two statements, because one plan for both would not use the index. The values are the
-/// first and the last term of each range, and the number of the label that it is for.
+/// The rest of the condition, without and with labels. A single plan for both would not use the index. The parameters
+/// are the first and last term of each range, and the number of its label.
 const LABELS: [&str; 2] = [
     "$13::text[] = $14::text[] AND cardinality($15::bigint[]) = 0",
     r#"r.run = ANY(ARRAY(
@@ -33,15 +33,15 @@ const LABELS: [&str; 2] = [
         GROUP BY j.run HAVING count(DISTINCT w.label) = (SELECT max(label) FROM unnest($15::bigint[]) label)))"#,
 ];
 
-/// A statement in two forms, around the whole condition: without labels, and with them.
+/// The two variants of a filtered statement: without and with labels.
 pub(crate) struct Filtered([String; 2]);
 
 impl Filtered {
     pub(crate) fn around(statement: impl Fn(&str) -> String) -> Filtered {
-        Filtered(LABELS.map(|labels| statement(&format!("{WANTED} AND {labels}"))))
+        Filtered(LABELS.map(|labels| statement(&format!("{CONDITION} AND {labels}"))))
     }
 
-    /// The form that fits the filter, with its values.
+    /// Picks the variant for the query, and binds its parameters.
     pub(crate) fn query(
         &'static self,
         statements: &Statements,
@@ -49,33 +49,33 @@ impl Filtered {
     ) -> Query<'static, Postgres, PgArguments> {
         let (mut firsts, mut lasts, mut numbers) = (Vec::new(), Vec::new(), Vec::new());
         for (label, number) in labels.iter().zip(1_i64..) {
-            // An empty range, so that a label without any still counts.
+            // Adds an empty range, so that a label without ranges is still counted.
             for (first, last) in label.ranges().iter().map(|(first, last)| (&**first, &**last)).chain([("b", "a")]) {
-                firsts.push(kept(first).into_owned());
-                lasts.push(kept(last).into_owned());
+                firsts.push(escape(first).into_owned());
+                lasts.push(escape(last).into_owned());
                 numbers.push(number);
             }
         }
         let query = sqlx::query(statements.get(&self.0[usize::from(!labels.is_empty())]));
-        let (created, run) = after.map(|(created, run)| (Instant(created), run.0)).unzip();
-        bound(query, filter).bind(firsts).bind(lasts).bind(numbers).bind(created).bind(run)
+        let (created, run) = after.map(|(created, run)| (Timestamptz(created), run.0)).unzip();
+        bind_filter(query, filter).bind(firsts).bind(lasts).bind(numbers).bind(created).bind(run)
     }
 }
 
-/// Puts the first twelve values in.
-fn bound<'q>(query: Query<'q, Postgres, PgArguments>, filter: &RunFilter) -> Query<'q, Postgres, PgArguments> {
+/// Binds the first twelve parameters.
+fn bind_filter<'q>(query: Query<'q, Postgres, PgArguments>, filter: &RunFilter) -> Query<'q, Postgres, PgArguments> {
     let states: Vec<&str> = filter.states.iter().map(|state| state.name()).collect();
     query
         .bind((!states.is_empty()).then_some(states))
-        .bind(filter.saga.as_deref().map(kept))
+        .bind(filter.saga.as_deref().map(escape))
         .bind(filter.version.map(i64::from))
-        .bind(filter.tenant.as_deref().map(kept))
-        .bind(filter.key.as_deref().map(kept))
-        .bind(filter.step.as_deref().map(kept))
-        .bind(filter.text.as_deref().map(|text| kept(text).to_ascii_lowercase()))
+        .bind(filter.tenant.as_deref().map(escape))
+        .bind(filter.key.as_deref().map(escape))
+        .bind(filter.step.as_deref().map(escape))
+        .bind(filter.text.as_deref().map(|text| escape(text).to_ascii_lowercase()))
         .bind(filter.reason.map(|reason| reason.name()))
-        .bind(filter.reference.as_deref().map(kept))
-        .bind(filter.created_from.map(Instant))
-        .bind(filter.created_before.map(Instant))
-        .bind(filter.still_since.map(Instant))
+        .bind(filter.reference.as_deref().map(escape))
+        .bind(filter.created_from.map(Timestamptz))
+        .bind(filter.created_before.map(Timestamptz))
+        .bind(filter.still_since.map(Timestamptz))
 }

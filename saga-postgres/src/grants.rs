@@ -1,13 +1,12 @@
-//! What is missing for the store's work: tables, or what the role that asks may do with them.
-//!
-//! Decides what people are told about it. That is no run's fault, and nothing but mending the schema helps.
+//! Diagnoses missing tables and privileges, and tells the operator how to fix them.
 
 use crate::fault::Fault;
 use crate::statements::Statements;
 use sqlx::{PgConnection, Row};
 
-/// Tables, and the privileges of those who work: the roles whose programs listen for work at this moment, and where `$1` says so, the role that asks.
-/// Whoever only looks needs fewer. What workers do with each table. A privilege on some columns is not doubted: it may be all that is needed.
+/// Checks the tables, and the privileges that workers need on them. It checks the roles that are currently listening
+/// for notifications and, if `$1` is true, the current role: a read-only client needs fewer privileges. A column-level
+/// privilege is accepted, because it may be enough.
 const MISSING: &str = "
     WITH needed (name, privileges) AS (VALUES
         ('saga_runs', ARRAY['SELECT', 'INSERT', 'UPDATE']), ('saga_journal', ARRAY['SELECT', 'INSERT']),
@@ -39,13 +38,13 @@ const MISSING: &str = "
                 ELSE format('a privilege is missing: GRANT %s ON %I.%I TO %I', array_to_string(lacks, ', '), nspname, name, role) END
     FROM found WHERE oid IS NULL OR role IS NOT NULL AND lacks <> '{}'";
 
-/// Nothing if all is there. `privileges`: the role that asks is one that workers have.
+/// Describes what is missing, if anything. Set `is_worker` to check the current role's privileges too.
 pub(crate) async fn missing(
     connection: &mut PgConnection,
     statements: &Statements,
-    privileges: bool,
+    is_worker: bool,
 ) -> Result<Option<String>, Fault> {
-    let found = sqlx::query(statements.get(MISSING)).persistent(false).bind(privileges).fetch_all(connection).await?;
+    let found = sqlx::query(statements.get(MISSING)).persistent(false).bind(is_worker).fetch_all(connection).await?;
     let missing: Vec<String> = found.iter().map(|row| row.try_get(0)).collect::<Result<_, _>>()?;
-    Ok((!missing.is_empty()).then(|| format!("runs wait until this is mended: {}", missing.join("; "))))
+    Ok((!missing.is_empty()).then(|| format!("runs wait until this is fixed: {}", missing.join("; "))))
 }

@@ -1,4 +1,4 @@
-//! The time by which the leases of other workers are judged, even if the server's clock jumps.
+//! The clock that decides whether other workers' leases have expired. It tolerates jumps of the server's clock.
 //!
 //! The server's clock is read at most once a second, so most claims are a single statement.
 
@@ -21,14 +21,14 @@ pub(crate) struct LeaseClock {
 }
 
 impl LeaseClock {
-    /// Returns the time, unless the server has to be asked.
-    pub(crate) fn known(&self) -> Option<Timestamp> {
+    /// Returns the time, or `None` if the server's clock must be read first.
+    pub(crate) fn cached(&self) -> Option<Timestamp> {
         let last = *self.last.lock().unwrap_or_else(PoisonError::into_inner);
         last.filter(|(_, read)| read.elapsed() < VALID_FOR).map(|(judged, read)| judged.plus(read.elapsed()))
     }
 
     /// Returns the time, given a new reading of the server's clock.
-    pub(crate) fn saw(&self, now: Timestamp, lease: Duration) -> Timestamp {
+    pub(crate) fn observe(&self, now: Timestamp, lease: Duration) -> Timestamp {
         let judged = self.pace.judged(now, SystemClock.steady(), lease);
         self.ahead.store(judged < now, Ordering::Relaxed);
         *self.last.lock().unwrap_or_else(PoisonError::into_inner) = Some((judged, Instant::now()));
@@ -41,7 +41,7 @@ impl LeaseClock {
     }
 
     /// Returns the time on a clock that a test has injected.
-    pub(crate) fn by(&self, clock: &dyn Clock, now: Timestamp, lease: Duration) -> Timestamp {
+    pub(crate) fn injected(&self, clock: &dyn Clock, now: Timestamp, lease: Duration) -> Timestamp {
         self.pace.judged(now, clock.steady(), lease)
     }
 }

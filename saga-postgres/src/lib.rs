@@ -8,15 +8,16 @@
 //! # }
 //! ```
 //!
-//! - Writes that arrive during a commit go into the next commit together. Under high load, a second connection commits beside the first. Claims and
-//!   renewals of leases have their own connections, so that a worker does not lose a lease because others write.
-//! - Any number of processes can use one schema. The store locks rows, checks versions, and repeats a transaction after a conflict.
-//! - The server's clock decides which runs are due. PostgreSQL notifies idle workers of new runs, and they also look for themselves now and then.
-//! - If the answer to a commit is lost, the store looks up whether the commit succeeded.
-//! - An address can name a primary and its standbys. The store follows a fail-over: see [`PgOptions::replicated`].
+//! - Writes that arrive during a commit are grouped into the next one. Under load, a second connection commits in
+//!   parallel. Claims and lease renewals have their own connections, so heavy writing cannot cost a worker its leases.
+//! - Any number of processes can share one schema. The store locks rows, checks versions, and retries conflicts.
+//! - The server's clock decides which runs are due. Idle workers are woken by `NOTIFY`, and also poll.
+//! - If the response to a commit is lost, the store looks up whether the commit succeeded.
+//! - A URL can list a primary and its standbys. The store follows failovers: see [`PgOptions::replicated`].
 
 mod backend;
 mod blobs;
+mod caller_transaction;
 mod claim;
 mod claim_cursor;
 mod connect;
@@ -26,8 +27,7 @@ mod fast_path;
 mod fault;
 mod filter;
 mod grants;
-mod inside;
-mod instant;
+mod kernel_transaction;
 mod lease_clock;
 mod listen_notify;
 mod load;
@@ -46,9 +46,9 @@ mod schema;
 mod servers;
 mod session;
 mod statements;
+mod step_transaction;
 mod store;
-mod transaction;
-mod tx;
+mod timestamptz;
 mod uncancellable;
 mod workers;
 mod write_back;
@@ -57,5 +57,5 @@ mod writer;
 pub use options::PgOptions;
 pub use participant::Participant;
 pub use sqlx;
+pub use step_transaction::PgTransaction;
 pub use store::PgStore;
-pub use transaction::PgTransaction;

@@ -1,7 +1,7 @@
-//! Tells the other stores of a schema that runs have become due or have news, and hears it from them: `NOTIFY` and `LISTEN`.
+//! `LISTEN` and `NOTIFY`: tells the other processes that share a schema about due and updated runs.
 //!
-//! Decides that this holds up nobody. It happens after the commit and on a connection of its own: a commit that notifies has a lock of the
-//! whole server while it waits for the disk. Nothing depends on it. Whoever missed a hint finds the runs at its next look.
+//! Notifications are sent after the commit, on a separate connection, because a transaction that notifies holds a
+//! server-wide lock while it waits for the disk. They are only an optimization: polling finds whatever was missed.
 
 use crate::fault::Fault;
 use crate::servers::{Primary, Servers};
@@ -13,117 +13,125 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, SystemTime};
 use tokio::sync::{mpsc, watch};
 
-/// Says that runs are due. All schemas of a database use it; the payload says which one is meant.
+/// The channel for due runs. All schemas of a database share it, and the payload is the schema.
 const DUE: &str = "typed_sagas";
 
-/// Says that runs have news. The payload has the schema and a line break, and then the runs with spaces between them, or nothing for all runs.
-const NEWS: &str = "typed_sagas_news";
+/// The channel for updated runs. The payload is the schema, a newline and space-separated run IDs. No IDs means all
+/// runs.
+const UPDATES: &str = "typed_sagas_news";
 
-/// So many runs are named in one notification, whose payload has to be shorter than 8,000 bytes.
-const MOST_RUNS: usize = 200;
+/// The maximum number of runs in one notification, whose payload must be shorter than 8,000 bytes.
+const MAX_RUNS: usize = 200;
 
-/// What waits to be said.
+/// The notifications that are waiting to be sent.
 #[derive(Default)]
-struct Unsaid {
+struct Pending {
     due: bool,
-    /// One more than [`MOST_RUNS`] stands for all.
+    /// More than [`MAX_RUNS`] entries means all runs.
     runs: Vec<RunId>,
 }
 
-impl Unsaid {
+impl Pending {
     fn notifications(self, schema: &str) -> Vec<(&'static str, String)> {
-        let named = if self.runs.len() > MOST_RUNS { &[][..] } else { &self.runs };
+        let named = if self.runs.len() > MAX_RUNS { &[][..] } else { &self.runs };
         let named: Vec<String> = named.iter().map(RunId::to_string).collect();
-        let news = (!self.runs.is_empty()).then(|| (NEWS, format!("{schema}\n{}", named.join(" "))));
-        news.into_iter().chain(self.due.then(|| (DUE, schema.to_owned()))).collect()
+        let updates = (!self.runs.is_empty()).then(|| (UPDATES, format!("{schema}\n{}", named.join(" "))));
+        updates.into_iter().chain(self.due.then(|| (DUE, schema.to_owned()))).collect()
     }
 }
 
-fn locked(unsaid: &Mutex<Unsaid>) -> MutexGuard<'_, Unsaid> {
-    unsaid.lock().unwrap_or_else(PoisonError::into_inner)
+fn locked(pending: &Mutex<Pending>) -> MutexGuard<'_, Pending> {
+    pending.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// After each hint, said or heard: what comes meanwhile is one hint. However much is started, no idle worker looks more than twenty times a
-/// second because of it.
+/// The pause after each notification sent or received. Those that arrive meanwhile are coalesced, so an idle worker is
+/// woken at most 20 times a second.
 const PAUSE: Duration = Duration::from_millis(50);
 
-/// Whether the run began less than two pauses ago, by the time in its ID. Whoever waits for it has waited no longer than that, and so looks again before a
-/// hint is sure to arrive. A worker that runs only short sagas sends no notifications then, each of which makes the server flush its log.
+/// Returns whether the run started less than two pauses ago, by the timestamp in its ID.
+///
+/// A client that waits for such a run is still polling faster than a notification is sure to arrive. Skipping these
+/// runs means that a worker with only short sagas sends no notifications, each of which costs a WAL flush.
 fn is_young(run: RunId, now: SystemTime) -> bool {
-    let Some((seconds, nanos)) = run.0.get_timestamp().map(|began| began.to_unix()) else { return false };
+    let Some((seconds, nanos)) = run.0.get_timestamp().map(|started| started.to_unix()) else { return false };
     now.duration_since(SystemTime::UNIX_EPOCH + Duration::new(seconds, nanos)).is_ok_and(|age| age < 2 * PAUSE)
 }
 
-/// The time between two tries to connect: doubled with each, from the first to the last of these.
-const AGAIN: (Duration, Duration) = (Duration::from_millis(50), Duration::from_secs(30));
+/// The initial and the maximum delay between connection attempts. It doubles each time.
+const RECONNECT_DELAY: (Duration, Duration) = (Duration::from_millis(50), Duration::from_secs(30));
 
-/// The time between two looks for a primary while the store refuses all servers.
-const NO_PRIMARY: Duration = Duration::from_millis(500);
+/// The retry interval while there is no usable primary.
+const NO_PRIMARY_DELAY: Duration = Duration::from_millis(500);
 
-/// The way to the task that says and hears it. The task ends when this is dropped.
+/// A handle to the task that sends and receives notifications. The task ends when the last clone is dropped.
 #[derive(Clone)]
-pub(crate) struct Hints {
-    say: mpsc::Sender<()>,
-    unsaid: Arc<Mutex<Unsaid>>,
-    heard: watch::Sender<()>,
-    news: RunUpdates,
+pub(crate) struct Notifier {
+    wake: mpsc::Sender<()>,
+    pending: Arc<Mutex<Pending>>,
+    due_signal: watch::Sender<()>,
+    updates: RunUpdates,
 }
 
-impl Hints {
-    pub(crate) fn start(servers: &Servers, schema: &str) -> Hints {
-        // One that waits to be said says it for all.
-        let (say, to_say) = mpsc::channel(1);
-        let hints = Hints { say, unsaid: Arc::default(), heard: watch::Sender::new(()), news: RunUpdates::default() };
-        let session = Session::of(servers.within).named("typed-sagas listen");
-        let Hints { unsaid, heard, news, .. } = hints.clone();
+impl Notifier {
+    pub(crate) fn start(servers: &Servers, schema: &str) -> Notifier {
+        // One queued wake-up is enough for any number of notifications.
+        let (wake, wakeups) = mpsc::channel(1);
+        let notifier = Notifier {
+            wake,
+            pending: Arc::default(),
+            due_signal: watch::Sender::new(()),
+            updates: RunUpdates::default(),
+        };
+        let session = Session::new(servers.timeout).named("typed-sagas listen");
+        let Notifier { pending, due_signal, updates, .. } = notifier.clone();
         let task = Task {
             session,
             servers: servers.clone(),
             schema: schema.to_owned(),
-            to_say,
-            unsaid,
-            owed: Vec::new(),
-            heard,
-            news,
-            pause: AGAIN.0,
+            wakeups,
+            pending,
+            in_flight: Vec::new(),
+            due_signal,
+            updates,
+            pause: RECONNECT_DELAY.0,
         };
         tokio::spawn(task.run());
-        hints
+        notifier
     }
 
-    /// Runs have become due by what was committed.
-    pub(crate) fn say(&self) {
-        locked(&self.unsaid).due = true;
-        // Full is as good as sent.
-        let _ = self.say.try_send(());
+    /// Announces that a commit has made runs due.
+    pub(crate) fn notify_due(&self) {
+        locked(&self.pending).due = true;
+        // If the channel is full, a wake-up is already queued.
+        let _ = self.wake.try_send(());
     }
 
-    /// These runs have news by what was committed.
-    pub(crate) fn tell(&self, runs: &[RunId]) {
+    /// Announces that a commit has updated these runs.
+    pub(crate) fn notify_updated(&self, runs: &[RunId]) {
         if runs.is_empty() {
             return;
         }
-        self.news.tell(runs);
+        self.updates.tell(runs);
         let now = SystemTime::now();
         let mut older = runs.iter().filter(|run| !is_young(**run, now)).peekable();
         if older.peek().is_some() {
-            let unsaid = &mut locked(&self.unsaid).runs;
-            let room = MOST_RUNS + 1 - unsaid.len();
-            unsaid.extend(older.take(room));
-            let _ = self.say.try_send(());
+            let pending = &mut locked(&self.pending).runs;
+            let capacity = MAX_RUNS + 1 - pending.len();
+            pending.extend(older.take(capacity));
+            let _ = self.wake.try_send(());
         }
     }
 
-    pub(crate) fn news(&self) -> RunUpdates {
-        self.news.clone()
+    pub(crate) fn updates(&self) -> RunUpdates {
+        self.updates.clone()
     }
 
-    /// Ends when somebody said so after this was called.
-    pub(crate) fn heard(&self) -> impl Future<Output = ()> + Send + '_ {
-        let mut heard = self.heard.subscribe();
+    /// Resolves at the first notification of due runs after this call.
+    pub(crate) fn wait_for_due(&self) -> impl Future<Output = ()> + Send + '_ {
+        let mut due_signal = self.due_signal.subscribe();
         async move {
             // The sender lives in `self`: this cannot fail.
-            let _ = heard.changed().await;
+            let _ = due_signal.changed().await;
         }
     }
 }
@@ -132,46 +140,46 @@ struct Task {
     session: Session,
     servers: Servers,
     schema: String,
-    to_say: mpsc::Receiver<()>,
-    unsaid: Arc<Mutex<Unsaid>>,
-    /// The channels and payloads that are being said. They stay here if the connection is lost over them.
-    owed: Vec<(&'static str, String)>,
-    heard: watch::Sender<()>,
-    news: RunUpdates,
-    /// Before the next try to connect.
+    wakeups: mpsc::Receiver<()>,
+    pending: Arc<Mutex<Pending>>,
+    /// The channels and payloads being sent. They are kept for a retry if the connection is lost.
+    in_flight: Vec<(&'static str, String)>,
+    due_signal: watch::Sender<()>,
+    updates: RunUpdates,
+    /// The delay before the next connection attempt.
     pause: Duration,
 }
 
 impl Task {
     async fn run(mut self) {
-        while !self.to_say.is_closed() {
+        while !self.wakeups.is_closed() {
             let Ok(primary) = self.servers.primary().await else {
-                tokio::time::sleep(NO_PRIMARY).await;
+                tokio::time::sleep(NO_PRIMARY_DELAY).await;
                 continue;
             };
-            // The store says why it has left a server.
-            drop(primary.until_left(self.work_on(&primary)).await);
+            // The watcher logs why the store left the primary.
+            drop(primary.until_abandoned(self.run_on(&primary)).await);
         }
     }
 
-    /// Until the store is dropped.
-    async fn work_on(&mut self, primary: &Arc<Primary>) -> Result<(), Fault> {
-        self.pause = AGAIN.0;
-        while !self.to_say.is_closed() {
+    /// Listens on this primary, reconnecting as needed, until the store is dropped.
+    async fn run_on(&mut self, primary: &Arc<Primary>) -> Result<(), Fault> {
+        self.pause = RECONNECT_DELAY.0;
+        while !self.wakeups.is_closed() {
             match self.listen(primary).await {
                 Ok(mut listener) => match self.serve(primary, &mut listener).await {
                     Ok(()) => break,
                     Err(fault) => {
-                        tracing::debug!(error = %fault.store(), "lost the connection that listens for notifications")
+                        tracing::debug!(error = %fault.into_store_error(), "lost the connection that listens for notifications")
                     }
                 },
                 Err(fault) => {
-                    let error = fault.store();
+                    let error = fault.into_store_error();
                     tracing::debug!(%error, "cannot listen for notifications: runs that another process wakes wait for the next poll");
                 }
             }
             tokio::time::sleep(self.pause).await;
-            self.pause = (self.pause * 2).min(AGAIN.1);
+            self.pause = (self.pause * 2).min(RECONNECT_DELAY.1);
         }
         Ok(())
     }
@@ -182,7 +190,7 @@ impl Task {
             .max_connections(1)
             .max_lifetime(None)
             .idle_timeout(None)
-            .acquire_timeout(primary.within)
+            .acquire_timeout(primary.timeout)
             .after_connect(move |connection, _| {
                 let (session, primary) = (session.clone(), Arc::clone(&chosen));
                 Box::pin(async move { primary.set_up(&session, connection).await })
@@ -190,58 +198,58 @@ impl Task {
         let pool = pool.connect_with(self.session.options(&primary.renew_options().await?)).await?;
         let mut listener = PgListener::connect_with(&pool).await?;
         listener.eager_reconnect(false);
-        primary.in_time(listener.listen_all([DUE, NEWS])).await?;
-        // Whatever was said while nobody listened.
-        self.heard.send_replace(());
-        self.news.tell_of_all();
+        primary.with_timeout(listener.listen_all([DUE, UPDATES])).await?;
+        // Notifications may have been missed while there was no listener.
+        self.due_signal.send_replace(());
+        self.updates.tell_of_all();
         Ok(listener)
     }
 
-    fn hear(&self, said: &PgNotification) {
-        let Some(rest) = said.payload().strip_prefix(&self.schema) else { return };
-        match (said.channel(), rest.strip_prefix('\n')) {
-            (DUE, None) if rest.is_empty() => self.heard.send_replace(()),
-            (NEWS, Some("")) => self.news.tell_of_all(),
-            (NEWS, Some(runs)) => {
-                self.news.tell(&runs.split(' ').filter_map(|run| run.parse().ok()).collect::<Vec<RunId>>())
+    fn receive(&self, notification: &PgNotification) {
+        let Some(rest) = notification.payload().strip_prefix(&self.schema) else { return };
+        match (notification.channel(), rest.strip_prefix('\n')) {
+            (DUE, None) if rest.is_empty() => self.due_signal.send_replace(()),
+            (UPDATES, Some("")) => self.updates.tell_of_all(),
+            (UPDATES, Some(runs)) => {
+                self.updates.tell(&runs.split(' ').filter_map(|run| run.parse().ok()).collect::<Vec<RunId>>())
             }
             _ => {}
         }
     }
 
-    /// Until the store is dropped.
+    /// Sends and receives notifications until the connection fails or the store is dropped.
     async fn serve(&mut self, primary: &Primary, listener: &mut PgListener) -> Result<(), Fault> {
         loop {
-            let mut said = None;
-            if !self.owed.is_empty() {
-                let (channels, payloads): (Vec<&str>, Vec<String>) = self.owed.iter().cloned().unzip();
-                let say = sqlx::query(
+            let mut notification = None;
+            if !self.in_flight.is_empty() {
+                let (channels, payloads): (Vec<&str>, Vec<String>) = self.in_flight.iter().cloned().unzip();
+                let notify = sqlx::query(
                     "SELECT pg_notify(channel, payload) FROM unnest($1::text[], $2::text[]) n (channel, payload)",
                 )
                 .bind(channels)
                 .bind(payloads);
-                primary.in_time(say.execute(&mut *listener)).await?;
-                self.owed.clear();
+                primary.with_timeout(notify.execute(&mut *listener)).await?;
+                self.in_flight.clear();
             } else {
                 tokio::select! {
-                    asked = self.to_say.recv() => match asked {
+                    wake = self.wakeups.recv() => match wake {
                         Some(()) => {
-                            self.owed = std::mem::take(&mut *locked(&self.unsaid)).notifications(&self.schema);
+                            self.in_flight = std::mem::take(&mut *locked(&self.pending)).notifications(&self.schema);
                             continue;
                         }
                         None => return Ok(()),
                     },
-                    heard = listener.try_recv() => said = Some(heard?.ok_or(sqlx::Error::WorkerCrashed)?),
-                    // A connection that fell silent would be listened to for ever.
-                    () = tokio::time::sleep(primary.within) => {
-                        primary.in_time(sqlx::query("SELECT 1").execute(&mut *listener)).await?;
+                    next = listener.try_recv() => notification = Some(next?.ok_or(sqlx::Error::WorkerCrashed)?),
+                    // Without a heartbeat, a dead connection would never be noticed.
+                    () = tokio::time::sleep(primary.timeout) => {
+                        primary.with_timeout(sqlx::query("SELECT 1").execute(&mut *listener)).await?;
                     }
                 }
             }
-            // Also what was said here: a worker of this process may not know of it yet.
+            // This includes our own notifications, which a worker in this process may need.
             let buffered = std::iter::from_fn(|| listener.next_buffered());
-            said.into_iter().chain(buffered).for_each(|one| self.hear(&one));
-            self.pause = AGAIN.0;
+            notification.into_iter().chain(buffered).for_each(|one| self.receive(&one));
+            self.pause = RECONNECT_DELAY.0;
             tokio::time::sleep(PAUSE).await;
         }
     }
@@ -252,12 +260,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_run_is_young_only_while_its_id_shows_that_it_has_just_begun() {
-        let began = SystemTime::UNIX_EPOCH + Duration::from_secs(1_800_000_000);
+    fn run_is_young_only_just_after_the_time_in_its_id() {
+        let started = SystemTime::UNIX_EPOCH + Duration::from_secs(1_800_000_000);
         let run = RunId(uuid::Builder::from_unix_timestamp_millis(1_800_000_000_000, &[0; 10]).into_uuid());
-        assert!(is_young(run, began + PAUSE));
-        assert!(!is_young(run, began + 2 * PAUSE));
-        assert!(!is_young(run, began - PAUSE), "its machine's clock is ahead");
-        assert!(!is_young(RunId(uuid::Uuid::new_v4()), began));
+        assert!(is_young(run, started + PAUSE));
+        assert!(!is_young(run, started + 2 * PAUSE));
+        assert!(!is_young(run, started - PAUSE), "its machine's clock is ahead");
+        assert!(!is_young(RunId(uuid::Uuid::new_v4()), started));
     }
 }

@@ -1,12 +1,12 @@
 //! The SQL for each [`Load`].
 
-use crate::escape::kept;
+use crate::escape::escape;
 use crate::fault::Fault;
-use crate::instant::Instant;
 use crate::operators::{self, UNDELIVERED};
 use crate::query::{Select, lenient, strict};
 use crate::rows::{self, Columns, REVIEW, RUN, RUN_COLUMNS, UNCONSUMED, ids};
 use crate::statements::{Statements, sql};
+use crate::timestamptz::Timestamptz;
 use crate::write_back::column;
 use saga_model::run::{RunId, Timestamp};
 use saga_store::backend::{Load, Rows, unsupported};
@@ -42,8 +42,8 @@ pub(crate) async fn runs(
              WHERE r.run = ANY($1) ORDER BY r.run FOR UPDATE) r ON true"
     );
     let (mut found, mut now) = (Vec::new(), Timestamp(0));
-    for row in &select.bind(ids(runs)).bind(clock.map(Instant)).fetch_all(connection).await? {
-        now = Columns::of(row).instant()?;
+    for row in &select.bind(ids(runs)).bind(clock.map(Timestamptz)).fetch_all(connection).await? {
+        now = Columns::of(row).timestamp()?;
         if Columns::from(row, 1).next::<Option<Uuid>>()?.is_some() {
             found.push(run(row, 1)?);
         }
@@ -58,11 +58,11 @@ pub(crate) async fn load(
     load: &Load,
     clock: Option<Timestamp>,
 ) -> Result<Rows, Fault> {
-    let (statement, decode) = select(statements, load, clock.map(Instant))?;
+    let (statement, decode) = select(statements, load, clock.map(Timestamptz))?;
     Ok(decode(&statement.fetch_all(connection).await?)?)
 }
 
-fn select(statements: &Statements, load: &Load, clock: Option<Instant>) -> Result<Select, Fault> {
+fn select(statements: &Statements, load: &Load, clock: Option<Timestamptz>) -> Result<Select, Fault> {
     Ok(match load {
         Load::RunsByKey(keys) => {
             let select = sql!(
@@ -71,13 +71,13 @@ fn select(statements: &Statements, load: &Load, clock: Option<Instant>) -> Resul
                  JOIN {{schema}}.saga_runs r ON r.tenant = k.tenant AND r.key = k.key"
             );
             (
-                select.bind(column(keys, |key| kept(&key.0))).bind(column(keys, |key| kept(&key.1))),
+                select.bind(column(keys, |key| escape(&key.0))).bind(column(keys, |key| escape(&key.1))),
                 strict(|row| run(row, 0)),
             )
         }
         Load::Items { pending, ids: wanted } => {
             let select = sqlx::query(statements.get(ITEMS)).bind(ids(pending));
-            (select.bind(column(wanted, |(run, _)| run.0)).bind(column(wanted, |(_, id)| kept(id))), strict(item))
+            (select.bind(column(wanted, |(run, _)| run.0)).bind(column(wanted, |(_, id)| escape(id))), strict(item))
         }
         Load::JournalEnds(runs) => {
             let text = "SELECT run, max(sequence) FROM {schema}.saga_journal WHERE run = ANY($1) GROUP BY run";
@@ -95,7 +95,7 @@ fn select(statements: &Statements, load: &Load, clock: Option<Instant>) -> Resul
                 statements,
                 "SELECT {RUN}, {UNCONSUMED} FROM {{schema}}.saga_runs r WHERE r.run = ANY($1) FOR UPDATE OF r SKIP LOCKED"
             );
-            (select.bind(ids(runs)), lenient(rows::whole_run))
+            (select.bind(ids(runs)), lenient(rows::run_with_signals))
         }
         Load::OpenReview { run, review } => {
             let select = sql!(
@@ -143,7 +143,7 @@ fn run(row: &PgRow, first_column: usize) -> Result<LoadedRun, sqlx::Error> {
 
 fn item(row: &PgRow) -> Result<(RunId, LoadedItem), sqlx::Error> {
     let from = &mut Columns::of(row);
-    let (run, number, at) = (from.run()?, from.number()?, from.instant()?);
-    let kind = ItemKind::named(&from.text()?, from.words()?);
-    Ok((run, LoadedItem { number, at, kind, once: from.words()?, taken: from.maybe_instant()? }))
+    let (run, number, at) = (from.run()?, from.number()?, from.timestamp()?);
+    let kind = ItemKind::named(&from.text()?, from.maybe_text()?);
+    Ok((run, LoadedItem { number, at, kind, once: from.maybe_text()?, taken: from.maybe_timestamp()? }))
 }

@@ -1,12 +1,12 @@
 //! The SQL for each [`Mutation`].
 
-use crate::escape::kept;
-use crate::fault::{Fault, exactly};
-use crate::instant::Instant;
-use crate::rows::whole;
+use crate::escape::escape;
+use crate::fault::{Fault, check_row_count};
+use crate::rows::bigint;
 use crate::statements::Statements;
-use crate::workers::{self, span};
-use crate::write_back::{column, maybe};
+use crate::timestamptz::Timestamptz;
+use crate::workers::{self, interval};
+use crate::write_back::{column, escape_optional};
 use saga_model::run::Timestamp;
 use saga_store::audit::AuditEntry;
 use saga_store::backend::{Assignment, Mutation, unsupported};
@@ -44,11 +44,12 @@ pub(crate) async fn apply(
                 "INSERT INTO {schema}.saga_definitions (saga, version, fingerprint, machine) VALUES ($1, $2, $3, $4)
                         ON CONFLICT (saga, version, fingerprint) DO UPDATE SET machine = excluded.machine";
             for (definition, description) in rows {
-                let insert =
-                    sqlx::query(statements.get(text)).bind(kept(&definition.saga)).bind(i64::from(definition.version));
+                let insert = sqlx::query(statements.get(text))
+                    .bind(escape(&definition.saga))
+                    .bind(i64::from(definition.version));
                 insert
                     .bind(definition.fingerprint.to_string())
-                    .bind(kept(description))
+                    .bind(escape(description))
                     .execute(&mut *connection)
                     .await?;
             }
@@ -57,9 +58,9 @@ pub(crate) async fn apply(
             let changed = statement(statements, mutation)?.execute(connection).await?.rows_affected();
             match mutation {
                 Mutation::SwapRegister { .. } | Mutation::StopBatch { .. } => return Ok(changed == 1),
-                Mutation::RetireKeys(handovers) => exactly(handovers.len(), changed)?,
-                Mutation::DeleteRuns(runs) => exactly(runs.len(), changed)?,
-                Mutation::AppendAudit(_) => exactly(1, changed)?,
+                Mutation::RetireKeys(handovers) => check_row_count(handovers.len(), changed)?,
+                Mutation::DeleteRuns(runs) => check_row_count(runs.len(), changed)?,
+                Mutation::AppendAudit(_) => check_row_count(1, changed)?,
                 _ => {}
             }
         }
@@ -73,7 +74,7 @@ fn statement(statements: &Statements, mutation: &Mutation) -> Result<Query<'stat
     Ok(match mutation {
         Mutation::SetClaimFigures(worker, claims) => {
             let update = sql("UPDATE {schema}.saga_workers SET taken_over = $2, waited = $3 WHERE worker = $1");
-            update.bind(kept(&worker.0)).bind(whole(claims.taken_over)).bind(span(claims.waited))
+            update.bind(escape(&worker.0)).bind(bigint(claims.taken_over)).bind(interval(claims.waited))
         }
         Mutation::SwapRegister { name, expected, value } => {
             let swap = sql(match (expected, value) {
@@ -81,23 +82,23 @@ fn statement(statements: &Statements, mutation: &Mutation) -> Result<Query<'stat
                 (Some(_), Some(_)) => "UPDATE {schema}.saga_registers SET value = $3 WHERE name = $1 AND value = $2",
                 (Some(_), None) => "DELETE FROM {schema}.saga_registers WHERE name = $1 AND value = $2",
             });
-            [name].into_iter().chain(expected).chain(value).fold(swap, |swap, text| swap.bind(kept(text)))
+            [name].into_iter().chain(expected).chain(value).fold(swap, |swap, text| swap.bind(escape(text)))
         }
-        Mutation::RetireKeys(turns) => {
+        Mutation::RetireKeys(handovers) => {
             let update = sql("UPDATE {schema}.saga_runs SET key = ($2::text[])[array_position($1, run)] WHERE run = ANY($1::uuid[])");
-            update.bind(column(turns, |turn| turn.ended.0)).bind(column(turns, |turn| kept(&turn.retired_key)))
+            update.bind(column(handovers, |handover| handover.ended.0)).bind(column(handovers, |handover| escape(&handover.retired_key)))
         }
-        Mutation::HandOverInboxes(turns) => sql("
+        Mutation::HandOverInboxes(handovers) => sql("
             UPDATE {schema}.saga_inbox i
             SET run = CASE WHEN i.taken IS NULL THEN ($2::uuid[])[array_position($1, i.run)] ELSE i.run END,
                 turn_of = CASE WHEN i.taken IS NOT NULL THEN ($3::text[])[array_position($1, i.run)] END
             WHERE i.run = ANY($1::uuid[]) AND i.kind = 'signal' AND (i.taken IS NULL OR i.once IS NOT NULL)")
-        .bind(column(turns, |turn| turn.ended.0))
-        .bind(column(turns, |turn| turn.next.0))
-        .bind(column(turns, |turn| format!("{}\n{}", turn.tenant, turn.key))),
+        .bind(column(handovers, |handover| handover.ended.0))
+        .bind(column(handovers, |handover| handover.next.0))
+        .bind(column(handovers, |handover| format!("{}\n{}", handover.tenant, handover.key))),
         Mutation::ClearDeduplicationIds { run, numbers } => {
             let update = sql("UPDATE {schema}.saga_inbox SET once = NULL WHERE run = $1 AND number = ANY($2)");
-            update.bind(run.0).bind(column(numbers, |number| whole(*number)))
+            update.bind(run.0).bind(column(numbers, |number| bigint(*number)))
         }
         // Cascades and triggers do the rest, so that a `DELETE` by hand has the same effect.
         Mutation::DeleteRuns(runs) => {
@@ -109,7 +110,7 @@ fn statement(statements: &Statements, mutation: &Mutation) -> Result<Query<'stat
             WHERE v.run = n.run AND v.review = n.review")
         .bind(column(notices, |notice| notice.run.0))
         .bind(column(notices, |notice| i64::from(notice.review)))
-        .bind(column(notices, |notice| notice.due.map(Instant)))
+        .bind(column(notices, |notice| notice.due.map(Timestamptz)))
         .bind(column(notices, |notice| i64::from(notice.attempts))),
         Mutation::PutAssignment(Assignment { run, review, opened, assignee, proposal, .. }) => {
             let proposal = proposal.as_ref();
@@ -117,12 +118,12 @@ fn statement(statements: &Statements, mutation: &Mutation) -> Result<Query<'stat
                 INSERT INTO {schema}.saga_arranged VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9)
                 ON CONFLICT (run, review) DO UPDATE SET opened = $3, assignee = $4, proposed_by = $5, proposed_at = $6,
                     proposed_action = $7, proposed_note = $8, proposed = $9");
-            let insert = insert.bind(run.0).bind(i64::from(*review)).bind(Instant(*opened)).bind(maybe(assignee.as_ref()));
+            let insert = insert.bind(run.0).bind(i64::from(*review)).bind(Timestamptz(*opened)).bind(escape_optional(assignee.as_ref()));
             insert
-                .bind(proposal.map(|proposal| kept(&proposal.by)))
-                .bind(proposal.map(|proposal| Instant(proposal.at)))
+                .bind(proposal.map(|proposal| escape(&proposal.by)))
+                .bind(proposal.map(|proposal| Timestamptz(proposal.at)))
                 .bind(proposal.map(|proposal| proposal.action.name()))
-                .bind(proposal.map(|proposal| kept(&proposal.note)))
+                .bind(proposal.map(|proposal| escape(&proposal.note)))
                 .bind(proposal.map(|proposal| proposal.body.as_slice()))
         }
         Mutation::AppendAudit(entry) => {
@@ -132,8 +133,8 @@ fn statement(statements: &Statements, mutation: &Mutation) -> Result<Query<'stat
                 WITH moved AS (UPDATE {schema}.saga_audit_end SET number = $1, hash = $9)
                 INSERT INTO {schema}.saga_audit (number, at, actor, action, run, batch, refused, text, hash)
                 VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9)");
-            let insert = insert.bind(whole(recorded.number)).bind(Instant(recorded.at));
-            let insert = insert.bind(kept(&record.actor.id)).bind(kept(&record.action)).bind(record.run.map(|run| run.0));
+            let insert = insert.bind(bigint(recorded.number)).bind(Timestamptz(recorded.at));
+            let insert = insert.bind(escape(&record.actor.id)).bind(escape(&record.action)).bind(record.run.map(|run| run.0));
             // The text is stored exactly as it was hashed. JSON has already escaped any NUL.
             insert.bind(record.batch).bind(is_refused).bind(text).bind(hash)
         }
@@ -141,21 +142,21 @@ fn statement(statements: &Statements, mutation: &Mutation) -> Result<Query<'stat
             let insert = sql("
                 INSERT INTO {schema}.saga_paused (saga, version, paused_by, at, why) VALUES ($1, $2, $3, $4, $5)
                 ON CONFLICT (saga, version) DO NOTHING");
-            insert.bind(kept(saga)).bind(i64::from(*version)).bind(kept(by)).bind(Instant(*at)).bind(kept(why))
+            insert.bind(escape(saga)).bind(i64::from(*version)).bind(escape(by)).bind(Timestamptz(*at)).bind(escape(why))
         }
         Mutation::DeletePause { saga, version } => {
-            sql("DELETE FROM {schema}.saga_paused WHERE saga = $1 AND version = $2").bind(kept(saga)).bind(i64::from(*version))
+            sql("DELETE FROM {schema}.saga_paused WHERE saga = $1 AND version = $2").bind(escape(saga)).bind(i64::from(*version))
         }
         Mutation::AddBatch(BatchRow { frozen, by, at, why, .. }) => {
             let insert = sql("INSERT INTO {schema}.saga_batches (batch, at, frozen_by, why, what, items) VALUES ($1, $2, $3, $4, $5, $6)");
             let items = serde_json::json!(frozen.items).to_string();
-            insert.bind(frozen.batch).bind(Instant(*at)).bind(kept(by)).bind(kept(why)).bind(kept(&frozen.what)).bind(items)
+            insert.bind(frozen.batch).bind(Timestamptz(*at)).bind(escape(by)).bind(escape(why)).bind(escape(&frozen.what)).bind(items)
         }
         Mutation::StopBatch { batch, by, at } => {
             let update = sql("
                 UPDATE {schema}.saga_batches SET stopped_by = coalesce(stopped_by, $2), stopped_at = coalesce(stopped_at, $3)
                 WHERE batch = $1");
-            update.bind(*batch).bind(kept(by)).bind(Instant(*at))
+            update.bind(*batch).bind(escape(by)).bind(Timestamptz(*at))
         }
         Mutation::AddSchedule(row) | Mutation::UpdateSchedule(row) => {
             let ScheduleRow { name, saga, due, waits_for, plan } = row;
@@ -163,7 +164,7 @@ fn statement(statements: &Statements, mutation: &Mutation) -> Result<Query<'stat
                 Mutation::AddSchedule(_) => "INSERT INTO {schema}.saga_schedules VALUES ($1, $2, $3, $4, $5)",
                 _ => "UPDATE {schema}.saga_schedules SET saga = $2, due = $3, waits_for = $4, plan = $5 WHERE name = $1",
             });
-            write.bind(name).bind(saga).bind(due.map(Instant)).bind(waits_for.map(|run| run.0)).bind(plan)
+            write.bind(name).bind(saga).bind(due.map(Timestamptz)).bind(waits_for.map(|run| run.0)).bind(plan)
         }
         Mutation::DeleteSchedule(name) => sql("DELETE FROM {schema}.saga_schedules WHERE name = $1").bind(name),
         Mutation::RequeueDeadLetter { message, keep_number: true } => sql("

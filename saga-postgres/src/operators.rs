@@ -1,9 +1,9 @@
 //! Reads for operators: reviews, descriptions, pauses, batches, the audit log and undelivered messages.
 
-use crate::escape::kept;
+use crate::escape::escape;
 use crate::fault::Fault;
-use crate::read::listed;
-use crate::rows::{self, Columns, REVIEW, REVIEW_COLUMNS, whole};
+use crate::read::decode_all;
+use crate::rows::{self, Columns, REVIEW, REVIEW_COLUMNS, bigint};
 use crate::statements::Statements;
 use saga_model::journal::Action;
 use saga_model::run::RunId;
@@ -40,13 +40,13 @@ pub(crate) async fn reviews(
     let query = sqlx::query(statements.get(&REVIEWS))
         .bind(filter.settled)
         .bind(filter.run.map(|run| run.0))
-        .bind(filter.saga.as_deref().map(kept))
-        .bind(filter.owner.as_deref().map(kept))
+        .bind(filter.saga.as_deref().map(escape))
+        .bind(filter.owner.as_deref().map(escape))
         .bind(filter.reason.map(|reason| reason.name()))
-        .bind(filter.assignee.as_deref().map(kept))
-        .bind(whole(page.skip))
+        .bind(filter.assignee.as_deref().map(escape))
+        .bind(bigint(page.skip))
         .bind(i64::from(page.limit));
-    Ok(listed(&query.fetch_all(connection).await?, |row| {
+    Ok(decode_all(&query.fetch_all(connection).await?, |row| {
         let (review, ..) = rows::review(row)?;
         let from = &mut Columns::from(row, REVIEW_COLUMNS);
         Ok(ListedReview {
@@ -55,15 +55,16 @@ pub(crate) async fn reviews(
             key: from.text()?,
             definition: from.definition()?,
             length: from.number()?,
-            assignee: from.words()?,
+            assignee: from.maybe_text()?,
             proposal: proposal(from)?,
         })
     }))
 }
 
 fn proposal(from: &mut Columns<'_>) -> Result<Option<Proposal>, sqlx::Error> {
-    let (by, at, action) = (from.words()?, from.maybe_instant()?, from.words()?.and_then(|name| Action::named(&name)));
-    let (note, body) = (from.words()?.unwrap_or_default(), from.next::<Option<Vec<u8>>>()?.unwrap_or_default());
+    let (by, at, action) =
+        (from.maybe_text()?, from.maybe_timestamp()?, from.maybe_text()?.and_then(|name| Action::named(&name)));
+    let (note, body) = (from.maybe_text()?.unwrap_or_default(), from.next::<Option<Vec<u8>>>()?.unwrap_or_default());
     Ok(by.zip(at).zip(action).map(|((by, at), action)| Proposal { by, at, action, note, body }))
 }
 
@@ -75,7 +76,8 @@ pub(crate) async fn described(
     statements: &Statements,
     definition: &DefinitionRow,
 ) -> Result<Option<String>, Fault> {
-    let query = sqlx::query(statements.get(DESCRIBED)).bind(kept(&definition.saga)).bind(i64::from(definition.version));
+    let query =
+        sqlx::query(statements.get(DESCRIBED)).bind(escape(&definition.saga)).bind(i64::from(definition.version));
     let row = query.bind(definition.fingerprint.to_string()).fetch_optional(connection).await?;
     Ok(row.and_then(|row| Columns::of(&row).text().ok()))
 }
@@ -90,7 +92,7 @@ pub(crate) async fn descriptions(
     connection: &mut PgConnection,
     statements: &Statements,
 ) -> Result<Vec<DescriptionRow>, Fault> {
-    Ok(listed(&sqlx::query(statements.get(DESCRIPTIONS)).fetch_all(connection).await?, |row| {
+    Ok(decode_all(&sqlx::query(statements.get(DESCRIPTIONS)).fetch_all(connection).await?, |row| {
         let from = &mut Columns::of(row);
         Ok(DescriptionRow { definition: from.definition()?, machine: from.text()?, open: from.number()? })
     }))
@@ -99,9 +101,9 @@ pub(crate) async fn descriptions(
 const PAUSED: &str = "SELECT saga, version, paused_by, at, why FROM {schema}.saga_paused ORDER BY saga, version";
 
 pub(crate) async fn paused(connection: &mut PgConnection, statements: &Statements) -> Result<Vec<PausedRow>, Fault> {
-    Ok(listed(&sqlx::query(statements.get(PAUSED)).fetch_all(connection).await?, |row| {
+    Ok(decode_all(&sqlx::query(statements.get(PAUSED)).fetch_all(connection).await?, |row| {
         let from = &mut Columns::of(row);
-        let (saga, version, by, at) = (from.text()?, from.small()?, from.text()?, from.instant()?);
+        let (saga, version, by, at) = (from.text()?, from.small_number()?, from.text()?, from.timestamp()?);
         Ok(PausedRow { saga, version, by, at, why: from.text()? })
     }))
 }
@@ -120,8 +122,8 @@ pub(crate) async fn batches(
     one: Option<Uuid>,
     page: Page,
 ) -> Result<Vec<BatchRow>, Fault> {
-    let query = sqlx::query(statements.get(BATCHES)).bind(one).bind(whole(page.skip)).bind(i64::from(page.limit));
-    Ok(listed(&query.fetch_all(connection).await?, batch_row))
+    let query = sqlx::query(statements.get(BATCHES)).bind(one).bind(bigint(page.skip)).bind(i64::from(page.limit));
+    Ok(decode_all(&query.fetch_all(connection).await?, batch_row))
 }
 
 fn batch_row(row: &PgRow) -> Result<BatchRow, sqlx::Error> {
@@ -132,9 +134,9 @@ fn batch_row(row: &PgRow) -> Result<BatchRow, sqlx::Error> {
     Ok(BatchRow {
         frozen: NewBatch { batch, what, items },
         by: from.text()?,
-        at: from.instant()?,
+        at: from.timestamp()?,
         why: from.text()?,
-        stopped: from.words()?.zip(from.maybe_instant()?),
+        stopped: from.maybe_text()?.zip(from.maybe_timestamp()?),
         done: from.number()?,
         refused: from.number()?,
     })
@@ -160,11 +162,11 @@ pub(crate) async fn audit(
     limit: u32,
 ) -> Result<Vec<AuditEntry>, Fault> {
     let query = sqlx::query(statements.get(&AUDIT[usize::from(filter.newest_first)]))
-        .bind(whole(after))
+        .bind(bigint(after))
         .bind(filter.run.map(|run| run.0))
         .bind(filter.batch)
-        .bind(filter.actor.as_deref().map(kept))
-        .bind(filter.action.as_deref().map(kept))
+        .bind(filter.actor.as_deref().map(escape))
+        .bind(filter.action.as_deref().map(escape))
         .bind(i64::from(limit));
     let entry = |row: &PgRow| {
         let from = &mut Columns::of(row);
@@ -192,10 +194,10 @@ pub(crate) fn undelivered(row: &PgRow) -> Result<(UndeliveredRow, bool), sqlx::E
         key: from.text()?,
         topic: from.text()?,
         size: from.number()?,
-        written: from.instant()?,
-        attempts: from.small()?,
+        written: from.timestamp()?,
+        attempts: from.small_number()?,
         error: from.text()?,
-        dead_since: from.maybe_instant()?,
+        dead_since: from.maybe_timestamp()?,
         holds_key: from.next()?,
     };
     Ok((message, from.next()?))

@@ -1,4 +1,4 @@
-//! How a store is opened. Decides the defaults; opens nothing itself.
+//! The options for opening a store, and their defaults.
 
 use crate::connect::{self, Addresses, BeforeConnect, Server, Source};
 use crate::servers::Servers;
@@ -24,7 +24,7 @@ pub struct PgOptions {
     pub(crate) answer_within: Duration,
 }
 
-/// Where reads get their connections.
+/// The source of pooled connections.
 #[derive(Clone)]
 pub(crate) enum Pool {
     Own(Result<Addresses, String>),
@@ -32,7 +32,7 @@ pub(crate) enum Pool {
 }
 
 impl fmt::Debug for Pool {
-    /// Where the server is and who connects: no password, whatever form it was given in.
+    /// Writes the servers and the user, but never the password.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Pool::Own(Ok(addresses)) => addresses.fmt(f),
@@ -43,25 +43,30 @@ impl fmt::Debug for Pool {
 }
 
 impl PgOptions {
-    /// Uses the database at this address: `postgres://user:password@host:port/database`.
+    /// Connects to the database at this URL: `postgres://user:password@host:port/database`.
     ///
-    /// The address can name a primary and its standbys: `postgres://user@a:5432,b:5432,c:5432/database`. The store then takes the primary with the
-    /// highest timeline, follows each fail-over, and never goes back to an older primary. Use [`PgOptions::replicated`] with it.
+    /// The URL can list a primary and its standbys: `postgres://user@a:5432,b:5432,c:5432/database`. The store then
+    /// uses the primary with the highest timeline, follows each failover, and never returns to an older primary.
+    /// Combine this with [`PgOptions::replicated`].
     ///
-    /// The parameters and `PG*` variables are those of libpq. [`PgOptions::open`] warns of each one that it does not honour, and refuses it if libpq would
-    /// protect the connection with it. The password file and the certificates are read again for each new connection.
+    /// The parameters and `PG*` variables are those of libpq. [`PgOptions::open`] warns about each one that it does not
+    /// support, and fails if libpq would use it to secure the connection. The password file and the certificates are
+    /// reread for each new connection.
     pub fn url(url: &str) -> PgOptions {
-        PgOptions::at(Pool::Own(connect::parse(url)))
+        PgOptions::new(Pool::Own(connect::parse(url)))
     }
 
-    /// Uses the database of this pool, and takes connections for reading from it. The store opens up to seven more connections with the same options,
-    /// for work that must not wait: two write, and one each claims runs, reads their journals, renews leases, stores what people do, and listens for
-    /// notifications. Each of them takes the pool's current options, so `Pool::set_connect_options` renews their credentials too.
+    /// Uses the application's pool for reads.
+    ///
+    /// The store opens up to seven more connections with the same options, for work that must not wait for the pool:
+    /// two for commits, and one each for claims, journal reads, lease renewals, operator actions and notifications.
+    /// Each new connection uses the pool's current options, so `Pool::set_connect_options` renews their credentials
+    /// too.
     pub fn pool(pool: PgPool) -> PgOptions {
-        PgOptions::at(Pool::Shared(pool))
+        PgOptions::new(Pool::Shared(pool))
     }
 
-    fn at(pool: Pool) -> PgOptions {
+    fn new(pool: Pool) -> PgOptions {
         let answer_within = Duration::from_secs(10);
         PgOptions {
             pool,
@@ -76,50 +81,56 @@ impl PgOptions {
         }
     }
 
-    /// Sets the schema that holds the tables. Its name has lower-case letters, digits and `_`. The default is `saga`.
+    /// Sets the schema that holds the tables. The name may contain lower-case letters, digits and `_`. The default is
+    /// `saga`.
     #[must_use]
     pub fn schema(mut self, schema: &str) -> PgOptions {
         schema.clone_into(&mut self.schema);
         self
     }
 
-    /// Sets whether processes notify each other of due runs, ends and answers, with `NOTIFY` and `LISTEN` on a dedicated connection. The default is `true`. Without it,
-    /// or behind a pooler that does not support it, workers find such runs when they next look: see `Settings::poll`.
+    /// Sets whether processes notify each other of due runs, ended runs and answers, with `NOTIFY` and `LISTEN` on a
+    /// dedicated connection. The default is `true`. Without it, or behind a pooler that does not support it, workers
+    /// find these runs at their next poll: see `Settings::poll`.
     #[must_use]
     pub fn listen(mut self, listen: bool) -> PgOptions {
         self.listen = listen;
         self
     }
 
-    /// Opens only an existing store, and does not change its schema: a missing store or an older schema is an error. Use this in tools that look
-    /// into the store of running workers.
+    /// Opens an existing store without migrating it: a missing store or an older schema is an error. Use this in tools
+    /// that inspect the store of running workers.
     #[must_use]
     pub fn existing(mut self) -> PgOptions {
         self.existing = true;
         self
     }
 
-    /// Demands that every acknowledged commit survives the loss of the primary. The store refuses a primary whose `synchronous_standby_names` is empty, at
-    /// opening and for as long as it is open. Behind a single address, such as that of HAProxy, it also begins to watch the timeline.
+    /// Requires every acknowledged commit to survive the loss of the primary. The store refuses a primary whose
+    /// `synchronous_standby_names` is empty, both when it opens and later. It also watches the timeline behind a single
+    /// address, such as HAProxy's.
     ///
-    /// Give the workers [`Settings::replicated`](saga_engine::Settings::replicated), whose leases outlast a fail-over.
+    /// Give the workers [`Settings::replicated`](saga_engine::Settings::replicated), whose leases outlast a failover.
     #[must_use]
     pub fn replicated(mut self) -> PgOptions {
         self.replicated = true;
         self
     }
 
-    /// Declares that the storage below the server makes each commit durable and replicates it, as with Neon and Amazon Aurora. The store then accepts
-    /// `fsync = off`, and [`PgOptions::replicated`] asks for neither a standby nor a timeline. The address must name one host.
+    /// Declares that the server's storage layer makes each commit durable and replicates it, as with Neon and Amazon
+    /// Aurora. The store then accepts `fsync = off`, and [`PgOptions::replicated`] requires neither a standby nor a
+    /// timeline. The URL must have a single host.
     ///
-    /// The store cannot verify this. On an ordinary server without `fsync`, a crash loses commits, and steps are then sent again.
+    /// The store cannot verify this. On an ordinary server without `fsync`, a crash loses commits, and steps then run
+    /// again.
     #[must_use]
     pub fn durable_storage(mut self) -> PgOptions {
         self.durable_storage = true;
         self
     }
 
-    /// Sets a function that changes the options of each new connection, for example to add a rotated password or an IAM token.
+    /// Sets a function that changes the options of each new connection, for example to add a rotated password or an IAM
+    /// token.
     ///
     /// ```no_run
     /// # async fn token(host: &str, user: &str) -> std::io::Result<String> { Ok(String::new()) }
@@ -129,8 +140,9 @@ impl PgOptions {
     /// });
     /// ```
     ///
-    /// The store also calls it in [`PgStore::pool`](crate::PgStore::pool), so cache a token that is slow to get. An error fails that connection with
-    /// [`StoreError::Unavailable`], and is logged. A pool that you gave to [`PgOptions::pool`] keeps its own options.
+    /// [`PgStore::pool`](crate::PgStore::pool) also calls the function, so cache a token that is slow to get. An error
+    /// is logged, and fails that connection with [`StoreError::Unavailable`]. A pool passed to [`PgOptions::pool`]
+    /// keeps its own options.
     #[must_use]
     pub fn before_connect<F>(mut self, prepare: impl Fn(PgConnectOptions) -> F + Send + Sync + 'static) -> PgOptions
     where
@@ -140,9 +152,12 @@ impl PgOptions {
         self
     }
 
-    /// Sets how long the server may take for one answer, or for the statements of one commit. After that, the store gives up the connection and uses a
-    /// new one, because a machine or a network that fails does not close connections. The default is 10 seconds. Keep it shorter than a lease, so that a
-    /// second try can still save the lease. If commits of many runs take longer on a slow network, raise both. Migrations have no limit.
+    /// Sets the timeout for one response, or for the statements of one commit. The default is 10 seconds. Migrations
+    /// have no timeout.
+    ///
+    /// After a timeout the store reconnects, because a failed machine or network does not close its connections. Keep
+    /// the timeout shorter than a lease, so that a retry can still renew the lease. If large commits take longer on a
+    /// slow network, raise both.
     #[must_use]
     pub fn answer_within(mut self, limit: Duration) -> PgOptions {
         self.answer_within = limit;
@@ -184,7 +199,7 @@ mod tests {
     use super::PgOptions;
 
     #[test]
-    fn options_are_printed_without_their_password() {
+    fn debug_output_hides_the_password() {
         for url in
             ["postgres://ann:hunter2@db.example:5433/shop", "postgres://db.example:5433/shop?user=ann&password=hunter2"]
         {

@@ -1,14 +1,14 @@
-//! The outbox: written in the transaction of a step, emptied by a relay.
+//! The transactional outbox: steps write messages, and a relay delivers them.
 //!
-//! Decides that the numbers of a key are in the order of the commits, by having each writer hold the key until its own.
+//! A writer locks the message's key until it commits, so the messages of a key are numbered in commit order.
 
 use crate::dedicated_connection::work;
-use crate::escape::{kept, read};
+use crate::escape::{escape, unescape};
 use crate::fault::Fault;
-use crate::instant::Instant;
 use crate::mutation::DELIVERED;
 use crate::statements::Statements;
-use crate::workers::span;
+use crate::timestamptz::Timestamptz;
+use crate::workers::interval;
 use crate::{PgStore, PgTransaction};
 use saga_store::outbox::{AfterFailure, Delivery, Message, Outbox, Targets};
 use saga_store::{StoreFuture, rules};
@@ -24,8 +24,9 @@ const WRITE: &str = "
     INSERT INTO {schema}.saga_outbox (id, key, number, topic, body, written)
     SELECT $1, $2, last, $3, $4, clock_timestamp() FROM numbered";
 
-/// The first message of each key, found with one step in the index for each, unless somebody has it, or a dead letter holds the key: first of the keys behind $3, then of the
-/// others, for as long as there are not enough. Two who take at the same time see the same ones: the second waits for the first, and finds them held.
+/// Leases the first message of each key, unless it is already leased or a dead letter blocks the key. It skip-scans the
+/// keys after `$3`, then wraps around, until it has enough. Two concurrent relays select the same rows: the second
+/// waits for the first, and then finds them leased.
 const TAKE: &str = "
     WITH RECURSIVE later AS (
         (SELECT key FROM {schema}.saga_outbox WHERE key > $3 ORDER BY key LIMIT 1)
@@ -51,7 +52,8 @@ const FAILED: &str = "
     UPDATE {schema}.saga_outbox SET held_until = clock_timestamp() + $3, error = $4, failed = attempts
     WHERE id = $1 AND attempts = $2";
 
-/// A dead letter that holds its key keeps its number, and so the key stays. Otherwise it leaves as if it had arrived.
+/// Moves a message to the dead letters. If it blocks its key, the key's counter stays. Otherwise the key is released as
+/// after a delivery.
 const GIVE_UP: &str = "
     WITH gone AS (DELETE FROM {schema}.saga_outbox WHERE id = $1 AND attempts = $2 RETURNING *),
     last AS (
@@ -62,50 +64,54 @@ const GIVE_UP: &str = "
     SELECT id, key, number, topic, body, attempts, written, clock_timestamp(), $3, $4 FROM gone";
 
 impl PgTransaction {
-    /// Writes a message in this transaction. If the transaction commits, a [`Relay`](saga_store::outbox::Relay) delivers the message at least
-    /// once, and after all earlier messages with the same key. Until then, other transactions that write a message with that key wait.
+    /// Writes a message to the outbox in this transaction, and returns its ID.
+    ///
+    /// If the transaction commits, a [`Relay`](saga_store::outbox::Relay) delivers the message at least once, after all
+    /// earlier messages with the same key. Other transactions that publish with that key wait until this one ends.
     ///
     /// # Errors
-    /// When the database refuses it. Return an error from the step then, because the transaction has failed. Also when the target can never take it: then
-    /// [`Undeliverable::within`](saga_store::outbox::Undeliverable::within) finds the reason in the error, and nothing is written.
+    /// Returns an error if the database rejects the write. The transaction has then failed, so return an error from the
+    /// step.
+    ///
+    /// Also returns an error, without writing, if the target could never accept the message.
+    /// [`Undeliverable::within`](saga_store::outbox::Undeliverable::within) extracts the reason from it.
     pub async fn publish(&mut self, topic: &str, key: &str, body: impl Into<Vec<u8>>) -> Result<Uuid, sqlx::Error> {
         let (id, body) = (Uuid::now_v7(), body.into());
         let accepted = self.targets.accept(topic, key, &body);
         accepted.map_err(|undeliverable| sqlx::Error::Encode(Box::new(undeliverable)))?;
         let statement = self.statements.get(WRITE);
-        sqlx::query(statement).bind(id).bind(kept(key)).bind(kept(topic)).bind(body).execute(&mut **self).await?;
+        sqlx::query(statement).bind(id).bind(escape(key)).bind(escape(topic)).bind(body).execute(&mut **self).await?;
         Ok(id)
     }
 }
 
-/// The reason of who gives none.
-const UNSAID: &str = "the relay gave no reason";
+/// The error recorded by [`Outbox::failed`], which takes none.
+const NO_REASON: &str = "the relay gave no reason";
 
 impl Outbox for PgStore {
     fn take(&self, after: &str, limit: u32, hold: Duration) -> StoreFuture<'_, Vec<Message>> {
-        let (statements, after) = (self.backend().statements(), kept(after).into_owned());
+        let (statements, after) = (self.backend().statements(), escape(after).into_owned());
         let limit = i64::from(limit);
         let take = work!(connection, [statements, after] take(connection, statements.get(TAKE), after, limit, hold));
-        Box::pin(self.backend().pool.read(take))
+        Box::pin(self.backend().pool.perform(take))
     }
 
     fn delivered(&self, deliveries: Vec<Delivery>) -> StoreFuture<'_, ()> {
         let statements = self.backend().statements();
-        let gone = work!(connection, [statements, deliveries] gone(connection, statements.get(DELIVERED), deliveries));
-        Box::pin(self.backend().pool.read(gone))
+        let delete =
+            work!(connection, [statements, deliveries] delete(connection, statements.get(DELIVERED), deliveries));
+        Box::pin(self.backend().pool.perform(delete))
     }
 
     fn failed(&self, delivery: Delivery, pause: Duration) -> StoreFuture<'_, ()> {
-        self.undelivered(delivery, UNSAID.to_owned(), AfterFailure::Retry { pause })
+        self.undelivered(delivery, NO_REASON.to_owned(), AfterFailure::Retry { pause })
     }
 
-    fn undelivered(&self, delivery: Delivery, why: String, next: AfterFailure) -> StoreFuture<'_, ()> {
-        let (statements, why) = (self.backend().statements(), kept(&rules::cause(&why)).into_owned());
-        Box::pin(
-            self.backend()
-                .pool
-                .read(work!(connection, [statements, why] undelivered(connection, &statements, delivery, why, next))),
-        )
+    fn undelivered(&self, delivery: Delivery, reason: String, next: AfterFailure) -> StoreFuture<'_, ()> {
+        let (statements, reason) = (self.backend().statements(), escape(&rules::cause(&reason)).into_owned());
+        Box::pin(self.backend().pool.perform(
+            work!(connection, [statements, reason] undelivered(connection, &statements, delivery, reason, next)),
+        ))
     }
 
     fn targets(&self) -> Targets {
@@ -120,31 +126,35 @@ async fn take(
     limit: i64,
     hold: Duration,
 ) -> Result<Vec<Message>, Fault> {
-    let rows = sqlx::query(statement).bind(limit).bind(span(hold)).bind(after).fetch_all(connection).await?;
+    let rows = sqlx::query(statement).bind(limit).bind(interval(hold)).bind(after).fetch_all(connection).await?;
     rows.iter().map(message).collect()
 }
 
 fn message(row: &PgRow) -> Result<Message, Fault> {
-    let whole = |number: i64| u64::try_from(number).unwrap_or_default();
+    let unsigned = |number: i64| u64::try_from(number).unwrap_or_default();
     Ok(Message {
         id: row.try_get("id")?,
-        key: read(row.try_get("key")?),
-        number: whole(row.try_get("number")?),
-        topic: read(row.try_get("topic")?),
+        key: unescape(row.try_get("key")?),
+        number: unsigned(row.try_get("number")?),
+        topic: unescape(row.try_get("topic")?),
         body: row.try_get("body")?,
         attempt: u32::try_from(row.try_get::<i32, _>("attempts")?).unwrap_or_default(),
-        written: row.try_get::<Instant, _>("written")?.0,
+        written: row.try_get::<Timestamptz, _>("written")?.0,
     })
 }
 
-/// The number of an attempt, as it is kept.
-fn number(delivery: &Delivery) -> i32 {
+/// Returns the attempt number in its column's type.
+fn attempt(delivery: &Delivery) -> i32 {
     i32::try_from(delivery.attempt).unwrap_or(i32::MAX)
 }
 
-async fn gone(connection: &mut PgConnection, statement: sqlx::SqlStr, deliveries: Vec<Delivery>) -> Result<(), Fault> {
+async fn delete(
+    connection: &mut PgConnection,
+    statement: sqlx::SqlStr,
+    deliveries: Vec<Delivery>,
+) -> Result<(), Fault> {
     let messages: Vec<Uuid> = deliveries.iter().map(|delivery| delivery.message).collect();
-    let attempts: Vec<i32> = deliveries.iter().map(number).collect();
+    let attempts: Vec<i32> = deliveries.iter().map(attempt).collect();
     sqlx::query(statement).bind(messages).bind(attempts).execute(connection).await?;
     Ok(())
 }
@@ -153,13 +163,13 @@ async fn undelivered(
     connection: &mut PgConnection,
     statements: &Statements,
     delivery: Delivery,
-    why: String,
+    reason: String,
     next: AfterFailure,
 ) -> Result<(), Fault> {
-    let of = |statement| sqlx::query(statement).bind(delivery.message).bind(number(&delivery));
+    let bind_delivery = |statement| sqlx::query(statement).bind(delivery.message).bind(attempt(&delivery));
     let query = match next {
-        AfterFailure::Retry { pause } => of(statements.get(FAILED)).bind(span(pause)).bind(why),
-        AfterFailure::Dead { holds_key } => of(statements.get(GIVE_UP)).bind(why).bind(holds_key),
+        AfterFailure::Retry { pause } => bind_delivery(statements.get(FAILED)).bind(interval(pause)).bind(reason),
+        AfterFailure::Dead { holds_key } => bind_delivery(statements.get(GIVE_UP)).bind(reason).bind(holds_key),
     };
     query.execute(connection).await?;
     Ok(())

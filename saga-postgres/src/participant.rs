@@ -1,6 +1,6 @@
-//! For services that are called by sagas, or hear messages of them, and keep their own rows in PostgreSQL.
+//! Deduplication for services that sagas call or send messages to, and that keep their own data in PostgreSQL.
 //!
-//! Decides that what is remembered about a request is written in the transaction of what the request does. Needs no store of sagas.
+//! A request is recorded in the same transaction as its effect. No saga store is needed.
 
 use crate::schema;
 use saga_model::participant::{Action, Undo};
@@ -10,8 +10,10 @@ use std::sync::Arc;
 use std::time::Duration;
 use uuid::Uuid;
 
-/// Remembers which requests came, in a schema of the service's own database. Every call takes the service's own transaction: what it says
-/// holds if that is committed, and then for all who come later, however many ask at the same time.
+/// Records the requests that a service has received, in a schema of the service's own database.
+///
+/// Each call runs in the service's own transaction. Its result takes effect when that transaction commits, and is safe
+/// under any number of concurrent requests.
 ///
 /// ```no_run
 /// # use saga_core::participant::{Action, Undo};
@@ -19,8 +21,8 @@ use uuid::Uuid;
 /// # async fn pay(participant: &Participant, tx: &mut sqlx::PgConnection, key: &str) -> Result<(), Box<dyn std::error::Error>> {
 /// match participant.action(tx, key).await? {
 ///     Action::Act => { /* take the money, in `tx` */ }
-///     Action::Done => { /* answer as the first time: look the payment up by its key */ }
-///     Action::Undone => { /* refuse it */ }
+///     Action::Done => { /* a duplicate: look up the payment by its key, and give the same response */ }
+///     Action::Undone => { /* reject the request */ }
 /// }
 /// # Ok(())
 /// # }
@@ -31,20 +33,20 @@ pub struct Participant {
 }
 
 impl Participant {
-    /// One that keeps its tables in this schema: lower-case letters, digits and `_`.
+    /// Creates a participant whose tables are in this schema. The name may contain lower-case letters, digits and `_`.
     ///
     /// # Errors
-    /// [`StoreError::NotAStore`] if that is no name for a schema.
+    /// Returns [`StoreError::NotAStore`] if the name is not valid.
     pub fn in_schema(schema: &str) -> Result<Participant, StoreError> {
         Ok(Participant { schema: schema::name(schema)?.into() })
     }
 
-    /// The statements that make the schema and its tables; they may be run again.
+    /// Returns idempotent SQL that creates the schema and its tables.
     pub fn migration(&self) -> String {
         let schema = &self.schema;
-        let make = schema::make(schema);
+        let create_schema = schema::create_schema(schema);
         format!(
-            "{make}
+            "{create_schema}
              CREATE TABLE IF NOT EXISTS {schema}.saga_requests (
                  key text COLLATE \"C\" NOT NULL PRIMARY KEY, undone boolean NOT NULL,
                  at timestamptz NOT NULL DEFAULT clock_timestamp());
@@ -54,42 +56,43 @@ impl Participant {
         )
     }
 
-    /// Makes the schema and its tables, unless they are there.
+    /// Creates the schema and its tables, unless they exist.
     ///
     /// # Errors
-    /// When the database refuses it, or cannot be reached.
+    /// Returns an error if the database is unreachable or rejects the statements.
     pub async fn install(&self, connection: &mut PgConnection) -> Result<(), sqlx::Error> {
         let schema = &self.schema;
-        let ask = format!(
+        let installed = format!(
             "SELECT to_regclass('{schema}.saga_requests') IS NOT NULL AND to_regclass('{schema}.saga_messages') IS NOT NULL"
         );
-        // Whoever may use them need not be allowed to make them.
-        if sqlx::query(AssertSqlSafe(ask)).fetch_one(&mut *connection).await?.try_get(0)? {
+        // A role that may use the tables may lack the privilege to create them.
+        if sqlx::query(AssertSqlSafe(installed)).fetch_one(&mut *connection).await?.try_get(0)? {
             return Ok(());
         }
         connection.execute(AssertSqlSafe(self.migration())).await.map(drop)
     }
 
-    /// What to do with a request to act. Waits for others who ask about the same key in transactions that are open.
+    /// Records a request to act, and returns how to handle it. Waits for open transactions that use the same key.
     ///
     /// # Errors
-    /// When the database fails; under `REPEATABLE READ` and `SERIALIZABLE` also where others were first: repeat the transaction then.
+    /// Returns an error if the database fails. Under `REPEATABLE READ` and `SERIALIZABLE`, a concurrent request can
+    /// also cause a serialization failure: retry the transaction.
     pub async fn action(&self, tx: &mut PgConnection, key: &str) -> Result<Action, sqlx::Error> {
-        if self.came_first(tx, key, false).await? {
+        if self.insert_request(tx, key, false).await? {
             return Ok(Action::Act);
         }
-        // Locked: an undo that is on its way is waited for.
+        // The lock waits for an undo that is in flight.
         let known = format!("SELECT undone FROM {}.saga_requests WHERE key = $1 FOR UPDATE", self.schema);
         let row = sqlx::query(AssertSqlSafe(known)).bind(key).fetch_one(tx).await?;
         Ok(if row.try_get(0)? { Action::Undone } else { Action::Done })
     }
 
-    /// What to do with a request to undo. An action that comes after it is refused.
+    /// Records a request to undo, and returns how to handle it. A later action with this key gets [`Action::Undone`].
     ///
     /// # Errors
-    /// As [`Participant::action`].
+    /// See [`Participant::action`].
     pub async fn undo(&self, tx: &mut PgConnection, key: &str) -> Result<Undo, sqlx::Error> {
-        if self.came_first(tx, key, true).await? {
+        if self.insert_request(tx, key, true).await? {
             return Ok(Undo::Nothing);
         }
         let undone = format!(
@@ -100,7 +103,7 @@ impl Participant {
         Ok(if undone.rows_affected() == 1 { Undo::Undo } else { Undo::Nothing })
     }
 
-    async fn came_first(&self, tx: &mut PgConnection, key: &str, undone: bool) -> Result<bool, sqlx::Error> {
+    async fn insert_request(&self, tx: &mut PgConnection, key: &str, undone: bool) -> Result<bool, sqlx::Error> {
         let insert = format!(
             "INSERT INTO {}.saga_requests (key, undone) VALUES ($1, $2) ON CONFLICT (key) DO NOTHING",
             self.schema
@@ -109,11 +112,11 @@ impl Participant {
         Ok(inserted.rows_affected() == 1)
     }
 
-    /// Whether a message comes to this consumer for the first time: an outbox delivers at least once. Write what follows from it in the same
-    /// transaction, or, if it is not the first time, nothing.
+    /// Records a message, and returns whether this consumer sees it for the first time. An outbox delivers at least
+    /// once, so write the message's effects in the same transaction, and only if it is new.
     ///
     /// # Errors
-    /// As [`Participant::action`].
+    /// See [`Participant::action`].
     pub async fn is_new(&self, tx: &mut PgConnection, consumer: &str, message: Uuid) -> Result<bool, sqlx::Error> {
         let insert = format!(
             "INSERT INTO {}.saga_messages (consumer, id) VALUES ($1, $2) ON CONFLICT (consumer, id) DO NOTHING",
@@ -123,17 +126,19 @@ impl Participant {
         Ok(inserted.rows_affected() == 1)
     }
 
-    /// Forgets what is older; how much that was. Longer than any request or message may be under way: what is forgotten is new again.
+    /// Deletes records older than `older_than`, and returns their number. A forgotten request or message counts as new,
+    /// so choose a duration longer than any of them can be in flight.
     ///
     /// # Errors
-    /// When the database fails.
+    /// Returns an error if the database fails.
     pub async fn forget(&self, connection: &mut PgConnection, older_than: Duration) -> Result<u64, sqlx::Error> {
-        let span = crate::workers::span(older_than);
-        let mut gone = 0;
+        let interval = crate::workers::interval(older_than);
+        let mut deleted = 0;
         for table in ["saga_requests", "saga_messages"] {
             let forget = format!("DELETE FROM {}.{table} WHERE at < clock_timestamp() - $1", self.schema);
-            gone += sqlx::query(AssertSqlSafe(forget)).bind(span).execute(&mut *connection).await?.rows_affected();
+            deleted +=
+                sqlx::query(AssertSqlSafe(forget)).bind(interval).execute(&mut *connection).await?.rows_affected();
         }
-        Ok(gone)
+        Ok(deleted)
     }
 }

@@ -1,7 +1,7 @@
-//! A connection of the shared pool. Decides how it is given back: one that does not answer, or leads to a server that takes no writes, keeps no place
-//! there. Knows no run.
+//! Borrows connections from the pool. A connection that is unresponsive, or leads to a read-only server, is closed
+//! instead of returned.
 
-use crate::dedicated_connection::{Patience, Work};
+use crate::dedicated_connection::{RetryState, Work};
 use crate::fault::Fault;
 use crate::servers::{Primary, Servers};
 use saga_store::StoreError;
@@ -12,19 +12,19 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
-/// How often somebody for whom the pool opens a connection looks whether another was given back. The pool itself does not look: while the server refuses
-/// the new one, it only tries again.
-const LOOK: Duration = Duration::from_millis(100);
+/// How often a caller that waits for a new connection checks whether an existing one was returned. sqlx does not check:
+/// while the server refuses new connections, it only retries.
+const IDLE_CHECK_INTERVAL: Duration = Duration::from_millis(100);
 
-/// Between two connections that are of no use: the longest time.
-const LONGEST_PAUSE: Duration = Duration::from_secs(1);
+/// The maximum backoff after borrowing an unusable connection.
+const MAX_BACKOFF: Duration = Duration::from_secs(1);
 
-/// Borrowed from the pool.
+/// A connection borrowed from the pool.
 pub(crate) struct Borrowed {
     pub(crate) connection: PoolConnection<Postgres>,
     pub(crate) primary: Arc<Primary>,
-    /// It is of no more use, and the pool may open another in its place.
-    pub(crate) is_spent: bool,
+    /// Whether to close the connection on drop, so that the pool can replace it.
+    pub(crate) is_broken: bool,
 }
 
 impl Deref for Borrowed {
@@ -40,15 +40,15 @@ impl DerefMut for Borrowed {
     }
 }
 
-/// The pool asks each connection that it gets back whether it is well, and waits for the answer for as long as the system does. Here that
-/// has a limit; after it the connection is closed, and the pool may open another.
+/// sqlx pings each returned connection without a timeout. This adds one, after which the connection is closed and the
+/// pool can replace it.
 impl Drop for Borrowed {
     fn drop(&mut self) {
         if let Ok(runtime) = tokio::runtime::Handle::try_current() {
-            if self.is_spent || self.primary.is_left() {
+            if self.is_broken || self.primary.is_abandoned() {
                 self.connection.close_on_drop();
             } else {
-                runtime.spawn(tokio::time::timeout(self.primary.within, self.connection.return_to_pool()));
+                runtime.spawn(tokio::time::timeout(self.primary.timeout, self.connection.return_to_pool()));
             }
         }
     }
@@ -67,29 +67,29 @@ impl Pool {
         Pool { servers, growing: Arc::default() }
     }
 
-    /// A connection of the pool, to the server that takes writes.
+    /// Borrows a connection to the primary.
     ///
     /// # Errors
-    /// Also when there is none for as long as the pool waits.
+    /// Fails if there is no primary, or no usable connection within the pool's acquire timeout.
     pub(crate) async fn borrow(&self) -> Result<Borrowed, Fault> {
         loop {
             let primary = self.servers.primary().await?;
-            let borrowed = primary.until_left(self.borrow_of(&primary)).await;
-            if !primary.is_left() {
+            let borrowed = primary.until_abandoned(self.borrow_from(&primary)).await;
+            if !primary.is_abandoned() {
                 return borrowed;
             }
         }
     }
 
-    async fn borrow_of(&self, primary: &Arc<Primary>) -> Result<Borrowed, sqlx::Error> {
+    async fn borrow_from(&self, primary: &Arc<Primary>) -> Result<Borrowed, sqlx::Error> {
         let until = Instant::now() + primary.pool.options().get_acquire_timeout();
         let mut pause = Duration::from_millis(1);
         let mut is_renewed = false;
         let mut acquired = Box::pin(primary.pool.acquire());
         loop {
-            // A pool of the store's own has asked it whether it is well.
-            let looked = tokio::time::timeout(LOOK, &mut acquired).await;
-            let (connection, is_known) = match looked {
+            // The store's own pool checks a connection in `acquire`, but not in `try_acquire`.
+            let polled = tokio::time::timeout(IDLE_CHECK_INTERVAL, &mut acquired).await;
+            let (connection, is_checked) = match polled {
                 // The credentials, or the server behind a name, may have changed since the pool got its options.
                 Ok(Err(error)) if primary.has_own_pool && !is_renewed => {
                     primary.renew_pool(Duration::ZERO).await;
@@ -102,29 +102,33 @@ impl Pool {
                 Ok(connection) => (connection?, primary.has_own_pool),
                 Err(_) => match primary.pool.try_acquire() {
                     Some(connection) => {
-                        self.leave(acquired);
+                        self.finish_in_background(acquired);
                         (connection, false)
                     }
                     None => continue,
                 },
             };
-            let mut borrowed = Borrowed { connection, primary: Arc::clone(primary), is_spent: false };
-            if is_known || primary.in_time(primary.check(&mut borrowed)).await.is_ok() {
+            let mut borrowed = Borrowed { connection, primary: Arc::clone(primary), is_broken: false };
+            if is_checked || primary.with_timeout(primary.check(&mut borrowed)).await.is_ok() {
                 return Ok(borrowed);
             }
-            borrowed.is_spent = true;
+            borrowed.is_broken = true;
             drop(borrowed);
             if Instant::now() >= until {
                 return Err(sqlx::Error::PoolTimedOut);
             }
             tokio::time::sleep(pause).await;
-            pause = (pause * 2).min(LONGEST_PAUSE);
+            pause = (pause * 2).min(MAX_BACKOFF);
             acquired = Box::pin(primary.pool.acquire());
         }
     }
 
-    /// Lets the pool finish the connection that it opens, which may take long on a slow network, unless it does that already for somebody else who left.
-    fn leave(&self, acquired: impl Future<Output = Result<PoolConnection<Postgres>, sqlx::Error>> + Send + 'static) {
+    /// Finishes opening a connection in the background, which can take long on a slow network. At most one such task
+    /// runs.
+    fn finish_in_background(
+        &self,
+        acquired: impl Future<Output = Result<PoolConnection<Postgres>, sqlx::Error>> + Send + 'static,
+    ) {
         if !self.growing.swap(true, Ordering::AcqRel) {
             let growing = Arc::clone(&self.growing);
             tokio::spawn(async move {
@@ -134,22 +138,22 @@ impl Pool {
         }
     }
 
-    /// Work on a connection of the pool: repeated while others are in the way, and once more if the connection was lost.
-    pub(crate) async fn read<T: Send>(&self, work: impl Work<T>) -> Result<T, StoreError> {
-        let mut patience = Patience::default();
+    /// Runs `work` on a pooled connection. Retries after conflicts, and once if the connection was lost.
+    pub(crate) async fn perform<T: Send>(&self, work: impl Work<T>) -> Result<T, StoreError> {
+        let mut retries = RetryState::default();
         loop {
             let fault = match self.borrow().await {
-                Ok(mut borrowed) => match borrowed.primary.in_time(work(&mut borrowed.connection)).await {
+                Ok(mut borrowed) => match borrowed.primary.with_timeout(work(&mut borrowed.connection)).await {
                     Ok(value) => return Ok(value),
                     Err(fault) => {
-                        borrowed.is_spent = fault.is_lost();
+                        borrowed.is_broken = fault.is_lost();
                         fault
                     }
                 },
-                Err(fault @ Fault::Sql(sqlx::Error::PoolTimedOut)) => return Err(fault.store()),
+                Err(fault @ Fault::Sql(sqlx::Error::PoolTimedOut)) => return Err(fault.into_store_error()),
                 Err(fault) => fault,
             };
-            patience.again(fault).await.map_err(Fault::store)?;
+            retries.backoff(fault).await.map_err(Fault::into_store_error)?;
         }
     }
 }

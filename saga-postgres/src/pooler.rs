@@ -1,27 +1,30 @@
-//! A pooler between the store and its server. Decides whether it gives each connection a session of its own, which the store needs.
+//! Detects a pooler that shares server sessions between clients. The store needs a session per connection.
 
 use saga_store::StoreError;
 use sqlx::{AssertSqlSafe, Executor, PgConnection, Row};
 
-/// Where others use the pooler too, one look may miss it.
-const LOOKS: u32 = 2;
+/// One probe can miss a pooler that other clients are using too.
+const PROBES: u32 = 2;
 
 const PROCESS: &str = "SELECT pg_backend_pid()";
 
-/// Two connections whose sessions are their own have one process of the server each, and keep it. Where a pooler assigns sessions for each
-/// transaction, they get the same one after the other, or another one when theirs is taken.
+/// Returns whether two connections share server sessions. Without pooling, each keeps its own server process. With
+/// transaction pooling, they get the same process in turn, or a different one when theirs is busy.
 pub(crate) async fn shares_sessions(one: &mut PgConnection, two: &mut PgConnection) -> Result<bool, sqlx::Error> {
     let own = process(one, PROCESS).await?;
-    // First without a transaction: a pooler may assign sessions for each statement, and refuse one.
+    // Probe without a transaction first, because statement pooling rejects transactions.
     if process(two, PROCESS).await? == own {
         return Ok(true);
     }
-    for _ in 0..LOOKS {
+    for _ in 0..PROBES {
         let other = process(two, "BEGIN; SELECT pg_backend_pid()").await?;
-        let beside = process(one, PROCESS).await;
+        let concurrent = process(one, PROCESS).await;
         two.execute("COMMIT").await?;
-        // Twice: a pooler that goes round gives two sessions in turn.
-        if other == own || beside? != own || process(one, PROCESS).await? != own || process(one, PROCESS).await? != own
+        // Check twice, because a round-robin pooler alternates between two sessions.
+        if other == own
+            || concurrent? != own
+            || process(one, PROCESS).await? != own
+            || process(one, PROCESS).await? != own
         {
             return Ok(true);
         }
@@ -29,13 +32,13 @@ pub(crate) async fn shares_sessions(one: &mut PgConnection, two: &mut PgConnecti
     Ok(false)
 }
 
-async fn process(connection: &mut PgConnection, ask: &str) -> Result<i32, sqlx::Error> {
-    sqlx::raw_sql(AssertSqlSafe(ask.to_owned())).fetch_one(connection).await?.try_get(0)
+async fn process(connection: &mut PgConnection, sql: &str) -> Result<i32, sqlx::Error> {
+    sqlx::raw_sql(AssertSqlSafe(sql.to_owned())).fetch_one(connection).await?.try_get(0)
 }
 
-/// What to do about it.
+/// Returns the error for such a pooler, with advice.
 pub(crate) fn refusal() -> StoreError {
-    let words = "the address leads to a pooler that assigns a session for each transaction, and the store keeps sessions of its own: \
-                 set `pool_mode = session` for this database in PgBouncer, or use the address of the server itself";
-    StoreError::Unsafe(words.to_owned())
+    let message = "the address points to a transaction pooler, but the store needs a session for each connection: \
+                 set `pool_mode = session` for this database in PgBouncer, or connect to the server directly";
+    StoreError::Unsafe(message.to_owned())
 }

@@ -1,14 +1,14 @@
 //! The SQL for each [`Query`].
 
-use crate::escape::kept;
+use crate::escape::escape;
 use crate::fault::Fault;
 use crate::filter::Filtered;
-use crate::instant::Instant;
 use crate::operators::{self, UNDELIVERED};
-use crate::read::{self, listed};
-use crate::rows::{self, Columns, ENTRY, ITEM, REVIEW, RUN, UNCONSUMED, ids, whole};
+use crate::read::{self, decode_all};
+use crate::rows::{self, Columns, ENTRY, ITEM, REVIEW, RUN, UNCONSUMED, bigint, ids};
 use crate::statements::{Statements, sql};
-use crate::workers::{columns, span};
+use crate::timestamptz::Timestamptz;
+use crate::workers::{columns, interval};
 use crate::write_back::column;
 use saga_model::run::{RunId, Timestamp};
 use saga_store::ScheduleRow;
@@ -75,7 +75,7 @@ pub(crate) fn strict<T: Send + 'static>(decode: fn(&PgRow) -> Result<T, sqlx::Er
 
 /// Logs and skips a row that cannot be decoded.
 pub(crate) fn lenient<T: Send + 'static>(decode: fn(&PgRow) -> Result<T, sqlx::Error>) -> Decoder {
-    Box::new(move |rows| Ok(listed(rows, decode).into()))
+    Box::new(move |rows| Ok(decode_all(rows, decode).into()))
 }
 
 pub(crate) async fn query(
@@ -101,31 +101,32 @@ pub(crate) async fn query(
             operators::audit(connection, statements, filter, *after, *limit).await?.into()
         }
         query => {
-            let (statement, decode) = select(statements, query, clock.map(Instant))?;
+            let (statement, decode) = select(statements, query, clock.map(Timestamptz))?;
             decode(&statement.fetch_all(connection).await?)?
         }
     })
 }
 
 /// Lookups of runs are not `persistent`: a plan cached while the table was small would keep scanning all of it.
-fn select(statements: &Statements, query: &Query, clock: Option<Instant>) -> Result<Select, Fault> {
+fn select(statements: &Statements, query: &Query, clock: Option<Timestamptz>) -> Result<Select, Fault> {
     let run_ids = || strict(|row| Columns::of(row).run());
     Ok(match query {
         Query::RunsById(runs) => {
             let select =
                 sql!(statements, "SELECT {RUN}, {UNCONSUMED} FROM {{schema}}.saga_runs r WHERE r.run = ANY($1)");
-            (select.persistent(false).bind(ids(runs)), lenient(rows::whole_run))
+            (select.persistent(false).bind(ids(runs)), lenient(rows::run_with_signals))
         }
         Query::RunByKey { tenant, key } => {
             let select = sql!(
                 statements,
                 "SELECT {RUN}, {UNCONSUMED} FROM {{schema}}.saga_runs r WHERE r.tenant = $1 AND r.key = $2"
             );
-            (select.persistent(false).bind(kept(tenant)).bind(kept(key)), lenient(rows::whole_run))
+            (select.persistent(false).bind(escape(tenant)).bind(escape(key)), lenient(rows::run_with_signals))
         }
-        Query::Runs(query, page) => {
-            (LIST.query(statements, query).bind(whole(page.skip)).bind(i64::from(page.limit)), lenient(rows::whole_run))
-        }
+        Query::Runs(query, page) => (
+            LIST.query(statements, query).bind(bigint(page.skip)).bind(i64::from(page.limit)),
+            lenient(rows::run_with_signals),
+        ),
         Query::RunCounts(query) => (
             COUNT.query(statements, query),
             lenient(|row| Ok((Columns::of(row).state()?, Columns::from(row, 1).number()?))),
@@ -145,9 +146,9 @@ fn select(statements: &Statements, query: &Query, clock: Option<Instant>) -> Res
                             SELECT run, tenant, key FROM {schema}.saga_runs
                             WHERE tenant = k.tenant AND key BETWEEN k.first AND k.last OFFSET 0) r";
             let select = sqlx::query(statements.get(text))
-                .bind(column(ranges, |(tenant, _)| kept(tenant)))
-                .bind(column(ranges, |(_, keys)| kept(keys.start())))
-                .bind(column(ranges, |(_, keys)| kept(keys.end())));
+                .bind(column(ranges, |(tenant, _)| escape(tenant)))
+                .bind(column(ranges, |(_, keys)| escape(keys.start())))
+                .bind(column(ranges, |(_, keys)| escape(keys.end())));
             let decode = |row: &PgRow| {
                 let from = &mut Columns::of(row);
                 Ok((from.run()?, from.text()?, from.text()?))
@@ -163,18 +164,18 @@ fn select(statements: &Statements, query: &Query, clock: Option<Instant>) -> Res
                  ORDER BY r.created, r.run LIMIT $4"
             );
             (
-                select.bind(Instant(*before)).bind(Instant(*created)).bind(run.0).bind(i64::from(*limit)),
-                lenient(rows::whole_run),
+                select.bind(Timestamptz(*before)).bind(Timestamptz(*created)).bind(run.0).bind(i64::from(*limit)),
+                lenient(rows::run_with_signals),
             )
         }
         Query::Orphans { grace, limit } => {
-            (sqlx::query(statements.get(ORPHANS)).bind(clock).bind(span(*grace)).bind(i64::from(*limit)), run_ids())
+            (sqlx::query(statements.get(ORPHANS)).bind(clock).bind(interval(*grace)).bind(i64::from(*limit)), run_ids())
         }
         Query::OtherFingerprints(definitions) => {
             let text = "SELECT (SELECT count(*) FROM {schema}.saga_runs r
                                 WHERE r.saga = d.saga AND r.version = d.version AND r.fingerprint <> d.fingerprint AND NOT r.ended)
                         FROM unnest($1::text[], $2::bigint[], $3::text[]) WITH ORDINALITY d (saga, version, fingerprint, place)
-                        ORDER BY d.place";
+                        ORDER BY d.index";
             let (sagas, versions, fingerprints) = columns(&Vec::from_iter(definitions));
             let select = sqlx::query(statements.get(text)).bind(sagas).bind(versions).bind(fingerprints);
             (select, strict(|row| Columns::of(row).number()))
@@ -200,7 +201,7 @@ fn select(statements: &Statements, query: &Query, clock: Option<Instant>) -> Res
                 statements,
                 "SELECT {ITEM} FROM {{schema}}.saga_inbox WHERE run = $1 AND number > $2 AND taken IS NULL ORDER BY number LIMIT $3"
             );
-            (select.bind(run.0).bind(whole(*after)).bind(i64::from(*limit)), lenient(rows::item))
+            (select.bind(run.0).bind(bigint(*after)).bind(i64::from(*limit)), lenient(rows::item))
         }
         Query::DeduplicatedItem { run, id } => {
             let select = sql!(
@@ -211,11 +212,11 @@ fn select(statements: &Statements, query: &Query, clock: Option<Instant>) -> Res
                  WHERE turn_of = (SELECT r.tenant || chr(10) || r.key FROM {{schema}}.saga_runs r WHERE r.run = $1) AND once = $2"
             );
             let decode = |row: &PgRow| Ok((Columns::from(row, rows::ITEM_COLUMNS).run()?, rows::item(row)?));
-            (select.bind(run.0).bind(kept(id)), strict(decode))
+            (select.bind(run.0).bind(escape(id)), strict(decode))
         }
         Query::RememberedItems(runs) => {
             let text = "SELECT run, taken FROM {schema}.saga_inbox WHERE run = ANY($1) AND turn_of IS NOT NULL AND taken IS NOT NULL";
-            let decode = |row: &PgRow| Ok((Columns::of(row).run()?, Columns::from(row, 1).instant()?));
+            let decode = |row: &PgRow| Ok((Columns::of(row).run()?, Columns::from(row, 1).timestamp()?));
             (sqlx::query(statements.get(text)).bind(ids(runs)), strict(decode))
         }
         Query::Reviews { only_open, page } => {
@@ -225,7 +226,7 @@ fn select(statements: &Statements, query: &Query, clock: Option<Instant>) -> Res
                  ORDER BY opened, run, review OFFSET $2 LIMIT $3"
             );
             (
-                select.bind(*only_open).bind(whole(page.skip)).bind(i64::from(page.limit)),
+                select.bind(*only_open).bind(bigint(page.skip)).bind(i64::from(page.limit)),
                 lenient(|row| Ok(rows::review(row)?.0)),
             )
         }
@@ -247,22 +248,22 @@ fn select(statements: &Statements, query: &Query, clock: Option<Instant>) -> Res
                 UNDELIVERED.join(" UNION ALL ")
             );
             (
-                select.bind(whole(page.skip)).bind(i64::from(page.limit)),
+                select.bind(bigint(page.skip)).bind(i64::from(page.limit)),
                 strict(|row| Ok(operators::undelivered(row)?.0)),
             )
         }
         Query::Schedules { from, limit } => {
             let text = "SELECT * FROM {schema}.saga_schedules WHERE name >= $1 ORDER BY name LIMIT $2";
-            (sqlx::query(statements.get(text)).bind(kept(from)).bind(i64::from(*limit)), strict(schedule))
+            (sqlx::query(statements.get(text)).bind(escape(from)).bind(i64::from(*limit)), strict(schedule))
         }
         Query::DueSchedules { sagas, at, limit } => {
             let select = sqlx::query(statements.get(DUE_SCHEDULES));
-            (select.bind(sagas).bind(Instant(*at)).bind(i64::from(*limit)), strict(schedule))
+            (select.bind(sagas).bind(Timestamptz(*at)).bind(i64::from(*limit)), strict(schedule))
         }
         Query::Registers { from, limit } => {
             let text = "SELECT name, value FROM {schema}.saga_registers WHERE name >= $1 ORDER BY name LIMIT $2";
             let decode = |row: &PgRow| Ok((Columns::of(row).text()?, Columns::from(row, 1).text()?));
-            (sqlx::query(statements.get(text)).bind(kept(from)).bind(i64::from(*limit)), strict(decode))
+            (sqlx::query(statements.get(text)).bind(escape(from)).bind(i64::from(*limit)), strict(decode))
         }
         other => return Err(unsupported(other).into()),
     })
@@ -273,7 +274,7 @@ fn schedule(row: &PgRow) -> Result<ScheduleRow, sqlx::Error> {
     Ok(ScheduleRow {
         name: from.text()?,
         saga: from.text()?,
-        due: from.maybe_instant()?,
+        due: from.maybe_timestamp()?,
         waits_for: from.next::<Option<_>>()?.map(RunId),
         plan: from.next()?,
     })

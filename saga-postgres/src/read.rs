@@ -1,10 +1,10 @@
 //! Reads of journals, runs and workers. A row that cannot be decoded is left out of a list and logged.
 
 use crate::fault::Fault;
-use crate::instant::Instant;
-use crate::rows::{self, Columns, ENTRY, ENTRY_COLUMNS, ids, whole};
+use crate::rows::{self, Columns, ENTRY, ENTRY_COLUMNS, bigint, ids};
 use crate::statements::Statements;
-use crate::workers::span;
+use crate::timestamptz::Timestamptz;
+use crate::workers::interval;
 use saga_model::decide::State;
 use saga_model::journal::Reason;
 use saga_model::run::{RunId, Timestamp};
@@ -15,11 +15,12 @@ use std::collections::HashMap;
 use std::sync::LazyLock;
 use std::time::Duration;
 
-pub(crate) fn listed<T>(found: &[PgRow], read: impl Fn(&PgRow) -> Result<T, sqlx::Error>) -> Vec<T> {
+/// Decodes rows, and logs and skips those that fail.
+pub(crate) fn decode_all<T>(found: &[PgRow], read: impl Fn(&PgRow) -> Result<T, sqlx::Error>) -> Vec<T> {
     let readable = |row| match read(row) {
         Ok(value) => Some(value),
         Err(cause) => {
-            tracing::warn!(%cause, "cannot read a row; the list leaves it out");
+            tracing::warn!(%cause, "skipping a row that cannot be decoded");
             None
         }
     };
@@ -35,10 +36,10 @@ pub(crate) async fn journal(
     statements: &Statements,
     run: RunId,
     after: u64,
-    most: u32,
+    limit: u32,
 ) -> Result<Vec<StoredEntry>, Fault> {
-    let query = sqlx::query(statements.get(&JOURNAL)).bind(run.0).bind(whole(after)).bind(i64::from(most));
-    Ok(listed(&query.fetch_all(connection).await?, rows::entry))
+    let query = sqlx::query(statements.get(&JOURNAL)).bind(run.0).bind(bigint(after)).bind(i64::from(limit));
+    Ok(decode_all(&query.fetch_all(connection).await?, rows::entry))
 }
 
 static JOURNALS: LazyLock<String> = LazyLock::new(|| {
@@ -51,12 +52,12 @@ pub(crate) async fn journals(
     connection: &mut PgConnection,
     statements: &Statements,
     runs: &[RunId],
-    most: u32,
+    limit: u32,
 ) -> Result<Vec<Vec<StoredEntry>>, Fault> {
-    let query = sqlx::query(statements.get(&JOURNALS)).bind(ids(runs)).bind(i64::from(most));
+    let query = sqlx::query(statements.get(&JOURNALS)).bind(ids(runs)).bind(i64::from(limit));
     let entry = |row: &PgRow| Ok((Columns::from(row, ENTRY_COLUMNS).run()?, rows::entry(row)?));
     let mut journals: HashMap<RunId, Vec<StoredEntry>> = HashMap::new();
-    for (run, entry) in listed(&query.fetch_all(connection).await?, entry) {
+    for (run, entry) in decode_all(&query.fetch_all(connection).await?, entry) {
         journals.entry(run).or_default().push(entry);
     }
     Ok(runs.iter().map(|run| journals.remove(run).unwrap_or_default()).collect())
@@ -73,14 +74,14 @@ pub(crate) async fn quarantined(
     statements: &Statements,
     page: Page,
 ) -> Result<Vec<Quarantined>, Fault> {
-    let query = sqlx::query(statements.get(QUARANTINED)).bind(whole(page.skip)).bind(i64::from(page.limit));
-    Ok(listed(&query.fetch_all(connection).await?, |row| {
+    let query = sqlx::query(statements.get(QUARANTINED)).bind(bigint(page.skip)).bind(i64::from(page.limit));
+    Ok(decode_all(&query.fetch_all(connection).await?, |row| {
         let from = &mut Columns::of(row);
         let (run, fence) = (from.run()?.to_string(), Some(from.number()?).filter(|fence| *fence > 0));
         let reason = from.maybe_reason()?.unwrap_or(Reason::JournalBroken);
-        let cause = from.words()?.unwrap_or_default();
-        let owner = from.words()?.unwrap_or_else(|| rules::OPERATORS.to_owned());
-        Ok(Quarantined { run, fence, owner, reason, cause, since: from.maybe_instant()? })
+        let cause = from.maybe_text()?.unwrap_or_default();
+        let owner = from.maybe_text()?.unwrap_or_else(|| rules::OPERATORS.to_owned());
+        Ok(Quarantined { run, fence, owner, reason, cause, since: from.maybe_timestamp()? })
     }))
 }
 
@@ -97,10 +98,10 @@ pub(crate) async fn workers(
     grace: Duration,
 ) -> Result<Vec<WorkerRow>, Fault> {
     let mut live: Vec<WorkerRow> = Vec::new();
-    let query = sqlx::query(statements.get(WORKERS)).bind(clock.map(Instant)).bind(span(grace));
+    let query = sqlx::query(statements.get(WORKERS)).bind(clock.map(Timestamptz)).bind(interval(grace));
     for row in &query.fetch_all(connection).await? {
         let from = &mut Columns::of(row);
-        let (worker, until) = (WorkerId(from.text()?), from.instant()?);
+        let (worker, until) = (WorkerId(from.text()?), from.timestamp()?);
         let claims = ClaimFigures { taken_over: from.number()?, waited: Duration::from_micros(from.number()?) };
         if live.last().is_none_or(|last| last.worker != worker) {
             live.push(WorkerRow { worker, until, definitions: Vec::new(), claims });
@@ -136,7 +137,7 @@ pub(crate) async fn health(
         let from = &mut Columns::of(row);
         counted.insert(from.next()?, from.number()?);
     }
-    let row = sqlx::query(statements.get(HEALTH)).bind(clock.map(Instant)).fetch_one(connection).await?;
+    let row = sqlx::query(statements.get(HEALTH)).bind(clock.map(Timestamptz)).fetch_one(connection).await?;
     let number = |index| -> Result<u64, sqlx::Error> { Ok(row.try_get::<i64, _>(index)?.unsigned_abs()) };
     Ok(Health {
         runs: State::ALL.map(|state| (state, counted.get(state.name()).copied().unwrap_or(0))).to_vec(),

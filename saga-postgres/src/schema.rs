@@ -1,4 +1,4 @@
-//! The numbered migrations. Decides which schema the database has and how it is brought to the newest one. Knows no run.
+//! Schema migrations, and the checks of the server that run when the store opens.
 
 use crate::dedicated_connection::{DedicatedConnection, work};
 use crate::fault::{Fault, code};
@@ -8,7 +8,7 @@ use crate::session::DURABLE_STORAGE;
 use saga_store::StoreError;
 use sqlx::{AssertSqlSafe, Executor, PgConnection, Row};
 
-/// Names and statements in order: what is first here is schema 1.
+/// The name and SQL of each migration. The first is schema version 1.
 const MIGRATIONS: &[(&str, &str)] = &[
     ("first", include_str!("migrations/001_first.sql")),
     ("operators", include_str!("migrations/002_operators.sql")),
@@ -39,8 +39,8 @@ const MIGRATIONS: &[(&str, &str)] = &[
     ("commit_as_owner", include_str!("migrations/009_commit_as_owner.sql")),
 ];
 
-/// The locks that migrations need on busy tables: the migration's number, the table and the mode. They are taken first, in the order in which workers
-/// take theirs. Taken later, they would deadlock with the workers after an index was built, in every attempt.
+/// The locks that migrations need on busy tables: migration number, table and mode. They are taken up front, in the
+/// order that workers use. If taken after building an index, they would deadlock with the workers on every attempt.
 const LOCKS: &[(u32, &str, &str)] = &[
     (5, "saga_outbox", "ACCESS EXCLUSIVE"),
     (7, "saga_runs", "ACCESS EXCLUSIVE"),
@@ -49,41 +49,43 @@ const LOCKS: &[(u32, &str, &str)] = &[
     (6, "saga_inbox", "ACCESS EXCLUSIVE"),
 ];
 
-/// The name of a schema, as an identifier.
+/// Validates a schema name, and returns it as a quoted identifier.
 ///
 /// # Errors
-/// [`StoreError::NotAStore`] if it is not one: lower-case letters, digits and `_`, at most 63.
+/// Returns [`StoreError::NotAStore`] unless it has 1 to 63 lower-case letters, digits and `_`, and starts with no
+/// digit.
 pub(crate) fn name(schema: &str) -> Result<String, StoreError> {
-    let good = |letter: char| letter.is_ascii_lowercase() || letter.is_ascii_digit() || letter == '_';
+    let is_valid = |character: char| character.is_ascii_lowercase() || character.is_ascii_digit() || character == '_';
     let first = schema.chars().next().is_some_and(|first| !first.is_ascii_digit());
-    if first && schema.len() <= 63 && schema.chars().all(good) {
+    if first && schema.len() <= 63 && schema.chars().all(is_valid) {
         return Ok(format!("\"{schema}\""));
     }
     Err(StoreError::NotAStore(format!(
-        "\"{schema}\" cannot be the name of a schema: use 1 to 63 lower-case letters, digits and `_`, and begin with a letter or `_`"
+        "\"{schema}\" is not a valid schema name: use 1 to 63 lower-case letters, digits and `_`, and start with a letter or `_`"
     )))
 }
 
-/// All migrations, as a script for whoever runs them by hand.
+/// Returns all migrations as one script, to be run by hand.
 pub(crate) fn script(schema: &str) -> String {
-    let mut script = format!("{}\n", head(schema));
+    let mut script = format!("{}\n", preamble(schema));
     for (number, (name, text)) in (1..).zip(MIGRATIONS) {
         script.push_str(&format!("\n{}\n{}\n", text.replace("{schema}", schema), record(schema, number, name)));
     }
     script
 }
 
-/// Makes the schema unless it is there. `IF NOT EXISTS` alone would not do: the server asks first whether the role may create schemas at all.
-pub(crate) fn make(schema: &str) -> String {
+/// Returns SQL that creates the schema unless it exists. `IF NOT EXISTS` is not enough, because the server first checks
+/// whether the role may create schemas.
+pub(crate) fn create_schema(schema: &str) -> String {
     format!(
         "DO $$ BEGIN IF to_regnamespace('{schema}') IS NULL THEN CREATE SCHEMA IF NOT EXISTS {schema}; END IF; END $$;"
     )
 }
 
-fn head(schema: &str) -> String {
-    let make = make(schema);
+fn preamble(schema: &str) -> String {
+    let create_schema = create_schema(schema);
     format!(
-        "{make}\n\
+        "{create_schema}\n\
          CREATE TABLE IF NOT EXISTS {schema}.saga_migrations (number bigint NOT NULL PRIMARY KEY, name text NOT NULL, \
          applied timestamptz NOT NULL DEFAULT clock_timestamp());"
     )
@@ -93,10 +95,11 @@ fn record(schema: &str, number: u32, name: &str) -> String {
     format!("INSERT INTO {schema}.saga_migrations (number, name) VALUES ({number}, '{name}');")
 }
 
-/// Brings the schema to the newest one that this library knows. Several processes may ask at once.
+/// Migrates the schema to the latest version. Several processes may call this concurrently.
 ///
 /// # Errors
-/// [`StoreError::NewerSchema`], [`StoreError::Unsafe`], [`StoreError::Unavailable`].
+/// Returns [`StoreError::NewerSchema`], [`StoreError::Unsafe`] for a database that is not UTF-8,
+/// [`StoreError::NotAStore`] for a missing privilege, or [`StoreError::Unavailable`].
 pub(crate) async fn migrate(
     servers: &Servers,
     dedicated: &mut DedicatedConnection,
@@ -104,26 +107,26 @@ pub(crate) async fn migrate(
     schema: &str,
 ) -> Result<(), Fault> {
     let schema = schema.to_owned();
-    let looked = schema.clone();
-    let found = dedicated.transact(work!(connection, [looked] applied(connection, &looked))).await?;
+    let name = schema.clone();
+    let found = dedicated.transact(work!(connection, [name] applied(connection, &name))).await?;
     let known = MIGRATIONS.len() as u32;
-    if let Some(why) = cannot_keep_texts(dedicated).await? {
+    if let Some(reason) = encoding_problem(dedicated).await? {
         match found {
-            None => return Err(Fault::Store(StoreError::Unsafe(why))),
-            // It was made by an older version, and holds what it could keep.
-            Some(_) => tracing::warn!(why, "some texts cannot be stored, and runs that have them are quarantined"),
+            None => return Err(Fault::Store(StoreError::Unsafe(reason))),
+            // An earlier release created this store, and its data must stay accessible.
+            Some(_) => tracing::warn!(why = reason, "some text cannot be stored; runs that contain it are quarantined"),
         }
     }
     match found {
         Some(found) if found > known => Err(Fault::Store(StoreError::NewerSchema { found, known })),
         Some(found) if found == known => Ok(()),
         _ => {
-            let wanted = schema.clone();
+            let name = schema.clone();
             let role = dedicated.perform(work!(connection, [] role(connection))).await?;
             tracing::info!(from = found.unwrap_or(0), to = known, "migrating the schema; writes may wait meanwhile");
-            let work = work!(connection, [wanted] apply(connection, &wanted));
+            let work = work!(connection, [name] apply(connection, &name));
             let applied = long_transaction::transact(servers, dedicated, observer, work).await;
-            applied.map_err(|fault| may_not(fault, &role, &schema))
+            applied.map_err(|fault| with_advice(fault, &role, &schema))
         }
     }
 }
@@ -133,7 +136,7 @@ async fn role(connection: &mut PgConnection) -> Result<String, Fault> {
 }
 
 /// Adds advice if a migration lacks a privilege or a lock.
-fn may_not(fault: Fault, role: &str, schema: &str) -> Fault {
+fn with_advice(fault: Fault, role: &str, schema: &str) -> Fault {
     match fault {
         Fault::Sql(error) if code(&error) == "42501" => Fault::Store(StoreError::NotAStore(format!(
             "the role {role} may not create the store's tables ({error}). Have an administrator run the script that \
@@ -146,28 +149,28 @@ fn may_not(fault: Fault, role: &str, schema: &str) -> Fault {
     }
 }
 
-/// Why the database cannot keep every text, and what helps.
-async fn cannot_keep_texts(dedicated: &mut DedicatedConnection) -> Result<Option<String>, Fault> {
+/// Returns a message with advice if the database's encoding is not UTF-8.
+async fn encoding_problem(dedicated: &mut DedicatedConnection) -> Result<Option<String>, Fault> {
     let (database, encoding) = dedicated.perform(work!(connection, [] encoding(connection))).await?;
     Ok((encoding != "UTF8").then(|| {
         format!(
-            "the database {database} has the encoding {encoding}, which cannot keep every text. Create another one, and use that: \
+            "the database {database} has the encoding {encoding}, which cannot store all text. Create and use another one: \
              CREATE DATABASE {database}_utf8 ENCODING 'UTF8' TEMPLATE template0"
         )
     }))
 }
 
 async fn encoding(connection: &mut PgConnection) -> Result<(String, String), Fault> {
-    let ask = "SELECT current_database()::text, current_setting('server_encoding')";
-    let row = sqlx::query(ask).fetch_one(connection).await?;
+    let sql = "SELECT current_database()::text, current_setting('server_encoding')";
+    let row = sqlx::query(sql).fetch_one(connection).await?;
     Ok((row.try_get(0)?, row.try_get(1)?))
 }
 
-/// Leaves the schema as it is.
+/// Checks that the schema has the latest version, without changing it.
 ///
 /// # Errors
-/// [`StoreError::OlderSchema`], [`StoreError::NewerSchema`], or [`StoreError::NotAStore`] if there is none.
-pub(crate) async fn is_newest(dedicated: &mut DedicatedConnection, schema: &str) -> Result<(), Fault> {
+/// Returns [`StoreError::OlderSchema`], [`StoreError::NewerSchema`], or [`StoreError::NotAStore`] if there is no store.
+pub(crate) async fn check_version(dedicated: &mut DedicatedConnection, schema: &str) -> Result<(), Fault> {
     let (name, known) = (schema.to_owned(), MIGRATIONS.len() as u32);
     let found = dedicated.transact(work!(connection, [name] applied(connection, &name))).await?;
     match found {
@@ -181,9 +184,9 @@ pub(crate) async fn is_newest(dedicated: &mut DedicatedConnection, schema: &str)
 }
 
 async fn apply(connection: &mut PgConnection, schema: &str) -> Result<(), Fault> {
-    // Two that make the same schema at the same time: one of them is told that it is there, and asks again.
-    connection.execute(AssertSqlSafe(head(schema))).await?;
-    // Another process may be migrating, however long that takes. Waiting for it blocks no worker.
+    // If two processes create the schema concurrently, one gets a unique violation and retries.
+    connection.execute(AssertSqlSafe(preamble(schema))).await?;
+    // Another process may be migrating, so wait without a timeout. Waiting for this lock blocks no worker.
     let timeout: String =
         sqlx::query_scalar("SELECT current_setting('lock_timeout')").fetch_one(&mut *connection).await?;
     let lock = format!(
@@ -201,13 +204,13 @@ async fn apply(connection: &mut PgConnection, schema: &str) -> Result<(), Fault>
     Ok(())
 }
 
-/// The number of the last migration that was applied; nothing where there is no store.
+/// Returns the number of the last applied migration, or `None` if there is no store.
 async fn applied(connection: &mut PgConnection, schema: &str) -> Result<Option<u32>, Fault> {
-    let there = sqlx::query("SELECT to_regclass($1) IS NOT NULL")
+    let exists = sqlx::query("SELECT to_regclass($1) IS NOT NULL")
         .bind(format!("{schema}.saga_migrations"))
         .fetch_one(&mut *connection)
         .await?;
-    if !there.try_get::<bool, _>(0)? {
+    if !exists.try_get::<bool, _>(0)? {
         return Ok(None);
     }
     let last = format!("SELECT coalesce(max(number), 0) FROM {schema}.saga_migrations");
@@ -215,17 +218,17 @@ async fn applied(connection: &mut PgConnection, schema: &str) -> Result<Option<u
     Ok(Some(u32::try_from(row.try_get::<i64, _>(0)?).unwrap_or(u32::MAX)))
 }
 
-/// Whether the server keeps what it acknowledges.
+/// Checks that the server makes commits durable.
 ///
 /// # Errors
-/// [`StoreError::Unsafe`].
-pub(crate) async fn is_durable(dedicated: &mut DedicatedConnection, durable_storage: bool) -> Result<(), Fault> {
+/// Returns [`StoreError::Unsafe`] if it does not.
+pub(crate) async fn check_durability(dedicated: &mut DedicatedConnection, durable_storage: bool) -> Result<(), Fault> {
     let (fsync, commit) = dedicated.perform(work!(connection, [] settings(connection))).await?;
     if fsync != "on" && !durable_storage || commit == "off" {
-        let words = format!(
+        let message = format!(
             "the server runs with fsync = {fsync} and synchronous_commit = {commit}, and neither may be off. {DURABLE_STORAGE}"
         );
-        return Err(Fault::Store(StoreError::Unsafe(words)));
+        return Err(Fault::Store(StoreError::Unsafe(message)));
     }
     Ok(())
 }

@@ -1,7 +1,6 @@
-//! The sessions of the store: how each is set up, whatever the server's defaults are, and which servers are of no use to it.
+//! The store's session settings, which override the server's defaults.
 //!
-//! Decides that a session is set up when it is there, and not while it connects: a pooler refuses what a client asks for then, or drops it without a
-//! word.
+//! They are applied after connecting, because a pooler rejects or silently drops startup parameters.
 
 use crate::fault::Fault;
 use sqlx::postgres::{PgConnectOptions, PgConnection};
@@ -9,24 +8,24 @@ use sqlx::{AssertSqlSafe, ConnectOptions, Row};
 use std::io;
 use std::time::Duration;
 
-/// The advice in each refusal that a managed service may cause.
+/// The advice added to each error that a managed service may cause.
 pub(crate) const DURABLE_STORAGE: &str = "If the storage itself makes commits durable and replicates them, as with Neon and Aurora, \
                                           use `PgOptions::durable_storage()` or `--durable-storage`";
 
-/// What a connection is asked, for at most so long: a server that vanished without a word would be waited for until the system gives the
-/// connection up, which takes a quarter of an hour, or hours. Whoever asked closes the connection then.
+/// Awaits a request with a timeout. Without one, a server that vanishes would block it until TCP gives up, which takes
+/// 15 minutes to hours.
 ///
 /// # Errors
-/// Also that it took too long, as a failure of the connection.
-pub(crate) async fn in_time<T>(
+/// Reports a timeout as a connection failure. The caller must then close the connection.
+pub(crate) async fn with_timeout<T>(
     limit: Duration,
-    asked: impl Future<Output = Result<T, impl Into<Fault>>>,
+    request: impl Future<Output = Result<T, impl Into<Fault>>>,
 ) -> Result<T, Fault> {
-    match tokio::time::timeout(limit, asked).await {
-        Ok(answer) => answer.map_err(Into::into),
+    match tokio::time::timeout(limit, request).await {
+        Ok(response) => response.map_err(Into::into),
         Err(_) => {
-            let words = format!("the server did not answer within {limit:?}");
-            Err(Fault::Sql(sqlx::Error::Io(io::Error::new(io::ErrorKind::TimedOut, words))))
+            let message = format!("the server did not answer within {limit:?}");
+            Err(Fault::Sql(sqlx::Error::Io(io::Error::new(io::ErrorKind::TimedOut, message))))
         }
     }
 }
@@ -34,83 +33,84 @@ pub(crate) async fn in_time<T>(
 /// Like `statement_timeout`, this limit must not end a commit or a migration. It exists from PostgreSQL 17 on.
 const NO_TRANSACTION_TIMEOUT: &str = ", CASE WHEN current_setting('transaction_timeout', true) <> '0' THEN set_config('transaction_timeout', '0', false) END";
 
-/// What holds in the sessions of one purpose.
+/// The application name and the settings of a session.
 #[derive(Clone)]
 pub(crate) struct Session {
     name: &'static str,
     settings: Vec<(&'static str, String)>,
 }
 
-/// For a server that is reached through PgBouncer: it takes no such parameter, and no server that the store works with needs it.
-pub(crate) fn plain(server: PgConnectOptions) -> PgConnectOptions {
+/// Omits the startup parameter `extra_float_digits`. PgBouncer rejects it, and no supported server needs it.
+pub(crate) fn without_float_digits(server: PgConnectOptions) -> PgConnectOptions {
     server.extra_float_digits(None)
 }
 
 impl Session {
-    /// Sessions of the store's own, each of whose answers may take so long.
-    pub(crate) fn of(within: Duration) -> Session {
-        let lock = format!("{}ms", (within * 2 / 3).as_millis().max(1));
+    /// Returns the store's default settings for this response timeout.
+    pub(crate) fn new(timeout: Duration) -> Session {
+        let lock = format!("{}ms", (timeout * 2 / 3).as_millis().max(1));
         Session { name: "typed-sagas", settings: Vec::new() }.with(&[
-            // The server gives up before the store does: a session that nobody listens to any more must not queue for a lock. It is asked for again.
+            // The server must time out first, so that an abandoned session does not stay in a lock queue. The store
+            // retries.
             ("lock_timeout", lock.as_str()),
-            // A plan that was made while a table was small keeps its sequential scan for as long as it is cached.
+            // A plan cached while a table was small would keep its sequential scan.
             ("plan_cache_mode", "force_custom_plan"),
-            // What is acknowledged is durable, also where the server's default is faster than that.
+            // Commits must be durable even if the server defaults to asynchronous commit.
             ("synchronous_commit", "on"),
-            // A limit that is meant for people's queries must not end a commit.
+            // A timeout meant for interactive queries must not abort a commit.
             ("statement_timeout", "0"),
-            // A worker that vanished in the middle of a transaction has runs locked: whoever else writes to them must not wait until the server
-            // notices that nobody is there, which can take hours.
+            // A worker that vanishes during a transaction holds row locks. The server could take hours to notice.
             ("idle_in_transaction_session_timeout", "5s"),
         ])
     }
 
-    /// The same with these settings.
+    /// Adds or replaces settings.
     pub(crate) fn with(mut self, settings: &[(&'static str, &str)]) -> Session {
         self.settings.retain(|(known, _)| settings.iter().all(|(name, _)| name != known));
         self.settings.extend(settings.iter().map(|(name, value)| (*name, (*value).to_owned())));
         self
     }
 
-    /// The same under another name.
+    /// Sets the `application_name`.
     pub(crate) fn named(self, name: &'static str) -> Session {
         Session { name, ..self }
     }
 
-    /// How it connects to this server.
+    /// Returns the options for connecting to this server.
     pub(crate) fn options(&self, server: &PgConnectOptions) -> PgConnectOptions {
-        plain(server.clone()).application_name(self.name)
+        without_float_digits(server.clone()).application_name(self.name)
     }
 
-    /// A new connection, not set up yet.
+    /// Opens a connection, but does not set up its session.
     pub(crate) async fn connect(&self, server: &PgConnectOptions) -> Result<PgConnection, sqlx::Error> {
         self.options(server).connect().await
     }
 
-    /// Sets a session up, in one statement.
+    /// Applies the settings in one statement.
     ///
     /// # Errors
-    /// Also where it is on a standby.
+    /// Fails if the statement fails or the server is a standby.
     pub(crate) async fn set_up(&self, connection: &mut PgConnection) -> Result<(), sqlx::Error> {
         let set = |(name, value): &(&str, String)| format!(", set_config('{name}', '{value}', false)");
         let settings: String = self.settings.iter().map(set).collect();
-        ask(connection, &(settings + NO_TRANSACTION_TIMEOUT)).await
+        check_and_select(connection, &(settings + NO_TRANSACTION_TIMEOUT)).await
     }
 }
 
-/// Asks whether the server is the one that takes writes. A fail-over can leave connections on the old one, and the address may lead there for a while.
+/// Checks that the server accepts writes. After a failover, connections and the address may still lead to the old
+/// primary.
 ///
 /// # Errors
-/// If it is not, and if it does not answer.
-pub(crate) async fn takes_writes(connection: &mut PgConnection) -> Result<(), sqlx::Error> {
-    ask(connection, "").await
+/// Fails if the server is a standby or does not respond.
+pub(crate) async fn check_writable(connection: &mut PgConnection) -> Result<(), sqlx::Error> {
+    check_and_select(connection, "").await
 }
 
-async fn ask(connection: &mut PgConnection, and: &str) -> Result<(), sqlx::Error> {
-    let ask = format!("SELECT pg_is_in_recovery(){and}");
-    if sqlx::raw_sql(AssertSqlSafe(ask)).fetch_one(connection).await?.try_get(0)? {
-        let words = "the server is a standby, which takes no writes. After a fail-over, wait until the address leads to the new server";
-        return Err(sqlx::Error::Io(io::Error::other(words)));
+async fn check_and_select(connection: &mut PgConnection, more_columns: &str) -> Result<(), sqlx::Error> {
+    let sql = format!("SELECT pg_is_in_recovery(){more_columns}");
+    if sqlx::raw_sql(AssertSqlSafe(sql)).fetch_one(connection).await?.try_get(0)? {
+        let message = "the server is a standby, which takes no writes. After a failover, wait until the address points to the new primary";
+        return Err(sqlx::Error::Io(io::Error::other(message)));
     }
     Ok(())
 }

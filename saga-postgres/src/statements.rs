@@ -1,34 +1,34 @@
-//! The texts of the statements, with the name of the schema put in once. Decides nothing about them.
+//! A cache of SQL statements with the schema name substituted.
 
 use sqlx::{AssertSqlSafe, SqlSafeStr, SqlStr};
 use std::collections::HashMap;
 use std::sync::{Arc, PoisonError, RwLock};
 
-/// What stands in a text for the name of the schema.
+/// The placeholder for the schema name.
 const SCHEMA: &str = "{schema}";
 
 /// The statements of one schema.
 #[derive(Debug)]
 pub(crate) struct Statements {
     schema: String,
-    /// By the place of the text in memory, and its length: a comparison of texts would cost more.
-    made: RwLock<HashMap<(usize, usize), SqlStr>>,
+    /// Keyed by the template's address and length, which is cheaper than comparing strings.
+    cache: RwLock<HashMap<(usize, usize), SqlStr>>,
 }
 
 impl Statements {
-    /// `schema`: a name that was checked.
-    pub(crate) fn of(schema: &str) -> Statements {
-        Statements { schema: schema.to_owned(), made: RwLock::default() }
+    /// `schema` must be a validated, quoted identifier.
+    pub(crate) fn new(schema: &str) -> Statements {
+        Statements { schema: schema.to_owned(), cache: RwLock::default() }
     }
 
-    /// The statement with this text. A text is a constant, and no value gets into it.
+    /// Returns the statement for a template. Templates are static, so no user input can reach the SQL.
     pub(crate) fn get(&self, text: &'static str) -> SqlStr {
-        let which = (text.as_ptr().addr(), text.len());
-        let known = self.made.read().unwrap_or_else(PoisonError::into_inner).get(&which).cloned();
-        known.unwrap_or_else(|| {
-            let made = AssertSqlSafe(Arc::<str>::from(text.replace(SCHEMA, &self.schema))).into_sql_str();
-            self.made.write().unwrap_or_else(PoisonError::into_inner).insert(which, made.clone());
-            made
+        let key = (text.as_ptr().addr(), text.len());
+        let cached = self.cache.read().unwrap_or_else(PoisonError::into_inner).get(&key).cloned();
+        cached.unwrap_or_else(|| {
+            let statement = AssertSqlSafe(Arc::<str>::from(text.replace(SCHEMA, &self.schema))).into_sql_str();
+            self.cache.write().unwrap_or_else(PoisonError::into_inner).insert(key, statement.clone());
+            statement
         })
     }
 }

@@ -4,10 +4,10 @@ use crate::backend::PgBackend;
 use crate::claim_cursor::ClaimCursor;
 use crate::dedicated_connection::DedicatedConnection;
 use crate::fault::Fault;
-use crate::listen_notify::Hints;
+use crate::listen_notify::Notifier;
 use crate::options::PgOptions;
 use crate::pooled_connection::Pool;
-use crate::session::in_time;
+use crate::session::with_timeout;
 use crate::statements::Statements;
 use crate::writer::Writer;
 use crate::{pooler, schema};
@@ -20,9 +20,9 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::Mutex;
 
-/// A store in a PostgreSQL database. Clones use the same connections. Use it in the tokio runtime in which you opened it.
+/// A store in a PostgreSQL database. Clones share their connections. Use it in the tokio runtime that opened it.
 ///
-/// Once a write has begun, the store carries it out, even if you drop its future before the answer.
+/// A write that has started runs to completion, even if you drop its future.
 #[derive(Clone)]
 pub struct PgStore {
     kernel: Kernel<PgBackend>,
@@ -39,7 +39,7 @@ impl fmt::Debug for PgStore {
 }
 
 impl PgStore {
-    /// Opens the store in the schema `saga` of the database at this address.
+    /// Opens the store in the schema `saga` of the database at this URL.
     ///
     /// # Errors
     /// See [`PgOptions::open`].
@@ -47,21 +47,25 @@ impl PgStore {
         PgOptions::url(url).open().await
     }
 
-    /// Returns the SQL that creates the tables in this schema, if you want to run it by hand. [`PgOptions::open`] runs it by itself.
+    /// Returns the SQL that creates the tables in this schema, if you want to run it by hand. Otherwise
+    /// [`PgOptions::open`] runs it.
     ///
     /// # Errors
-    /// [`StoreError::NotAStore`] if the name of the schema is not valid.
+    /// Returns [`StoreError::NotAStore`] if the schema name is not valid.
     pub fn migrations(schema: &str) -> Result<String, StoreError> {
         schema::name(schema).map(|schema| schema::script(&schema))
     }
 
-    /// Returns the pool of connections to the primary, for transactions of your own. Ask for it before each one: a fail-over closes the pool, and the store
-    /// opens another. This call also renews the credentials of the pool. After [`PgOptions::pool`], this is your pool.
+    /// Returns the connection pool of the primary, for your own transactions. With [`PgOptions::pool`], this is your
+    /// pool.
+    ///
+    /// Call it before each transaction, because a failover closes the pool and opens another. The call also renews the
+    /// pool's credentials.
     ///
     /// # Errors
-    /// When no server may be used at the moment.
+    /// Returns an error if no server is safe to use at the moment.
     pub async fn pool(&self) -> Result<PgPool, StoreError> {
-        let primary = self.backend().servers.primary().await.map_err(Fault::store)?;
+        let primary = self.backend().servers.primary().await.map_err(Fault::into_store_error)?;
         // Users call this for each transaction, which must not cost a handshake.
         primary.renew_pool(Duration::from_secs(10)).await;
         Ok(primary.pool.clone())
@@ -70,32 +74,37 @@ impl PgStore {
     async fn with(options: PgOptions) -> Result<PgStore, StoreError> {
         let schema = schema::name(&options.schema)?;
         let servers = options.servers().await?;
-        let PgOptions { clock, listen, existing, durable_storage, answer_within: within, .. } = options;
+        let PgOptions { clock, listen, existing, durable_storage, answer_within: timeout, .. } = options;
         let planned = || {
             let mut dedicated = DedicatedConnection::to(&servers);
-            dedicated.plan_once();
+            dedicated.use_generic_plans();
             dedicated
         };
         let (mut dedicated, mut claims) = (DedicatedConnection::to(&servers), planned());
-        has_own_sessions(&mut dedicated, &mut claims, within).await?;
-        schema::is_durable(&mut dedicated, durable_storage).await.map_err(Fault::store)?;
+        check_own_sessions(&mut dedicated, &mut claims, timeout).await?;
+        schema::check_durability(&mut dedicated, durable_storage).await.map_err(Fault::into_store_error)?;
         let newest = if existing {
-            schema::is_newest(&mut dedicated, &schema).await
+            schema::check_version(&mut dedicated, &schema).await
         } else {
             schema::migrate(&servers, &mut dedicated, &mut claims, &schema).await
         };
-        newest.map_err(Fault::store)?;
-        dedicated.plan_once();
-        dedicated.count_commits(&schema).await.map_err(Fault::store)?;
-        let statements = Arc::new(Statements::of(&schema));
-        let hints = listen.then(|| Hints::start(&servers, &schema));
-        let cursor = ClaimCursor::new(hints.clone());
-        let unfit = Arc::default();
-        let writer =
-            Writer::start(dedicated, Arc::clone(&statements), clock.clone(), cursor.clone(), Arc::clone(&unfit));
+        newest.map_err(Fault::into_store_error)?;
+        dedicated.use_generic_plans();
+        dedicated.count_commits(&schema).await.map_err(Fault::into_store_error)?;
+        let statements = Arc::new(Statements::new(&schema));
+        let notifier = listen.then(|| Notifier::start(&servers, &schema));
+        let cursor = ClaimCursor::new(notifier.clone());
+        let schema_broken = Arc::default();
+        let writer = Writer::start(
+            dedicated,
+            Arc::clone(&statements),
+            clock.clone(),
+            cursor.clone(),
+            Arc::clone(&schema_broken),
+        );
         let backend = PgBackend {
             writer,
-            unfit,
+            schema_broken,
             pool: Pool::new(servers.clone()),
             claims: Arc::new(Mutex::new(claims)),
             cursor,
@@ -105,7 +114,7 @@ impl PgStore {
             statements,
             clock,
             lease_clock: Arc::default(),
-            hints,
+            notifier,
             servers,
         };
         Ok(PgStore { kernel: Kernel::new(backend), targets: Targets::default() })
@@ -116,34 +125,35 @@ impl PgStore {
     }
 }
 
-/// Where no second connection can be had, that is no reason to refuse a server.
-async fn has_own_sessions(
+/// Refuses a pooler that shares sessions. Skips the check if a second connection cannot be opened.
+async fn check_own_sessions(
     one: &mut DedicatedConnection,
     two: &mut DedicatedConnection,
-    within: Duration,
+    timeout: Duration,
 ) -> Result<(), StoreError> {
-    let first = one.connection().await.map_err(Fault::store)?;
+    let first = one.connection().await.map_err(Fault::into_store_error)?;
     let Ok(second) = two.connection().await else { return Ok(()) };
-    match in_time(within, pooler::shares_sessions(first, second)).await {
+    match with_timeout(timeout, pooler::shares_sessions(first, second)).await {
         Ok(true) => Err(pooler::refusal()),
         Ok(false) => Ok(()),
         Err(fault) => {
             one.close();
             two.close();
-            Err(fault.store())
+            Err(fault.into_store_error())
         }
     }
 }
 
 impl PgOptions {
-    /// Opens the store. Creates its schema or upgrades an older one, and checks that the server writes committed data to the disk.
+    /// Opens the store. Creates or migrates its schema, and checks that the server makes commits durable.
     ///
     /// # Errors
-    /// [`StoreError::NotAStore`] if the address or the name of the schema is not valid, or if the role may not create the tables;
-    /// [`StoreError::NewerSchema`], [`StoreError::OlderSchema`] after [`PgOptions::existing`]; [`StoreError::Unsafe`] if the server runs without
-    /// `fsync`, if the database has another encoding than UTF-8, if a pooler gives the store no sessions of its own, or if a [replicated](PgOptions::replicated)
-    /// primary has no synchronous standby;
-    /// [`StoreError::Unavailable`] if the server cannot be reached, or is a standby.
+    /// - [`StoreError::NotAStore`] if the URL or the schema name is not valid, or the role may not create the tables.
+    /// - [`StoreError::NewerSchema`] if a later release has migrated the schema.
+    /// - [`StoreError::OlderSchema`] if the schema needs a migration and [`PgOptions::existing`] is set.
+    /// - [`StoreError::Unsafe`] if the server runs without `fsync`, the database's encoding is not UTF-8, a pooler
+    ///   shares sessions between clients, or a [replicated](PgOptions::replicated) primary has no synchronous standby.
+    /// - [`StoreError::Unavailable`] if the server is unreachable or is a standby.
     pub async fn open(self) -> Result<PgStore, StoreError> {
         PgStore::with(self).await
     }

@@ -1,10 +1,10 @@
-//! Decides that work which has begun comes to its end, also if nobody waits for it any more. Does not know what the work is.
+//! A future that runs to completion even if it is dropped.
 
 use std::pin::Pin;
 use std::task::{Context, Poll};
 use tokio::runtime::Handle;
 
-/// Runs in the task that awaits it. If it is dropped before its end, it goes on as a task of its own.
+/// Runs in the task that awaits it. If it is dropped early, it continues as a spawned task.
 pub(crate) struct Uncancellable<'r> {
     work: Option<Pin<Box<dyn Future<Output = ()> + Send>>>,
     runtime: &'r Handle,

@@ -1,10 +1,10 @@
 //! Workers: enrollment and lease renewal. Claims are in [`crate::claim`].
 
-use crate::escape::kept;
+use crate::escape::escape;
 use crate::fault::Fault;
-use crate::instant::Instant;
 use crate::rows::Columns;
 use crate::statements::Statements;
+use crate::timestamptz::Timestamptz;
 use saga_model::run::Timestamp;
 use saga_store::{DefinitionRow, Lease, WorkerId};
 use sqlx::PgConnection;
@@ -13,9 +13,9 @@ use sqlx::postgres::types::PgInterval;
 use std::time::Duration;
 
 /// Converts a duration to an interval, exact to the microsecond.
-pub(crate) fn span(span: Duration) -> PgInterval {
+pub(crate) fn interval(duration: Duration) -> PgInterval {
     let longest = Timestamp::LATEST.0;
-    PgInterval { months: 0, days: 0, microseconds: i64::try_from(span.as_micros()).unwrap_or(longest).min(longest) }
+    PgInterval { months: 0, days: 0, microseconds: i64::try_from(duration.as_micros()).unwrap_or(longest).min(longest) }
 }
 
 /// Sorts definitions and removes duplicates.
@@ -27,7 +27,7 @@ pub(crate) fn distinct(definitions: &[DefinitionRow]) -> Vec<&DefinitionRow> {
 }
 
 pub(crate) fn columns(definitions: &[&DefinitionRow]) -> (Vec<String>, Vec<i64>, Vec<String>) {
-    let sagas = definitions.iter().map(|definition| kept(&definition.saga).into_owned()).collect();
+    let sagas = definitions.iter().map(|definition| escape(&definition.saga).into_owned()).collect();
     let versions = definitions.iter().map(|definition| i64::from(definition.version)).collect();
     (sagas, versions, definitions.iter().map(|definition| definition.fingerprint.to_string()).collect())
 }
@@ -53,10 +53,10 @@ pub(crate) async fn renew(
     let mut held = Vec::new();
     for (statement, leases) in [(statements.get(RENEW_WORKER), false), (statements.get(RENEW_RUNS), true)] {
         let query = sqlx::query(statement)
-            .bind(kept(&worker.0))
-            .bind(clock.map(Instant))
-            .bind(span(lease))
-            .bind(Instant(Timestamp::LATEST));
+            .bind(escape(&worker.0))
+            .bind(clock.map(Timestamptz))
+            .bind(interval(lease))
+            .bind(Timestamptz(Timestamp::LATEST));
         let found = query.fetch_all(&mut *connection).await?;
         for row in found.iter().filter(|_| leases) {
             let from = &mut Columns::of(row);
@@ -89,15 +89,15 @@ pub(crate) async fn enroll(
     (lease, retention): (Duration, Duration),
     clock: Option<Timestamp>,
 ) -> Result<(), Fault> {
-    let worker = kept(&worker.0);
+    let worker = escape(&worker.0);
     let (sagas, versions, fingerprints) = columns(&Vec::from_iter(definitions));
-    let forget = sqlx::query(statements.get(FORGET_WORKERS)).bind(clock.map(Instant)).bind(span(retention));
+    let forget = sqlx::query(statements.get(FORGET_WORKERS)).bind(clock.map(Timestamptz)).bind(interval(retention));
     forget.execute(&mut *connection).await?;
     let enroll = sqlx::query(statements.get(ENROLL))
         .bind(&worker)
-        .bind(clock.map(Instant))
-        .bind(span(lease))
-        .bind(Instant(Timestamp::LATEST));
+        .bind(clock.map(Timestamptz))
+        .bind(interval(lease))
+        .bind(Timestamptz(Timestamp::LATEST));
     enroll.execute(&mut *connection).await?;
     sqlx::query(statements.get(FORGET_DEFINITIONS)).bind(&worker).execute(&mut *connection).await?;
     let add =
@@ -122,7 +122,7 @@ pub(crate) async fn leave(
     clock: Option<Timestamp>,
 ) -> Result<(), Fault> {
     for statement in [statements.get(LEAVE), statements.get(LEAVE_RUNS)] {
-        sqlx::query(statement).bind(kept(&worker.0)).bind(clock.map(Instant)).execute(&mut *connection).await?;
+        sqlx::query(statement).bind(escape(&worker.0)).bind(clock.map(Timestamptz)).execute(&mut *connection).await?;
     }
     Ok(())
 }
@@ -130,5 +130,5 @@ pub(crate) async fn leave(
 /// Returns the time on the server's clock.
 pub(crate) async fn now(connection: &mut PgConnection) -> Result<Timestamp, Fault> {
     let row = sqlx::query("SELECT clock_timestamp()").fetch_one(connection).await?;
-    Ok(row.try_get::<Instant, _>(0)?.0)
+    Ok(row.try_get::<Timestamptz, _>(0)?.0)
 }

@@ -1,18 +1,18 @@
-//! Stores what has become of a working set: one statement for each kind of change, however many there are.
+//! Stores the changes of a working set, with one statement per kind of change.
 
-use crate::escape::kept;
-use crate::fault::{Fault, exactly};
-use crate::instant::Instant;
-use crate::rows::whole;
+use crate::escape::escape;
+use crate::fault::{Fault, check_row_count};
+use crate::rows::bigint;
 use crate::statements::Statements;
-use saga_model::run::{RunId, Timestamp};
+use crate::timestamptz::Timestamptz;
+use saga_model::run::RunId;
 use saga_store::working::{Changes, LoadedRun, NewItem, ToTell};
 use saga_store::{ReviewRow, StoredEntry};
 use sqlx::PgConnection;
 use std::borrow::Cow;
 use uuid::Uuid;
 
-/// A key or an identity that somebody else took meanwhile is a conflict: everything is judged again.
+/// If another transaction has taken a key or an ID meanwhile, the conflict makes the kernel decide again.
 const CREATE_RUNS: &str = "
     INSERT INTO {schema}.saga_runs (run, state, step, why, error, past_pivot, cancel, length, inbox_last, fence, worker, due, claims,
                                     quarantined, quarantined_as, updated, key, saga, version, fingerprint, input_digest, owner, created,
@@ -48,8 +48,8 @@ const TAKE_ITEMS: &str = "
     FROM unnest($1::uuid[], $2::bigint[], $3::timestamptz[]) v (run, number, at)
     WHERE i.run = v.run AND i.number = v.number AND i.taken IS NULL";
 
-/// Reviews are few: one at a time.
-const KEEP_REVIEW: &str = "
+/// Upserts one review. Reviews are rare, so they are not batched.
+const UPSERT_REVIEW: &str = "
     INSERT INTO {schema}.saga_reviews (run, saga, review, call, step, reason, owner, last, first, actions, opened, requested_by,
                                        requested_at, decision, settled_by, settled_at, notify_at, notify_tries, level)
     VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15, $16, $17, $18, $19)
@@ -60,7 +60,7 @@ const KEEP_REVIEW: &str = "
         settled_by = excluded.settled_by, settled_at = excluded.settled_at, notify_at = excluded.notify_at,
         notify_tries = excluded.notify_tries, level = excluded.level";
 
-/// Stores all of it.
+/// Stores all changes, and checks each statement's row count.
 pub(crate) async fn write_back(
     connection: &mut PgConnection,
     statements: &Statements,
@@ -68,65 +68,65 @@ pub(crate) async fn write_back(
 ) -> Result<(), Fault> {
     let Changes { mut created, changed, entries, items, taken, reviews } = changes;
     if !created.is_empty() {
-        // As in [`crate::fast_path::write`].
+        // The same order as in `fast_path::write`, to prevent deadlocks.
         created.sort_by(|one, other| (&one.row.tenant, &one.row.key).cmp(&(&other.row.tenant, &other.row.key)));
-        exactly(created.len(), create(&mut *connection, statements, &created).await?)?;
+        check_row_count(created.len(), create(&mut *connection, statements, &created).await?)?;
     }
     if !changed.is_empty() {
-        let query = bind_heads(sqlx::query(statements.get(CHANGE_RUNS)), &changed);
-        exactly(changed.len(), query.execute(&mut *connection).await?.rows_affected())?;
+        let query = bind_mutable_columns(sqlx::query(statements.get(CHANGE_RUNS)), &changed);
+        check_row_count(changed.len(), query.execute(&mut *connection).await?.rows_affected())?;
     }
     if !entries.is_empty() {
         let count = entries.len();
-        exactly(count, add_entries(&mut *connection, statements, entries).await?)?;
+        check_row_count(count, add_entries(&mut *connection, statements, entries).await?)?;
     }
     if !items.is_empty() {
         let count = items.len();
-        exactly(count, add_items(&mut *connection, statements, items).await?)?;
+        check_row_count(count, add_items(&mut *connection, statements, items).await?)?;
     }
     if !taken.is_empty() {
         let runs: Vec<Uuid> = taken.iter().map(|(run, ..)| run.0).collect();
-        let numbers: Vec<i64> = taken.iter().map(|(_, number, _)| whole(*number)).collect();
-        let at: Vec<Instant> = taken.iter().map(|(.., at)| Instant(*at)).collect();
+        let numbers: Vec<i64> = taken.iter().map(|(_, number, _)| bigint(*number)).collect();
+        let at: Vec<Timestamptz> = taken.iter().map(|(.., at)| Timestamptz(*at)).collect();
         let query = sqlx::query(statements.get(TAKE_ITEMS)).bind(runs).bind(numbers).bind(at);
-        exactly(taken.len(), query.execute(&mut *connection).await?.rows_affected())?;
+        check_row_count(taken.len(), query.execute(&mut *connection).await?.rows_affected())?;
     }
-    for (review, to_tell) in reviews {
-        exactly(1, keep_review(&mut *connection, statements, &review, to_tell).await?)?;
+    for (review, notice) in reviews {
+        check_row_count(1, upsert_review(&mut *connection, statements, &review, notice).await?)?;
     }
     Ok(())
 }
 
 type Query<'q> = sqlx::query::Query<'q, sqlx::Postgres, sqlx::postgres::PgArguments>;
 
-/// A column of many rows.
+/// Collects one column of many rows, as an array parameter.
 pub(crate) fn column<'r, R, T>(rows: &'r [R], of: impl Fn(&'r R) -> T) -> Vec<T> {
     rows.iter().map(of).collect()
 }
 
-pub(crate) fn maybe(text: Option<&String>) -> Option<Cow<'_, str>> {
-    text.map(|text| kept(text))
+pub(crate) fn escape_optional(text: Option<&String>) -> Option<Cow<'_, str>> {
+    text.map(|text| escape(text))
 }
 
-/// The columns that change, in one order for new rows and old ones.
-fn bind_heads<'q>(query: Query<'q>, runs: &'q [LoadedRun]) -> Query<'q> {
+/// Binds the mutable columns, which come first in both the insert and the update.
+fn bind_mutable_columns<'q>(query: Query<'q>, runs: &'q [LoadedRun]) -> Query<'q> {
     query
         .bind(column(runs, |run| run.row.run.0))
         .bind(column(runs, |run| run.row.state.name()))
-        .bind(column(runs, |run| maybe(run.row.step.as_ref())))
-        .bind(column(runs, |run| maybe(run.row.why.as_ref())))
-        .bind(column(runs, |run| maybe(run.row.error.as_ref())))
+        .bind(column(runs, |run| escape_optional(run.row.step.as_ref())))
+        .bind(column(runs, |run| escape_optional(run.row.why.as_ref())))
+        .bind(column(runs, |run| escape_optional(run.row.error.as_ref())))
         .bind(column(runs, |run| run.row.past_pivot))
-        .bind(column(runs, |run| run.cancel.map(whole)))
-        .bind(column(runs, |run| whole(run.row.length)))
-        .bind(column(runs, |run| whole(run.row.inbox_last)))
-        .bind(column(runs, |run| whole(run.row.fence)))
-        .bind(column(runs, |run| maybe(run.row.worker.as_ref().map(|worker| &worker.0))))
-        .bind(column(runs, |run| run.row.due.map(Instant)))
+        .bind(column(runs, |run| run.cancel.map(bigint)))
+        .bind(column(runs, |run| bigint(run.row.length)))
+        .bind(column(runs, |run| bigint(run.row.inbox_last)))
+        .bind(column(runs, |run| bigint(run.row.fence)))
+        .bind(column(runs, |run| escape_optional(run.row.worker.as_ref().map(|worker| &worker.0))))
+        .bind(column(runs, |run| run.row.due.map(Timestamptz)))
         .bind(column(runs, |run| i64::from(run.row.claims)))
-        .bind(column(runs, |run| maybe(run.row.quarantined.as_ref())))
+        .bind(column(runs, |run| escape_optional(run.row.quarantined.as_ref())))
         .bind(column(runs, |run| run.aside.map(|reason| reason.name())))
-        .bind(column(runs, |run| Instant(run.row.updated)))
+        .bind(column(runs, |run| Timestamptz(run.row.updated)))
 }
 
 async fn create(
@@ -134,15 +134,15 @@ async fn create(
     statements: &Statements,
     runs: &[LoadedRun],
 ) -> Result<u64, sqlx::Error> {
-    let query = bind_heads(sqlx::query(statements.get(CREATE_RUNS)), runs)
-        .bind(column(runs, |run| kept(&run.row.key)))
-        .bind(column(runs, |run| kept(&run.row.definition.saga)))
+    let query = bind_mutable_columns(sqlx::query(statements.get(CREATE_RUNS)), runs)
+        .bind(column(runs, |run| escape(&run.row.key)))
+        .bind(column(runs, |run| escape(&run.row.definition.saga)))
         .bind(column(runs, |run| i64::from(run.row.definition.version)))
         .bind(column(runs, |run| run.row.definition.fingerprint.to_string()))
-        .bind(column(runs, |run| kept(&run.input_digest)))
-        .bind(column(runs, |run| kept(&run.row.owner)))
-        .bind(column(runs, |run| Instant(run.row.created)))
-        .bind(column(runs, |run| kept(&run.row.tenant)));
+        .bind(column(runs, |run| escape(&run.input_digest)))
+        .bind(column(runs, |run| escape(&run.row.owner)))
+        .bind(column(runs, |run| Timestamptz(run.row.created)))
+        .bind(column(runs, |run| escape(&run.row.tenant)));
     Ok(query.execute(connection).await?.rows_affected())
 }
 
@@ -153,11 +153,11 @@ async fn add_entries(
 ) -> Result<u64, sqlx::Error> {
     let query = sqlx::query(statements.get(ADD_ENTRIES))
         .bind(column(&entries, |(run, _)| run.0))
-        .bind(column(&entries, |(_, entry)| whole(entry.sequence)))
-        .bind(column(&entries, |(_, entry)| Instant(entry.at)))
-        .bind(column(&entries, |(_, entry)| kept(&entry.kind)))
+        .bind(column(&entries, |(_, entry)| bigint(entry.sequence)))
+        .bind(column(&entries, |(_, entry)| Timestamptz(entry.at)))
+        .bind(column(&entries, |(_, entry)| escape(&entry.kind)))
         .bind(column(&entries, |(_, entry)| entry.call.map(|call| i64::from(call.0))))
-        .bind(column(&entries, |(_, entry)| maybe(entry.step.as_ref())))
+        .bind(column(&entries, |(_, entry)| escape_optional(entry.step.as_ref())))
         .bind(column(&entries, |(_, entry)| entry.body.as_slice()));
     Ok(query.execute(connection).await?.rows_affected())
 }
@@ -169,48 +169,47 @@ async fn add_items(
 ) -> Result<u64, sqlx::Error> {
     let query = sqlx::query(statements.get(ADD_ITEMS))
         .bind(column(&items, |(run, _)| run.0))
-        .bind(column(&items, |(_, new)| whole(new.item.number)))
-        .bind(column(&items, |(_, new)| Instant(new.item.at)))
+        .bind(column(&items, |(_, new)| bigint(new.item.number)))
+        .bind(column(&items, |(_, new)| Timestamptz(new.item.at)))
         .bind(column(&items, |(_, new)| new.kind.name()))
-        .bind(column(&items, |(_, new)| new.kind.signal().map(kept)))
+        .bind(column(&items, |(_, new)| new.kind.signal().map(escape)))
         .bind(column(&items, |(_, new)| new.kind.review().map(i64::from)))
         .bind(column(&items, |(_, new)| new.item.body.as_slice()))
-        .bind(column(&items, |(_, new)| kept(&new.item.by)))
-        .bind(column(&items, |(_, new)| kept(&new.item.note)))
-        .bind(column(&items, |(_, new)| maybe(new.once.as_ref())))
-        .bind(column(&items, |(_, new)| new.taken.map(Instant)));
+        .bind(column(&items, |(_, new)| escape(&new.item.by)))
+        .bind(column(&items, |(_, new)| escape(&new.item.note)))
+        .bind(column(&items, |(_, new)| escape_optional(new.once.as_ref())))
+        .bind(column(&items, |(_, new)| new.taken.map(Timestamptz)));
     Ok(query.execute(connection).await?.rows_affected())
 }
 
-async fn keep_review(
+async fn upsert_review(
     connection: &mut PgConnection,
     statements: &Statements,
     review: &ReviewRow,
-    to_tell: Option<ToTell>,
+    notice: Option<ToTell>,
 ) -> Result<u64, sqlx::Error> {
     let json = |value: serde_json::Result<String>| value.unwrap_or_else(|error| error.to_string());
-    let instant = |at: Timestamp| Instant(at);
-    let (requested_by, requested_at) = review.requested.as_ref().map(|(by, at)| (kept(by), instant(*at))).unzip();
+    let (requested_by, requested_at) = review.requested.as_ref().map(|(by, at)| (escape(by), Timestamptz(*at))).unzip();
     let settled = review.settled.as_ref();
-    let query = sqlx::query(statements.get(KEEP_REVIEW))
+    let query = sqlx::query(statements.get(UPSERT_REVIEW))
         .bind(review.run.0)
-        .bind(kept(&review.saga))
+        .bind(escape(&review.saga))
         .bind(i64::from(review.review))
         .bind(review.call.map(|call| i64::from(call.0)))
-        .bind(maybe(review.step.as_ref()))
+        .bind(escape_optional(review.step.as_ref()))
         .bind(review.reason.name())
-        .bind(kept(&review.owner))
+        .bind(escape(&review.owner))
         .bind(json(serde_json::to_string(&review.last)))
         .bind(review.first.as_ref().map(|first| json(serde_json::to_string(first))))
         .bind(json(serde_json::to_string(&review.actions)))
-        .bind(Instant(review.opened))
+        .bind(Timestamptz(review.opened))
         .bind(requested_by)
         .bind(requested_at)
-        .bind(settled.map(|(decision, ..)| kept(decision)))
-        .bind(settled.map(|(_, by, _)| kept(by)))
-        .bind(settled.map(|(.., at)| instant(*at)))
-        .bind(to_tell.map(|(at, _)| instant(at)))
-        .bind(to_tell.map_or(0, |(_, tries)| i64::from(tries)))
+        .bind(settled.map(|(decision, ..)| escape(decision)))
+        .bind(settled.map(|(_, by, _)| escape(by)))
+        .bind(settled.map(|(.., at)| Timestamptz(*at)))
+        .bind(notice.map(|(at, _)| Timestamptz(at)))
+        .bind(notice.map_or(0, |(_, attempts)| i64::from(attempts)))
         .bind(i64::from(review.level));
     Ok(query.execute(connection).await?.rows_affected())
 }

@@ -1,15 +1,15 @@
-//! The connections that write to runs. There are two: while one waits for the server's disk, the server works for the other.
+//! Group commit on two connections: while one waits for the disk, the server works for the other.
 //!
-//! Decides which of them commits a group. Knows no saga. What the database will not have is
-//! found by halving what was to be written, and refused alone; answers are given only after the commit.
+//! If the database rejects a group, it is bisected, so that only the offending write is refused. Results are returned
+//! only after the commit.
 
 use crate::claim_cursor::ClaimCursor;
 use crate::dedicated_connection::{DedicatedConnection, work};
-use crate::fast_path::{self, Doubts};
+use crate::fast_path::{self, InDoubtWrites};
 use crate::fault::Fault;
 use crate::grants;
+use crate::kernel_transaction::Tx;
 use crate::statements::Statements;
-use crate::tx::Tx;
 use crate::uncancellable::Uncancellable;
 use saga_model::run::Timestamp;
 use saga_store::backend::{Operation, Outcome, execute, fast_path_candidates};
@@ -23,22 +23,23 @@ use tokio::runtime::Handle;
 use tokio::sync::{OwnedMutexGuard, oneshot};
 
 /// An operation, shared so that a retry need not copy it.
-type Unit = Arc<Operation>;
-type Answer = Result<Outcome, Refused>;
-type Answers = Vec<Answer>;
+type SharedOperation = Arc<Operation>;
+type WriteResult = Result<Outcome, Refused>;
+type WriteResults = Vec<WriteResult>;
 
-/// A job weighs as much as it has writes. None waits for the first connection while the second is free: the first may be waiting for a lock.
+/// A job's weight is its number of writes. No job waits for the first connection while the second is free, because the
+/// first may be blocked on a lock.
 const GROUPING: Grouping = Grouping { largest: 1_024, second_from: Some(1) };
 
-/// A second connection that cannot be had is asked for again after this time.
-const REFUSED: Duration = Duration::from_secs(5);
+/// The delay before retrying a second connection that could not be opened.
+const RECONNECT_DELAY: Duration = Duration::from_secs(5);
 
 struct Job {
-    units: Vec<Unit>,
-    answer: oneshot::Sender<Result<Answers, StoreError>>,
+    operations: Vec<SharedOperation>,
+    sender: oneshot::Sender<Result<WriteResults, StoreError>>,
 }
 
-/// The way to the connections. They are closed when this is dropped and everything that was asked for is done.
+/// A handle to the commit queue. The connections close when it is dropped and all queued writes are done.
 #[derive(Clone)]
 pub(crate) struct Writer {
     queue: Arc<CommitQueue<Job>>,
@@ -54,57 +55,65 @@ impl Writer {
         statements: Arc<Statements>,
         clock: Option<Arc<dyn Clock>>,
         cursor: ClaimCursor,
-        unfit: Arc<AtomicBool>,
+        schema_broken: Arc<AtomicBool>,
     ) -> Writer {
-        let doubts = Arc::default();
+        let in_doubt = Arc::default();
         let committer = |dedicated| {
             let (statements, clock, cursor) = (Arc::clone(&statements), clock.clone(), cursor.clone());
-            Committer { dedicated, statements, clock, cursor, doubts: Arc::clone(&doubts), unfit: Arc::clone(&unfit) }
+            Committer {
+                dedicated,
+                statements,
+                clock,
+                cursor,
+                in_doubt: Arc::clone(&in_doubt),
+                schema_broken: Arc::clone(&schema_broken),
+            }
         };
         let second = dedicated.another();
         let committers = [dedicated, second].map(committer).map(tokio::sync::Mutex::new).map(Arc::new);
         Writer { queue: CommitQueue::new(GROUPING), committers, runtime: Handle::current() }
     }
 
-    /// Answers when it is durable. It is done even if nobody waits for the answer.
-    pub(crate) async fn perform(&self, units: Vec<Unit>) -> Result<Answers, StoreError> {
-        let (answer, mut answered) = oneshot::channel();
-        let weight = units.len();
-        if let Some(turn) = self.queue.push(Job { units, answer }, weight) {
-            // In the caller's task: a task of its own would make the runtime move every commit to another thread.
+    /// Commits the operations, and returns once they are durable. The commit continues if the future is dropped.
+    pub(crate) async fn perform(&self, operations: Vec<SharedOperation>) -> Result<WriteResults, StoreError> {
+        let (sender, mut receiver) = oneshot::channel();
+        let weight = operations.len();
+        if let Some(turn) = self.queue.push(Job { operations, sender }, weight) {
+            // Commit in the caller's task. With a spawned task, the runtime would move every commit to another thread.
             tokio::select! {
                 biased;
                 () = Uncancellable::new(serve(self.committers.clone(), turn), &self.runtime) => {}
-                answers = &mut answered => return answers.map_err(|_| gone())?,
+                results = &mut receiver => return results.map_err(|_| writer_stopped())?,
             }
         }
-        answered.await.map_err(|_| gone())?
+        receiver.await.map_err(|_| writer_stopped())?
     }
 }
 
-fn gone() -> StoreError {
+fn writer_stopped() -> StoreError {
     StoreError::Unavailable("the store's writer has ended with its async runtime".to_owned())
 }
 
-/// Commits what waits, and then whatever has arrived.
+/// Commits the queued groups until the queue is empty.
 async fn serve(committers: Committers, first: Turn<Job>) {
     let mut next = Some(first);
     while let Some(turn) = next {
-        let answered = free(&committers).await.commit_all(turn.group()).await;
-        // Before the answers: whoever gets one may ask again at once, and should find the first connection free.
+        let replies = lock_committer(&committers).await.commit_all(turn.group()).await;
+        // Take the next turn before replying: a caller may write again at once, and should find the first connection
+        // free.
         next = turn.again();
-        for (asked, answers) in answered {
-            // Nobody may be waiting any more; the work is done all the same.
-            drop(asked.send(answers));
+        for (sender, results) in replies {
+            // The caller may have dropped its future.
+            drop(sender.send(results));
         }
     }
 }
 
-/// The first connection, or the second while the first is busy or has to connect.
+/// Locks the first connection, or the second if the first is busy or disconnected.
 ///
-/// The second takes work only when it is connected, and connects when work waits for it: a server that takes no more connections, or does not
-/// answer, must not fail what the first can do.
-async fn free([first, second]: &Committers) -> OwnedMutexGuard<Committer> {
+/// The second takes work only once it is connected, and connects in the background when work is waiting. That way, a
+/// server that refuses or ignores new connections cannot fail a write that the first could do.
+async fn lock_committer([first, second]: &Committers) -> OwnedMutexGuard<Committer> {
     let connected = async {
         loop {
             let second = Arc::clone(second).lock_owned().await;
@@ -127,12 +136,12 @@ async fn free([first, second]: &Committers) -> OwnedMutexGuard<Committer> {
 
 async fn connect(mut second: OwnedMutexGuard<Committer>) {
     if let Err(fault) = second.dedicated.perform(work!(connection, [] ping(connection))).await {
-        tracing::debug!(error = %fault.store(), "there is no second connection for writes: the first one does them all");
-        tokio::time::sleep(REFUSED).await;
+        tracing::debug!(error = %fault.into_store_error(), "cannot open a second connection for writes; continuing with one");
+        tokio::time::sleep(RECONNECT_DELAY).await;
     }
 }
 
-type Answered = (oneshot::Sender<Result<Answers, StoreError>>, Result<Answers, StoreError>);
+type Reply = (oneshot::Sender<Result<WriteResults, StoreError>>, Result<WriteResults, StoreError>);
 
 /// One of the two connections, and what it needs to commit.
 struct Committer {
@@ -140,10 +149,10 @@ struct Committer {
     statements: Arc<Statements>,
     clock: Option<Arc<dyn Clock>>,
     cursor: ClaimCursor,
-    /// Of both: what one left in doubt may be asked for again of the other.
-    doubts: Arc<Mutex<Doubts>>,
-    /// Whether the schema kept the last commit from being written.
-    unfit: Arc<AtomicBool>,
+    /// Shared by both connections, because a write may be retried on the other one.
+    in_doubt: Arc<Mutex<InDoubtWrites>>,
+    /// Whether the last commit failed because of the schema or its privileges.
+    schema_broken: Arc<AtomicBool>,
 }
 
 async fn ping(connection: &mut PgConnection) -> Result<(), Fault> {
@@ -151,91 +160,96 @@ async fn ping(connection: &mut PgConnection) -> Result<(), Fault> {
 }
 
 impl Committer {
-    async fn commit_all(&mut self, batch: Vec<Job>) -> Vec<Answered> {
-        let units: Vec<Unit> = batch.iter().flat_map(|job| job.units.iter().cloned()).collect();
-        let (answers, failure) = self.all(&units).await;
-        let mut answers = answers.into_iter();
-        let answered = batch.into_iter().map(|Job { units, answer }| {
-            let all: Vec<_> = answers.by_ref().take(units.len()).collect();
-            let answers = match &failure {
-                Some(error) if all.iter().any(Option::is_none) => self.cut_off(&units, all, error),
+    async fn commit_all(&mut self, batch: Vec<Job>) -> Vec<Reply> {
+        let operations: Vec<SharedOperation> = batch.iter().flat_map(|job| job.operations.iter().cloned()).collect();
+        let (results, failure) = self.commit_operations(&operations).await;
+        let mut results = results.into_iter();
+        let replies = batch.into_iter().map(|Job { operations, sender }| {
+            let all: Vec<_> = results.by_ref().take(operations.len()).collect();
+            let results = match &failure {
+                Some(error) if all.iter().any(Option::is_none) => self.partial_results(&operations, all, error),
                 _ => Ok(all.into_iter().flatten().collect()),
             };
-            (answer, answers)
+            (sender, results)
         });
-        answered.collect()
+        replies.collect()
     }
 
-    fn doubts(&self) -> MutexGuard<'_, Doubts> {
-        self.doubts.lock().unwrap_or_else(PoisonError::into_inner)
+    fn in_doubt(&self) -> MutexGuard<'_, InDoubtWrites> {
+        self.in_doubt.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// The store failed before all was done. What is durable is acknowledged, as far as it comes first; whoever asked for the rest asks again.
-    fn cut_off(
+    /// Handles a failure in the middle of a job. Acknowledges the completed prefix; the caller retries the rest, so
+    /// later writes that did commit are marked as in doubt.
+    fn partial_results(
         &mut self,
-        units: &[Unit],
-        answers: Vec<Option<Answer>>,
+        operations: &[SharedOperation],
+        results: Vec<Option<WriteResult>>,
         error: &StoreError,
-    ) -> Result<Answers, StoreError> {
-        let first = answers.iter().position(Option::is_none).unwrap_or(answers.len());
-        for (unit, answer) in units.iter().zip(&answers).skip(first) {
-            if let (Some(write), Some(Ok(_))) = (unit.as_write(), answer) {
-                self.doubts().add(write);
+    ) -> Result<WriteResults, StoreError> {
+        let first = results.iter().position(Option::is_none).unwrap_or(results.len());
+        for (operation, result) in operations.iter().zip(&results).skip(first) {
+            if let (Some(write), Some(Ok(_))) = (operation.as_write(), result) {
+                self.in_doubt().add(write);
             }
         }
-        let told: Answers = answers.into_iter().take(first).flatten().collect();
-        if told.is_empty() { Err(error.clone()) } else { Ok(told) }
+        let prefix: WriteResults = results.into_iter().take(first).flatten().collect();
+        if prefix.is_empty() { Err(error.clone()) } else { Ok(prefix) }
     }
 
-    /// Does all of it: what is plain in one statement, the rest in one transaction, or in several where the database will not have something. Where
-    /// the store fails in the middle, of the rest nothing is known.
-    async fn all(&mut self, units: &[Unit]) -> (Vec<Option<Answer>>, Option<StoreError>) {
-        let mut answers = self.plainly(units).await;
-        let places: Vec<usize> = (0..units.len()).filter(|place| answers[*place].is_none()).collect();
-        let rest: Vec<Unit> = places.iter().map(|place| units[*place].clone()).collect();
+    /// Commits eligible writes on the fast path, and the rest in transactions. If the store fails, the operations
+    /// without a result have an unknown outcome.
+    async fn commit_operations(
+        &mut self,
+        operations: &[SharedOperation],
+    ) -> (Vec<Option<WriteResult>>, Option<StoreError>) {
+        let mut results = self.try_fast_path(operations).await;
+        let indexes: Vec<usize> = (0..operations.len()).filter(|index| results[*index].is_none()).collect();
+        let rest: Vec<SharedOperation> = indexes.iter().map(|index| operations[*index].clone()).collect();
         if rest.is_empty() {
-            return (answers, None);
+            return (results, None);
         }
-        // Boxed: most commits do not come here, and each would have room for it.
-        let (done, failure) = Box::pin(self.in_order(&rest)).await;
-        for (place, answer) in places.into_iter().zip(done) {
-            answers[place] = Some(answer);
+        // Boxed: the future is large, and most commits do not need it.
+        let (done, failure) = Box::pin(self.commit_bisecting(&rest)).await;
+        for (index, result) in indexes.into_iter().zip(done) {
+            results[index] = Some(result);
         }
-        (answers, failure)
+        (results, failure)
     }
 
-    async fn in_order(&mut self, units: &[Unit]) -> (Answers, Option<StoreError>) {
-        let mut open = vec![units];
-        let mut answers = Answers::with_capacity(units.len());
-        while let Some(part) = open.pop() {
+    /// Commits the operations in order. Bisects a transaction that the database rejects.
+    async fn commit_bisecting(&mut self, operations: &[SharedOperation]) -> (WriteResults, Option<StoreError>) {
+        let mut remaining = vec![operations];
+        let mut results = WriteResults::with_capacity(operations.len());
+        while let Some(part) = remaining.pop() {
             let fault = match self.commit(part).await {
                 Ok(done) => {
-                    answers.extend(done);
+                    results.extend(done);
                     continue;
                 }
                 Err(fault) => fault,
             };
             match (fault.refusal(), part) {
-                (Some(refused), [_]) => answers.push(Err(refused)),
+                (Some(refused), [_]) => results.push(Err(refused)),
                 (Some(_), _) => {
                     let (first, second) = part.split_at(part.len() / 2);
-                    open.extend([second, first]);
+                    remaining.extend([second, first]);
                 }
                 (None, _) => {
-                    let error = self.told(fault).await;
+                    let error = self.explain(fault).await;
                     tracing::warn!(%error, "a commit of the PostgreSQL store failed");
-                    return (answers, Some(error));
+                    return (results, Some(error));
                 }
             }
         }
-        (answers, None)
+        (results, None)
     }
 
-    /// What is wrong, and where the schema is, what to do about it.
-    async fn told(&mut self, fault: Fault) -> StoreError {
+    /// Converts a fault to an error, with advice if a table or a privilege is missing.
+    async fn explain(&mut self, fault: Fault) -> StoreError {
         let statements = Arc::clone(&self.statements);
-        self.unfit.store(fault.is_of_the_schema(), Ordering::Release);
-        if fault.is_of_the_schema()
+        self.schema_broken.store(fault.is_schema_error(), Ordering::Release);
+        if fault.is_schema_error()
             && let Ok(Some(missing)) = self
                 .dedicated
                 .perform(work!(connection, [statements] grants::missing(connection, &statements, true)))
@@ -243,74 +257,75 @@ impl Committer {
         {
             return StoreError::Unavailable(missing);
         }
-        fault.store()
+        fault.into_store_error()
     }
 
-    async fn commit(&mut self, units: &[Unit]) -> Result<Answers, Fault> {
+    async fn commit(&mut self, operations: &[SharedOperation]) -> Result<WriteResults, Fault> {
         let (statements, clock) = (Arc::clone(&self.statements), self.clock.clone());
-        let (all, doubts): (Arc<[Unit]>, _) = (units.into(), self.doubts().clone());
-        let work = work!(connection, [statements, clock, all, doubts] batch(connection, &statements, clock.as_deref().map(Clock::reading), &all, &doubts));
-        let Done { answers, due } = self.dedicated.transact(work).await?;
-        self.unfit.store(false, Ordering::Release);
-        self.cursor.is_due(due);
-        units.iter().filter_map(|unit| unit.as_write()).for_each(|write| self.doubts().settle(write));
-        Ok(answers)
+        let (all, in_doubt): (Arc<[SharedOperation]>, _) = (operations.into(), self.in_doubt().clone());
+        let work = work!(connection, [statements, clock, all, in_doubt] execute_batch(connection, &statements, clock.as_deref().map(Clock::reading), &all, &in_doubt));
+        let Done { results, due } = self.dedicated.transact(work).await?;
+        self.schema_broken.store(false, Ordering::Release);
+        self.cursor.mark_due(due);
+        operations.iter().filter_map(|operation| operation.as_write()).for_each(|write| self.in_doubt().settle(write));
+        Ok(results)
     }
 
-    /// The answers to what could be done in one statement.
-    async fn plainly(&mut self, units: &[Unit]) -> Vec<Option<Answer>> {
-        let mut answers = vec![None; units.len()];
-        let is_certain = |place: &usize| units[*place].as_write().is_some_and(|write| !self.doubts().has(write));
-        let places: Vec<usize> = fast_path_candidates(units).into_iter().filter(is_certain).collect();
-        // What cannot be sent is not in doubt.
-        if places.is_empty() || self.dedicated.connection().await.is_err() {
-            return answers;
+    /// Tries the fast path. The result is `None` for each operation that it did not write.
+    async fn try_fast_path(&mut self, operations: &[SharedOperation]) -> Vec<Option<WriteResult>> {
+        let mut results = vec![None; operations.len()];
+        let is_certain =
+            |index: &usize| operations[*index].as_write().is_some_and(|write| !self.in_doubt().contains(write));
+        let indexes: Vec<usize> = fast_path_candidates(operations).into_iter().filter(is_certain).collect();
+        // Connect first: a write that was never sent is not in doubt.
+        if indexes.is_empty() || self.dedicated.connection().await.is_err() {
+            return results;
         }
-        let all: Arc<[Unit]> = places.iter().map(|place| Arc::clone(&units[*place])).collect();
+        let all: Arc<[SharedOperation]> = indexes.iter().map(|index| Arc::clone(&operations[*index])).collect();
         let statements = Arc::clone(&self.statements);
         let now = self.clock.as_deref().map(Clock::reading);
         let sent = Arc::clone(&all);
         let work = work!(connection, [statements, all] fast_path::write(connection, &statements, &all, now));
         match self.dedicated.perform_once(work).await {
             Ok(written) => {
-                for (place, written) in places.into_iter().zip(written) {
-                    answers[place] = written.map(|written| Ok(Outcome::Written(written)));
+                for (index, written) in indexes.into_iter().zip(written) {
+                    results[index] = written.map(|written| Ok(Outcome::Written(written)));
                 }
             }
             Err(fault) if fault.is_lost() => {
-                sent.iter().filter_map(|unit| unit.as_write()).for_each(|write| self.doubts().add(write));
+                sent.iter().filter_map(|operation| operation.as_write()).for_each(|write| self.in_doubt().add(write));
             }
-            // Who is at fault is found in the ordinary way.
+            // The ordinary path finds out which write is at fault.
             Err(_) => {}
         }
-        answers
+        results
     }
 }
 
 /// The results of a transaction that is not committed yet.
 struct Done {
-    answers: Answers,
+    results: WriteResults,
     /// See [`Tx::due`].
     due: Option<Timestamp>,
 }
 
-async fn batch(
+async fn execute_batch(
     connection: &mut PgConnection,
     statements: &Statements,
     clock: Option<Timestamp>,
-    units: &[Unit],
-    doubts: &Doubts,
+    operations: &[SharedOperation],
+    in_doubt: &InDoubtWrites,
 ) -> Result<Done, Fault> {
     let mut tx = Tx::new(connection, statements, clock);
-    let mut answers = execute(&mut tx, units).await?;
+    let mut results = execute(&mut tx, operations).await?;
     let due = tx.due;
-    for (unit, answer) in units.iter().zip(&mut answers) {
-        if let Some(write) = unit.as_write()
-            && doubts.has(write)
-            && let Some(done) = fast_path::done_before(&mut *connection, statements, write, answer).await?
+    for (operation, result) in operations.iter().zip(&mut results) {
+        if let Some(write) = operation.as_write()
+            && in_doubt.contains(write)
+            && let Some(done) = fast_path::earlier_result(&mut *connection, statements, write, result).await?
         {
-            *answer = Ok(Outcome::Written(done));
+            *result = Ok(Outcome::Written(done));
         }
     }
-    Ok(Done { answers, due })
+    Ok(Done { results, due })
 }

@@ -101,7 +101,7 @@ async fn every_connection_leaves_an_old_primary_that_runs_on_and_none_goes_back(
         other
             .warnings()
             .await
-            .is_ok_and(|found| found.iter().any(|words| words.contains("takes writes beside the primary")))
+            .is_ok_and(|found| found.iter().any(|words| words.contains("accepts writes although it is not the primary")))
     );
 
     block_in_place(|| cluster.servers[1].kill());

@@ -1,4 +1,4 @@
-//! Reads an address that may name several servers, as libpq does. No error repeats a value, which may be a password.
+//! Parses a connection URL with one or more hosts, as libpq does. Errors never quote a value, which may be a password.
 
 use super::parameters::{Parameters, seems_to_protect};
 use super::passfile;
@@ -11,7 +11,8 @@ use std::net::IpAddr;
 use std::path::PathBuf;
 use std::time::Duration;
 
-/// sqlx sets no socket options, so the server's end of the connection gets these.
+/// libpq parameters and the matching server settings. sqlx sets no socket options, so they are applied on the server's
+/// end.
 const KEEPALIVES: [(&str, &str); 4] = [
     ("keepalives_idle", "tcp_keepalives_idle"),
     ("keepalives_interval", "tcp_keepalives_interval"),
@@ -25,24 +26,24 @@ pub(crate) struct Address {
     /// The options that do not depend on files.
     pub(super) base: PgConnectOptions,
     pub(super) timeout: Option<Duration>,
-    /// Statements for each new session.
+    /// The `SET` statements for each new session.
     pub(super) keepalives: String,
-    /// The password files, in their order. Empty if a password is given.
+    /// The password files, in lookup order. Empty if a password is given.
     passfiles: Vec<PathBuf>,
     pub(super) tls: Tls,
     pub(super) hostaddr: Option<IpAddr>,
 }
 
-/// All that an address says.
+/// A parsed connection URL.
 #[derive(Clone)]
 pub(crate) struct Addresses {
     pub(crate) servers: Vec<Address>,
-    /// What is not honoured. Logged when the store opens.
+    /// Warnings about ignored parameters. They are logged when the store opens.
     pub(crate) warnings: BTreeSet<String>,
 }
 
 impl fmt::Debug for Addresses {
-    /// The user, the servers and the database, without any secret.
+    /// Writes the user, the servers and the database, but no secret.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Some(Address { base, .. }) = self.servers.first() else { return Ok(()) };
         let names: Vec<String> = self.servers.iter().map(|server| name(&server.base)).collect();
@@ -50,7 +51,7 @@ impl fmt::Debug for Addresses {
     }
 }
 
-/// The servers of `postgres://user@a:5432,b:5432/database`, or of `..?host=a,b&port=5432,5433`, in their order.
+/// Parses `postgres://user@a:5432,b:5432/database` or `..?host=a,b&port=5432,5433`. Keeps the order of the servers.
 pub(crate) fn parse(url: &str) -> Result<Addresses, String> {
     let url = url.replace(['\t', '\r', '\n'], "");
     let (mut parameters, options) = split(&url)?;
@@ -60,19 +61,19 @@ pub(crate) fn parse(url: &str) -> Result<Addresses, String> {
     let lists = lists.each_ref().map(|list| list.split(',').collect::<Vec<&str>>());
     let count = lists.iter().map(Vec::len).max().unwrap_or(1);
     if lists.iter().any(|list| list.len() != 1 && list.len() != count) {
-        return Err("give one port for all hosts, or one for each".to_owned());
+        return Err("expected one port for all hosts, or one for each".to_owned());
     }
     if lists[0].len() > 1 && lists[0].iter().any(|host| host.is_empty() || host.contains(' ')) {
-        return Err("separate the servers by one comma and no space, as in `@a:5432,b:5432/database`".to_owned());
+        return Err("separate the servers with one comma and no space, as in `@a:5432,b:5432/database`".to_owned());
     }
     let mut servers: Vec<Address> = Vec::new();
-    for place in 0..count {
-        let which = format!("server {} of {count}", place + 1);
-        let server = Address::of(base.clone(), &mut parameters, lists.each_ref().map(|list| list[place % list.len()]));
-        let server = server.map_err(|error| if count == 1 { error } else { format!("{which}: {error}") })?;
-        // With `hostaddr`, one name may stand for several machines.
+    for index in 0..count {
+        let subject = format!("server {} of {count}", index + 1);
+        let server = Address::new(base.clone(), &mut parameters, lists.each_ref().map(|list| list[index % list.len()]));
+        let server = server.map_err(|error| if count == 1 { error } else { format!("{subject}: {error}") })?;
+        // With `hostaddr`, one host name may refer to several machines.
         if servers.iter().any(|other| name(&other.base) == name(&server.base) && other.hostaddr == server.hostaddr) {
-            return Err(format!("{which} is named twice: name each server of the cluster once"));
+            return Err(format!("{subject} is a duplicate: list each server of the cluster once"));
         }
         servers.push(server);
     }
@@ -83,13 +84,13 @@ fn decode(text: &str) -> Result<String, String> {
     percent_decode_str(text).decode_utf8().map(String::from).map_err(|_| "its percent-encoding is not UTF-8".to_owned())
 }
 
-/// The parameters of a URL, and the parts of its query with server options, which sqlx parses.
+/// Splits a URL into its parameters and the `options` pairs of its query, which sqlx parses.
 fn split(url: &str) -> Result<(Parameters, Vec<&str>), String> {
     let Some(("postgres" | "postgresql", rest)) = url.trim_end().split_once("://") else {
-        return Err("it has to begin with `postgres://`".to_owned());
+        return Err("it must start with `postgres://`".to_owned());
     };
     let (mut parameters, mut options) = (Parameters::default(), Vec::new());
-    // libpq knows no fragment, and sqlx drops it. One that may hold a parameter or a part of a password is kept.
+    // libpq has no fragments, and sqlx drops them. Keep one that may hold a parameter or part of a password.
     let rest = match rest.rsplit_once('#') {
         Some((rest, fragment)) if !fragment.contains(['=', '&', '@']) => {
             parameters
@@ -126,24 +127,24 @@ fn split(url: &str) -> Result<(Parameters, Vec<&str>), String> {
         if name == "options" || name.starts_with("options[") && name.ends_with(']') {
             options.push(parameter);
         } else if name == "target_session_attrs" && matches!(value.as_str(), "read-only" | "standby") {
-            return Err("the store needs the primary: leave `target_session_attrs` out".to_owned());
+            return Err("the store needs the primary: remove `target_session_attrs`".to_owned());
         } else if matches!(name.as_str(), "sslmode" | "ssl-mode") && value.is_empty() {
             return Err("`sslmode` needs a value".to_owned());
         } else if !parameters.set(&name, &value) {
-            let which = if may_be_secret { format!("parameter {number}") } else { format!("`{name}`") };
+            let subject = if may_be_secret { format!("parameter {number}") } else { format!("`{name}`") };
             if seems_to_protect(&name, &value) {
                 return Err(format!(
-                    "{which} seems to be a security setting, but is not a connection parameter of PostgreSQL: check the spelling, or remove it"
+                    "{subject} seems to be a security setting, but is not a connection parameter of PostgreSQL: check the spelling, or remove it"
                 ));
             }
-            parameters.warnings.insert(format!("{which} is ignored: it is not a connection parameter of PostgreSQL"));
+            parameters.warnings.insert(format!("{subject} is ignored: it is not a connection parameter of PostgreSQL"));
         }
         may_be_secret |= name.contains("password") || name.contains("secret");
     }
     Ok((parameters, options))
 }
 
-/// The options that all servers share.
+/// Returns the options that all servers share.
 fn base(parameters: &Parameters, options: &[&str]) -> Result<PgConnectOptions, String> {
     // Even an empty password keeps sqlx from reading the password file.
     let mut url = format!("postgres:///?{}", options.join("&").replace('#', "%23"));
@@ -160,7 +161,7 @@ fn base(parameters: &Parameters, options: &[&str]) -> Result<PgConnectOptions, S
 }
 
 impl Address {
-    fn of(
+    fn new(
         mut base: PgConnectOptions,
         parameters: &mut Parameters,
         [host, ip, port]: [&str; 3],
@@ -175,7 +176,7 @@ impl Address {
         if !port.is_empty() {
             base = base.port(port.parse().map_err(|_| "the port must be a number up to 65535")?);
         }
-        let tls = Tls::of(parameters, base.get_host().starts_with('/'))?;
+        let tls = Tls::new(parameters, base.get_host().starts_with('/'))?;
         let keepalives = KEEPALIVES
             .iter()
             .filter(|_| parameters.number("keepalives") != Some(0))
@@ -193,7 +194,7 @@ impl Address {
         })
     }
 
-    /// The options with the current password from the file, and without cached certificates.
+    /// Returns the options with the current password from the file, and without cached certificates.
     pub(super) fn options(&self) -> PgConnectOptions {
         let options = self.tls.apply(self.base.clone());
         match self.passfiles.iter().find_map(|path| passfile::password(path, &options)) {
@@ -203,7 +204,7 @@ impl Address {
     }
 }
 
-/// A server, for people.
+/// Formats a server as `host:port`, for messages.
 pub(super) fn name(server: &PgConnectOptions) -> String {
     let host = server.get_socket().map_or_else(|| server.get_host().to_owned(), |socket| socket.display().to_string());
     format!("{host}:{}", server.get_port())
@@ -218,7 +219,7 @@ mod tests {
     }
 
     #[test]
-    fn several_servers_are_read_in_both_forms_of_libpq() {
+    fn parses_both_multi_host_forms_of_libpq() {
         assert_eq!(names("postgres://ann@a:1,b:2,[::1]:3/shop"), ["a:1", "b:2", "[::1]:3"]);
         assert_eq!(names("postgresql:///shop?host=a,b&port=1,2"), ["a:1", "b:2"]);
         assert_eq!(names("postgresql:///shop?host=a%2Cb&port=1%2C2"), ["a:1", "b:2"]);
@@ -231,20 +232,20 @@ mod tests {
     }
 
     #[test]
-    fn a_wrong_address_says_what_to_write_and_keeps_its_password() {
-        for (url, words) in [
-            ("mysql://ann:hunter2@a/shop", "has to begin with"),
+    fn errors_give_advice_and_hide_the_password() {
+        for (url, expected) in [
+            ("mysql://ann:hunter2@a/shop", "must start with"),
             ("postgres://ann:hunter2@a:1,/shop", "one comma"),
             ("postgres://ann:hunter2@a:1, b:2/shop", "no space"),
             ("postgres://ann:hunter2@a:1,b:two/shop", "server 2 of 2"),
-            ("postgres://ann:hunter2@a:1,b:1,a:1/shop", "server 3 of 3 is named twice"),
+            ("postgres://ann:hunter2@a:1,b:1,a:1/shop", "server 3 of 3 is a duplicate"),
             ("postgres://ann:hunter2@a,b,c/shop?port=1,2", "one for each"),
             ("postgres://ann:hunter2@a,b/shop?target_session_attrs=standby", "needs the primary"),
             ("postgres://a/shop?password=x&hunter2=require", "parameter 2 seems"),
             ("postgres://ann:1?hunter2ssl=y@a/shop", "parameter 1 seems"),
         ] {
             let error = parse(url).err().unwrap();
-            assert!(error.contains(words) && !error.contains("hunter2"), "{url}: {error}");
+            assert!(error.contains(expected) && !error.contains("hunter2"), "{url}: {error}");
         }
     }
 }

@@ -1,7 +1,8 @@
-//! Checks the server's certificate against `sslrootcert` alone, in a handshake of its own.
+//! Verifies the server's certificate against `sslrootcert` alone, in a separate handshake.
 //!
-//! sqlx always trusts the system's roots too, and accepts neither a verifier nor a socket. With its `verify-ca`, any publicly issued certificate would
-//! pass. So sqlx is told to demand a name from the certificate that passed here.
+//! sqlx always trusts the system's roots too, and accepts neither a custom verifier nor a socket. With its `verify-ca`,
+//! any publicly issued certificate would pass. So sqlx is configured to require a host name from the certificate that
+//! was verified here.
 
 use sqlx::postgres::{PgConnectOptions, PgSslMode};
 use std::io;
@@ -31,7 +32,7 @@ enum Name {
     None,
 }
 
-/// A check that a server has passed.
+/// A successful verification.
 #[derive(Clone)]
 struct Passed {
     at: Instant,
@@ -50,7 +51,8 @@ impl IssuerCheck {
         IssuerCheck { last: Mutex::new(None), warned: Once::new() }
     }
 
-    /// Checks the server, unless it passed less than `max_age` ago, and returns options that are bound to its certificate's name.
+    /// Verifies the server, unless it passed less than `max_age` ago. Returns options that require its certificate's
+    /// name.
     pub(super) async fn bind(
         &self,
         options: PgConnectOptions,
@@ -109,7 +111,8 @@ async fn check(root: &[u8], server: (String, u16), hostaddr: Option<IpAddr>) -> 
     match TlsConnector::from(Arc::new(config)).connect(host, socket).await {
         // This only keeps the server's log quiet.
         Ok(mut stream) => drop(stream.shutdown().await),
-        // A server that demands a client certificate sends an alert. rustls checks its certificate and its signature in one step, before that.
+        // A server that requires a client certificate sends an alert. By then, rustls has verified both the server's
+        // certificate and its signature.
         Err(error) if is_alert(&error) && verifier.name.get().is_some() => {}
         Err(error) => return Err(error),
     }
@@ -136,7 +139,7 @@ fn name_of(certificate: &ParsedCertificate<'_>, host: &ServerName<'_>) -> Name {
     names.find(|name| is_valid(name)).map_or(Name::None, Name::Other)
 }
 
-/// Verifies the chain, and notes the name instead of verifying it.
+/// Verifies the chain, and records the name instead of verifying it.
 #[derive(Debug)]
 struct Verifier {
     roots: RootCertStore,

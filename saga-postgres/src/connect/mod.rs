@@ -1,4 +1,4 @@
-//! Opens connections: reads an address as libpq does, and gets current credentials for each connection. Knows nothing of fail-overs.
+//! Opens connections to one server: parses the URL as libpq does, and gets current credentials for each connection.
 
 mod address;
 #[cfg(feature = "tls")]

@@ -1,7 +1,7 @@
-//! Every connection parameter of libpq 18 with its environment variable. Decides which are honoured, which are ignored with a warning, and which are
-//! refused because libpq would protect the connection with them.
+//! The connection parameters of libpq 18 and their environment variables.
 //!
-//! sqlx reads `options` and `PGOPTIONS` itself. No message repeats a value, which may be a secret.
+//! Each one is honoured, ignored with a warning, or rejected because libpq would use it to secure the connection. sqlx
+//! reads `options` and `PGOPTIONS` itself. Messages never quote a value, which may be a secret.
 
 use super::service;
 use Scope::{Always, Encrypted, Socket, Verified};
@@ -14,7 +14,7 @@ use std::net::IpAddr;
 pub(super) enum Scope {
     Always,
     Encrypted,
-    /// Those whose certificate is verified.
+    /// Connections whose certificate is verified.
     Verified,
     Socket,
 }
@@ -22,11 +22,11 @@ pub(super) enum Scope {
 enum Support {
     Any,
     Number,
-    /// Values that commas separate, and the check of each.
+    /// Comma-separated values, and the validator for each.
     List(fn(&str) -> bool),
     /// The supported values, and the reason to ignore the others.
     Harmless(&'static [&'static str], &'static str),
-    /// The supported values. The others are refused within the scope, with this advice.
+    /// The supported values. Within the scope, others are rejected with this advice.
     Protects(&'static [&'static str], Scope, &'static str),
 }
 
@@ -36,7 +36,7 @@ const UNSUPPORTED: &str = "the driver does not support it";
 const CREDENTIALS: &str = "supply a password or a token with `PgOptions::before_connect`";
 const MODES: &[&str] = &["disable", "allow", "prefer", "require", "verify-ca", "verify-full"];
 
-/// Name, variable and support.
+/// The name, environment variable and support of each parameter.
 const PARAMETERS: &[(&str, &str, Support)] = &[
     ("host", "PGHOST", Any),
     ("hostaddr", "PGHOSTADDR", List(|address| address.parse::<IpAddr>().is_ok())),
@@ -75,7 +75,7 @@ const PARAMETERS: &[(&str, &str, Support)] = &[
     ("ssl_max_protocol_version", "PGSSLMAXPROTOCOLVERSION", Harmless(&["TLSv1.3"], "set the maximum on the server")),
     ("channel_binding", "PGCHANNELBINDING", Protects(&["disable", "prefer", "require"], Always, "check the spelling")),
     ("require_auth", "PGREQUIREAUTH", Protects(&[], Always, VERIFY)),
-    ("requirepeer", "PGREQUIREPEER", Protects(&[], Socket, "protect the folder of the socket instead")),
+    ("requirepeer", "PGREQUIREPEER", Protects(&[], Socket, "protect the socket's directory instead")),
     ("gssencmode", "PGGSSENCMODE", Protects(&["disable", "prefer"], Always, VERIFY)),
     ("gssdelegation", "PGGSSDELEGATION", Harmless(&["0"], UNSUPPORTED)),
     ("gsslib", "PGGSSLIB", Harmless(&[], UNSUPPORTED)),
@@ -89,12 +89,12 @@ const PARAMETERS: &[(&str, &str, Support)] = &[
     ("replication", "", Harmless(&["false", "off", "no", "0"], "the store needs ordinary sessions")),
     ("min_protocol_version", "PGMINPROTOCOLVERSION", Harmless(&["3.0"], "the driver uses protocol 3.0")),
     ("max_protocol_version", "PGMAXPROTOCOLVERSION", Any),
-    // `PGCLIENTENCODING` describes a terminal, and does not concern the store.
+    // `PGCLIENTENCODING` describes a terminal, so the store does not read it.
     ("client_encoding", "", Harmless(&["UTF8", "UTF-8", "unicode", "auto"], "the store uses UTF-8")),
     (
         "target_session_attrs",
         "PGTARGETSESSIONATTRS",
-        Harmless(&["any", "read-write", "primary"], "the store always takes the primary"),
+        Harmless(&["any", "read-write", "primary"], "the store always uses the primary"),
     ),
     // There is one primary, whatever the order of the hosts.
     ("load_balance_hosts", "PGLOADBALANCEHOSTS", Any),
@@ -112,7 +112,7 @@ fn canonical<'a>(name: &'a str, value: &'a str) -> (&'a str, &'a str) {
     }
 }
 
-/// Whether a parameter seems to ask for a protection, even if it is misspelt or belongs to another driver.
+/// Returns whether a parameter looks like a security requirement, even if it is misspelt or belongs to another driver.
 pub(super) fn seems_to_protect(name: &str, value: &str) -> bool {
     const IN_NAMES: [&str; 8] = ["ssl", "tls", "cert", "crl", "requir", "peer", "binding", "encrypt"];
     const DEMANDS: [&str; 5] = ["require", "required", "verify-ca", "verify-full", "scram-sha-256"];
@@ -128,7 +128,7 @@ fn is_among(values: &[&str], value: &str) -> bool {
 }
 
 struct Given {
-    /// The parameter or the variable, as the user wrote it.
+    /// The name of the parameter or variable, as the user wrote it.
     source: String,
     value: String,
 }
@@ -159,7 +159,8 @@ impl Parameters {
         true
     }
 
-    /// Takes the parameters that the address lacks from the service file and the environment, and warns of harmless ones that are not supported.
+    /// Fills in missing parameters from the service file and the environment, and warns about harmless unsupported
+    /// ones.
     pub(super) fn complete(&mut self) -> Result<(), String> {
         let service = self.get("service").map(str::to_owned).or_else(|| std::env::var("PGSERVICE").ok());
         for (name, value) in service.as_deref().map(service::settings).unwrap_or_default() {
@@ -199,7 +200,7 @@ impl Parameters {
         Ok(())
     }
 
-    /// Refuses each unsupported protection that libpq would apply in one of these scopes, and warns of the others.
+    /// Rejects each unsupported protection that libpq would apply in one of these scopes, and warns about the others.
     pub(super) fn check_protections(&mut self, scopes: &[Scope]) -> Result<(), String> {
         for (name, _, support) in PARAMETERS {
             let (Protects(values, scope, advice), Some(value)) = (support, self.get(name)) else { continue };
@@ -226,7 +227,7 @@ impl Parameters {
         self.warnings.insert(format!("`{}` is ignored: {reason}", self.source(name)));
     }
 
-    /// The parameter or the variable that gave a value.
+    /// Returns the name of the parameter or variable that supplied a value.
     pub(super) fn source<'a>(&'a self, name: &'a str) -> &'a str {
         self.given.get(name).map_or(name, |given| &given.source)
     }

@@ -1,4 +1,5 @@
-//! Looks a password up in libpq's password file. sqlx's own reader cannot be given a path, and logs malformed lines with their passwords.
+//! Password lookup in libpq's password file. sqlx's own reader takes no path, and logs malformed lines with their
+//! passwords.
 
 use sqlx::postgres::PgConnectOptions;
 use std::path::{Path, PathBuf};
@@ -28,10 +29,10 @@ pub(super) fn password(path: &Path, server: &PgConnectOptions) -> Option<String>
 fn find(file: &str, server: &PgConnectOptions) -> Option<String> {
     let (host, user) = (server.get_host().trim_matches(['[', ']']), server.get_username());
     let (port, database) = (server.get_port().to_string(), server.get_database().unwrap_or(user));
-    let fits = |field: &str, value: &str| field == "*" || field == value;
-    let is_host = |field: &str| fits(field, host) || field == "localhost" && host.starts_with('/');
+    let matches = |field: &str, value: &str| field == "*" || field == value;
+    let is_host = |field: &str| matches(field, host) || field == "localhost" && host.starts_with('/');
     file.lines().filter(|line| !line.starts_with('#')).find_map(|line| match &fields(line)[..] {
-        [h, p, d, u, password @ ..] if is_host(h) && fits(p, &port) && fits(d, database) && fits(u, user) => {
+        [h, p, d, u, password @ ..] if is_host(h) && matches(p, &port) && matches(d, database) && matches(u, user) => {
             (!password.is_empty()).then(|| password.join(":"))
         }
         _ => None,

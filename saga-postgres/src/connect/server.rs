@@ -1,8 +1,8 @@
-//! One server that the store may connect to. Decides that each new connection gets the current credentials.
+//! One server that the store may connect to. Each new connection gets the current credentials.
 
 use super::address::{Address, name};
 use crate::fault::Fault;
-use crate::session::{Session, in_time, plain};
+use crate::session::{Session, with_timeout, without_float_digits};
 use saga_store::StoreError;
 use sqlx::postgres::PgConnectOptions;
 use sqlx::{AssertSqlSafe, Executor, PgConnection, PgPool};
@@ -14,7 +14,7 @@ use std::time::Duration;
 
 type Prepared = Pin<Box<dyn Future<Output = Result<PgConnectOptions, Box<dyn Error + Send + Sync>>> + Send>>;
 
-/// The function of [`crate::PgOptions::before_connect`].
+/// The hook set by [`crate::PgOptions::before_connect`].
 #[derive(Clone)]
 pub(crate) struct BeforeConnect(pub(crate) Arc<dyn Fn(PgConnectOptions) -> Prepared + Send + Sync>);
 
@@ -34,7 +34,7 @@ pub(crate) enum Source {
 pub(crate) struct Server {
     source: Source,
     before_connect: Option<BeforeConnect>,
-    /// How long it may take to open a connection.
+    /// The connect timeout.
     pub(crate) timeout: Duration,
     /// The last result of [`Server::options`].
     latest: Mutex<Option<PgConnectOptions>>,
@@ -43,10 +43,10 @@ pub(crate) struct Server {
 }
 
 impl Server {
-    pub(crate) fn new(source: Source, before_connect: Option<BeforeConnect>, within: Duration) -> Arc<Server> {
+    pub(crate) fn new(source: Source, before_connect: Option<BeforeConnect>, default_timeout: Duration) -> Arc<Server> {
         let timeout = match &source {
-            Source::Address(address) => address.timeout.unwrap_or(within),
-            Source::Pool(_) => within,
+            Source::Address(address) => address.timeout.unwrap_or(default_timeout),
+            Source::Pool(_) => default_timeout,
         };
         Arc::new(Server {
             source,
@@ -72,14 +72,14 @@ impl Server {
         }
     }
 
-    /// The options that a new pool starts with. The server has been asked by then, or is before the pool is used.
+    /// Returns the options for a new pool. [`Server::options`] has run by then, or runs before the pool is used.
     pub(crate) fn latest_options(&self) -> PgConnectOptions {
         self.latest.lock().unwrap_or_else(PoisonError::into_inner).clone().unwrap_or_else(|| self.configured())
     }
 
-    /// The current options, before the application's function has changed them.
+    /// Returns the current options, without the changes of the `before_connect` hook.
     fn configured(&self) -> PgConnectOptions {
-        plain(match &self.source {
+        without_float_digits(match &self.source {
             Source::Address(address) => address.options(),
             Source::Pool(pool) => {
                 let options = pool.connect_options();
@@ -89,12 +89,14 @@ impl Server {
         })
     }
 
-    /// The options for a new connection. The server's certificate is checked against `sslrootcert`, unless it passed less than `max_age` ago.
+    /// Returns the options for a new connection. Verifies the server's certificate against `sslrootcert`, unless it
+    /// passed less than `max_age` ago.
     #[cfg_attr(not(feature = "tls"), allow(unused_variables, reason = "there is no check without the feature"))]
     pub(crate) async fn options(&self, max_age: Duration) -> Result<PgConnectOptions, Fault> {
         let mut options = self.configured();
         if let Some(BeforeConnect(prepare)) = &self.before_connect {
-            let failed = |why: String| Fault::Store(StoreError::Unavailable(format!("`before_connect` failed: {why}")));
+            let failed =
+                |reason: String| Fault::Store(StoreError::Unavailable(format!("`before_connect` failed: {reason}")));
             let prepared = tokio::time::timeout(self.timeout, prepare(options)).await;
             let prepared = prepared.map_err(|_| failed(format!("it took longer than {:?}", self.timeout)))?;
             options = prepared.map_err(|error| failed(error.to_string()))?;
@@ -104,16 +106,16 @@ impl Server {
             let explain = |error: std::io::Error| address.tls.explain(error.into());
             if let Some(root) = address.tls.root_for(&options).map_err(explain)? {
                 let bound = self.issuer.bind(options, &root, address.hostaddr, max_age);
-                options = in_time(self.timeout, Box::pin(async { bound.await.map_err(explain) })).await?;
+                options = with_timeout(self.timeout, Box::pin(async { bound.await.map_err(explain) })).await?;
             }
         }
         *self.latest.lock().unwrap_or_else(PoisonError::into_inner) = Some(options.clone());
         Ok(options)
     }
 
-    /// A new connection, not set up yet.
+    /// Opens a connection, but does not set up its session.
     pub(crate) async fn connect(&self, session: &Session, options: &PgConnectOptions) -> Result<PgConnection, Fault> {
-        match (in_time(self.timeout, session.connect(options)).await, &self.source) {
+        match (with_timeout(self.timeout, session.connect(options)).await, &self.source) {
             (Err(Fault::Sql(error)), Source::Address(address)) => Err(address.tls.explain(error).into()),
             (connected, _) => connected,
         }

@@ -1,19 +1,19 @@
-//! Reads a service from libpq's service files, so that its security settings are not lost.
+//! Reads libpq's service files, so that a service's security settings are not silently ignored.
 
 use std::env::var_os;
 use std::path::{Path, PathBuf};
 
-/// The settings in the first file that has the service: the user's, then the system's.
+/// Returns the settings from the first file that defines the service: the user's, then the system's.
 pub(super) fn settings(service: &str) -> Vec<(String, String)> {
-    let own = if cfg!(windows) {
+    let user = if cfg!(windows) {
         var_os("APPDATA").map(|folder| Path::new(&folder).join("postgresql"))
     } else {
         std::env::home_dir()
     };
-    let own = var_os("PGSERVICEFILE").map(PathBuf::from).or(own.map(|folder| folder.join(".pg_service.conf")));
-    // libpq has its folder compiled in. This one is Debian's.
+    let user = var_os("PGSERVICEFILE").map(PathBuf::from).or(user.map(|folder| folder.join(".pg_service.conf")));
+    // libpq has this directory compiled in. The fallback is Debian's.
     let system = var_os("PGSYSCONFDIR").unwrap_or_else(|| "/etc/postgresql-common".into());
-    let files = own.into_iter().chain([Path::new(&system).join("pg_service.conf")]);
+    let files = user.into_iter().chain([Path::new(&system).join("pg_service.conf")]);
     files
         .filter_map(|path| std::fs::read(path).ok())
         .find_map(|file| find(&String::from_utf8_lossy(&file), service))

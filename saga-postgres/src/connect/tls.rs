@@ -1,14 +1,14 @@
-//! The TLS settings of an address. Decides how libpq's modes map to those of sqlx, and explains failed handshakes.
+//! TLS settings: maps libpq's modes to those of sqlx, and explains failed handshakes.
 
 use super::parameters::{Parameters, Scope};
 use sqlx::postgres::{PgConnectOptions, PgSslMode};
 use std::path::Path;
 
-/// Each certificate or key is a path, or PEM text, which sqlx takes from the environment.
+/// Each certificate or key is a path or inline PEM text, which sqlx accepts in environment variables.
 #[derive(Clone)]
 pub(super) struct Tls {
     mode: PgSslMode,
-    /// The parameter for which the mode was raised to `verify-full`.
+    /// The parameter that caused the mode to be raised to `verify-full`.
     raised_for: Option<String>,
     root: Option<String>,
     certificate: Option<String>,
@@ -19,7 +19,7 @@ fn is_inline(source: &str) -> bool {
     source.trim_start().starts_with("-----BEGIN")
 }
 
-/// The path of one of libpq's default files, if it exists.
+/// Returns the path of one of libpq's default files, if it exists.
 fn default_file(name: &str) -> Option<String> {
     let folder = if cfg!(windows) {
         Path::new(&std::env::var_os("APPDATA")?).join("postgresql")
@@ -29,11 +29,11 @@ fn default_file(name: &str) -> Option<String> {
     folder.join(name).into_os_string().into_string().ok().filter(|path| Path::new(path).exists())
 }
 
-/// The mode that libpq would apply, and the root certificate if that mode uses one.
+/// Returns the mode that libpq would apply, and the root certificate if that mode uses one.
 fn mode_and_root(parameters: &mut Parameters) -> Result<(PgSslMode, Option<String>), String> {
-    let asked = parameters.get("sslmode").and_then(|mode| mode.parse().ok());
+    let requested = parameters.get("sslmode").and_then(|mode| mode.parse().ok());
     let root = parameters.get("sslrootcert").map(str::to_owned).or_else(|| default_file("root.crt"));
-    Ok(match (asked, root.as_deref()) {
+    Ok(match (requested, root.as_deref()) {
         (Some(PgSslMode::Disable), Some("system")) => {
             parameters.ignore("sslrootcert", "`sslmode` is `disable`");
             (PgSslMode::Disable, None)
@@ -48,15 +48,15 @@ fn mode_and_root(parameters: &mut Parameters) -> Result<(PgSslMode, Option<Strin
             (PgSslMode::Require, None)
         }
         (Some(PgSslMode::Require), Some(_)) => (PgSslMode::VerifyCa, root),
-        (asked, _) => (asked.unwrap_or_default(), root),
+        (requested, _) => (requested.unwrap_or_default(), root),
     })
 }
 
-/// The client's certificate and key.
+/// Returns the client's certificate and key.
 fn identity(parameters: &mut Parameters) -> Result<(Option<String>, Option<String>), String> {
     let [certificate, key] = ["sslcert", "sslkey"].map(|name| parameters.get(name).map(str::to_owned));
     if parameters.is("sslcertmode", "disable") {
-        // sqlx cannot forget a certificate that it has read from the environment.
+        // sqlx has no way to unset a certificate that it read from the environment.
         let conflict =
             || format!("`{}` forbids a client certificate: remove `sslcert`", parameters.source("sslcertmode"));
         return if certificate.is_some() { Err(conflict()) } else { Ok((None, None)) };
@@ -75,7 +75,7 @@ fn identity(parameters: &mut Parameters) -> Result<(Option<String>, Option<Strin
     }
 }
 
-/// Whether the driver can use these files as a client certificate.
+/// Returns whether the driver can use these files as a client certificate.
 #[cfg(feature = "tls")]
 fn can_present(certificate: &str, key: &str) -> bool {
     use tokio_rustls::rustls::pki_types::{CertificateDer, PrivateKeyDer, pem::PemObject};
@@ -99,10 +99,10 @@ fn verifies(mode: PgSslMode) -> bool {
 }
 
 impl Tls {
-    pub(super) fn of(parameters: &mut Parameters, is_socket: bool) -> Result<Tls, String> {
+    pub(super) fn new(parameters: &mut Parameters, is_socket: bool) -> Result<Tls, String> {
         let (mut mode, root) = if is_socket { (PgSslMode::Disable, None) } else { mode_and_root(parameters)? };
         let mut raised_for = None;
-        // Channel binding authenticates the server. sqlx cannot do it, so the certificate has to.
+        // Channel binding authenticates the server. sqlx does not support it, so verify the certificate instead.
         if parameters.is("channel_binding", "require") {
             let source = parameters.source("channel_binding").to_owned();
             if matches!(mode, PgSslMode::Disable) {
@@ -141,18 +141,18 @@ impl Tls {
         Ok(Tls { mode, raised_for, root, certificate, key })
     }
 
-    /// The current root certificates, if a connection with these options has to be verified against them.
+    /// Reads the current root certificates, if a connection with these options must be verified against them.
     #[cfg(feature = "tls")]
     pub(super) fn root_for(&self, options: &PgConnectOptions) -> std::io::Result<Option<Vec<u8>>> {
         let root = self.root.as_ref().filter(|_| verifies(options.get_ssl_mode()));
         root.map(|root| if is_inline(root) { Ok(root.clone().into_bytes()) } else { std::fs::read(root) }).transpose()
     }
 
-    /// Also drops the certificates that sqlx has cached in the options.
+    /// Applies the settings, which also drops the certificates that sqlx has cached in the options.
     pub(super) fn apply(&self, options: PgConnectOptions) -> PgConnectOptions {
         let options = match &self.root {
             Some(path) if !is_inline(path) => options.ssl_root_cert(path),
-            // An empty text replaces what sqlx has read from `PGSSLROOTCERT`.
+            // An empty string overrides what sqlx read from `PGSSLROOTCERT`.
             text => options.ssl_root_cert_from_pem(text.clone().unwrap_or_default().into_bytes()),
         };
         let options = match &self.certificate {
@@ -168,19 +168,19 @@ impl Tls {
         options.ssl_mode(self.mode)
     }
 
-    /// Names the parameter that a failure to connect concerns.
+    /// Adds advice to a connection error, naming the relevant parameter.
     pub(super) fn explain(&self, error: sqlx::Error) -> sqlx::Error {
         let text = error.to_string();
         let files = [("sslrootcert", &self.root), ("sslcert", &self.certificate), ("sslkey", &self.key)];
         let unreadable = files.into_iter().find_map(|(name, path)| {
             let path = path.as_ref().filter(|path| !is_inline(path))?;
             let cause = std::fs::File::open(path).err()?;
-            // A key that was meant as PEM text but is not recognized counts as a path.
-            let place = if name == "sslkey" { String::new() } else { format!(" at {path}") };
-            text.contains(&cause.to_string()).then(|| format!("cannot read `{name}`{place}"))
+            // Unrecognized inline PEM text is treated as a path, so the path of a key may be the key itself.
+            let location = if name == "sslkey" { String::new() } else { format!(" at {path}") };
+            text.contains(&cause.to_string()).then(|| format!("cannot read `{name}`{location}"))
         });
-        let is_of_the_server = text.contains("peer certificate") || text.contains("does not support TLS");
-        let raised = self.raised_for.as_ref().filter(|_| is_of_the_server).map(|source| {
+        let is_server_error = text.contains("peer certificate") || text.contains("does not support TLS");
+        let raised = self.raised_for.as_ref().filter(|_| is_server_error).map(|source| {
             format!("in place of `{source}`, the store verifies the server's certificate and name, as with `sslmode=verify-full`")
         });
         let advice = unreadable.or(raised);
@@ -190,7 +190,9 @@ impl Tls {
             None if text.contains("CaUsedAsEndEntity") => {
                 "a server whose own certificate has `CA:TRUE` cannot be verified against `sslrootcert`: issue one with `CA:FALSE`"
             }
-            None if text.contains("UnknownIssuer") => "name the authority of the server's certificate in `sslrootcert`",
+            None if text.contains("UnknownIssuer") => {
+                "set `sslrootcert` to the CA that issued the server's certificate"
+            }
             None if text.contains("no keys found") => "`sslkey` must be a PEM file without a password",
             None if matches!(self.mode, PgSslMode::Allow) && text.contains("no encryption") => {
                 "the store does not encrypt with `sslmode=allow`: use `prefer`"

@@ -2,10 +2,10 @@
 //!
 //! A write that the statement does not apply goes through the kernel, which also produces every refusal.
 
-mod doubts;
+mod in_doubt;
 mod statement;
 
-pub(crate) use doubts::{Doubts, done_before};
+pub(crate) use in_doubt::{InDoubtWrites, earlier_result};
 
 use crate::fault::Fault;
 use crate::statements::Statements;

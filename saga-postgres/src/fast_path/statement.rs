@@ -1,15 +1,15 @@
-//! Decides the text and the values of the fast path's one statement. Does not know which writes take that path.
+//! Builds and executes the fast path's single statement.
 //!
-//! The server sets up every part of a statement each time it runs it. So a statement has only the parts that its writes need, and takes a single
-//! write as plain values, not as arrays.
+//! The server initializes every part of a statement on each execution. So a statement includes only the parts that its
+//! writes need, and takes a single write as scalars instead of arrays.
 
-use crate::escape::kept;
+use crate::escape::escape;
 use crate::fault::Fault;
-use crate::instant::Instant;
-use crate::rows::{Columns, whole};
+use crate::rows::{Columns, bigint};
 use crate::statements::Statements;
-use crate::workers::span;
-use crate::write_back::{column, maybe};
+use crate::timestamptz::Timestamptz;
+use crate::workers::interval;
+use crate::write_back::{column, escape_optional};
 use saga_model::run::{RunId, Timestamp};
 use saga_store::{Append, NewEntry, NewRun};
 use sqlx::postgres::{PgArguments, PgHasArrayType};
@@ -19,17 +19,17 @@ use uuid::Uuid;
 
 type Query<'q> = sqlx::query::Query<'q, Postgres, PgArguments>;
 
-/// The time of all writes: that of a clock which the store was given, or the server's.
+/// The timestamp of all writes: from the injected clock, or else from the server.
 const NOW: &str = "coalesce($1, now())";
 
-/// The values of each kind of row, in the order in which they are bound.
+/// The columns of each kind of row, in bind order.
 const APPEND: &str = "run fence length seen state step why error past_pivot ends entries";
 const NEW_RUN: &str =
     "run tenant key saga version fingerprint input_digest owner state step why error past_pivot entries worker lease";
 const ENTRY: &str = "run sequence kind call step body";
 
-/// The conditions are those of [`saga_store::rules::Standing::append`]; a quarantined run has a review to be settled. `IS TRUE` keeps them
-/// from the planner, which could otherwise search all open runs.
+/// The conditions mirror [`saga_store::rules::Standing::append`], and exclude quarantined runs, which have a review to
+/// settle. `IS TRUE` hides them from the planner, which might otherwise scan all open runs.
 const CHANGE: &str = "
     UPDATE {schema}.saga_runs r
     SET state = a.state, step = a.step, why = a.why, error = a.error, past_pivot = a.past_pivot, length = a.length + a.entries, claims = 0,
@@ -48,27 +48,28 @@ const CREATE: &str = "
     ON CONFLICT DO NOTHING
     RETURNING run, length AS entries";
 
-/// A trigger that keeps an entry out says nothing, and the run's row would still be acknowledged: the division by zero ends the statement then.
+/// A trigger can silently suppress an entry, and the write would still be acknowledged. The division by zero aborts the
+/// statement in that case.
 const JOURNAL: &str = "
     written AS (
         INSERT INTO {schema}.saga_journal (run, sequence, kind, call, step, body, at)
         SELECT e.*, {now} FROM ({rows}) e WHERE {accepted} RETURNING 1)
     SELECT {runs}, {now}, 1 / (cardinality(ARRAY(TABLE written)) = {entries})::integer FROM done";
 
-/// The statements by their numbers of appends and of new runs: none, one, or more.
+/// The statements, indexed by the number of appends and the number of new runs: 0, 1 or more.
 static TEXTS: LazyLock<[[String; 3]; 3]> =
     LazyLock::new(|| std::array::from_fn(|appends| std::array::from_fn(|new| text(appends, new))));
 
 fn text(appends: usize, new: usize) -> String {
     let mut numbers = 2..;
     let mut with_rows = |part: &str, names: &str, count: usize| {
-        // In the list of a `SELECT`, arrays are walked side by side. Behind `FROM`, the server would first copy each into a table.
+        // In a select list, arrays are unnested in lockstep. In `FROM`, the server would first materialize each one.
         let unnest = if count > 1 { "unnest" } else { "" };
         let value = |(name, number): (&str, u32)| format!("{unnest}(${number}) AS {name}");
         let values: Vec<String> = names.split(' ').zip(&mut numbers).map(value).collect();
         part.replace("{rows}", &format!("SELECT {}", values.join(", ")))
     };
-    // The planner can do this join in one way only, however small the table is: a look into the index for each append, in their order.
+    // This leaves the planner one way to join, however small the table is: an index lookup per append, in order.
     let change = CHANGE.replace("{run}", if appends > 1 { "ANY(ARRAY[a.run])" } else { "a.run" });
     let done = match (appends, new) {
         (_, 0) => format!("done AS ({})", with_rows(&change, APPEND, appends)),
@@ -80,17 +81,17 @@ fn text(appends: usize, new: usize) -> String {
     };
     let (accepted, runs, entries) = match appends + new {
         1 => ("EXISTS (TABLE done)", "ARRAY[run]", "entries"),
-        // `IS TRUE` makes it a hashed list. A join, which may not be a hash join here, would look at each run for each entry.
+        // `IS TRUE` makes this a hashed subplan. Hash joins are disabled, so a join would be quadratic.
         _ => ("(e.run IN (SELECT run FROM done)) IS TRUE", "array_agg(run)", "sum(entries)"),
     };
     let journal = with_rows(JOURNAL, ENTRY, 2);
     let journal = journal.replace("{accepted}", accepted).replace("{runs}", runs).replace("{entries}", entries);
     let text = format!("WITH {done}, {journal}").replace("{now}", NOW);
-    // The driver hashes the text for each use.
+    // Shorter is faster: sqlx hashes the text on each use.
     text.split_whitespace().collect::<Vec<_>>().join(" ")
 }
 
-/// Binds the values of rows as the text takes them.
+/// Binds one column at a time: as a scalar for one row, as an array for several.
 struct Rows<'q, R>(Query<'q>, &'q [R]);
 
 impl<'q, R> Rows<'q, R> {
@@ -109,7 +110,7 @@ impl<'q, R> Rows<'q, R> {
     }
 }
 
-/// Writes what fits its run. Returns these runs and the time, if there are any.
+/// Applies the writes whose preconditions hold. Returns their runs and the timestamp, or `None` if there are none.
 pub(super) async fn execute(
     connection: &mut PgConnection,
     statements: &Statements,
@@ -120,56 +121,57 @@ pub(super) async fn execute(
     let appended = appends.iter().map(|append| (append.run, append.length, &append.entries));
     let mut entries: Vec<(RunId, u64, &NewEntry)> = Vec::with_capacity(2 * (appends.len() + new.len()));
     for (run, length, more) in appended.chain(new.iter().map(|new| (new.run, 0, &new.entries))) {
-        // Only the statement checks the length: here it can be any number.
+        // The length is not validated yet, so the sum could overflow.
         entries.extend((1..).zip(more).map(|(offset, entry)| (run, length.saturating_add(offset), entry)));
     }
-    let query = sqlx::query(statements.get(&TEXTS[appends.len().min(2)][new.len().min(2)])).bind(clock.map(Instant));
+    let query =
+        sqlx::query(statements.get(&TEXTS[appends.len().min(2)][new.len().min(2)])).bind(clock.map(Timestamptz));
     let query = bind_new_runs(bind_appends(query, appends), new)
         .bind(column(&entries, |(run, ..)| run.0))
-        .bind(column(&entries, |(_, sequence, _)| whole(*sequence)))
-        .bind(column(&entries, |(.., entry)| kept(entry.kind)))
+        .bind(column(&entries, |(_, sequence, _)| bigint(*sequence)))
+        .bind(column(&entries, |(.., entry)| escape(entry.kind)))
         .bind(column(&entries, |(.., entry)| entry.call.map(|call| i64::from(call.0))))
-        .bind(column(&entries, |(.., entry)| maybe(entry.step.as_ref())))
+        .bind(column(&entries, |(.., entry)| escape_optional(entry.step.as_ref())))
         .bind(column(&entries, |(.., entry)| entry.body.as_slice()));
-    // All of the answer: the row comes before the commit.
+    // `fetch_all` waits for the commit. The row arrives before it.
     let Some(row) = query.fetch_all(connection).await?.pop() else { return Ok(None) };
     let from = &mut Columns::of(&row);
-    Ok(from.next::<Option<Vec<Uuid>>>()?.zip(Some(from.instant()?)))
+    Ok(from.next::<Option<Vec<Uuid>>>()?.zip(Some(from.timestamp()?)))
 }
 
 fn bind_appends<'q>(query: Query<'q>, appends: &'q [&Append]) -> Query<'q> {
     Rows(query, appends)
         .bind(|append| append.run.0)
-        .bind(|append| whole(append.fence))
-        .bind(|append| whole(append.length))
-        .bind(|append| whole(append.inbox_seen.unwrap_or(u64::MAX)))
+        .bind(|append| bigint(append.fence))
+        .bind(|append| bigint(append.length))
+        .bind(|append| bigint(append.inbox_seen.unwrap_or(u64::MAX)))
         .bind(|append| append.head.state.name())
-        .bind(|append| maybe(append.head.step.as_ref()))
-        .bind(|append| maybe(append.head.why.as_ref()))
-        .bind(|append| maybe(append.head.error.as_ref()))
+        .bind(|append| escape_optional(append.head.step.as_ref()))
+        .bind(|append| escape_optional(append.head.why.as_ref()))
+        .bind(|append| escape_optional(append.head.error.as_ref()))
         .bind(|append| append.head.past_pivot)
         .bind(|append| append.head.state.is_terminal())
-        .bind(|append| whole(append.entries.len() as u64))
+        .bind(|append| bigint(append.entries.len() as u64))
         .0
 }
 
 fn bind_new_runs<'q>(query: Query<'q>, new: &'q [&NewRun]) -> Query<'q> {
     Rows(query, new)
         .bind(|new| new.run.0)
-        .bind(|new| kept(&new.tenant))
-        .bind(|new| kept(&new.key))
-        .bind(|new| kept(&new.definition.saga))
+        .bind(|new| escape(&new.tenant))
+        .bind(|new| escape(&new.key))
+        .bind(|new| escape(&new.definition.saga))
         .bind(|new| i64::from(new.definition.version))
         .bind(|new| new.definition.fingerprint.to_string())
-        .bind(|new| kept(&new.input_digest))
-        .bind(|new| kept(&new.owner))
+        .bind(|new| escape(&new.input_digest))
+        .bind(|new| escape(&new.owner))
         .bind(|new| new.head.state.name())
-        .bind(|new| maybe(new.head.step.as_ref()))
-        .bind(|new| maybe(new.head.why.as_ref()))
-        .bind(|new| maybe(new.head.error.as_ref()))
+        .bind(|new| escape_optional(new.head.step.as_ref()))
+        .bind(|new| escape_optional(new.head.why.as_ref()))
+        .bind(|new| escape_optional(new.head.error.as_ref()))
         .bind(|new| new.head.past_pivot)
-        .bind(|new| whole(new.entries.len() as u64))
-        .bind(|new| new.claim.as_ref().map(|(worker, _)| kept(&worker.0)))
-        .bind(|new| new.claim.as_ref().map(|(_, lease)| span(*lease)))
+        .bind(|new| bigint(new.entries.len() as u64))
+        .bind(|new| new.claim.as_ref().map(|(worker, _)| escape(&worker.0)))
+        .bind(|new| new.claim.as_ref().map(|(_, lease)| interval(*lease)))
         .0
 }

@@ -1,6 +1,8 @@
-//! The servers of a store, and which of them is the primary. Somebody else elects it, such as Patroni: the store only follows.
+//! Tracks which of the store's servers is the primary. An external tool such as Patroni elects it; the store only
+//! follows.
 //!
-//! Decides that a single address is watched only after `replicated()`. Other databases that speak the protocol have no timelines.
+//! A single address is watched only with `replicated()`, because other databases that speak the PostgreSQL protocol
+//! have no timelines.
 
 mod choice;
 mod primary;
@@ -18,45 +20,45 @@ use std::time::Duration;
 use tokio::sync::watch;
 use watcher::{Current, Watcher};
 
-/// Clones are the same.
+/// The servers of a store. Clones share their state.
 #[derive(Clone)]
 pub(crate) struct Servers {
     current: watch::Receiver<Current>,
     watcher: Option<Arc<Watcher>>,
-    /// How long a server may take for an answer.
-    pub(crate) within: Duration,
+    /// The timeout for one response.
+    pub(crate) timeout: Duration,
 }
 
 impl Servers {
     pub(crate) async fn open(
         servers: Vec<Arc<Server>>,
         replicated: bool,
-        within: Duration,
+        timeout: Duration,
     ) -> Result<Servers, StoreError> {
         if let ([server], false) = (&servers[..], replicated) {
-            let (_, current) = watch::channel(Ok(Arc::new(Primary::new(server, None, within))));
-            return Ok(Servers { current, watcher: None, within });
+            let (_, current) = watch::channel(Ok(Arc::new(Primary::new(server, None, timeout))));
+            return Ok(Servers { current, watcher: None, timeout });
         }
-        let (watcher, current) = Watcher::start(servers, replicated, within).await?;
-        Ok(Servers { current, watcher: Some(watcher), within })
+        let (watcher, current) = Watcher::start(servers, replicated, timeout).await?;
+        Ok(Servers { current, watcher: Some(watcher), timeout })
     }
 
-    /// The primary. During a fail-over this waits for it as long as for an answer.
+    /// Returns the primary. During a failover, waits for one for up to the response timeout.
     ///
     /// # Errors
-    /// Why there is none.
+    /// Fails if no server is safe to use.
     pub(crate) async fn primary(&self) -> Result<Arc<Primary>, Fault> {
         let is_decided = |current: &Current| !matches!(current, Err(StoreError::Unavailable(_)));
         if !is_decided(&self.current.borrow()) {
-            // The state afterwards tells.
-            let _ = tokio::time::timeout(self.within, self.current.clone().wait_for(is_decided)).await.is_ok();
+            // The result does not matter: the state is read again below.
+            let _ = tokio::time::timeout(self.timeout, self.current.clone().wait_for(is_decided)).await.is_ok();
         }
         self.current.borrow().clone().map_err(Fault::Store)
     }
 
-    /// What is wrong with the servers; `None` where nobody watches them.
+    /// Returns warnings about the servers, or `None` if they are not watched.
     pub(crate) async fn warnings(&self) -> Result<Option<Vec<String>>, Fault> {
         let Some((watcher, choice)) = self.watcher.as_ref().zip(self.primary().await?.choice) else { return Ok(None) };
-        Ok(Some(warnings::of_the_servers(&watcher.answers(), choice.place)))
+        Ok(Some(warnings::for_servers(&watcher.answers(), choice.index)))
     }
 }

@@ -1,12 +1,13 @@
-//! The server that the store works with, from its choice until the store leaves it.
+//! The current primary, from the time it is chosen until the store leaves it.
 //!
-//! Decides that nothing waits for a server that was left: an old primary answers no commit, and one whose machine has failed closes no connection.
+//! Leaving a primary interrupts every request to it. A deposed primary never acknowledges a commit, and a failed
+//! machine never closes its connections.
 
 use super::choice::Choice;
 use super::report::Report;
 use crate::connect::Server;
 use crate::fault::Fault;
-use crate::session::{Session, in_time, takes_writes};
+use crate::session::{Session, check_writable, with_timeout};
 use sqlx::postgres::{PgConnectOptions, PgPoolOptions};
 use sqlx::{Executor, PgConnection, PgPool};
 use std::io;
@@ -17,101 +18,104 @@ use tokio::sync::SetOnce;
 pub(crate) struct Primary {
     server: Arc<Server>,
     pub(crate) pool: PgPool,
-    /// Whether the pool is the store's own. That one checks each connection by itself.
+    /// Whether the store created the pool. Such a pool checks each connection itself.
     pub(crate) has_own_pool: bool,
-    /// None for a single address that nobody watches: the store never leaves that.
+    /// `None` for a single unwatched address, which the store never leaves.
     pub(super) choice: Option<Choice>,
-    /// How long it may take for an answer.
-    pub(crate) within: Duration,
-    left: SetOnce<()>,
+    /// The timeout for one response.
+    pub(crate) timeout: Duration,
+    abandoned: SetOnce<()>,
 }
 
 impl Primary {
-    pub(super) fn new(server: &Arc<Server>, choice: Option<Choice>, within: Duration) -> Primary {
+    pub(super) fn new(server: &Arc<Server>, choice: Option<Choice>, timeout: Duration) -> Primary {
         let shared = server.shared_pool();
-        let pool = shared.cloned().unwrap_or_else(|| own_pool(server, choice, within));
+        let pool = shared.cloned().unwrap_or_else(|| own_pool(server, choice, timeout));
         Primary {
             server: Arc::clone(server),
             pool,
             has_own_pool: shared.is_none(),
             choice,
-            within,
-            left: SetOnce::new(),
+            timeout,
+            abandoned: SetOnce::new(),
         }
     }
 
-    /// The options for a new connection. The store's own pool gets them too, because sqlx has no hook before it connects.
+    /// Returns the options for a new connection. Also sets them on the store's own pool, because sqlx has no
+    /// pre-connect hook.
     pub(crate) async fn renew_options(&self) -> Result<PgConnectOptions, Fault> {
         self.renew(Duration::ZERO).await
     }
 
     async fn renew(&self, max_age: Duration) -> Result<PgConnectOptions, Fault> {
-        let options = self.until_left(self.server.options(max_age)).await?;
+        let options = self.until_abandoned(self.server.options(max_age)).await?;
         if self.has_own_pool {
             self.pool.set_connect_options(options.clone());
         }
         Ok(options)
     }
 
-    /// Renews the credentials of the store's own pool. After a failure, the pool keeps its connections and its last credentials.
+    /// Renews the credentials of the store's own pool. After a failure, the pool keeps its connections and its last
+    /// credentials.
     ///
-    /// `max_age` is how long a check of the server's certificate holds.
+    /// `max_age` is how long a verification of the server's certificate stays valid.
     pub(crate) async fn renew_pool(&self, max_age: Duration) {
         if self.has_own_pool
             && let Err(fault) = Box::pin(self.renew(max_age)).await
         {
-            tracing::warn!(error = fault.words(), "cannot renew the credentials of the pool");
+            tracing::warn!(error = fault.message(), "cannot renew the credentials of the pool");
         }
     }
 
-    /// Ends whatever waits for it.
-    pub(super) fn leave(&self) {
-        if self.left.set(()).is_ok() && self.has_own_pool {
-            let (pool, within) = (self.pool.clone(), self.within);
-            tokio::spawn(async move { tokio::time::timeout(within, pool.close()).await });
+    /// Interrupts all requests to this server, and closes the store's own pool.
+    pub(super) fn abandon(&self) {
+        if self.abandoned.set(()).is_ok() && self.has_own_pool {
+            let (pool, timeout) = (self.pool.clone(), self.timeout);
+            tokio::spawn(async move { tokio::time::timeout(timeout, pool.close()).await });
         }
     }
 
-    pub(crate) fn is_left(&self) -> bool {
-        self.left.initialized()
+    pub(crate) fn is_abandoned(&self) -> bool {
+        self.abandoned.initialized()
     }
 
-    /// Waits for an answer until the store leaves this server. That counts as a lost connection: what was asked may be done or not.
-    pub(crate) async fn until_left<T>(
+    /// Awaits a request until the store leaves this server. That counts as a lost connection, so the outcome is
+    /// unknown.
+    pub(crate) async fn until_abandoned<T>(
         &self,
-        asked: impl Future<Output = Result<T, impl Into<Fault>>>,
+        request: impl Future<Output = Result<T, impl Into<Fault>>>,
     ) -> Result<T, Fault> {
         tokio::select! {
             biased;
-            answer = asked => answer.map_err(Into::into),
-            () = self.left.wait(), if self.choice.is_some() => Err(not_the_primary().into()),
+            response = request => response.map_err(Into::into),
+            () = self.abandoned.wait(), if self.choice.is_some() => Err(not_the_primary().into()),
         }
     }
 
-    /// The same, for a limited time.
-    pub(crate) fn in_time<T>(
+    /// Like [`Primary::until_abandoned`], with the response timeout.
+    pub(crate) fn with_timeout<T>(
         &self,
-        asked: impl Future<Output = Result<T, impl Into<Fault>>>,
+        request: impl Future<Output = Result<T, impl Into<Fault>>>,
     ) -> impl Future<Output = Result<T, Fault>> {
-        in_time(self.within, self.until_left(asked))
+        with_timeout(self.timeout, self.until_abandoned(request))
     }
 
-    /// A new session.
+    /// Opens a connection and sets up its session.
     pub(crate) async fn connect(&self, session: &Session) -> Result<PgConnection, Fault> {
         let options = self.renew_options().await?;
-        let mut connection = self.until_left(self.server.connect(session, &options)).await?;
-        self.in_time(self.set_up(session, &mut connection)).await?;
+        let mut connection = self.until_abandoned(self.server.connect(session, &options)).await?;
+        self.with_timeout(self.set_up(session, &mut connection)).await?;
         Ok(connection)
     }
 
-    /// Sets a session up, if it leads to this server.
+    /// Sets up a session, and checks that it is on this server.
     pub(crate) async fn set_up(&self, session: &Session, connection: &mut PgConnection) -> Result<(), sqlx::Error> {
         session.set_up(connection).await?;
         self.server.set_up(connection).await?;
         if self.choice.is_some() { self.check(connection).await } else { Ok(()) }
     }
 
-    /// Asks whether a connection leads to this server, and whether that still takes writes.
+    /// Checks that a connection leads to this server, and that the server still accepts writes.
     pub(crate) async fn check(&self, connection: &mut PgConnection) -> Result<(), sqlx::Error> {
         check(self.choice, connection).await
     }
@@ -122,11 +126,11 @@ fn not_the_primary() -> sqlx::Error {
 }
 
 async fn check(choice: Option<Choice>, connection: &mut PgConnection) -> Result<(), sqlx::Error> {
-    let Some(choice) = choice else { return takes_writes(connection).await };
-    if choice.fits(&Report::of(connection).await?) { Ok(()) } else { Err(not_the_primary()) }
+    let Some(choice) = choice else { return check_writable(connection).await };
+    if choice.matches(&Report::read(connection).await?) { Ok(()) } else { Err(not_the_primary()) }
 }
 
-fn own_pool(server: &Arc<Server>, choice: Option<Choice>, within: Duration) -> PgPool {
+fn own_pool(server: &Arc<Server>, choice: Option<Choice>, timeout: Duration) -> PgPool {
     let (options, server) = (server.latest_options(), Arc::clone(server));
     PgPoolOptions::new()
         .max_connections(8)
@@ -143,7 +147,7 @@ fn own_pool(server: &Arc<Server>, choice: Option<Choice>, within: Duration) -> P
             })
         })
         .before_acquire(move |connection, _| {
-            Box::pin(async move { Ok(in_time(within, check(choice, connection)).await.is_ok()) })
+            Box::pin(async move { Ok(with_timeout(timeout, check(choice, connection)).await.is_ok()) })
         })
         .connect_lazy_with(options)
 }

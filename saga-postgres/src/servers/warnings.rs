@@ -1,4 +1,4 @@
-//! What is unsafe about a replicated store, in words that say what to do. `saga store check` and the console show them.
+//! Warnings about an unsafe replication setup, with advice. `saga store check` and the console show them.
 
 use super::choice::{Answer, NO_STANDBY};
 use super::report::Report;
@@ -6,11 +6,11 @@ use crate::fault::Fault;
 use crate::statements::Statements;
 use sqlx::{PgConnection, Row};
 
-/// Clocks may differ by so many seconds.
-const MOST_DRIFT: f64 = 2.0;
+/// The tolerated clock difference, in seconds.
+const MAX_DRIFT: f64 = 2.0;
 
-/// Only a role with `pg_monitor` sees `sync_state`. For others, every standby that is connected counts.
-const OF_THE_PRIMARY: &str = "
+/// Only a role with `pg_monitor` can see `sync_state`. For other roles, every connected standby counts as synchronous.
+const PRIMARY_CHECKS: &str = "
     SELECT words FROM (SELECT count(*) AS standbys, count(*) FILTER (WHERE coalesce(sync_state, 'sync') IN ('sync', 'quorum')) AS confirming
                        FROM pg_stat_replication) r,
     LATERAL (VALUES
@@ -18,56 +18,53 @@ const OF_THE_PRIMARY: &str = "
          'no synchronous standby is connected, so every commit waits: start a standby'),
         (standbys = 1, 'only one standby is connected, so the loss of one more server stops all writes: start another standby'),
         ((SELECT reset_val NOT IN ('on', 'remote_apply') FROM pg_settings WHERE name = 'synchronous_commit'),
-         'your own transactions do not wait for the disk of a standby, so a fail-over can lose the runs that they start: set `synchronous_commit = on`'),
+         'your own transactions do not wait for a standby to flush, so a failover can lose the runs that they start: set `synchronous_commit = on`'),
         (current_setting('data_checksums') = 'off' AND current_setting('wal_log_hints') = 'off',
          'pg_rewind cannot make an old primary a standby again: set `wal_log_hints = on`')) checks (fails, words)
     WHERE fails
     UNION ALL
-    SELECT format('the leases of %s workers end in less than 30 seconds, sooner than a fail-over does: use `Settings::replicated()`', count(*))
+    SELECT format('the leases of %s workers expire in less than 30 seconds, before a failover would finish: use `Settings::replicated()`', count(*))
     FROM {schema}.saga_workers WHERE NOT gone AND until BETWEEN clock_timestamp() AND clock_timestamp() + interval '30 seconds'
     HAVING count(*) > 0";
 
-pub(crate) async fn of_the_primary(
-    connection: &mut PgConnection,
-    statements: &Statements,
-) -> Result<Vec<String>, Fault> {
-    let rows = sqlx::query(statements.get(OF_THE_PRIMARY)).fetch_all(connection).await?;
+pub(crate) async fn for_primary(connection: &mut PgConnection, statements: &Statements) -> Result<Vec<String>, Fault> {
+    let rows = sqlx::query(statements.get(PRIMARY_CHECKS)).fetch_all(connection).await?;
     Ok(rows.iter().map(|row| row.try_get(0)).collect::<Result<_, _>>()?)
 }
 
-/// `primary`: its place among the answers.
-pub(super) fn of_the_servers(answers: &[Answer], primary: usize) -> Vec<String> {
+/// Returns warnings about each server. `primary` is an index into `answers`.
+pub(super) fn for_servers(answers: &[Answer], primary: usize) -> Vec<String> {
     let chosen = answers[primary].report.as_ref().ok();
     let mut warnings = Vec::new();
-    for (place, Answer { name, report }) in answers.iter().enumerate() {
+    for (index, Answer { name, report }) in answers.iter().enumerate() {
         let found = match (report, chosen) {
-            (Err(error), _) => vec![format!("does not answer, so the store could not move there: {error}")],
-            (Ok(report), _) if place == primary && !report.is_synchronous => vec![NO_STANDBY.to_owned()],
-            (Ok(report), Some(chosen)) => beside(report, chosen),
+            (Err(error), _) => vec![format!("does not answer, so the store could not fail over to it: {error}")],
+            (Ok(report), _) if index == primary && !report.is_synchronous => vec![NO_STANDBY.to_owned()],
+            (Ok(report), Some(chosen)) => compare_to_primary(report, chosen),
             (Ok(_), None) => Vec::new(),
         };
-        warnings.extend(found.iter().map(|words| format!("the server {name} {words}")));
+        warnings.extend(found.iter().map(|message| format!("the server {name} {message}")));
     }
     warnings
 }
 
-fn beside(report: &Report, primary: &Report) -> Vec<String> {
+fn compare_to_primary(report: &Report, primary: &Report) -> Vec<String> {
     let drift = f64::max(report.ahead.0 - primary.ahead.1, primary.ahead.0 - report.ahead.1);
     let checks = [
-        (report.system != primary.system, "is no copy of the primary: take it out of the address".to_owned()),
+        (report.system != primary.system, "is not a copy of the primary: remove it from the address".to_owned()),
         (
             report.timeline.is_some() && report.started != primary.started,
-            "takes writes beside the primary: stop it, and make it a standby".to_owned(),
+            "accepts writes although it is not the primary: stop it, and make it a standby".to_owned(),
         ),
         (!report.fsync, "runs with fsync = off, so it confirms commits that it may lose: turn it on".to_owned()),
         (
-            drift > MOST_DRIFT,
+            drift > MAX_DRIFT,
             format!(
                 "has a clock that differs from the primary's by {drift:.0} seconds, and timers would follow it: use NTP"
             ),
         ),
     ];
-    checks.into_iter().filter_map(|(fails, words)| fails.then_some(words)).collect()
+    checks.into_iter().filter_map(|(fails, message)| fails.then_some(message)).collect()
 }
 
 #[cfg(test)]
@@ -75,7 +72,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_wrong_clock_is_named_and_a_slow_answer_is_not() {
+    fn clock_drift_is_reported_but_a_slow_response_is_not() {
         let report = |ahead: (f64, f64)| Report {
             system: 1,
             timeline: None,
@@ -84,7 +81,7 @@ mod tests {
             fsync: true,
             ahead,
         };
-        assert!(beside(&report((-300.1, -300.0)), &report((0.0, 0.1)))[0].contains("by 300 seconds"));
-        assert_eq!(beside(&report((-9.0, 0.0)), &report((0.0, 0.1))), [""; 0]);
+        assert!(compare_to_primary(&report((-300.1, -300.0)), &report((0.0, 0.1)))[0].contains("by 300 seconds"));
+        assert_eq!(compare_to_primary(&report((-9.0, 0.0)), &report((0.0, 0.1))), [""; 0]);
     }
 }

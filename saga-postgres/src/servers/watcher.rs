@@ -1,13 +1,13 @@
-//! Asks each address again and again what it is, and has the store move when the choice changes.
+//! Polls each server's status, and switches the store over when the primary changes.
 //!
-//! Decides that each address has a task and a connection of its own, so that a silent server delays no other answer.
+//! Each server has its own task and connection, so that an unresponsive one does not delay the others.
 
 use super::choice::{Answer, Chooser};
 use super::primary::Primary;
 use super::report::Report;
 use crate::connect::Server;
 use crate::fault::Fault;
-use crate::session::{DURABLE_STORAGE, Session, in_time};
+use crate::session::{DURABLE_STORAGE, Session, with_timeout};
 use saga_store::StoreError;
 use sqlx::{Connection, PgConnection};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -16,46 +16,47 @@ use tokio::sync::watch;
 use tokio::task::JoinSet;
 use tokio::time::Instant;
 
-/// The time between two questions to one of several addresses.
-const PAUSE: Duration = Duration::from_millis(500);
+/// The polling interval with several addresses.
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
-/// The same for a single address. That is a proxy or a name, and only a new connection shows where it leads now.
-const PAUSE_ALONE: Duration = Duration::from_secs(2);
+/// The polling interval with a single address. That is a proxy or a DNS name, so each poll needs a new connection to
+/// see where it points.
+const SINGLE_POLL_INTERVAL: Duration = Duration::from_secs(2);
 
-/// At opening, the other addresses get this long after a primary has answered: one of them may have a higher timeline.
+/// How long opening waits for the other servers after a primary has responded. One of them may have a higher timeline.
 const GRACE: Duration = Duration::from_secs(2);
 
-/// The primary, or why there is none.
+/// The primary, or the reason that there is none.
 pub(super) type Current = Result<Arc<Primary>, StoreError>;
 
 pub(super) struct Watcher {
     servers: Vec<Arc<Server>>,
-    within: Duration,
+    timeout: Duration,
     chooser: Mutex<Chooser>,
     current: watch::Sender<Current>,
 }
 
 impl Watcher {
-    /// Makes the first choice. The tasks end with the last receiver.
+    /// Chooses the first primary and starts polling. The tasks end when the last receiver is dropped.
     pub(super) async fn start(
         servers: Vec<Arc<Server>>,
         replicated: bool,
-        within: Duration,
+        timeout: Duration,
     ) -> Result<(Arc<Watcher>, watch::Receiver<Current>), StoreError> {
         metrics::describe_counter!("saga_postgres_primary_changes_total", "Moves of a store to a new primary.");
         metrics::counter!("saga_postgres_primary_changes_total").increment(0);
         let mut chooser = Chooser::among(servers.iter().map(|server| server.name()), replicated);
-        let mut connections = first_round(&servers, &mut chooser, within).await.into_iter();
+        let mut connections = first_round(&servers, &mut chooser, timeout).await.into_iter();
         let choice = chooser.choose()?;
-        let primary = Primary::new(&servers[choice.place], Some(choice), within);
+        let primary = Primary::new(&servers[choice.index], Some(choice), timeout);
         let (current, receiver) = watch::channel(Ok(Arc::new(primary)));
-        let watcher = Arc::new(Watcher { servers, within, chooser: Mutex::new(chooser), current });
-        for place in 0..watcher.servers.len() {
+        let watcher = Arc::new(Watcher { servers, timeout, chooser: Mutex::new(chooser), current });
+        for index in 0..watcher.servers.len() {
             let (watcher, connection) = (Arc::clone(&watcher), connections.next().flatten());
             tokio::spawn(async move {
                 tokio::select! {
                     () = watcher.current.closed() => {}
-                    () = watcher.watch(place, connection) => {}
+                    () = watcher.watch(index, connection) => {}
                 }
             });
         }
@@ -70,30 +71,30 @@ impl Watcher {
         self.chooser().answers.clone()
     }
 
-    async fn watch(&self, place: usize, mut connection: Option<PgConnection>) {
-        let is_alone = self.servers.len() == 1;
+    async fn watch(&self, index: usize, mut connection: Option<PgConnection>) {
+        let is_single = self.servers.len() == 1;
         loop {
-            if let Some(connection) = connection.take_if(|_| is_alone) {
-                // In order, or the server would log each one. If that fails, it is gone all the same.
-                drop(in_time(self.within, connection.close()).await);
+            if let Some(connection) = connection.take_if(|_| is_single) {
+                // Close gracefully, or the server would log each disconnect. A failure does not matter.
+                drop(with_timeout(self.timeout, connection.close()).await);
             }
-            tokio::time::sleep(if is_alone { PAUSE_ALONE } else { PAUSE }).await;
-            let report = ask(&self.servers[place], &mut connection, self.within).await;
-            self.hear(place, report);
+            tokio::time::sleep(if is_single { SINGLE_POLL_INTERVAL } else { POLL_INTERVAL }).await;
+            let report = probe(&self.servers[index], &mut connection, self.timeout).await;
+            self.record(index, report);
         }
     }
 
-    fn hear(&self, place: usize, report: Result<Report, String>) {
+    fn record(&self, index: usize, report: Result<Report, String>) {
         let mut chooser = self.chooser();
-        chooser.answers[place].report = report;
+        chooser.answers[index].report = report;
         let before = self.current.borrow().clone().ok();
         let next = match chooser.choose() {
             Ok(choice) if before.as_ref().is_some_and(|before| before.choice == Some(choice)) => return,
             Ok(choice) => {
-                tracing::warn!(primary = chooser.answers[choice.place].name, "the store moves to a new primary");
+                tracing::warn!(primary = chooser.answers[choice.index].name, "the store moves to a new primary");
                 metrics::counter!("saga_postgres_primary_changes_total").increment(1);
-                let server = &self.servers[choice.place];
-                Ok(Arc::new(Primary::new(server, Some(choice), self.within)))
+                let server = &self.servers[choice.index];
+                Ok(Arc::new(Primary::new(server, Some(choice), self.timeout)))
             }
             Err(error) => {
                 if before.is_some() {
@@ -102,52 +103,52 @@ impl Watcher {
                 Err(error)
             }
         };
-        // In this order: whoever is interrupted asks at once for the primary.
+        // Publish the new state first, because interrupted requests immediately look up the primary.
         drop(self.current.send_replace(next));
-        before.inspect(|before| before.leave());
+        before.inspect(|before| before.abandon());
     }
 }
 
-/// Asks all at once. Returns their connections.
-async fn first_round(servers: &[Arc<Server>], chooser: &mut Chooser, within: Duration) -> Vec<Option<PgConnection>> {
-    let mut asked = JoinSet::new();
-    for (place, server) in servers.iter().cloned().enumerate() {
-        asked.spawn(async move {
+/// Probes all servers concurrently, and returns their connections.
+async fn first_round(servers: &[Arc<Server>], chooser: &mut Chooser, timeout: Duration) -> Vec<Option<PgConnection>> {
+    let mut probing = JoinSet::new();
+    for (index, server) in servers.iter().cloned().enumerate() {
+        probing.spawn(async move {
             let mut connection = None;
-            (place, ask(&server, &mut connection, within).await, connection)
+            (index, probe(&server, &mut connection, timeout).await, connection)
         });
     }
     let mut connections: Vec<Option<PgConnection>> = servers.iter().map(|_| None).collect();
-    let mut until = Instant::now() + servers.iter().map(|server| server.timeout).fold(within, Duration::max) + GRACE;
-    while let Ok(Some(Ok((place, report, connection)))) = tokio::time::timeout_at(until, asked.join_next()).await {
+    let mut until = Instant::now() + servers.iter().map(|server| server.timeout).fold(timeout, Duration::max) + GRACE;
+    while let Ok(Some(Ok((index, report, connection)))) = tokio::time::timeout_at(until, probing.join_next()).await {
         if report.as_ref().is_ok_and(|report| report.timeline.is_some()) {
             until = until.min(Instant::now() + GRACE);
         }
-        (chooser.answers[place].report, connections[place]) = (report, connection);
+        (chooser.answers[index].report, connections[index]) = (report, connection);
     }
     connections
 }
 
-/// Keeps the connection if it answers.
-async fn ask(server: &Server, kept: &mut Option<PgConnection>, within: Duration) -> Result<Report, String> {
-    let asked = async {
-        let mut connection = match kept.take() {
+/// Reads a server's status. Keeps the connection in `cached` if that succeeds.
+async fn probe(server: &Server, cached: &mut Option<PgConnection>, timeout: Duration) -> Result<Report, String> {
+    let probing = async {
+        let mut connection = match cached.take() {
             Some(connection) => connection,
             None => {
                 server
-                    .connect(&Session::of(within).named("typed-sagas watch"), &server.options(Duration::ZERO).await?)
+                    .connect(&Session::new(timeout).named("typed-sagas watch"), &server.options(Duration::ZERO).await?)
                     .await?
             }
         };
-        let report = in_time(within, Report::of(&mut connection)).await.map_err(without_timeline)?;
-        *kept = Some(connection);
+        let report = with_timeout(timeout, Report::read(&mut connection)).await.map_err(explain_missing_timeline)?;
+        *cached = Some(connection);
         Ok::<Report, Fault>(report)
     };
-    asked.await.map_err(Fault::words)
+    probing.await.map_err(Fault::message)
 }
 
-/// Aurora refuses the functions that show the timeline.
-fn without_timeline(fault: Fault) -> Fault {
+/// Adds advice for Aurora, which rejects the functions that show the timeline.
+fn explain_missing_timeline(fault: Fault) -> Fault {
     match &fault {
         Fault::Sql(sqlx::Error::Database(error)) if !fault.is_lost() || error.message().contains("wal_level") => {
             Fault::Store(StoreError::Unavailable(format!(

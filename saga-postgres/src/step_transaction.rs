@@ -1,13 +1,11 @@
-//! The transaction of a step: its own statements, and the append that says that it is done, in one commit.
-//!
-//! Decides how its session is set up, and what the end of it means. Knows no step.
+//! The transaction of a `transactional` step, which commits the step's statements together with its journal entry.
 
 use crate::PgStore;
 use crate::dedicated_connection::BEGIN;
 use crate::fault::{Fault, code};
+use crate::kernel_transaction::Tx;
 use crate::pooled_connection::Borrowed;
 use crate::statements::Statements;
-use crate::tx::Tx;
 use saga_store::backend::{Operation, Outcome, execute};
 use saga_store::outbox::Targets;
 use saga_store::{Append, Refused, StoreError, StoreFuture, TransactionalStore, Write, Written};
@@ -19,31 +17,33 @@ use std::ops::{Deref, DerefMut};
 use std::sync::Arc;
 use std::time::Duration;
 
-/// As for the writer, whatever the defaults of the session are. The user's own limits of a statement hold here: the statements are theirs.
+/// The writer's settings, whatever the session's defaults are. The user's `statement_timeout` stays, because the
+/// statements are the user's.
 const SETTINGS: &str = "SET LOCAL plan_cache_mode = force_custom_plan; SET LOCAL synchronous_commit = on";
 
-/// A step that took all its time has still to be committed, behind others of its run.
-const TO_COMMIT: Duration = Duration::from_secs(10);
+/// The extra time for committing a step that used its whole timeout. It may wait for other writes to its run.
+const COMMIT_ALLOWANCE: Duration = Duration::from_secs(10);
 
-/// A step may leave its transaction alone for as long as it may take. Whoever does so for longer has vanished, and others wait for what he locked.
+/// Returns the settings for a step with this timeout. A transaction that idles for longer belongs to a lost worker, and
+/// must release its locks.
 fn settings(within: Duration) -> String {
     let longest = u64::try_from(i32::MAX).unwrap_or_default();
-    let idle = u64::try_from(within.saturating_add(TO_COMMIT).as_millis()).unwrap_or(longest).min(longest);
+    let idle = u64::try_from(within.saturating_add(COMMIT_ALLOWANCE).as_millis()).unwrap_or(longest).min(longest);
     format!("{SETTINGS}; SET LOCAL idle_in_transaction_session_timeout = {idle}")
 }
 
 /// The transaction of a `transactional` step. Use it like a connection: `sqlx::query(..).execute(&mut **tx)`.
 ///
-/// The engine commits it together with the step's outcome when the step returns, and rolls it back if the step fails, takes too long or is
-/// lost. Do not commit it yourself: then the effect would be there, and the journal would not know. As always in PostgreSQL, a statement that fails
-/// makes the whole transaction fail: return an error then, or use a savepoint.
+/// When the step returns, the engine commits the transaction together with the step's outcome. It rolls back if the
+/// step fails, times out or is lost. Do not commit it yourself, or the effect would exist without a journal entry. As
+/// always in PostgreSQL, a failed statement aborts the whole transaction: return an error, or use a savepoint.
 pub struct PgTransaction {
     connection: Borrowed,
     pub(crate) statements: Arc<Statements>,
     pub(crate) targets: Targets,
 }
 
-/// Rolls back what was not committed, when the connection is given back.
+/// Rolls back an uncommitted transaction when the connection returns to the pool.
 impl Drop for PgTransaction {
     fn drop(&mut self) {
         PgTransactionManager::start_rollback(&mut self.connection);
@@ -76,7 +76,7 @@ impl TransactionalStore<PgTransaction> for PgStore {
 
     fn begin(&self, within: Duration) -> StoreFuture<'_, PgTransaction> {
         Box::pin(async move {
-            let connection = self.backend().pool.borrow().await.map_err(Fault::store)?;
+            let connection = self.backend().pool.borrow().await.map_err(Fault::into_store_error)?;
             let primary = Arc::clone(&connection.primary);
             let mut open =
                 PgTransaction { connection, statements: self.backend().statements(), targets: self.targets.clone() };
@@ -84,9 +84,9 @@ impl TransactionalStore<PgTransaction> for PgStore {
                 PgTransactionManager::begin(&mut open, Some(BEGIN.into_sql_str())).await?;
                 open.execute(AssertSqlSafe(settings(within))).await
             };
-            if let Err(fault) = primary.in_time(begun).await {
-                open.connection.is_spent = fault.is_lost();
-                return Err(fault.store());
+            if let Err(fault) = primary.with_timeout(begun).await {
+                open.connection.is_broken = fault.is_lost();
+                return Err(fault.into_store_error());
             }
             Ok(open)
         })
@@ -96,27 +96,27 @@ impl TransactionalStore<PgTransaction> for PgStore {
         Box::pin(async move {
             let primary = Arc::clone(&transaction.connection.primary);
             let rolled_back = async {
-                // With the savepoints that the step may have left.
+                // The step may have left savepoints open.
                 while PgTransactionManager::get_transaction_depth(&transaction) > 0 {
                     PgTransactionManager::rollback(&mut transaction).await?;
                 }
                 primary.check(&mut transaction).await
             };
-            let rolled_back = primary.in_time(rolled_back).await;
+            let rolled_back = primary.with_timeout(rolled_back).await;
             rolled_back.map_err(|fault| {
-                transaction.connection.is_spent = true;
-                fault.store()
+                transaction.connection.is_broken = true;
+                fault.into_store_error()
             })
         })
     }
 
     fn finish(&self, transaction: PgTransaction, append: Append) -> StoreFuture<'_, Result<Written, Refused>> {
-        Box::pin(self.finished(transaction, append))
+        Box::pin(self.commit_step(transaction, append))
     }
 }
 
 impl PgStore {
-    async fn finished(
+    async fn commit_step(
         &self,
         mut transaction: PgTransaction,
         append: Append,
@@ -125,10 +125,10 @@ impl PgStore {
         let primary = Arc::clone(&transaction.connection.primary);
         // Every early return drops the transaction, which rolls it back.
         let mut tx = Tx::new(&mut transaction, &backend.statements, backend.reading());
-        let (done, due) = (primary.in_time(execute(&mut tx, &operations)).await, tx.due);
-        transaction.connection.is_spent = done.as_ref().is_err_and(Fault::is_lost);
+        let (done, due) = (primary.with_timeout(execute(&mut tx, &operations)).await, tx.due);
+        transaction.connection.is_broken = done.as_ref().is_err_and(Fault::is_lost);
         let written = match done {
-            Ok(mut answers) => match answers.pop() {
+            Ok(mut results) => match results.pop() {
                 Some(Ok(Outcome::Written(written))) => written,
                 Some(Err(refused)) => return Ok(Err(refused)),
                 _ => {
@@ -137,9 +137,9 @@ impl PgStore {
             },
             Err(fault) => return rejected(fault).map(Err),
         };
-        match primary.in_time(PgTransactionManager::commit(&mut transaction)).await {
+        match primary.with_timeout(PgTransactionManager::commit(&mut transaction)).await {
             Ok(()) => {
-                backend.cursor.is_due(due);
+                backend.cursor.mark_due(due);
                 Ok(Ok(written))
             }
             Err(fault) => rejected(fault).map(Err),
@@ -147,14 +147,15 @@ impl PgStore {
     }
 }
 
-/// What was written is not acceptable, or a statement of the step failed and the step went on: nothing of it is there, for certain.
+/// Returns a refusal if the transaction certainly did not commit: the data was rejected, or the step ignored a failed
+/// statement.
 ///
 /// # Errors
-/// Otherwise it is not known.
+/// Returns any other fault, after which the outcome is unknown.
 fn rejected(fault: Fault) -> Result<Refused, StoreError> {
     if matches!(&fault, Fault::Sql(error) if code(error) == "25P02") {
-        let words = "a statement of the step had failed, and the step did not answer with an error";
-        return Ok(Refused::Rejected(format!("{words}: {}", fault.store())));
+        let message = "a statement of the step failed, but the step did not answer with an error";
+        return Ok(Refused::Rejected(format!("{message}: {}", fault.into_store_error())));
     }
-    fault.refusal().ok_or_else(|| fault.store())
+    fault.refusal().ok_or_else(|| fault.into_store_error())
 }

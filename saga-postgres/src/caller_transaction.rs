@@ -1,15 +1,15 @@
-//! Writes in a transaction of the caller's, through the functions of `migrations/006/transactions.sql` and
-//! `migrations/008/deduplication.sql`. Decides what their answers mean.
+//! Starts, signals and cancels runs in the caller's transaction, through the SQL functions in
+//! `migrations/006/transactions.sql` and `migrations/008/deduplication.sql`.
 
 use crate::PgStore;
-use crate::escape::kept;
+use crate::escape::escape;
 use crate::fault::{Fault, code};
-use crate::instant::Instant;
 use crate::operators::described;
 use crate::rows::Columns;
 use crate::statements::Statements;
-use crate::workers::span;
-use crate::write_back::{column, maybe};
+use crate::timestamptz::Timestamptz;
+use crate::workers::interval;
+use crate::write_back::{column, escape_optional};
 use saga_engine::ClientError;
 use saga_engine::client::inside::request::{JoinsTransactions, KnownRun, OpenTransaction, Request, no_transaction};
 use saga_model::decide::State;
@@ -48,7 +48,8 @@ impl JoinsTransactions for PgStore {
         request: Request<T>,
     ) -> Self::Answer<'a, Result<T, ClientError>> {
         let backend = self.backend();
-        let mut open = Open { connection, statements: backend.statements(), now: backend.reading().map(Instant) };
+        let mut open =
+            CallerTransaction { connection, statements: backend.statements(), now: backend.reading().map(Timestamptz) };
         Box::pin(async move {
             if !open.connection.is_in_transaction() {
                 return Err(no_transaction("begin()"));
@@ -62,44 +63,44 @@ impl JoinsTransactions for PgStore {
         transaction: Self::Transaction<'a>,
         then: impl FnOnce() -> T + Send + 'static,
     ) -> Self::Answer<'a, Result<T, sqlx::Error>> {
-        let hints = self.backend().hints.clone();
+        let notifier = self.backend().notifier.clone();
         Box::pin(async move {
             let mut transaction = transaction;
-            // After a failed statement, the server answers a commit with a rollback and no error.
+            // After a failed statement, `COMMIT` rolls back without an error. This query fails instead.
             sqlx::query("SELECT").execute(&mut *transaction).await?;
             transaction.commit().await?;
-            hints.inspect(|hints| hints.say());
+            notifier.inspect(|notifier| notifier.notify_due());
             Ok(then())
         })
     }
 }
 
-struct Open<'a> {
+struct CallerTransaction<'a> {
     connection: &'a mut PgConnection,
     statements: Arc<Statements>,
-    now: Option<Instant>,
+    now: Option<Timestamptz>,
 }
 
-fn failed(error: sqlx::Error) -> StoreError {
+fn store_error(error: sqlx::Error) -> StoreError {
     match &*code(&error) {
         // No such schema, function or table.
         "3F000" | "42883" | "42P01" => {
             StoreError::NotAStore(format!("begin the transaction in the database of the store: {error}"))
         }
-        _ => Fault::Sql(error).store(),
+        _ => Fault::Sql(error).into_store_error(),
     }
 }
 
-impl OpenTransaction for Open<'_> {
+impl OpenTransaction for CallerTransaction<'_> {
     async fn find(&mut self, tenant: &str, key: &str) -> Result<Option<KnownRun>, StoreError> {
-        let query = sqlx::query(self.statements.get(FIND)).bind(kept(tenant)).bind(kept(key));
+        let query = sqlx::query(self.statements.get(FIND)).bind(escape(tenant)).bind(escape(key));
         let known = query.try_map(|row| Ok((Columns::of(&row).run()?, Columns::from(&row, 1).definition()?)));
-        known.fetch_optional(&mut *self.connection).await.map_err(failed)
+        known.fetch_optional(&mut *self.connection).await.map_err(store_error)
     }
 
     async fn first_entries(&mut self, run: RunId) -> Result<Vec<StoredEntry>, StoreError> {
         let query = sqlx::query_scalar(self.statements.get(PENDING_ENTRY)).bind(run.0);
-        match query.fetch_optional(&mut *self.connection).await.map_err(failed)? {
+        match query.fetch_optional(&mut *self.connection).await.map_err(store_error)? {
             Some(body) => Ok(vec![StoredEntry {
                 sequence: 1,
                 at: Timestamp(0),
@@ -108,17 +109,19 @@ impl OpenTransaction for Open<'_> {
                 step: None,
                 body,
             }]),
-            None => crate::read::journal(self.connection, &self.statements, run, 0, 2).await.map_err(Fault::store),
+            None => crate::read::journal(self.connection, &self.statements, run, 0, 2)
+                .await
+                .map_err(Fault::into_store_error),
         }
     }
 
     async fn described(&mut self, definition: &DefinitionRow) -> Result<Option<String>, StoreError> {
-        described(self.connection, &self.statements, definition).await.map_err(Fault::store)
+        described(self.connection, &self.statements, definition).await.map_err(Fault::into_store_error)
     }
 
     async fn create(&mut self, new: NewRun) -> Result<KnownRun, ClientError> {
         let (due_at, due_after) = match new.then {
-            LeaseAction::Release(Due::At(at)) => (Some(Instant(at)), Duration::ZERO),
+            LeaseAction::Release(Due::At(at)) => (Some(Timestamptz(at)), Duration::ZERO),
             LeaseAction::Release(Due::After(delay)) => (None, delay),
             _ => (None, Duration::ZERO),
         };
@@ -132,14 +135,14 @@ impl OpenTransaction for Open<'_> {
             .bind(&new.input_digest)
             .bind(&new.owner)
             .bind(new.head.state.name())
-            .bind(maybe(new.head.why.as_ref()))
+            .bind(escape_optional(new.head.why.as_ref()))
             .bind(column(&new.entries, |entry| entry.kind))
             .bind(column(&new.entries, |entry| entry.body.as_slice()))
             .bind(column(&new.entries, |entry| entry.step.as_deref()))
             .bind(due_at)
-            .bind(span(due_after))
+            .bind(interval(due_after))
             .bind(self.now);
-        query.execute(&mut *self.connection).await.map_err(failed)?;
+        query.execute(&mut *self.connection).await.map_err(store_error)?;
         Ok(self.find(&new.tenant, &new.key).await?.ok_or(Refused::NoSuchRun(new.run))?)
     }
 
@@ -149,14 +152,14 @@ impl OpenTransaction for Open<'_> {
             .bind(tenant)
             .bind(key)
             .bind(kind.name())
-            .bind(kind.signal().map(kept))
+            .bind(kind.signal().map(escape))
             .bind(&post.body)
             .bind(&post.by)
-            .bind(kept(&post.note))
+            .bind(escape(&post.note))
             .bind(&post.once)
             .bind(self.now);
-        let row = query.fetch_one(&mut *self.connection).await.map_err(failed)?;
-        let refused = match row.try_get(0).map_err(failed)? {
+        let row = query.fetch_one(&mut *self.connection).await.map_err(store_error)?;
+        let refused = match row.try_get(0).map_err(store_error)? {
             "accepted" => return Ok(()),
             "already_unwinding" => Refused::AlreadyUnwinding(run),
             "past_pivot" => Refused::PastPivot(run),
@@ -167,12 +170,12 @@ impl OpenTransaction for Open<'_> {
 
     async fn is_cancelled(&mut self, run: RunId) -> Result<bool, StoreError> {
         let query = sqlx::query_scalar(self.statements.get(IS_CANCELLED)).bind(run.0);
-        query.fetch_one(&mut *self.connection).await.map_err(failed)
+        query.fetch_one(&mut *self.connection).await.map_err(store_error)
     }
 
     async fn sent_once(&mut self, tenant: &str, key: &str, once: &str) -> Result<Option<InboxItem>, StoreError> {
         let query = sqlx::query_scalar(self.statements.get(SENT_ONCE)).bind(tenant).bind(key).bind(once);
-        let body: Option<Vec<u8>> = query.fetch_one(&mut *self.connection).await.map_err(failed)?;
+        let body: Option<Vec<u8>> = query.fetch_one(&mut *self.connection).await.map_err(store_error)?;
         // An item of this transaction has no number and no time yet.
         Ok(body.map(|body| InboxItem { number: 0, at: Timestamp(0), body, by: String::new(), note: String::new() }))
     }

@@ -1,0 +1,68 @@
+//! Resolves fast-path writes whose response was lost.
+
+use crate::fault::Fault;
+use crate::rows::{Columns, bigint};
+use crate::statements::Statements;
+use saga_model::run::RunId;
+use saga_store::backend::Outcome;
+use saga_store::{Refused, Write, Written};
+use sqlx::PgConnection;
+use std::collections::HashMap;
+
+/// The writes with an unknown outcome, which their callers will retry. Maps each run to the fence and the journal
+/// length that its write expected.
+#[derive(Debug, Default, Clone)]
+pub(crate) struct InDoubtWrites(HashMap<RunId, (u64, u64)>);
+
+impl InDoubtWrites {
+    fn identify(write: &Write) -> Option<(RunId, (u64, u64))> {
+        match write {
+            Write::Create(new) => Some((new.run, (0, 0))),
+            Write::Append(append) => Some((append.run, (append.fence, append.length))),
+            Write::Post(_) => None,
+        }
+    }
+
+    pub(crate) fn add(&mut self, write: &Write) {
+        self.0.extend(InDoubtWrites::identify(write));
+    }
+
+    pub(crate) fn contains(&self, write: &Write) -> bool {
+        InDoubtWrites::identify(write).is_some_and(|(run, identify)| self.0.get(&run) == Some(&identify))
+    }
+
+    /// Forgets a write whose retry has resolved it.
+    pub(crate) fn settle(&mut self, write: &Write) {
+        if let Some((run, _)) = InDoubtWrites::identify(write).filter(|_| self.contains(write)) {
+            self.0.remove(&run);
+        }
+    }
+}
+
+/// Selects the time of a run's last entry, if the run has this fence and this length.
+const WRITTEN: &str = "
+    SELECT e.at FROM {schema}.saga_runs r JOIN {schema}.saga_journal e ON e.run = r.run AND e.sequence = r.length
+    WHERE r.run = $1 AND r.fence = $2 AND r.length = $3";
+
+/// Returns the result of an in-doubt write if `result`, the result of its retry, shows that the first attempt
+/// succeeded. This is sound because only one worker writes to a run under a given fence.
+pub(crate) async fn earlier_result(
+    connection: &mut PgConnection,
+    statements: &Statements,
+    write: &Write,
+    result: &Result<Outcome, Refused>,
+) -> Result<Option<Written>, Fault> {
+    match (write, result) {
+        (Write::Create(new), Ok(Outcome::Written(Written::Existing(existing)))) if existing.run == new.run => {
+            Ok(Some(Written::Created { at: existing.created }))
+        }
+        (Write::Append(append), Err(_)) => {
+            let length = append.length.saturating_add(append.entries.len() as u64);
+            let query =
+                sqlx::query(statements.get(WRITTEN)).bind(append.run.0).bind(bigint(append.fence)).bind(bigint(length));
+            let at = query.fetch_optional(connection).await?.map(|row| Columns::of(&row).timestamp()).transpose()?;
+            Ok(at.map(|at| Written::Appended { at, told: Vec::new() }))
+        }
+        _ => Ok(None),
+    }
+}
