@@ -1,4 +1,4 @@
--- Which steps fail now, of all runs that are open: a service that is down stands at the top.
+-- The steps that are currently failing, across all open runs. A service that is down appears at the top.
 SELECT r.saga, s.step, s.error, count(*) AS runs, sum(s.attempts) AS attempts
 FROM saga.saga_runs r
 JOIN saga.saga_steps s ON s.run = r.run

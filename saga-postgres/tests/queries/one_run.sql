@@ -1,4 +1,4 @@
--- All that is known of one run: what it did, in order.
+-- The journal of one run, in order.
 SELECT j.sequence, j.at, j.kind, j.step, convert_from(j.body, 'UTF8') AS entry
 FROM saga.saga_runs r
 JOIN saga.saga_journal j ON j.run = r.run

@@ -1,4 +1,4 @@
--- Effects that are still there although they should have been undone, with both causes.
+-- Effects whose undo failed, with the undo's error and the reason for undoing.
 SELECT owner, saga, key, step, undo_error, cause, reference, opened
 FROM saga.saga_compensation_failures
 WHERE settled_at IS NULL

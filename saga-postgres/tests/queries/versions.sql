@@ -1,4 +1,4 @@
--- Which versions still have open runs, and how many live workers can run them. A version without runs can be taken out of the program.
+-- Versions with open runs, and the number of live workers for each. A version without open runs can be removed.
 SELECT r.saga, r.version, r.fingerprint, count(*) AS open_runs,
        (SELECT count(*) FROM saga.saga_worker_definitions d JOIN saga.saga_workers w ON w.worker = d.worker
         WHERE d.saga = r.saga AND d.version = r.version AND d.fingerprint = r.fingerprint
