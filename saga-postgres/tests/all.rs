@@ -1,32 +1,32 @@
-//! The tests of the PostgreSQL store, as one program: each further program would compile the shared code again.
+//! All integration tests of the PostgreSQL store. They are one binary, so that the shared code is compiled once.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, missing_docs, unreachable_pub, reason = "test code")]
 
 mod blobs;
+mod broken_schema;
+mod caller_transaction;
 mod clock_changes;
 mod common;
 mod conformance;
-mod counted;
-mod counters;
 mod credentials;
 mod encrypted;
 mod failover;
 mod failures;
-mod hints;
-mod incident;
-mod inside;
-mod inside_sql;
-#[cfg(feature = "tls")]
-mod like_psql;
+mod incident_queries;
+mod notifications;
 mod opening;
 mod operator_races;
 mod outbox;
 mod participant;
 mod poison;
 mod pooler;
+#[cfg(feature = "tls")]
+mod psql_parity;
 mod purge;
 mod replicated;
 mod restore;
-mod silence;
+mod server_statistics;
+mod sql_functions;
+mod statement_costs;
 mod transactional;
-mod unfit;
+mod unresponsive_server;
 mod upgrade;

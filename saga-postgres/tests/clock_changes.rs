@@ -1,12 +1,14 @@
-//! The times of schedules around every clock change of ten zones from 2006 to 2025, against a calculation without croner and jiff: PostgreSQL says
-//! what a wall clock shows each quarter of an hour, and the test watches that clock.
+//! Cron schedules around every clock change in ten time zones from 2006 to 2025.
+//!
+//! The expected times are computed without croner and jiff: PostgreSQL gives the wall-clock time every 15 minutes, and
+//! the test matches the patterns against it.
 
 use saga_cluster::Cluster;
 use saga_core::Timestamp;
 use saga_core::schedule::{Cron, Repeated, Skipped};
 use sqlx::{Connection, PgConnection};
 
-/// With changes at midnight, of half an hour, of two hours, four times a year, and of a whole day.
+/// Zones with changes at midnight, of half an hour, of two hours, four times a year, and of a whole day.
 const ZONES: [&str; 10] = [
     "Europe/Berlin",
     "America/New_York",
@@ -23,7 +25,7 @@ const ZONES: [&str; 10] = [
 const QUARTER: i64 = 900;
 const DAY: i64 = 86_400;
 
-/// A cron text, and the same as a condition on the wall clock, in seconds since 1970.
+/// A cron expression, and the equivalent predicate on the wall-clock time in seconds since 1970.
 type Pattern = (&'static str, fn(i64) -> bool);
 
 const PATTERNS: [Pattern; 5] = [
@@ -34,13 +36,20 @@ const PATTERNS: [Pattern; 5] = [
     ("45 1,2 * * FRI,SUN", |wall| matches!(wall % DAY, 6_300 | 9_900) && matches!(wall / DAY % 7, 1 | 3)),
 ];
 
-/// For each day with a change: an instant half a day before it, and the wall clock for two days from then.
+/// Selects, for each day with a change, the instant half a day earlier and the wall-clock times of the following two
+/// days.
 const CLOCKS: &str = "
     SELECT day - 43200, ARRAY(SELECT extract(epoch FROM to_timestamp(at) AT TIME ZONE $1)::bigint FROM generate_series(day - 43200, day + 129600, 900) at)
     FROM generate_series(extract(epoch FROM date '2006-01-01')::bigint, extract(epoch FROM date '2025-12-31')::bigint, 86400) day
     WHERE to_timestamp(day + 86400) AT TIME ZONE $1 - to_timestamp(day) AT TIME ZONE $1 <> '24 hours'";
 
-fn watched(start: i64, clock: &[i64], matches: fn(i64) -> bool, skipped: Skipped, repeated: Repeated) -> Vec<i64> {
+fn expected_times(
+    start: i64,
+    clock: &[i64],
+    matches: fn(i64) -> bool,
+    skipped: Skipped,
+    repeated: Repeated,
+) -> Vec<i64> {
     let starts_a_run = |&tick: &usize| {
         let wall = clock[tick];
         let is_chosen = || match repeated {
@@ -71,7 +80,11 @@ async fn schedules_agree_with_a_wall_clock_at_every_change() {
                 for (start, clock) in &clocks {
                     let times = cron.times_after(Timestamp(start * 1_000_000)).map(|time| time.instant().0 / 1_000_000);
                     let times: Vec<i64> = times.take_while(|time| *time <= start + 2 * DAY).collect();
-                    assert_eq!(times, watched(*start, clock, matches, skipped, repeated), "{cron:?} from {start}");
+                    assert_eq!(
+                        times,
+                        expected_times(*start, clock, matches, skipped, repeated),
+                        "{cron:?} from {start}"
+                    );
                 }
             }
         }

@@ -1,4 +1,4 @@
-//! PostgreSQL gives the answers of the memory store, case by case, whatever the server's defaults are.
+//! The store conformance suite, under various server defaults.
 
 use saga_cluster::{Bouncer, Cluster};
 use saga_core::store::conformance::{Fresh, answers, run, run_part};
@@ -6,11 +6,11 @@ use saga_core::store::{ManualClock, MemoryStore};
 use saga_postgres::PgOptions;
 use sqlx::{AssertSqlSafe, Connection, Executor, PgConnection};
 
-/// An empty store in this schema: what the last one had is gone.
+/// Opens the store in this schema, and deletes its data.
 async fn empty(url: &str, schema: &str, options: PgOptions) -> saga_postgres::PgStore {
     let store = options.schema(schema).open().await.unwrap();
     let mut connection = PgConnection::connect(url).await.unwrap();
-    // The record of deeds is only added to, unless somebody takes away what guards it.
+    // A trigger keeps the audit log append-only.
     let clear = format!(
         "
         ALTER TABLE {schema}.saga_audit DISABLE TRIGGER saga_audit_is_not_changed;
@@ -23,14 +23,14 @@ async fn empty(url: &str, schema: &str, options: PgOptions) -> saga_postgres::Pg
     store
 }
 
-/// A store with a clock that can be moved.
+/// Returns an empty store with a manual clock.
 async fn fresh(url: &str) -> Fresh {
     let clock = ManualClock::at(Fresh::START);
     Fresh::with_operators(empty(url, "saga", PgOptions::url(url).clock(clock.clone())).await).with_clock(clock)
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn it_gives_the_answers_of_the_memory_store() {
+async fn results_match_the_memory_store() {
     let cluster = Cluster::start().unwrap();
     let bouncer = Bouncer::reusing_sessions(&cluster).unwrap();
     let memory = async || {
@@ -38,19 +38,19 @@ async fn it_gives_the_answers_of_the_memory_store() {
         Fresh::with_operators(MemoryStore::with_clock(clock.clone())).with_clock(clock)
     };
     let expected = answers(memory).await;
-    let answered = answers(async || fresh(&bouncer.url()).await).await;
-    assert_eq!(expected.len(), answered.len());
-    for (memory, database) in expected.iter().zip(&answered) {
+    let actual = answers(async || fresh(&bouncer.url()).await).await;
+    assert_eq!(expected.len(), actual.len());
+    for (memory, database) in expected.iter().zip(&actual) {
         assert_eq!(memory, database);
     }
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn by_the_clock_of_the_server_it_keeps_the_contract() {
+async fn conforms_with_the_server_clock() {
     let cluster = Cluster::start().unwrap();
     let bouncer = Bouncer::reusing_sessions(&cluster).unwrap();
     let url = bouncer.url();
-    // Time really passes, and most cases wait for a lease to end: some wait at the same time.
+    // Most cases wait in real time for a lease to expire, so run four parts concurrently.
     let part = async |part: usize| {
         let schema = format!("part_{part}");
         run_part(part, 4, async || Fresh::with_operators(empty(&url, &schema, PgOptions::url(&url)).await)).await;
@@ -59,14 +59,14 @@ async fn by_the_clock_of_the_server_it_keeps_the_contract() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn where_transactions_are_repeatable_by_default_it_keeps_the_contract() {
+async fn conforms_when_the_default_isolation_is_repeatable_read() {
     let cluster = Cluster::with(&["default_transaction_isolation=repeatable read"]).unwrap();
     let bouncer = Bouncer::reusing_sessions(&cluster).unwrap();
     run(async || fresh(&bouncer.url()).await).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn where_transactions_are_serializable_by_default_it_keeps_the_contract() {
+async fn conforms_when_the_default_isolation_is_serializable() {
     let cluster = Cluster::with(&["default_transaction_isolation=serializable"]).unwrap();
     let bouncer = Bouncer::reusing_sessions(&cluster).unwrap();
     run(async || fresh(&bouncer.url()).await).await;

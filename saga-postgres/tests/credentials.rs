@@ -1,6 +1,6 @@
 //! Passwords and client certificates that change while a store is open.
 
-use crate::common::{LEASE, claim, leased, number, say, worker};
+use crate::common::{LEASE, claim, leased_run, query_number, run_sql, worker};
 use saga_cluster::Cluster;
 use saga_core::operator::{OperatorClient, Role};
 use saga_core::store::{Store, TransactionalStore};
@@ -10,24 +10,26 @@ use sqlx::{Executor, PgPool};
 use std::os::unix::fs::PermissionsExt;
 use std::sync::Arc;
 
-/// A server whose role `app` logs in by this method, and the address for that role. Its password is `first`.
+/// Creates the role `app`, with the password `first` and this authentication method. Returns the cluster and the role's
+/// URL.
 async fn server(mut cluster: Cluster, method: &str) -> (Cluster, String) {
-    say(&cluster.url(), "CREATE ROLE app LOGIN PASSWORD 'first'; CREATE SCHEMA saga AUTHORIZATION app").await;
+    run_sql(&cluster.url(), "CREATE ROLE app LOGIN PASSWORD 'first'; CREATE SCHEMA saga AUTHORIZATION app").await;
     let kind = if method == "cert" { "hostssl" } else { "host" };
     cluster.authenticate(&format!("{kind} all app 127.0.0.1/32 {method}")).unwrap();
     let url = cluster.url().replace("postgres@", "app@");
     (cluster, url)
 }
 
-/// Changes the password to `second`, and ends the sessions of `app`.
+/// Changes the password to `second`, and terminates the sessions of `app`.
 async fn rotate(cluster: &Cluster) {
-    say(&cluster.url(), "ALTER ROLE app PASSWORD 'second'").await;
-    say(&cluster.url(), "SELECT pg_terminate_backend(pid, 30000) FROM pg_stat_activity WHERE usename = 'app'").await;
+    run_sql(&cluster.url(), "ALTER ROLE app PASSWORD 'second'").await;
+    run_sql(&cluster.url(), "SELECT pg_terminate_backend(pid, 30000) FROM pg_stat_activity WHERE usename = 'app'")
+        .await;
 }
 
 async fn has_session(cluster: &Cluster, name: &str) -> bool {
     let count = format!("SELECT count(*) FROM pg_stat_activity WHERE application_name = '{name}'");
-    number(&cluster.url(), &count).await > 0
+    query_number(&cluster.url(), &count).await > 0
 }
 
 /// Uses each kind of connection that a store has.
@@ -35,7 +37,7 @@ async fn use_every_connection(cluster: &Cluster, store: &PgStore, key: &str) {
     let step: PgTransaction = store.begin(LEASE).await.unwrap();
     store.roll_back(step).await.unwrap();
     store.pool().await.unwrap().execute("SELECT").await.unwrap();
-    let run = leased(store, key).await;
+    let run = leased_run(store, key).await;
     claim(store, "w1", 1).await.unwrap();
     store.journals(vec![run], 9).await.unwrap();
     store.renew(&worker(), LEASE).await.unwrap();
@@ -96,7 +98,7 @@ async fn a_new_client_certificate_reaches_every_connection() {
         std::fs::copy(folder.path().join("app.crt"), &trusted).unwrap();
     };
     issue();
-    say(&cluster.url(), &format!("ALTER SYSTEM SET ssl_ca_file = '{}'", trusted.display())).await;
+    run_sql(&cluster.url(), &format!("ALTER SYSTEM SET ssl_ca_file = '{}'", trusted.display())).await;
     let (mut cluster, url) = server(cluster, "cert").await;
     let url = format!("{url}?sslmode=require&sslcert={0}/app.crt&sslkey={0}/app.key", folder.path().display());
     let store = PgStore::open(&url).await.unwrap();

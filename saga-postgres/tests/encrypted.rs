@@ -1,12 +1,12 @@
-//! Connections that are encrypted, where the address asks for it: all of them, to a server that is the right one.
+//! TLS: every connection is encrypted if the URL requires it, and the server is verified.
 
 use saga_cluster::Cluster;
 use saga_postgres::PgStore;
 
 #[cfg(feature = "tls")]
 #[tokio::test(flavor = "multi_thread")]
-async fn all_connections_are_encrypted_and_go_to_a_server_that_is_known() {
-    use crate::common::{LEASE, claim, leased, number, worker};
+async fn all_connections_are_encrypted_and_verify_the_server() {
+    use crate::common::{LEASE, claim, leased_run, query_number, worker};
     use saga_core::store::Store;
 
     let mut cluster = Cluster::start().unwrap();
@@ -17,23 +17,24 @@ async fn all_connections_are_encrypted_and_go_to_a_server_that_is_known() {
     let known = format!("sslmode=verify-full&sslrootcert={}", certificate.display());
     for mode in ["sslmode=require", &known] {
         let store = PgStore::open(&format!("{}?{mode}", cluster.url())).await.unwrap();
-        let run = leased(&store, mode).await;
+        let run = leased_run(&store, mode).await;
         claim(&store, "w1", 9).await.unwrap();
         store.renew(&worker(), LEASE).await.unwrap();
         store.run(run).await.unwrap();
         let open = "SELECT count(*) FROM pg_stat_ssl JOIN pg_stat_activity USING (pid)
                     WHERE backend_type = 'client backend' AND pid <> pg_backend_pid()";
-        // To write, to claim, to renew, and one of the pool; the one that listens may still be on its way.
-        assert!(number(&cluster.url(), &format!("{open} AND ssl")).await >= 4, "{mode}");
-        assert_eq!(number(&cluster.url(), &format!("{open} AND NOT ssl")).await, 0, "{mode}");
+        // Commits, claims, renewals and one pooled connection. The listener may not have connected yet.
+        assert!(query_number(&cluster.url(), &format!("{open} AND ssl")).await >= 4, "{mode}");
+        assert_eq!(query_number(&cluster.url(), &format!("{open} AND NOT ssl")).await, 0, "{mode}");
     }
 }
 
-/// The server's certificate changes under an open store. The test starts itself again, because it cannot set the system's roots for its own process.
+/// The server's certificate changes while the store is open. The test reruns itself in a child process, because it
+/// cannot set the system's roots for its own.
 #[cfg(feature = "tls")]
 #[tokio::test(flavor = "multi_thread")]
 async fn verify_ca_holds_for_later_connections() {
-    use crate::common::{LEASE, leased, server_certificate, worker};
+    use crate::common::{LEASE, leased_run, server_certificate, worker};
     use saga_core::store::Store;
     use std::{env, fs, path::PathBuf, process::Command};
 
@@ -53,8 +54,8 @@ async fn verify_ca_holds_for_later_connections() {
             .args(["--exact", "encrypted::verify_ca_holds_for_later_connections"])
             .env("SAGA_CERTIFICATES", folder.path());
         let output = child.env("SSL_CERT_FILE", folder.path().join("system.crt")).output().unwrap();
-        let said = String::from_utf8_lossy(&output.stdout);
-        return assert!(said.contains("1 passed"), "{said}");
+        let stdout = String::from_utf8_lossy(&output.stdout);
+        return assert!(stdout.contains("1 passed"), "{stdout}");
     };
     let mut cluster = Cluster::start().unwrap();
     let (url, own) = (cluster.url(), cluster.encrypt().unwrap());
@@ -66,7 +67,7 @@ async fn verify_ca_holds_for_later_connections() {
     present("first");
     let store =
         PgStore::open(&format!("{url}?sslmode=verify-ca&sslrootcert={}/root.crt", folder.display())).await.unwrap();
-    let run = leased(&store, "order").await;
+    let run = leased_run(&store, "order").await;
     store.run(run).await.unwrap();
 
     present("public");
@@ -84,7 +85,7 @@ async fn verify_ca_holds_for_later_connections() {
 /// PostgreSQL does not start with the wrong key, so this server is a mock.
 #[cfg(feature = "tls")]
 #[tokio::test(flavor = "multi_thread")]
-async fn a_certificate_without_its_key_does_not_pass_the_check_of_the_issuer() {
+async fn certificate_with_the_wrong_key_fails_the_issuer_check() {
     use std::sync::{Arc, mpsc};
     use tokio::io::{AsyncReadExt, AsyncWriteExt};
     use tokio_rustls::rustls::pki_types::{CertificateDer, PrivateKeyDer, pem::PemObject};
@@ -123,7 +124,7 @@ async fn a_certificate_without_its_key_does_not_pass_the_check_of_the_issuer() {
 
 #[cfg(not(feature = "tls"))]
 #[tokio::test(flavor = "multi_thread")]
-async fn whoever_asks_for_encryption_without_the_feature_is_told_its_name() {
+async fn requiring_tls_without_the_feature_names_the_feature() {
     let cluster = Cluster::start().unwrap();
     let error = PgStore::open(&format!("{}?sslmode=require", cluster.url())).await.unwrap_err();
     assert!(error.to_string().contains("feature `tls`"), "{error}");

@@ -1,6 +1,6 @@
-//! A fail-over under running workers: whoever still reaches the old server, which takes no writes, is not to blame, and neither is the step.
+//! Failovers under running workers. Losing the database must not use up a step's attempts.
 
-use crate::common::{self, number};
+use crate::common::{self, query_number};
 use saga_cluster::{Cluster, Cut, Proxy};
 use saga_core::store::Store;
 use saga_core::{
@@ -28,10 +28,10 @@ impl From<sqlx::Error> for Shop {
     }
 }
 
-/// Steps that have come to this place wait until they are let on.
+/// Blocks steps until the test releases them.
 #[derive(Debug)]
 pub struct Gate {
-    came: Semaphore,
+    arrived: Semaphore,
     open: Semaphore,
 }
 
@@ -43,16 +43,16 @@ struct Services {
 
 #[step(compensable(undo = unannounce), idempotent)]
 pub async fn announce(cx: &StepCx<Arc<Gate>>) -> Result<(), Shop> {
-    cx.env().came.add_permits(1);
+    cx.env().arrived.add_permits(1);
     cx.env().open.acquire().await.unwrap().forget();
     Ok(())
 }
 
-pub async fn unannounce(_cx: &StepCx<Arc<Gate>>, _made: Option<&()>) -> Result<(), Shop> {
+pub async fn unannounce(_cx: &StepCx<Arc<Gate>>, _output: Option<&()>) -> Result<(), Shop> {
     Ok(())
 }
 
-/// Two tries are soon used up.
+/// Has only two attempts, so a failover that counted would exhaust them.
 #[step(transactional, irreversible, retry(times = 2, base = "1ms"))]
 pub async fn sell(_cx: &StepCx<PgStore>, tx: &mut PgTransaction) -> Result<(), Shop> {
     tx.execute("UPDATE stock SET amount = amount - 1").await?;
@@ -66,7 +66,7 @@ pub async fn order(cx: &mut Saga) -> Result<(), StepError<Shop>> {
     Ok(())
 }
 
-/// It has one try, and waits in the middle of it for whoever has the till.
+/// Has one attempt, and blocks halfway while the table `till` is locked.
 #[step(transactional, irreversible, retry(times = 1))]
 pub async fn sell_at_the_till(_cx: &StepCx<PgStore>, tx: &mut PgTransaction) -> Result<(), Shop> {
     tx.execute("UPDATE stock SET amount = amount - 1").await?;
@@ -86,7 +86,7 @@ pub async fn reserve(_cx: &StepCx<PgStore>, tx: &mut PgTransaction) -> Result<()
     Ok(())
 }
 
-pub async fn unreserve(_cx: &StepCx<PgStore>, tx: &mut PgTransaction, _made: Option<&()>) -> Result<(), Shop> {
+pub async fn unreserve(_cx: &StepCx<PgStore>, tx: &mut PgTransaction, _output: Option<&()>) -> Result<(), Shop> {
     tx.execute("UPDATE stock SET amount = amount + 1").await?;
     Ok(())
 }
@@ -98,7 +98,7 @@ pub async fn reservation(cx: &mut Saga) -> Result<(), StepError<Shop>> {
 }
 
 async fn engine(store: &PgStore, gate: &Arc<Gate>) -> Engine<Services> {
-    // Longer than all of it takes: nobody takes a run over.
+    // Longer than the test, so that no run is taken over.
     let mut settings = Settings::default();
     settings.lease = Duration::from_secs(90);
     let services = Services { store: store.clone(), gate: gate.clone() };
@@ -107,7 +107,7 @@ async fn engine(store: &PgStore, gate: &Arc<Gate>) -> Engine<Services> {
 }
 
 fn gate() -> Arc<Gate> {
-    Arc::new(Gate { came: Semaphore::new(0), open: Semaphore::new(0) })
+    Arc::new(Gate { arrived: Semaphore::new(0), open: Semaphore::new(0) })
 }
 
 const STOCK: &str = "CREATE TABLE stock (amount int NOT NULL); INSERT INTO stock VALUES (100);
@@ -115,10 +115,11 @@ const STOCK: &str = "CREATE TABLE stock (amount int NOT NULL); INSERT INTO stock
 const FAILED: &str =
     "SELECT count(*) FROM saga.saga_journal WHERE kind IN ('attempt_failed', 'attempt_lost', 'unwind_started')";
 
-/// The old server comes back as a standby, and its address leads there a while longer. Connections that were opened then stay.
+/// The old primary comes back as a standby, and the address still points to it for a while. Connections opened then
+/// stay open.
 async fn fail_over(open: impl AsyncFn(String) -> PgStore) {
     let mut old = Cluster::start().unwrap();
-    common::say(&old.url(), STOCK).await;
+    common::run_sql(&old.url(), STOCK).await;
     let new = old.standby().unwrap();
     let address = Proxy::to(old.port()).unwrap();
     let store = open(address.url()).await;
@@ -128,7 +129,7 @@ async fn fail_over(open: impl AsyncFn(String) -> PgStore) {
     for _ in 0..6 {
         runs.push(engine.start(order()).await.unwrap());
     }
-    gate.came.acquire_many(6).await.unwrap().forget();
+    gate.arrived.acquire_many(6).await.unwrap().forget();
     tokio::task::block_in_place(|| old.demote().unwrap());
     tokio::task::block_in_place(|| new.promote().unwrap());
     let reads = (0..8).map(|_| {
@@ -141,21 +142,25 @@ async fn fail_over(open: impl AsyncFn(String) -> PgStore) {
     address.lead_to(new.port());
     gate.open.add_permits(6);
     for run in &runs {
-        let outcome = tokio::time::timeout(Duration::from_secs(60), run.outcome()).await.expect("it does not end");
+        let outcome = tokio::time::timeout(Duration::from_secs(60), run.outcome()).await.expect("the run did not end");
         assert_eq!(outcome.unwrap(), RunOutcome::Completed(()));
     }
-    assert_eq!(number(&new.url(), "SELECT amount::bigint FROM stock").await, 94);
-    assert_eq!(number(&new.url(), FAILED).await, 0, "no attempt is to blame");
-    assert_eq!(store.run(runs[0].run()).await.unwrap().unwrap().state.name(), "completed", "the old server is read");
+    assert_eq!(query_number(&new.url(), "SELECT amount::bigint FROM stock").await, 94);
+    assert_eq!(query_number(&new.url(), FAILED).await, 0, "no attempt may count as failed");
+    assert_eq!(
+        store.run(runs[0].run()).await.unwrap().unwrap().state.name(),
+        "completed",
+        "a read went to the old server"
+    );
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn after_a_fail_over_local_steps_leave_the_old_server_and_lose_no_attempt() {
+async fn transactional_steps_follow_a_failover_without_losing_an_attempt() {
     fail_over(async |url| PgStore::open(&url).await.unwrap()).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn after_a_fail_over_a_pool_of_the_application_is_left_with_no_connection_to_the_old_server() {
+async fn shared_pool_drops_the_old_primary_after_a_failover() {
     fail_over(async |url| {
         let pool = PgPoolOptions::new().max_connections(8).connect(&url).await.unwrap();
         PgOptions::pool(pool).open().await.unwrap()
@@ -164,45 +169,45 @@ async fn after_a_fail_over_a_pool_of_the_application_is_left_with_no_connection_
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_server_that_crashes_in_the_middle_of_a_local_step_costs_it_no_attempt() {
+async fn server_crash_during_a_transactional_step_costs_no_attempt() {
     let mut cluster = Cluster::start().unwrap();
     let url = cluster.url();
-    common::say(&url, STOCK).await;
+    common::run_sql(&url, STOCK).await;
     let engine = engine(&PgStore::open(&url).await.unwrap(), &gate()).await;
     let mut cashier = PgConnection::connect(&url).await.unwrap();
     cashier.execute("BEGIN; UPDATE till SET sales = 0").await.unwrap();
     let run = engine.start(slow_order()).await.unwrap();
-    wait_until!(number(&url, "SELECT count(*) FROM pg_stat_activity WHERE wait_event_type = 'Lock'").await > 0);
+    wait_until!(query_number(&url, "SELECT count(*) FROM pg_stat_activity WHERE wait_event_type = 'Lock'").await > 0);
     tokio::task::block_in_place(|| cluster.crash().unwrap());
-    let outcome = tokio::time::timeout(Duration::from_secs(60), run.outcome()).await.expect("it does not end");
+    let outcome = tokio::time::timeout(Duration::from_secs(60), run.outcome()).await.expect("the run did not end");
     assert_eq!(outcome.unwrap(), RunOutcome::Completed(()));
-    assert_eq!(number(&url, "SELECT amount::bigint FROM stock").await, 99);
-    assert_eq!(number(&url, FAILED).await, 0, "no attempt is to blame");
+    assert_eq!(query_number(&url, "SELECT amount::bigint FROM stock").await, 99);
+    assert_eq!(query_number(&url, FAILED).await, 0, "no attempt may count as failed");
 }
 
-/// Somebody else has all connections of the pool: the step waits for one, however few tries it has.
+/// The pool is exhausted. The step waits for a connection, although it has only one attempt.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_local_step_that_gets_no_transaction_waits_for_one() {
+async fn transactional_step_waits_for_a_connection() {
     let cluster = Cluster::start().unwrap();
-    common::say(&cluster.url(), STOCK).await;
+    common::run_sql(&cluster.url(), STOCK).await;
     let pool = PgPoolOptions::new().max_connections(1).acquire_timeout(Duration::from_millis(50));
-    // On a busy machine, the set-up can miss that limit too.
+    // On a busy machine, the setup can miss that timeout too.
     let pool = wait_for!(pool.clone().connect(&cluster.url()).await.ok());
     let engine = engine(&wait_for!(PgOptions::pool(pool.clone()).open().await.ok()), &gate()).await;
     let held = wait_for!(pool.acquire().await.ok());
     let run = engine.start(slow_order()).await.unwrap();
     tokio::time::sleep(Duration::from_secs(1)).await;
     drop(held);
-    let outcome = tokio::time::timeout(Duration::from_secs(60), run.outcome()).await.expect("it does not end");
+    let outcome = tokio::time::timeout(Duration::from_secs(60), run.outcome()).await.expect("the run did not end");
     assert_eq!(outcome.unwrap(), RunOutcome::Completed(()));
-    assert_eq!(number(&cluster.url(), FAILED).await, 0, "no attempt is to blame");
+    assert_eq!(query_number(&cluster.url(), FAILED).await, 0, "no attempt may count as failed");
 }
 
-/// Whatever begins the transaction of a step is lost on its way to the server; all else arrives.
+/// The proxy drops the statement that sets up a step's transaction, and forwards all others.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_run_whose_local_step_gets_no_transaction_can_be_cancelled() {
+async fn run_waiting_for_a_transaction_can_be_cancelled() {
     let cluster = Cluster::start().unwrap();
-    common::say(&cluster.url(), STOCK).await;
+    common::run_sql(&cluster.url(), STOCK).await;
     let proxy = Proxy::to(cluster.port()).unwrap();
     let engine = engine(&PgStore::open(&proxy.url()).await.unwrap(), &gate()).await;
     let cutting = tokio::spawn({
@@ -217,9 +222,9 @@ async fn a_run_whose_local_step_gets_no_transaction_can_be_cancelled() {
     let run = engine.start(reservation()).await.unwrap();
     wait_until!(proxy.cuts() >= 4);
     assert_eq!(run.cancel("anna", "enough").await.unwrap(), CancelAnswer::Accepted);
-    let outcome = tokio::time::timeout(Duration::from_secs(60), run.outcome()).await.expect("it does not end");
+    let outcome = tokio::time::timeout(Duration::from_secs(60), run.outcome()).await.expect("the run did not end");
     assert!(matches!(outcome.unwrap(), RunOutcome::Cancelled(_)));
     cutting.abort();
     let failed = "SELECT count(*) FROM saga.saga_journal WHERE kind = 'attempt_failed'";
-    assert_eq!(number(&cluster.url(), failed).await, 0, "no attempt is to blame");
+    assert_eq!(query_number(&cluster.url(), failed).await, 0, "no attempt may count as failed");
 }

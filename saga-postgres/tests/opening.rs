@@ -1,6 +1,6 @@
-//! What is opened: a schema of ours on a server that keeps its promises, and nothing else.
+//! Opening a store: checks of the server, schema creation, and connection limits.
 
-use crate::common::{LEASE, append, claim, leased, number, say, worker, written};
+use crate::common::{LEASE, append, claim, commit_one, leased_run, query_number, run_sql, worker};
 use saga_cluster::Cluster;
 use saga_core::RunId;
 use saga_core::operator::{OperatorClient, Role};
@@ -16,25 +16,25 @@ async fn refused(options: PgOptions) -> StoreError {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_server_that_loses_what_it_acknowledged_is_refused() {
+async fn server_without_fsync_is_refused() {
     let cluster = Cluster::with(&["fsync=off"]).unwrap();
     let error = refused(PgOptions::url(&cluster.url())).await;
     assert!(matches!(error, StoreError::Unsafe(_)) && error.to_string().contains("fsync = off"), "{error}");
-    assert_eq!(number(&cluster.url(), "SELECT count(*) FROM pg_namespace WHERE nspname = 'saga'").await, 0);
+    assert_eq!(query_number(&cluster.url(), "SELECT count(*) FROM pg_namespace WHERE nspname = 'saga'").await, 0);
 }
 
-/// The server has the `fsync` of Neon, no standby, and the refusal of Aurora.
+/// The server has `fsync = off` like Neon, has no standby, and rejects the WAL functions like Aurora.
 #[tokio::test(flavor = "multi_thread")]
 async fn durable_storage_needs_no_fsync_no_standby_and_no_timeline() {
     let cluster = Cluster::with(&["fsync=off"]).unwrap();
     let aurora = "ALTER FUNCTION pg_catalog.pg_current_wal_lsn RENAME TO hidden;
                   CREATE FUNCTION pg_current_wal_lsn() RETURNS pg_lsn LANGUAGE plpgsql
                   AS $$ BEGIN RAISE 'wal_level must be set to ''logical'''; END $$";
-    say(&cluster.url(), aurora).await;
+    run_sql(&cluster.url(), aurora).await;
     for options in [PgOptions::url(&cluster.url()), PgOptions::url(&cluster.url()).replicated()] {
         let error = refused(options.clone()).await;
         assert!(error.to_string().contains("durable_storage()"), "{error}");
-        leased(&options.durable_storage().open().await.unwrap(), &error.to_string()[..40]).await;
+        leased_run(&options.durable_storage().open().await.unwrap(), &error.to_string()[..40]).await;
     }
     let two = saga_cluster::url_of([cluster.port(), cluster.port()]).replacen("127.0.0.1", "localhost", 1);
     let error = refused(PgOptions::url(&two).durable_storage()).await;
@@ -42,7 +42,7 @@ async fn durable_storage_needs_no_fsync_no_standby_and_no_timeline() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn the_address_sets_keepalives_and_the_time_to_connect() {
+async fn url_sets_keepalives_and_the_connect_timeout() {
     let cluster = Cluster::start().unwrap();
     let store = PgStore::open(&format!("{}?keepalives_idle=77", cluster.url())).await.unwrap();
     let pool = store.pool().await.unwrap();
@@ -53,15 +53,16 @@ async fn the_address_sets_keepalives_and_the_time_to_connect() {
     assert!(error.to_string().contains("within 1s"), "{error}");
 }
 
-/// A store on a server that acknowledges early by default. The table `commits` gets the setting under which each entry is committed.
-async fn on_a_server_that_acknowledges_early() -> (Cluster, PgStore) {
+/// Opens a store on a server with `synchronous_commit = off`. The table `commits` records the setting at each entry's
+/// commit.
+async fn with_asynchronous_commit() -> (Cluster, PgStore) {
     let cluster = Cluster::with(&["synchronous_commit=off"]).unwrap();
     let store = PgStore::open(&cluster.url()).await.unwrap();
     let record = "
         CREATE TABLE public.commits (setting text DEFAULT current_setting('synchronous_commit'));
         CREATE FUNCTION note() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN INSERT INTO public.commits DEFAULT VALUES; RETURN NULL; END';
         CREATE CONSTRAINT TRIGGER note AFTER INSERT ON saga.saga_journal INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION note()";
-    say(&cluster.url(), record).await;
+    run_sql(&cluster.url(), record).await;
     (cluster, store)
 }
 
@@ -71,32 +72,32 @@ async fn commits(cluster: &Cluster) -> Vec<String> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_default_that_acknowledges_early_is_not_the_stores() {
-    let (cluster, store) = on_a_server_that_acknowledges_early().await;
-    let run = leased(&store, "order-1").await;
-    written(&store, Write::Append(append(run, 1))).await;
+async fn commits_are_synchronous_despite_the_server_default() {
+    let (cluster, store) = with_asynchronous_commit().await;
+    let run = leased_run(&store, "order-1").await;
+    commit_one(&store, Write::Append(append(run, 1))).await;
     assert_eq!(commits(&cluster).await, ["on", "on"]);
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn the_commit_of_a_local_step_waits_for_the_disk_whatever_the_default_is() {
-    let (cluster, store) = on_a_server_that_acknowledges_early().await;
-    let run = leased(&store, "order-1").await;
+async fn step_commits_are_synchronous_despite_the_server_default() {
+    let (cluster, store) = with_asynchronous_commit().await;
+    let run = leased_run(&store, "order-1").await;
     let step: PgTransaction = store.begin(LEASE).await.unwrap();
     store.finish(step, append(run, 1)).await.unwrap().unwrap();
     assert_eq!(commits(&cluster).await, ["on", "on"]);
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_busy_store_has_at_most_seven_dedicated_connections_and_eight_in_its_pool() {
+async fn uses_at_most_seven_dedicated_and_eight_pooled_connections() {
     let cluster = Cluster::start().unwrap();
     let store = PgStore::open(&cluster.url()).await.unwrap();
     let mut requests = tokio::task::JoinSet::new();
     for order in 0..40 {
         let store = store.clone();
         requests.spawn(async move {
-            let run = leased(&store, &format!("order-{order}")).await;
-            written(&store, Write::Append(append(run, 1))).await;
+            let run = leased_run(&store, &format!("order-{order}")).await;
+            commit_one(&store, Write::Append(append(run, 1))).await;
             claim(&store, "w1", 1).await.unwrap();
             store.journals(vec![run], 9).await.unwrap();
             store.renew(&worker(), LEASE).await.unwrap();
@@ -113,12 +114,12 @@ async fn a_busy_store_has_at_most_seven_dedicated_connections_and_eight_in_its_p
     let ninth = tokio::time::timeout(Duration::from_millis(500), store.begin(LEASE)).await;
     steps.extend(ninth.map(Result::unwrap));
     let all = "SELECT count(*) FROM pg_stat_activity WHERE backend_type = 'client backend' AND pid <> pg_backend_pid()";
-    let (pooled, dedicated) = (steps.len(), number(&cluster.url(), all).await - steps.len() as i64);
+    let (pooled, dedicated) = (steps.len(), query_number(&cluster.url(), all).await - steps.len() as i64);
     assert!(pooled == 8 && dedicated <= 7, "{pooled} connections in the pool, and {dedicated} dedicated ones");
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn names_and_addresses_that_are_none_are_named() {
+async fn invalid_schema_names_and_urls_are_reported() {
     for schema in ["", "Saga", "1saga", "saga; DROP TABLE users", "sa\"ga", &"s".repeat(64)] {
         let error = refused(PgOptions::url("postgres://localhost/x").schema(schema)).await;
         assert!(matches!(error, StoreError::NotAStore(_)) && error.to_string().contains("schema"), "{error}");
@@ -131,19 +132,20 @@ async fn names_and_addresses_that_are_none_are_named() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn many_may_make_the_schema_at_the_same_time() {
+async fn concurrent_opens_apply_each_migration_once() {
     let cluster = Cluster::start().unwrap();
     let url = cluster.url();
     let opening: Vec<_> = (0..8).map(|_| PgOptions::url(&url).open()).map(tokio::spawn).collect();
     for open in opening {
         open.await.unwrap().unwrap();
     }
-    assert_eq!(number(&url, "SELECT count(*) - max(number) FROM saga.saga_migrations").await, 0, "each once");
+    assert_eq!(query_number(&url, "SELECT count(*) - max(number) FROM saga.saga_migrations").await, 0, "each once");
 }
 
-/// As it was before entries went without a look at their run: nothing is lost, and the journal still goes with its run.
+/// Schema 2 ties the journal to its run with a foreign key, which a later migration drops. Deleting a run must still
+/// delete its journal.
 #[tokio::test(flavor = "multi_thread")]
-async fn an_older_schema_becomes_the_newest_and_keeps_its_runs() {
+async fn older_schema_is_migrated_and_keeps_its_runs() {
     let cluster = Cluster::start().unwrap();
     let url = cluster.url();
     let older = concat!(
@@ -159,40 +161,44 @@ async fn an_older_schema_becomes_the_newest_and_keeps_its_runs() {
                  clock_timestamp(), clock_timestamp());
          INSERT INTO saga.saga_journal SELECT run, 1, created, 'ended', NULL, NULL, '{}' FROM saga.saga_runs;"
     );
-    say(&url, &older.replace("{schema}", "saga")).await;
+    run_sql(&url, &older.replace("{schema}", "saga")).await;
     let store = PgStore::open(&url).await.unwrap();
     let run = RunId("01a283f5-e4c8-7192-9556-d5bafe6c4a04".parse().unwrap());
     assert_eq!(store.run(run).await.unwrap().unwrap().key, "old");
     assert_eq!(store.journal(run, 0, 9).await.unwrap().len(), 1);
-    say(&url, "DELETE FROM saga.saga_runs").await;
-    assert_eq!(number(&url, "SELECT count(*) FROM saga.saga_journal").await, 0);
+    run_sql(&url, "DELETE FROM saga.saga_runs").await;
+    assert_eq!(query_number(&url, "SELECT count(*) FROM saga.saga_journal").await, 0);
 }
 
-/// A script for whoever does not let a program change tables. The store then finds all of it done, and changes nothing.
+/// The application's role may not change tables, so an administrator runs the script. The store then has nothing to
+/// migrate.
 #[tokio::test(flavor = "multi_thread")]
-async fn the_schema_may_be_made_by_hand() {
+async fn schema_can_be_created_by_hand() {
     let cluster = Cluster::start().unwrap();
     let url = cluster.url();
-    say(&url, &PgStore::migrations("orders").unwrap()).await;
-    say(&url, "CREATE ROLE app LOGIN; GRANT USAGE ON SCHEMA orders TO app").await;
-    say(&url, "GRANT SELECT, INSERT, UPDATE, DELETE ON ALL TABLES IN SCHEMA orders TO app").await;
+    run_sql(&url, &PgStore::migrations("orders").unwrap()).await;
+    run_sql(&url, "CREATE ROLE app LOGIN; GRANT USAGE ON SCHEMA orders TO app").await;
+    run_sql(&url, "GRANT SELECT, INSERT, UPDATE, DELETE ON ALL TABLES IN SCHEMA orders TO app").await;
     let store = PgOptions::url(&url.replace("postgres@", "app@")).schema("orders").open().await.unwrap();
-    let run = leased(&store, "order-1").await;
+    let run = leased_run(&store, "order-1").await;
     assert_eq!(store.run(run).await.unwrap().unwrap().length, 1);
 }
 
-/// An administrator made the schema and gave it to the application, which may make no schema of its own.
+/// An administrator has created the schema for the application, whose role may not create schemas.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_schema_that_the_application_was_given_is_enough() {
+async fn role_needs_only_its_own_schema() {
     let cluster = Cluster::start().unwrap();
     let url = cluster.url();
-    say(&url, "CREATE ROLE app LOGIN; CREATE SCHEMA saga AUTHORIZATION app; CREATE SCHEMA desk AUTHORIZATION app")
-        .await;
+    run_sql(
+        &url,
+        "CREATE ROLE app LOGIN; CREATE SCHEMA saga AUTHORIZATION app; CREATE SCHEMA payments AUTHORIZATION app",
+    )
+    .await;
     let url = url.replace("postgres@", "app@");
     let store = PgStore::open(&url).await.unwrap();
-    leased(&store, "order-1").await;
+    leased_run(&store, "order-1").await;
     let mut connection = PgConnection::connect(&url).await.unwrap();
-    let participant = Participant::in_schema("desk").unwrap();
+    let participant = Participant::in_schema("payments").unwrap();
     for _ in 0..2 {
         participant.install(&mut connection).await.unwrap();
     }
@@ -201,35 +207,35 @@ async fn a_schema_that_the_application_was_given_is_enough() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_database_that_cannot_keep_every_text_is_refused_with_a_way_out() {
+async fn non_utf8_database_is_refused_with_advice() {
     let cluster = Cluster::start().unwrap();
     for encoding in ["LATIN1", "SQL_ASCII"] {
-        let make = format!("CREATE DATABASE {encoding} ENCODING '{encoding}' TEMPLATE template0");
-        say(&cluster.url(), &make).await;
+        let create = format!("CREATE DATABASE {encoding} ENCODING '{encoding}' TEMPLATE template0");
+        run_sql(&cluster.url(), &create).await;
         let url = format!("{}/{}", cluster.url().trim_end_matches("/postgres"), encoding.to_lowercase());
         let error = refused(PgOptions::url(&url)).await.to_string();
         assert!(error.contains(encoding) && error.contains("ENCODING 'UTF8'"), "{error}");
-        assert_eq!(number(&url, "SELECT count(*) FROM pg_namespace WHERE nspname = 'saga'").await, 0);
+        assert_eq!(query_number(&url, "SELECT count(*) FROM pg_namespace WHERE nspname = 'saga'").await, 0);
     }
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_newer_schema_is_named_and_not_touched() {
+async fn newer_schema_is_refused_with_its_version() {
     let cluster = Cluster::start().unwrap();
     PgStore::open(&cluster.url()).await.unwrap();
-    say(&cluster.url(), "INSERT INTO saga.saga_migrations (number, name) VALUES (99, 'of tomorrow')").await;
+    run_sql(&cluster.url(), "INSERT INTO saga.saga_migrations (number, name) VALUES (99, 'of tomorrow')").await;
     let error = refused(PgOptions::url(&cluster.url())).await;
     assert!(matches!(error, StoreError::NewerSchema { found: 99, .. }), "{error}");
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_store_that_others_work_with_can_be_opened_as_it_is() {
+async fn existing_neither_creates_nor_migrates_the_schema() {
     let cluster = Cluster::start().unwrap();
     let existing = || PgOptions::url(&cluster.url()).existing();
     assert!(matches!(refused(existing()).await, StoreError::NotAStore(_)));
-    assert_eq!(number(&cluster.url(), "SELECT count(*) FROM pg_namespace WHERE nspname = 'saga'").await, 0);
+    assert_eq!(query_number(&cluster.url(), "SELECT count(*) FROM pg_namespace WHERE nspname = 'saga'").await, 0);
     drop(PgStore::open(&cluster.url()).await.unwrap());
     drop(existing().open().await.unwrap());
-    say(&cluster.url(), "DELETE FROM saga.saga_migrations WHERE number > 1").await;
+    run_sql(&cluster.url(), "DELETE FROM saga.saga_migrations WHERE number > 1").await;
     assert!(matches!(refused(existing()).await, StoreError::OlderSchema { found: 1, .. }));
 }

@@ -1,6 +1,6 @@
-//! What an operator does is done once, and is not lost to a removal at the same time.
+//! Operator actions under lost responses and concurrent removals.
 
-use crate::common::{append, head_in, leased, number, written};
+use crate::common::{append, commit_one, head_in, leased_run, query_number};
 use saga_cluster::{Cluster, Cut, Proxy};
 use saga_core::decide::State;
 use saga_core::journal::Reason;
@@ -30,35 +30,35 @@ fn record(action: &str) -> AuditRecord {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_signal_of_an_operator_arrives_once_if_the_answer_to_its_commit_is_lost() {
+async fn operator_signal_arrives_once_despite_a_lost_response() {
     let cluster = Cluster::start().unwrap();
     let proxy = Proxy::to(cluster.port()).unwrap();
     let store = PgStore::open(&proxy.url()).await.unwrap();
-    let run = leased(&store, "order-1").await;
+    let run = leased_run(&store, "order-1").await;
     for cut in [Cut::Answer, Cut::Message] {
         proxy.cut_at("COMMIT\0", cut);
         store.act(Change::Post(signal(run)), record("signal")).await.unwrap().unwrap();
     }
     assert_eq!((proxy.cuts(), store.run(run).await.unwrap().unwrap().inbox_last), (2, 2));
-    assert_eq!(number(&cluster.url(), "SELECT count(*) FROM saga.saga_audit").await, 2);
+    assert_eq!(query_number(&cluster.url(), "SELECT count(*) FROM saga.saga_audit").await, 2);
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_removal_keeps_a_run_whose_discrepancy_opens_meanwhile() {
-    /// The review of the first call's first kind of discrepancy.
+    /// The review number of the first kind of discrepancy on the first call.
     const DISCREPANCY: u32 = 1_000_001;
     let cluster = Cluster::start().unwrap();
     let url = cluster.url();
     let (store, other) = (PgStore::open(&url).await.unwrap(), PgStore::open(&url).await.unwrap());
-    let run = leased(&store, "order-1").await;
+    let run = leased_run(&store, "order-1").await;
     let end = Append { head: head_in(State::Completed), then: LeaseAction::Release(Due::Never), ..append(run, 1) };
-    written(&store, Write::Append(end)).await;
+    commit_one(&store, Write::Append(end)).await;
 
-    // The removal has its snapshot, and waits for the journal before it locks the run.
+    // The removal takes its snapshot, then blocks on the journal before it locks the run.
     let mut holder = PgConnection::connect(&url).await.unwrap();
     holder.execute("BEGIN; LOCK saga.saga_journal").await.unwrap();
     let removal = tokio::spawn(async move { store.remove(vec![run], record("archive")).await });
-    wait_until!(number(&url, "SELECT count(*) FROM pg_locks WHERE NOT granted").await == 1);
+    wait_until!(query_number(&url, "SELECT count(*) FROM pg_locks WHERE NOT granted").await == 1);
     let review = ReviewRow { reason: Reason::Discrepancy, ..question(DISCREPANCY) };
     other.change_review(run, ReviewChange::Open(Box::new(review)), record("report")).await.unwrap().unwrap();
     holder.execute("ROLLBACK").await.unwrap();

@@ -1,6 +1,6 @@
-//! Messages that steps write in their transactions: each is delivered if its step took place, at least once, in the order of its key.
+//! The outbox: the messages of a committed step are delivered at least once, in order within each key.
 
-use crate::common::{self, number};
+use crate::common::{self, query_number};
 use saga_cluster::Cluster;
 use saga_core::outbox::{Message, Outbox, Publish, PublishError, Relay, RelaySettings, conformance};
 use saga_core::store::TransactionalStore;
@@ -28,7 +28,7 @@ impl From<sqlx::Error> for Shop {
     }
 }
 
-/// Says so to the kitchen, and then is declined, or not.
+/// Publishes two messages, then fails if `declined` is set.
 #[step(transactional, irreversible)]
 pub async fn record(cx: &StepCx<PgStore>, tx: &mut PgTransaction, table: &str, declined: bool) -> Result<(), Shop> {
     tx.publish("kitchen", table, format!("{} cook", cx.run())).await?;
@@ -42,12 +42,12 @@ pub async fn order(cx: &mut Saga, table: String, declined: bool) -> Result<(), S
     Ok(())
 }
 
-/// Remembers what arrived; every third delivery arrives although it says that it did not, every seventh does not arrive at all.
+/// Records the messages that it receives. Every third delivery arrives but reports an error, and every seventh is lost.
 #[derive(Clone, Default)]
 struct Kitchen(Arc<Mutex<(u64, Vec<Message>)>>);
 
 impl Kitchen {
-    fn heard(&self) -> Vec<Message> {
+    fn received(&self) -> Vec<Message> {
         self.0.lock().unwrap().1.clone()
     }
 }
@@ -55,14 +55,14 @@ impl Kitchen {
 impl Publish for Kitchen {
     async fn publish(&self, message: &Message) -> Result<(), PublishError> {
         tokio::time::sleep(Duration::from_millis(2)).await;
-        let mut heard = self.0.lock().unwrap();
-        heard.0 += 1;
-        let count = heard.0;
+        let mut received = self.0.lock().unwrap();
+        received.0 += 1;
+        let count = received.0;
         if count.is_multiple_of(7) {
             return Err("the kitchen is closed".into());
         }
-        heard.1.push(message.clone());
-        if count.is_multiple_of(3) { Err("nobody said yes".into()) } else { Ok(()) }
+        received.1.push(message.clone());
+        if count.is_multiple_of(3) { Err("no acknowledgement".into()) } else { Ok(()) }
     }
 }
 
@@ -72,20 +72,20 @@ async fn engine(store: &PgStore) -> Engine<PgStore> {
     Engine::builder(Arc::new(store.clone()), store.clone()).settings(settings).saga::<order>().start().await.unwrap()
 }
 
-fn quick() -> RelaySettings {
+fn fast_settings() -> RelaySettings {
     let mut settings = RelaySettings::default();
     (settings.poll, settings.pause) = (Duration::from_millis(10), Duration::from_millis(20));
     settings
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn messages_of_what_took_place_arrive_at_least_once_and_in_the_order_of_their_key() {
+async fn committed_messages_arrive_at_least_once_in_key_order() {
     let cluster = Cluster::start().unwrap();
     let url = cluster.url();
     let store = PgStore::open(&url).await.unwrap();
     let engine = engine(&store).await;
     let kitchen = Kitchen::default();
-    let relays = [(); 2].map(|()| Relay::start(store.clone(), kitchen.clone(), quick()));
+    let relays = [(); 2].map(|()| Relay::start(store.clone(), kitchen.clone(), fast_settings()));
     let mut runs = Vec::new();
     for number in 0..60 {
         runs.push((
@@ -101,38 +101,43 @@ async fn messages_of_what_took_place_arrive_at_least_once_and_in_the_order_of_th
             expected.extend(["cook", "serve"].map(|word| format!("{} {word}", run.run())));
         }
     }
-    wait_until!(number(&url, "SELECT count(*) FROM saga.saga_outbox").await == 0, seconds = 60);
+    wait_until!(query_number(&url, "SELECT count(*) FROM saga.saga_outbox").await == 0, seconds = 60);
     for relay in relays {
         relay.stop().await;
     }
-    let heard = kitchen.heard();
+    let received = kitchen.received();
     let mut first = Vec::new();
     let mut latest: HashMap<&str, u64> = HashMap::new();
-    for message in &heard {
+    for message in &received {
         let seen = first.iter().any(|known: &&Message| known.id == message.id);
         let latest = latest.entry(&message.key).or_default();
-        // Once a key ran empty, its numbers begin again.
+        // A key's numbering restarts once it has no messages.
         let follows = message.number == *latest + 1 || message.number == 1 || seen;
-        assert!(follows, "{message:?} arrived behind {latest} of its key");
+        assert!(follows, "{message:?} arrived after number {latest} of its key");
         if !seen {
             *latest = message.number;
             first.push(message);
         }
     }
-    let mut words: Vec<String> = first.iter().map(|message| String::from_utf8(message.body.clone()).unwrap()).collect();
+    let mut bodies: Vec<String> =
+        first.iter().map(|message| String::from_utf8(message.body.clone()).unwrap()).collect();
     for run in runs.iter().filter(|(declined, _)| !declined).map(|(_, run)| run.run()) {
-        let at = |word: &str| words.iter().position(|known| *known == format!("{run} {word}"));
+        let at = |word: &str| bodies.iter().position(|known| *known == format!("{run} {word}"));
         assert!(at("cook") < at("serve"), "{run} was served before it was cooked");
     }
-    words.sort();
+    bodies.sort();
     expected.sort();
-    assert_eq!(words, expected, "what was declined says nothing, all else is heard");
-    assert!(heard.len() > first.len(), "some came twice");
-    assert_eq!(number(&url, "SELECT count(*) FROM saga.saga_outbox_keys").await, 0, "no key is kept without messages");
+    assert_eq!(bodies, expected, "exactly the messages of committed steps arrive");
+    assert!(received.len() > first.len(), "some arrived twice");
+    assert_eq!(
+        query_number(&url, "SELECT count(*) FROM saga.saga_outbox_keys").await,
+        0,
+        "no key is kept without messages"
+    );
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_message_that_was_taken_and_not_delivered_is_taken_again_and_holds_up_its_key_only() {
+async fn undelivered_message_is_retried_and_blocks_only_its_key() {
     let cluster = Cluster::start().unwrap();
     let store = PgStore::open(&cluster.url()).await.unwrap();
     let other = PgStore::open(&cluster.url()).await.unwrap();
@@ -140,26 +145,31 @@ async fn a_message_that_was_taken_and_not_delivered_is_taken_again_and_holds_up_
     for table in ["a", "b"] {
         let _ = engine.start(order(table.to_owned(), false)).await.unwrap().outcome().await.unwrap();
     }
-    let words = |messages: &[Message]| {
-        let mut words: Vec<String> = messages
+    let summaries = |messages: &[Message]| {
+        let mut summaries: Vec<String> = messages
             .iter()
             .map(|message| format!("{}{} try {}", message.key, message.number, message.attempt))
             .collect();
-        words.sort();
-        words
+        summaries.sort();
+        summaries
     };
     let hold = Duration::from_millis(600);
     let taken = store.take("", 9, hold).await.unwrap();
-    assert_eq!(words(&taken), ["a1 try 1", "b1 try 1"], "the first of each key");
-    assert!(other.take("", 9, hold).await.unwrap().is_empty(), "nobody else has them meanwhile");
+    assert_eq!(summaries(&taken), ["a1 try 1", "b1 try 1"], "the first of each key");
+    assert!(other.take("", 9, hold).await.unwrap().is_empty(), "they are leased");
     let a = taken.iter().find(|message| message.key == "a").unwrap();
     other.delivered(vec![a.delivery()]).await.unwrap();
-    assert_eq!(words(&other.take("", 9, hold).await.unwrap()), ["a2 try 1"], "the next of that key can go");
+    assert_eq!(summaries(&other.take("", 9, hold).await.unwrap()), ["a2 try 1"], "the next of that key can go");
     tokio::time::sleep(hold).await;
-    assert_eq!(words(&other.take("", 9, hold).await.unwrap()), ["a2 try 2", "b1 try 2"], "whoever had them is lost");
+    assert_eq!(
+        summaries(&other.take("", 9, hold).await.unwrap()),
+        ["a2 try 2", "b1 try 2"],
+        "their leases have expired"
+    );
 }
 
-/// A transaction that began first and commits last: nothing is skipped because of it, and no later message of its key overtakes it.
+/// One transaction starts first and commits last. Its message is not skipped, and no later message of its key overtakes
+/// it.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_late_commit_is_neither_skipped_nor_overtaken() {
     let cluster = Cluster::start().unwrap();
@@ -183,7 +193,7 @@ async fn a_late_commit_is_neither_skipped_nor_overtaken() {
     };
     let hold = Duration::from_secs(60);
     assert_eq!(bodies(store.take("", 9, hold).await.unwrap()), ["beside"]);
-    assert!(!second.is_finished(), "who writes to a key waits for who did before");
+    assert!(!second.is_finished(), "a writer waits for the key's previous writer");
     sqlx::Executor::execute(&mut *late, "COMMIT").await.unwrap();
     second.await.unwrap();
     let first = store.take("", 9, hold).await.unwrap();
@@ -192,9 +202,9 @@ async fn a_late_commit_is_neither_skipped_nor_overtaken() {
     assert_eq!(bodies(store.take("", 9, hold).await.unwrap()), ["second"]);
 }
 
-/// A step that has published and goes on for long, or whose worker vanished, must not stop the relay.
+/// A step that has published and is still running, or whose worker is lost, must not block the relay.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_step_that_is_open_holds_up_no_delivery() {
+async fn open_step_does_not_block_deliveries() {
     let cluster = Cluster::start().unwrap();
     let store = PgStore::open(&cluster.url()).await.unwrap();
     let mut first: PgTransaction = store.begin(common::LEASE).await.unwrap();
@@ -211,7 +221,7 @@ async fn a_step_that_is_open_holds_up_no_delivery() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn it_keeps_the_contract() {
+async fn outbox_passes_the_conformance_suite() {
     let cluster = Cluster::start().unwrap();
     let store = PgStore::open(&cluster.url()).await.unwrap();
     let write = async |key: &str| {
@@ -221,6 +231,6 @@ async fn it_keeps_the_contract() {
     };
     conformance::check(&store, &write).await.unwrap();
     conformance::dead_letters(&store, &write).await.unwrap();
-    let keys = number(&cluster.url(), "SELECT count(*) FROM saga.saga_outbox_keys").await;
+    let keys = query_number(&cluster.url(), "SELECT count(*) FROM saga.saga_outbox_keys").await;
     assert_eq!(keys, 0, "no key is kept without messages");
 }

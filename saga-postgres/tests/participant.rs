@@ -1,4 +1,4 @@
-//! A service that is called by sagas: duplicates, an undo that comes first, and an action that comes last, also all at once.
+//! `Participant`: duplicate, reordered and concurrent requests.
 
 use saga_cluster::Cluster;
 use saga_core::participant::{Action, Undo};
@@ -16,7 +16,7 @@ async fn service(cluster: &Cluster) -> (Participant, PgConnection) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn duplicates_and_undos_in_any_order_are_told_apart() {
+async fn detects_duplicates_and_undos_in_any_order() {
     let cluster = Cluster::start().unwrap();
     let (participant, mut tx) = service(&cluster).await;
     assert_eq!(participant.action(&mut tx, "a").await.unwrap(), Action::Act);
@@ -24,7 +24,7 @@ async fn duplicates_and_undos_in_any_order_are_told_apart() {
     assert_eq!(participant.undo(&mut tx, "a").await.unwrap(), Undo::Undo);
     assert_eq!(participant.undo(&mut tx, "a").await.unwrap(), Undo::Nothing);
     assert_eq!(participant.action(&mut tx, "a").await.unwrap(), Action::Undone, "it arrives after its undo");
-    assert_eq!(participant.undo(&mut tx, "b").await.unwrap(), Undo::Nothing, "it never came");
+    assert_eq!(participant.undo(&mut tx, "b").await.unwrap(), Undo::Nothing, "its action never arrived");
     assert_eq!(participant.action(&mut tx, "b").await.unwrap(), Action::Undone);
     let message = Uuid::now_v7();
     assert!(participant.is_new(&mut tx, "kitchen", message).await.unwrap());
@@ -35,9 +35,8 @@ async fn duplicates_and_undos_in_any_order_are_told_apart() {
     assert!(Participant::in_schema("Pay ments").is_err());
 }
 
-/// What is not committed was not there.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_transaction_that_is_rolled_back_remembers_nothing() {
+async fn rolled_back_request_is_not_recorded() {
     let cluster = Cluster::start().unwrap();
     let (participant, mut connection) = service(&cluster).await;
     let mut tx = connection.begin().await.unwrap();
@@ -47,12 +46,12 @@ async fn a_transaction_that_is_rolled_back_remembers_nothing() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn of_many_at_once_one_acts_and_at_most_one_undoes() {
+async fn concurrent_requests_act_and_undo_at_most_once() {
     let cluster = Cluster::start().unwrap();
     let (participant, _) = service(&cluster).await;
     for round in 0..12 {
         let key = format!("round {round}");
-        let asking: Vec<_> = (0..6)
+        let requests: Vec<_> = (0..6)
             .map(|number| {
                 let (participant, url, key) = (participant.clone(), cluster.url(), key.clone());
                 tokio::spawn(async move {
@@ -63,7 +62,7 @@ async fn of_many_at_once_one_acts_and_at_most_one_undoes() {
                     } else {
                         format!("{:?}", participant.action(&mut tx, &key).await.unwrap())
                     };
-                    // Whoever comes later has to wait for this.
+                    // Keep the transaction open, so that later requests must wait.
                     tokio::time::sleep(Duration::from_millis(5)).await;
                     tx.commit().await.unwrap();
                     answer
@@ -71,12 +70,12 @@ async fn of_many_at_once_one_acts_and_at_most_one_undoes() {
             })
             .collect();
         let mut answers = Vec::new();
-        for ask in asking {
-            answers.push(ask.await.unwrap());
+        for request in requests {
+            answers.push(request.await.unwrap());
         }
         let count = |word: &str| answers.iter().filter(|answer| *answer == word).count();
         assert!(count("Act") <= 1, "{answers:?}");
-        assert_eq!(count("Act"), count("Undo"), "what was done is taken back, and nothing else: {answers:?}");
+        assert_eq!(count("Act"), count("Undo"), "an undo runs exactly if the action did: {answers:?}");
         assert_eq!(count("Nothing") + count("Undo"), 2, "{answers:?}");
     }
 }

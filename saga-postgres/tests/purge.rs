@@ -1,6 +1,6 @@
 //! The book's SQL for removing old runs keeps the same runs as the library's purge.
 
-use crate::common::{append, head_in, leased, number, say, written};
+use crate::common::{append, commit_one, head_in, leased_run, query_number, run_sql};
 use saga_cluster::Cluster;
 use saga_core::decide::State;
 use saga_core::operator::{OperatorClient, Role};
@@ -18,16 +18,16 @@ fn discrepancy(key: &str) -> String {
     )
 }
 
-/// The keys that remain of one run of each kind, after the book's SQL or the library's purge.
-async fn kept(by_sql: bool) -> Vec<String> {
+/// Creates one run of each kind, purges with the book's SQL or with the library, and returns the remaining keys.
+async fn remaining_keys(by_sql: bool) -> Vec<String> {
     let cluster = Cluster::start().unwrap();
     let url = cluster.url();
     let store = PgStore::open(&url).await.unwrap();
-    let open = leased(&store, "open").await;
+    let open = leased_run(&store, "open").await;
     let child = format!("{open}:0:child");
     for key in ["old", "recent", "differs", "settled", "differs meanwhile", "lends a blob", &child] {
-        let run = leased(&store, key).await;
-        written(&store, Write::Append(Append { head: head_in(State::Completed), ..append(run, 1) })).await;
+        let run = leased_run(&store, key).await;
+        commit_one(&store, Write::Append(Append { head: head_in(State::Completed), ..append(run, 1) })).await;
     }
     let prepare = format!(
         r#"UPDATE saga.saga_runs SET created = created - interval '91 days', updated = updated - interval '91 days' WHERE key <> 'recent';
@@ -39,21 +39,22 @@ async fn kept(by_sql: bool) -> Vec<String> {
         discrepancy("settled"),
         discrepancy("differs")
     );
-    say(&url, &prepare).await;
+    run_sql(&url, &prepare).await;
 
     let mut connection = PgConnection::connect(&url).await.unwrap();
     let mut reconciliation = connection.begin().await.unwrap();
     reconciliation.execute(AssertSqlSafe(discrepancy("differs meanwhile"))).await.unwrap();
     let purge = tokio::spawn(async move {
         if by_sql {
-            say(&url, include_str!("queries/forget.sql")).await;
+            run_sql(&url, include_str!("queries/forget.sql")).await;
         } else {
             let anna = OperatorClient::new(Arc::new(store)).operator(person("anna", Role::Admin));
             anna.purge(days(90), "old").await.unwrap().unwrap();
         }
     });
     wait_until!(
-        purge.is_finished() || number(&cluster.url(), "SELECT count(*) FROM pg_locks WHERE NOT granted").await > 0
+        purge.is_finished()
+            || query_number(&cluster.url(), "SELECT count(*) FROM pg_locks WHERE NOT granted").await > 0
     );
     reconciliation.commit().await.unwrap();
     purge.await.unwrap();
@@ -62,8 +63,8 @@ async fn kept(by_sql: bool) -> Vec<String> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn the_sql_of_the_book_keeps_what_the_library_keeps() {
-    let by_library = kept(false).await;
+async fn book_sql_keeps_the_same_runs_as_purge() {
+    let by_library = remaining_keys(false).await;
     assert_eq!(by_library, ["child", "differs", "differs meanwhile", "lends a blob", "open", "recent"]);
-    assert_eq!(kept(true).await, by_library);
+    assert_eq!(remaining_keys(true).await, by_library);
 }

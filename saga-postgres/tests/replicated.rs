@@ -1,6 +1,6 @@
-//! A primary and its standbys in one address. Where a test gives the server an hour for an answer, only the watcher can end a wait.
+//! A primary and its standbys in one URL. With a response timeout of an hour, only the watcher can interrupt a request.
 
-use crate::common::{self, leased, signal};
+use crate::common::{self, leased_run, signal};
 use saga_cluster::{Cluster, Cut, Proxy, Replicated, url_of};
 use saga_core::outbox::Outbox;
 use saga_core::store::conformance::requests;
@@ -23,12 +23,12 @@ async fn port(store: &PgStore) -> Option<u16> {
     port.try_into().ok()
 }
 
-async fn soon<T>(asked: impl Future<Output = T>) -> T {
-    tokio::time::timeout(Duration::from_secs(20), asked).await.expect("it still waits for the old primary")
+async fn soon<T>(request: impl Future<Output = T>) -> T {
+    tokio::time::timeout(Duration::from_secs(20), request).await.expect("it still waits for the old primary")
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn opening_takes_the_primary_and_refuses_what_is_no_cluster() {
+async fn open_finds_the_primary_and_refuses_invalid_clusters() {
     let cluster = Replicated::start().unwrap();
     let [first, second, third] = cluster.servers.each_ref().map(Cluster::port);
     let silent = Proxy::to(third).unwrap();
@@ -38,20 +38,23 @@ async fn opening_takes_the_primary_and_refuses_what_is_no_cluster() {
     let refusal = async |ports: &[u16]| {
         PgOptions::url(&url_of(ports.to_vec())).replicated().open().await.unwrap_err().to_string()
     };
-    let said = refusal(&[second, third]).await;
-    assert!(said.contains("no server takes writes") && said.contains(&format!("{third} is a standby")), "{said}");
-    let stranger = Cluster::start().unwrap();
-    assert!(refusal(&[stranger.port()]).await.contains("has no synchronous standby"));
+    let message = refusal(&[second, third]).await;
+    assert!(
+        message.contains("no server takes writes") && message.contains(&format!("{third} is a standby")),
+        "{message}"
+    );
+    let standalone = Cluster::start().unwrap();
+    assert!(refusal(&[standalone.port()]).await.contains("has no synchronous standby"));
     assert!(refusal(&[first, Cluster::unrelated().unwrap().port()]).await.contains("not copies of each other"));
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_primary_that_stops_waiting_for_its_standby_is_left_until_it_waits_again() {
+async fn primary_is_refused_while_replication_is_asynchronous() {
     let cluster = Replicated::start().unwrap();
     let store = open(&cluster.url()).await;
-    let run = leased(&store, "a").await;
+    let run = leased_run(&store, "a").await;
     block_in_place(|| cluster.servers[0].set("synchronous_standby_names", "").unwrap());
-    // By a read: a commit that is under way when the store leaves would wait for a primary, to learn its outcome.
+    // Wait with a read: a commit in flight when the store leaves would wait for a primary, to look up its outcome.
     wait_until!(matches!(store.run(run).await, Err(StoreError::Unsafe(_))));
     assert!(matches!(store.commit(vec![signal(run)]).await, Err(StoreError::Unsafe(_))));
     block_in_place(|| cluster.servers[0].wait_for(&cluster.servers[1]).unwrap());
@@ -59,17 +62,17 @@ async fn a_primary_that_stops_waiting_for_its_standby_is_left_until_it_waits_aga
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn every_connection_leaves_an_old_primary_that_runs_on_and_none_goes_back() {
+async fn all_connections_leave_a_deposed_primary_for_good() {
     let mut cluster = Replicated::start().unwrap();
     let (store, other) = (open(&cluster.url()).await, open(&cluster.url()).await);
-    let run = leased(&store, "a").await;
+    let run = leased_run(&store, "a").await;
     store.journals(vec![run], 9).await.unwrap();
     let mut transaction: PgTransaction = store.begin(HOUR).await.unwrap();
     transaction.publish("topic", "key", "body").await.unwrap();
     store.finish(transaction, common::append(run, 1)).await.unwrap().unwrap();
     let old_pool = store.pool().await.unwrap();
 
-    // The standby hears nothing more, so that these writes wait on the old primary.
+    // Disconnect the standby, so that these writes block on the old primary.
     block_in_place(|| cluster.servers[1].set("primary_conninfo", "").unwrap());
     wait_until!(cluster.servers[0].sql("SELECT count(*) FROM pg_stat_replication").unwrap() == "0");
     let waiting = tokio::spawn({
@@ -89,7 +92,7 @@ async fn every_connection_leaves_an_old_primary_that_runs_on_and_none_goes_back(
     let new = &cluster.servers[1];
     assert_eq!(new.sql("SELECT attempts FROM saga.saga_outbox").unwrap(), "1", "the message was taken there");
     assert_eq!(store.inbox(run, 0, 9).await.unwrap().len(), 1);
-    common::written(&store, Write::Append(common::append(run, 2))).await;
+    common::commit_one(&store, Write::Append(common::append(run, 2))).await;
     assert_eq!(store.journals(vec![run], 9).await.unwrap()[0].len(), 3);
     assert!(store.notices(HOUR, 9).await.unwrap().is_empty());
     assert!(old_pool.is_closed() && port(&store).await == Some(new.port()));
@@ -97,12 +100,9 @@ async fn every_connection_leaves_an_old_primary_that_runs_on_and_none_goes_back(
         new.sql("SELECT count(*) FROM pg_stat_activity WHERE application_name = 'typed-sagas listen'").unwrap() == "2"
     );
     assert_eq!(port(&open(&cluster.url()).await).await, Some(new.port()), "a new store takes the higher timeline");
-    wait_until!(
-        other
-            .warnings()
-            .await
-            .is_ok_and(|found| found.iter().any(|words| words.contains("accepts writes although it is not the primary")))
-    );
+    wait_until!(other.warnings().await.is_ok_and(|found| {
+        found.iter().any(|warning| warning.contains("accepts writes although it is not the primary"))
+    }));
 
     block_in_place(|| cluster.servers[1].kill());
     wait_until!(matches!(store.pool().await, Err(StoreError::Replaced(_))));
@@ -113,29 +113,29 @@ async fn every_connection_leaves_an_old_primary_that_runs_on_and_none_goes_back(
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn behind_one_address_a_pool_of_the_application_follows_and_never_goes_back() {
+async fn shared_pool_follows_a_failover_behind_one_address() {
     let cluster = Replicated::start().unwrap();
     let [old, new, _] = cluster.servers.each_ref().map(Cluster::port);
     let address = Proxy::to(old).unwrap();
     let pool = sqlx::PgPool::connect(&address.url()).await.unwrap();
     let store = PgOptions::pool(pool).replicated().answer_within(HOUR).open().await.unwrap();
-    let run = leased(&store, "a").await;
+    let run = leased_run(&store, "a").await;
     store.run(run).await.unwrap();
     block_in_place(|| cluster.promote().unwrap());
     address.lead_to(new);
-    soon(common::written(&store, signal(run))).await;
+    soon(common::commit_one(&store, signal(run))).await;
     assert_eq!(store.inbox(run, 0, 9).await.unwrap().len(), 1);
     address.lead_to(old);
     wait_until!(matches!(store.run(run).await, Err(StoreError::Replaced(_))));
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_commit_whose_primary_dies_over_it_is_there_once() {
+async fn commit_during_a_failover_is_applied_once() {
     for cut in [Cut::Answer, Cut::Message] {
         let mut cluster = Replicated::start().unwrap();
         let wire = Proxy::to(cluster.servers[0].port()).unwrap();
         let store = open(&url_of([wire.port(), cluster.servers[1].port()])).await;
-        let run = leased(&store, "a").await;
+        let run = leased_run(&store, "a").await;
         wire.refuse_connections(true);
         wire.cut_at("COMMIT\0", cut);
         let posted = tokio::spawn({
@@ -150,12 +150,12 @@ async fn a_commit_whose_primary_dies_over_it_is_there_once() {
     }
 }
 
-/// During a fail-over claims are slow, and runs become visible long after they were due.
+/// During a failover, claims are slow and runs become visible long after their due time.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_claim_that_waited_for_the_standby_does_not_put_off_the_next_look_at_old_runs() {
+async fn waiting_for_a_standby_does_not_delay_full_scans() {
     let mut cluster = Replicated::start().unwrap();
     let (worker, client) = (open(&cluster.url()).await, open(&cluster.url()).await);
-    common::written(&client, Write::Create(requests::new_run("first"))).await;
+    common::commit_one(&client, Write::Create(requests::new_run("first"))).await;
     block_in_place(|| cluster.servers[1].kill());
     let claimed = tokio::spawn({
         let worker = worker.clone();
@@ -166,12 +166,12 @@ async fn a_claim_that_waited_for_the_standby_does_not_put_off_the_next_look_at_o
     block_in_place(|| cluster.servers[1].restart().unwrap());
     assert_eq!(claimed.await.unwrap().unwrap().len(), 1);
     let then = LeaseAction::Release(Due::At(client.now().await.unwrap().minus(HOUR)));
-    common::written(&client, Write::Create(NewRun { then, ..requests::new_run("late") })).await;
+    common::commit_one(&client, Write::Create(NewRun { then, ..requests::new_run("late") })).await;
     wait_for!(common::claim(&worker, "w", 9).await.unwrap().pop(), seconds = 20);
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn the_warnings_name_what_is_unsafe_and_nothing_else() {
+async fn warnings_list_exactly_the_unsafe_settings() {
     let primary = Cluster::start().unwrap();
     let mut standbys = [primary.standby().unwrap(), primary.standby().unwrap()];
     let url = url_of([primary.port(), standbys[0].port(), standbys[1].port()]);
@@ -179,7 +179,7 @@ async fn the_warnings_name_what_is_unsafe_and_nothing_else() {
     let warns = async |expected: &[&str]| {
         wait_until!({
             let found = store.warnings().await.unwrap_or_default();
-            found.len() == expected.len() && found.iter().zip(expected).all(|(found, words)| found.contains(words))
+            found.len() == expected.len() && found.iter().zip(expected).all(|(found, warning)| found.contains(warning))
         });
     };
     // From PostgreSQL 18 on, a new server has checksums.
@@ -202,17 +202,17 @@ async fn the_warnings_name_what_is_unsafe_and_nothing_else() {
     assert_eq!(
         PgStore::open(&primary.url()).await.unwrap().warnings().await.unwrap(),
         [""; 0],
-        "one address says nothing of standbys"
+        "a single address is not watched"
     );
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn before_connect_applies_to_the_first_read_after_a_fail_over() {
+async fn before_connect_applies_to_the_first_read_after_a_failover() {
     let mut cluster = Replicated::start().unwrap();
     let options = PgOptions::url(&cluster.url()).replicated().listen(false);
     let options = options.before_connect(|options| async { Ok(options.application_name("prepared")) });
     let store = options.open().await.unwrap();
-    let run = leased(&store, "a").await;
+    let run = leased_run(&store, "a").await;
     block_in_place(|| cluster.fail_over().unwrap());
     wait_until!(store.run(run).await.is_ok());
     let prepared = "SELECT count(*) FROM pg_stat_activity WHERE application_name = 'prepared'";

@@ -1,4 +1,4 @@
-//! What a restore to an earlier point means: the runs are as they were then, and what they did since is still there.
+//! Restoring a backup: runs return to their earlier state, but the effects that they had since then remain.
 
 use crate::common;
 use saga_cluster::{Cluster, Replicated};
@@ -11,11 +11,11 @@ use serde::{Deserialize, Serialize};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-/// What the other side was asked for, and under which key, in order.
-type Asked = Arc<Mutex<Vec<(&'static str, String)>>>;
+/// The requests that the remote service received, with their idempotency keys, in order.
+type Requests = Arc<Mutex<Vec<(&'static str, String)>>>;
 
-fn ask(cx: &StepCx<Asked>, what: &'static str) {
-    cx.env().lock().unwrap().push((what, cx.key().to_owned()));
+fn record(cx: &StepCx<Requests>, name: &'static str) {
+    cx.env().lock().unwrap().push((name, cx.key().to_owned()));
 }
 
 #[derive(Debug, thiserror::Error, Serialize, Deserialize, Failure)]
@@ -24,28 +24,28 @@ fn ask(cx: &StepCx<Asked>, what: &'static str) {
 pub struct No;
 
 #[step(compensable(undo = refund), verifiable(check = find_charge, settle = "0s"), not_idempotent)]
-pub async fn charge(cx: &StepCx<Asked>) -> Result<(), No> {
-    ask(cx, "charge");
+pub async fn charge(cx: &StepCx<Requests>) -> Result<(), No> {
+    record(cx, "charge");
     Ok(())
 }
-pub async fn refund(_cx: &StepCx<Asked>, _made: Option<&()>) -> Result<(), No> {
+pub async fn refund(_cx: &StepCx<Requests>, _output: Option<&()>) -> Result<(), No> {
     Ok(())
 }
-pub async fn find_charge(cx: &StepCx<Asked>) -> Result<Found<()>, No> {
-    ask(cx, "look");
+pub async fn find_charge(cx: &StepCx<Requests>) -> Result<Found<()>, No> {
+    record(cx, "look");
     Ok(Found::Applied(()))
 }
 
 #[step(irreversible, idempotent(key))]
-pub async fn publish(cx: &StepCx<Asked>) -> Result<(), No> {
-    ask(cx, "publish");
+pub async fn publish(cx: &StepCx<Requests>) -> Result<(), No> {
+    record(cx, "publish");
     Ok(())
 }
 
 #[derive(Debug, Serialize, Deserialize, Signal)]
 pub struct Go;
 
-#[saga(version = 1, owner = "me")]
+#[saga(version = 1, owner = "shop")]
 pub async fn issue(cx: &mut Saga) -> Result<(), StepError<No>> {
     let _ = signal::<Go>(cx).within(days(1)).await;
     charge(cx).await?;
@@ -53,25 +53,25 @@ pub async fn issue(cx: &mut Saga) -> Result<(), StepError<No>> {
     Ok(())
 }
 
-async fn engine(url: &str, asked: &Asked) -> Engine<Asked> {
+async fn engine(url: &str, requests: &Requests) -> Engine<Requests> {
     let store = Arc::new(PgStore::open(url).await.unwrap());
-    Engine::builder(store, asked.clone()).saga::<issue>().start().await.unwrap()
+    Engine::builder(store, requests.clone()).saga::<issue>().start().await.unwrap()
 }
 
-async fn waits(run: &Handle<issue>) {
+async fn wait_until_waiting(run: &Handle<issue>) {
     wait_until!(run.status().await.unwrap().state == State::Waiting);
 }
 
-/// Starts the run with this key, or finds it, and has it publish.
-async fn published(engine: &Engine<Asked>, key: &str) {
+/// Starts or finds the run with this key, and drives it to its end.
+async fn run_to_end(engine: &Engine<Requests>, key: &str) {
     let run = engine.start(issue()).key(key).await.unwrap();
-    waits(&run).await;
+    wait_until_waiting(&run).await;
     run.send(Go).await.unwrap();
     let _ = run.outcome().await.unwrap();
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn after_a_restore_a_known_run_asks_under_its_old_key_and_a_forgotten_one_under_a_new_key() {
+async fn only_restored_runs_keep_their_idempotency_keys() {
     let cluster = Cluster::start().unwrap();
     let folder = tempfile::tempdir().unwrap();
     let script = |text: &str, url: &str| {
@@ -79,33 +79,33 @@ async fn after_a_restore_a_known_run_asks_under_its_old_key_and_a_forgotten_one_
         let status = shell.current_dir(folder.path()).env("DATABASE", url).status().unwrap();
         assert!(status.success(), "{text}");
     };
-    let asked = Asked::default();
-    let before = engine(&cluster.url(), &asked).await;
-    waits(&before.start(issue()).key("old").await.unwrap()).await;
+    let requests = Requests::default();
+    let before = engine(&cluster.url(), &requests).await;
+    wait_until_waiting(&before.start(issue()).key("old").await.unwrap()).await;
     script(include_str!("queries/backup.sh"), &cluster.url());
-    published(&before, "old").await;
-    published(&before, "new").await;
+    run_to_end(&before, "old").await;
+    run_to_end(&before, "new").await;
     assert!(before.stop(Duration::ZERO).await);
 
-    common::say(&cluster.url(), "CREATE DATABASE restored").await;
+    common::run_sql(&cluster.url(), "CREATE DATABASE restored").await;
     let restored = format!("{}restored", cluster.url().trim_end_matches("postgres"));
     script(include_str!("queries/restore.sh"), &restored);
-    let after = engine(&restored, &asked).await;
-    published(&after, "old").await;
-    published(&after, "new").await;
-    let asked = asked.lock().unwrap().clone();
-    let what: Vec<&str> = asked.iter().map(|(what, _)| *what).collect();
-    assert_eq!(what, ["charge", "publish"].repeat(4), "nothing is looked up that no journal knows");
-    assert_eq!(asked[..2], asked[4..6], "the other side can recognise it");
-    assert_ne!(asked[2..4], asked[6..], "the run was forgotten, and this is another one");
+    let after = engine(&restored, &requests).await;
+    run_to_end(&after, "old").await;
+    run_to_end(&after, "new").await;
+    let requests = requests.lock().unwrap().clone();
+    let name: Vec<&str> = requests.iter().map(|(name, _)| *name).collect();
+    assert_eq!(name, ["charge", "publish"].repeat(4), "a step that the journal does not have is not checked");
+    assert_eq!(requests[..2], requests[4..6], "the remote service can deduplicate these");
+    assert_ne!(requests[2..4], requests[6..], "the backup lacks the run, so this is a new one");
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_base_backup_of_a_standby_becomes_a_server_on_which_the_runs_go_on() {
+async fn runs_continue_from_a_base_backup_of_a_standby() {
     let cluster = Replicated::start().unwrap();
-    let (folder, asked) = (tempfile::tempdir().unwrap(), Asked::default());
-    let before = engine(&cluster.url(), &asked).await;
-    waits(&before.start(issue()).key("old").await.unwrap()).await;
+    let (folder, requests) = (tempfile::tempdir().unwrap(), Requests::default());
+    let before = engine(&cluster.url(), &requests).await;
+    wait_until_waiting(&before.start(issue()).key("old").await.unwrap()).await;
     let (standby, backup) = (&cluster.servers[1], folder.path().join("backup"));
     wait_until!(
         standby.sql("SELECT count(*) FROM saga.saga_runs WHERE worker IS NULL").is_ok_and(|count| count == "1")
@@ -117,11 +117,11 @@ async fn a_base_backup_of_a_standby_becomes_a_server_on_which_the_runs_go_on() {
 
     let restore = || Cluster::restored(include_str!("queries/base_restore.sh"), &[("BACKUP", &backup)]);
     let restored = restore().unwrap();
-    let after = engine(&restored.url(), &asked).await;
+    let after = engine(&restored.url(), &requests).await;
     let run = after.find::<issue>("old").await.unwrap().unwrap();
     run.send(Go).await.unwrap();
     assert!(matches!(run.outcome().await.unwrap(), saga_core::RunOutcome::Completed(())));
-    assert_eq!(asked.lock().unwrap().len(), 2);
+    assert_eq!(requests.lock().unwrap().len(), 2);
 
     std::fs::write(backup.join("global/pg_filenode.map"), "damaged").unwrap();
     assert!(restore().unwrap_err().contains("pg_filenode.map"));

@@ -1,6 +1,7 @@
-//! Steps whose effect and whose outcome are one commit: they take place exactly once, however their workers and their server die.
+//! Transactional steps commit their effect with their outcome, so they run exactly once despite worker and server
+//! crashes.
 
-use crate::common::number;
+use crate::common::query_number;
 use saga_cluster::Cluster;
 use saga_core::store::{MemoryStore, Page, RunFilter, Store};
 use saga_core::{Client, Engine, Failure, RunOutcome, Saga, StepCx, StepError, saga, step};
@@ -44,13 +45,13 @@ pub async fn deduct(_cx: &StepCx<PgStore>, tx: &mut PgTransaction, sku: &str, co
     Ok(count)
 }
 
-/// Without a guard of its own: that it comes once is the engine's promise.
+/// Not idempotent: it relies on the engine to run it exactly once.
 pub async fn restock(
     _cx: &StepCx<PgStore>,
     tx: &mut PgTransaction,
     sku: &str,
     count: i32,
-    _made: Option<&i32>,
+    _output: Option<&i32>,
 ) -> Result<(), Shop> {
     sqlx::query("UPDATE stock SET amount = amount + $2 WHERE sku = $1")
         .bind(sku)
@@ -69,7 +70,7 @@ pub async fn record(cx: &StepCx<PgStore>, tx: &mut PgTransaction, declined: bool
     Ok(())
 }
 
-/// Leaves a row that only a constraint finds, when it is committed.
+/// Violates a deferred constraint, so the commit fails.
 #[step(transactional, irreversible)]
 pub async fn overbook(_cx: &StepCx<PgStore>, tx: &mut PgTransaction) -> Result<(), Shop> {
     sqlx::query("INSERT INTO seats VALUES (1)").execute(&mut **tx).await?;
@@ -83,14 +84,14 @@ pub async fn careless(_cx: &StepCx<PgStore>, tx: &mut PgTransaction) -> Result<(
     Ok(())
 }
 
-/// Writes, and then never succeeds.
+/// Writes, and then always fails.
 #[step(transactional, compensable(undo = unjam), retry(times = 3, base = "1ms"))]
 pub async fn jammed(_cx: &StepCx<PgStore>, tx: &mut PgTransaction) -> Result<(), Shop> {
     sqlx::query("UPDATE stock SET amount = amount - 1").execute(&mut **tx).await?;
     Err(Shop::Database("jammed".to_owned()))
 }
 
-pub async fn unjam(_cx: &StepCx<PgStore>, tx: &mut PgTransaction, _made: Option<&()>) -> Result<(), Shop> {
+pub async fn unjam(_cx: &StepCx<PgStore>, tx: &mut PgTransaction, _output: Option<&()>) -> Result<(), Shop> {
     sqlx::query("UPDATE stock SET amount = amount + 1").execute(&mut **tx).await?;
     Ok(())
 }
@@ -146,33 +147,33 @@ async fn engine(store: &PgStore) -> Engine<PgStore> {
 }
 
 async fn stock(url: &str) -> i64 {
-    number(url, "SELECT amount::bigint FROM stock").await
+    query_number(url, "SELECT amount::bigint FROM stock").await
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn what_a_step_writes_is_there_with_its_outcome_and_gone_with_its_undo() {
+async fn step_writes_commit_with_the_outcome_and_are_undone() {
     let (_cluster, url) = shop().await;
     let engine = engine(&PgStore::open(&url).await.unwrap()).await;
     let bought = engine.start(order("pen".to_owned(), 3, false)).await.unwrap();
     assert_eq!(ended(&bought).await, RunOutcome::Completed(3));
-    assert_eq!((stock(&url).await, number(&url, "SELECT count(*) FROM orders").await), (997, 1));
+    assert_eq!((stock(&url).await, query_number(&url, "SELECT count(*) FROM orders").await), (997, 1));
     let declined = engine.start(order("pen".to_owned(), 3, true)).await.unwrap();
     assert!(matches!(ended(&declined).await, RunOutcome::Refused(StepError::Failed(Shop::Declined))));
     let sold_out = engine.start(order("pen".to_owned(), 5_000, false)).await.unwrap();
     assert!(matches!(ended(&sold_out).await, RunOutcome::Refused(StepError::Failed(Shop::SoldOut))));
-    assert_eq!((stock(&url).await, number(&url, "SELECT count(*) FROM orders").await), (997, 1));
+    assert_eq!((stock(&url).await, query_number(&url, "SELECT count(*) FROM orders").await), (997, 1));
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn what_the_database_will_not_commit_is_refused_and_undone() {
+async fn rejected_commit_fails_the_step_and_undoes_the_run() {
     let (_cluster, url) = shop().await;
     let engine = engine(&PgStore::open(&url).await.unwrap()).await;
     let overbooked = ended(&engine.start(overbooked()).await.unwrap()).await;
-    let RunOutcome::Refused(StepError::Unanswered(why)) = overbooked else { panic!("{overbooked:?}") };
-    assert!(why.message.contains("seats_seat_key"), "{why:?}");
+    let RunOutcome::Refused(StepError::Unanswered(report)) = overbooked else { panic!("{overbooked:?}") };
+    assert!(report.message.contains("seats_seat_key"), "{report:?}");
     let careless = ended(&engine.start(carelessly()).await.unwrap()).await;
-    let RunOutcome::Refused(StepError::Unanswered(why)) = careless else { panic!("{careless:?}") };
-    assert!(why.message.contains("did not answer with an error"), "{why:?}");
+    let RunOutcome::Refused(StepError::Unanswered(report)) = careless else { panic!("{careless:?}") };
+    assert!(report.message.contains("did not answer with an error"), "{report:?}");
     assert_eq!(stock(&url).await, 1_000);
 }
 
@@ -182,13 +183,13 @@ async fn attempts_are_counted_although_their_transactions_are_rolled_back() {
     let engine = engine(&PgStore::open(&url).await.unwrap()).await;
     let outcome = ended(&engine.start(jamming()).await.unwrap()).await;
     assert!(matches!(outcome, RunOutcome::Refused(StepError::Failed(Shop::Database(_)))), "{outcome:?}");
-    let failed = number(&url, "SELECT count(*) FROM saga.saga_journal WHERE kind = 'attempt_failed'").await;
-    let undos = number(&url, "SELECT count(*) FROM saga.saga_journal WHERE kind = 'undone'").await;
+    let failed = query_number(&url, "SELECT count(*) FROM saga.saga_journal WHERE kind = 'attempt_failed'").await;
+    let undos = query_number(&url, "SELECT count(*) FROM saga.saga_journal WHERE kind = 'undone'").await;
     assert_eq!((failed, undos, stock(&url).await), (3, 0, 1_000), "nothing was done, so nothing is undone");
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn another_store_than_the_engines_is_found_before_anything_is_written() {
+async fn mismatched_store_is_detected_before_any_write() {
     let (_cluster, url) = shop().await;
     let other = PgStore::open(&url).await.unwrap();
     let memory = Arc::new(MemoryStore::new());
@@ -199,7 +200,7 @@ async fn another_store_than_the_engines_is_found_before_anything_is_written() {
     assert_eq!(stock(&url).await, 1_000);
 }
 
-/// No test: a worker process of the one below, where that starts it.
+/// The worker process for the test below.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "started as a process by another test"]
 async fn worker() {
@@ -208,9 +209,9 @@ async fn worker() {
     std::future::pending::<()>().await;
 }
 
-/// Each order takes one; half of them are declined and give it back. Neither the step nor its undo knows of keys or duplicates.
+/// Each order takes one item. Half are declined and return it. Neither the step nor its undo deduplicates.
 #[tokio::test(flavor = "multi_thread")]
-async fn kills_of_workers_and_a_crash_of_the_server_lose_and_repeat_nothing() {
+async fn worker_kills_and_a_server_crash_lose_and_repeat_nothing() {
     let (mut cluster, url) = shop().await;
     let client = Client::new(Arc::new(PgStore::open(&url).await.unwrap()));
     let mut runs = Vec::new();
@@ -236,11 +237,11 @@ async fn kills_of_workers_and_a_crash_of_the_server_lose_and_repeat_nothing() {
             other => panic!("{other:?}"),
         }
     }
-    assert!(!operator.is_finished(), "something else was asked");
+    assert!(!operator.is_finished(), "a review other than a crash loop was opened");
     operator.abort();
     drop(last);
-    let lost = number(&url, "SELECT count(*) FROM saga.saga_journal WHERE kind = 'attempt_lost'").await;
-    let counted = (bought, 1_000 - stock(&url).await, number(&url, "SELECT count(*) FROM orders").await);
+    let lost = query_number(&url, "SELECT count(*) FROM saga.saga_journal WHERE kind = 'attempt_lost'").await;
+    let counted = (bought, 1_000 - stock(&url).await, query_number(&url, "SELECT count(*) FROM orders").await);
     assert_eq!(counted, (75, 75, 75), "{lost} attempts were lost");
     assert_eq!(client.store().list(RunFilter::default(), Page::first(200)).await.unwrap().len(), 150);
     assert!(lost > 0, "the kills must have hit something");

@@ -1,6 +1,6 @@
-//! Migrations that take long, and upgrades from each released schema while its workers write.
+//! Slow migrations, and upgrades from each released schema while its workers write.
 
-use crate::common::{leased, number, say};
+use crate::common::{leased_run, query_number, run_sql};
 use saga_cluster::{Cluster, Proxy};
 use saga_faults::wait_until;
 use saga_postgres::{PgOptions, PgStore};
@@ -9,12 +9,12 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicI64, Ordering};
 use std::time::{Duration, Instant};
 
-/// Creates the schema up to this migration, with ten journal entries for each run. The sequence `builds` counts how often a migration has built
-/// the index of migration 8, and each build of an index on the journal takes `delay` seconds longer.
+/// Creates the schema up to this migration, with ten journal entries per run. The sequence `builds` counts the index
+/// builds on the journal, and each one takes `delay` seconds longer.
 async fn old_store(url: &str, migration: u32, entries: u32, delay: f32) {
     let script = PgStore::migrations("saga").unwrap();
     let last = script.find(&format!("(number, name) VALUES ({migration}, ")).unwrap();
-    say(url, &script[..last + script[last..].find(';').unwrap()]).await;
+    run_sql(url, &script[..last + script[last..].find(';').unwrap()]).await;
     let fill = format!(
         r#"INSERT INTO saga.saga_runs (run, tenant, key, saga, version, fingerprint, input_digest, owner, state, past_pivot, length, inbox_last, fence,
                                        claims, created, updated)
@@ -31,11 +31,11 @@ async fn old_store(url: &str, migration: u32, entries: u32, delay: f32) {
            END $$;
            CREATE EVENT TRIGGER slow ON ddl_command_end WHEN TAG IN ('CREATE INDEX') EXECUTE FUNCTION slow()"#
     );
-    say(url, &fill).await;
+    run_sql(url, &fill).await;
 }
 
 async fn is_building(url: &str) -> bool {
-    number(url, "SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'PgSleep'").await > 0
+    query_number(url, "SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'PgSleep'").await > 0
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -48,19 +48,19 @@ async fn a_migration_outlasts_the_time_limits_of_the_store_and_the_server() {
         FOR n IN SELECT name FROM pg_settings WHERE name IN ('statement_timeout', 'transaction_timeout') LOOP
             EXECUTE format('ALTER ROLE postgres SET %I = 4000', n);
         END LOOP; END $$";
-    say(&url, limit).await;
+    run_sql(&url, limit).await;
     let open = || PgOptions::url(&url).answer_within(Duration::from_secs(2)).open();
     let (first, second) = tokio::join!(open(), async {
         wait_until!(is_building(&url).await);
         open().await
     });
-    leased(&first.unwrap(), "first").await;
-    leased(&second.unwrap(), "second").await;
-    assert_eq!(number(&url, "SELECT last_value FROM builds").await, 1);
+    leased_run(&first.unwrap(), "first").await;
+    leased_run(&second.unwrap(), "second").await;
+    assert_eq!(query_number(&url, "SELECT last_value FROM builds").await, 1);
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_migration_on_a_server_that_falls_silent_fails() {
+async fn migration_fails_if_the_server_stops_responding() {
     let cluster = Cluster::start().unwrap();
     old_store(&cluster.url(), 7, 10, 600.0).await;
     let proxy = Proxy::to(cluster.port()).unwrap();
@@ -76,7 +76,8 @@ const APPEND: &str = "
     WITH done AS (UPDATE saga.saga_runs SET length = length + 1, claims = 0, updated = now() WHERE tenant = '' AND key = '{key}' RETURNING run, length)
     INSERT INTO saga.saga_journal (run, sequence, kind, call, step, body, at) SELECT run, length, 'step_done', 0, 'old', '{}', now() FROM done";
 
-/// What the workers of both releases do before an append in the same transaction: nothing, take a signal, or publish in a local step.
+/// The statements that workers of both releases run before an append in the same transaction: none, consuming a signal,
+/// or publishing in a transactional step.
 const BEFORE_APPEND: [&str; 3] = [
     "",
     "SELECT FROM saga.saga_runs WHERE tenant = '' AND key = '{key}' FOR UPDATE;
@@ -102,7 +103,7 @@ impl Progress {
     }
 }
 
-/// Stands for a worker of an earlier release, which repeats a transaction after a conflict. Returns its longest wait for a commit.
+/// Simulates a worker of an earlier release, which retries conflicts. Returns its longest wait for a commit.
 async fn old_writer(url: String, writer: usize, progress: Arc<Progress>) -> Duration {
     let mut connection = PgConnection::connect(&url).await.unwrap();
     connection.execute("SET lock_timeout = 6666").await.unwrap();
@@ -124,7 +125,8 @@ async fn old_writer(url: String, writer: usize, progress: Arc<Progress>) -> Dura
     longest
 }
 
-/// `SAGA_UPGRADE_ROWS` sets the size of the journal. A small one gets a delay instead, longer than the server's `deadlock_timeout`.
+/// `SAGA_UPGRADE_ROWS` sets the size of the journal. Without it, index builds are delayed beyond the server's
+/// `deadlock_timeout`.
 #[tokio::test(flavor = "multi_thread")]
 #[allow(clippy::print_stdout, reason = "the book quotes the pause")]
 async fn old_workers_lose_nothing_during_an_upgrade_from_each_release() {
@@ -146,9 +148,13 @@ async fn old_workers_lose_nothing_during_an_upgrade_from_each_release() {
         println!("from {release} with {entries} journal rows, writes paused for {pause:.2?}");
 
         let acknowledged = i64::from(entries) + progress.commits().iter().sum::<i64>();
-        assert_eq!(number(&url, "SELECT count(*) FROM saga.saga_journal").await, acknowledged);
-        assert_eq!(number(&url, "SELECT sum(length)::bigint FROM saga.saga_runs").await, acknowledged);
-        assert_eq!(number(&url, "SELECT last_value FROM builds").await, indexes, "no deadlock undid the long work");
-        leased(&store, "new").await;
+        assert_eq!(query_number(&url, "SELECT count(*) FROM saga.saga_journal").await, acknowledged);
+        assert_eq!(query_number(&url, "SELECT sum(length)::bigint FROM saga.saga_runs").await, acknowledged);
+        assert_eq!(
+            query_number(&url, "SELECT last_value FROM builds").await,
+            indexes,
+            "no deadlock undid the long work"
+        );
+        leased_run(&store, "new").await;
     }
 }

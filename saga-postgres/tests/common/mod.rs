@@ -1,6 +1,6 @@
-//! What the tests of the server have in common: the usual requests, and a connection past the store.
-#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, reason = "a test that ends is a test that says so")]
-#![allow(dead_code, unused_imports, reason = "each test uses a part")]
+//! Shared test helpers: common requests, and direct access to the database.
+#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, reason = "a panic fails the test")]
+#![allow(dead_code, unused_imports, reason = "some helpers are used only with a feature")]
 
 use saga_core::RunId;
 use saga_core::store::conformance::requests;
@@ -16,7 +16,7 @@ pub(crate) fn worker() -> WorkerId {
     WorkerId("w0".to_owned())
 }
 
-/// A run that `w0` claims as it is made.
+/// Returns a new run that `w0` leases on creation.
 pub(crate) fn new_run(key: &str) -> NewRun {
     NewRun { claim: Some((worker(), LEASE)), ..requests::new_run(key) }
 }
@@ -25,15 +25,15 @@ pub(crate) fn signal(run: RunId) -> Write {
     Write::Post(requests::signal(run))
 }
 
-pub(crate) async fn written(store: &PgStore, write: Write) -> Written {
+pub(crate) async fn commit_one(store: &PgStore, write: Write) -> Written {
     store.commit(vec![write]).await.unwrap().remove(0).unwrap()
 }
 
-/// A run that `w0` has, with one entry and fence 1.
-pub(crate) async fn leased(store: &PgStore, key: &str) -> RunId {
+/// Creates a run that `w0` has leased, with one entry and fence 1.
+pub(crate) async fn leased_run(store: &PgStore, key: &str) -> RunId {
     let new = new_run(key);
     let run = new.run;
-    written(store, Write::Create(new)).await;
+    commit_one(store, Write::Create(new)).await;
     run
 }
 
@@ -42,12 +42,12 @@ pub(crate) async fn claim(store: &PgStore, worker: &str, limit: u32) -> Result<V
     store.claim(Claim::new(worker, LEASE, limit, vec![definition()])).await
 }
 
-/// Makes the self-signed certificate `<name>.crt` and its key `<name>.key` in this folder, for the role `app`.
+/// Creates the self-signed certificate `<name>.crt` and its key `<name>.key` in this directory, for the role `app`.
 pub(crate) fn certificate(folder: &std::path::Path, name: &str) {
     self_signed(folder, name, "app", "basicConstraints=critical,CA:FALSE");
 }
 
-/// Like [`certificate`], with these X.509 extensions, which spaces separate.
+/// Like [`certificate`], with these space-separated X.509 extensions.
 pub(crate) fn server_certificate(folder: &std::path::Path, name: &str, extensions: &str) {
     self_signed(folder, name, name, extensions);
 }
@@ -59,17 +59,17 @@ fn self_signed(folder: &std::path::Path, name: &str, subject: &str, extensions: 
         extensions.replace(' ', " -addext ")
     );
     let mut openssl = std::process::Command::new("openssl");
-    let made = openssl.args(arguments.split_whitespace()).current_dir(folder).output().unwrap();
-    assert!(made.status.success(), "{}", String::from_utf8_lossy(&made.stderr));
+    let output = openssl.args(arguments.split_whitespace()).current_dir(folder).output().unwrap();
+    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
 }
 
-/// Says something to the database past the store.
-pub(crate) async fn say(url: &str, text: &str) {
+/// Executes SQL on a new connection, bypassing the store.
+pub(crate) async fn run_sql(url: &str, text: &str) {
     PgConnection::connect(url).await.unwrap().execute(AssertSqlSafe(text.to_owned())).await.unwrap();
 }
 
-/// A number that the database answers with.
-pub(crate) async fn number(url: &str, text: &str) -> i64 {
+/// Returns the `bigint` that a query selects.
+pub(crate) async fn query_number(url: &str, text: &str) -> i64 {
     let mut connection = PgConnection::connect(url).await.unwrap();
     sqlx::query(AssertSqlSafe(text.to_owned())).fetch_one(&mut connection).await.unwrap().try_get(0).unwrap()
 }

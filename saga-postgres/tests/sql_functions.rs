@@ -1,6 +1,6 @@
 //! The SQL functions for programs in other languages.
 
-use crate::inside::Shop;
+use crate::caller_transaction::Shop;
 use saga_core::RunOutcome;
 use saga_core::time::days;
 use saga_faults::shop::{Line, Paid, order};
@@ -44,10 +44,10 @@ async fn a_start_in_sql_is_the_same_as_one_in_rust() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_call_that_the_saga_could_not_read_is_refused_with_the_reason() {
+async fn invalid_calls_are_refused_with_a_reason() {
     let shop = Shop::open().await;
     shop.engine.start(order(1, vec![])).key("a").await.unwrap();
-    for (call, words) in [
+    for (call, expected) in [
         ("start('oder', 'b')", "no worker has registered the saga 'oder'"),
         ("start('order', 'b', version => 2)", "in version 2"),
         ("start('order', NULL)", "a key must be"),
@@ -70,12 +70,12 @@ async fn a_call_that_the_saga_could_not_read_is_refused_with_the_reason() {
         ("cancel('a', '', '')", "who must be"),
     ] {
         let error = shop.pool.execute(AssertSqlSafe(format!("SELECT saga.saga_{call}"))).await.expect_err(call);
-        assert!(error.to_string().contains(words), "{call}: {error}");
+        assert!(error.to_string().contains(expected), "{call}: {error}");
     }
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_different_message_under_a_used_id_is_an_error_also_if_it_comes_during_the_transaction() {
+async fn reusing_a_deduplication_id_for_another_message_fails() {
     let shop = Shop::open().await;
     let run = shop.engine.start(order(1, vec![])).key("a").after(days(1)).await.unwrap();
     let signal = |once: &str, cents: u32| {
@@ -120,7 +120,7 @@ async fn a_start_finds_its_run_of_another_version_and_cannot_move_a_cancelled_on
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_role_without_grants_starts_and_signals_through_a_security_definer_function() {
+async fn security_definer_function_works_for_a_role_without_grants() {
     let shop = Shop::open().await;
     let mut web = shop.pool.acquire().await.unwrap();
     for sql in ["CREATE ROLE web", include_str!("queries/start_wrapper.sql"), "SET ROLE web", "SELECT place_order(42)"]
@@ -142,7 +142,7 @@ async fn a_role_without_grants_starts_and_signals_through_a_security_definer_fun
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn under_repeatable_read_the_second_start_of_a_key_finds_the_run_when_it_is_repeated() {
+async fn retried_start_finds_the_run_under_repeatable_read() {
     let shop = Shop::open().await;
     let begin = async || shop.pool.begin_with("BEGIN ISOLATION LEVEL REPEATABLE READ").await;
     let start = || shop.engine.start(order(1, vec![])).key("a");

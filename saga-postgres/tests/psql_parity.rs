@@ -1,6 +1,7 @@
-//! Compares the store with `psql`: each connection parameter and `PG*` variable is honoured, ignored with a warning, or refused by name.
+//! Compares the store with `psql`: each connection parameter and `PG*` variable is honoured, ignored with a warning, or
+//! refused by name.
 
-use crate::common::{certificate, say, server_certificate};
+use crate::common::{certificate, run_sql, server_certificate};
 use Outcome::{Connects, Refuses, Warns};
 use saga_cluster::Cluster;
 use saga_postgres::{PgOptions, PgStore};
@@ -12,15 +13,16 @@ const SECRET: &str = "hunter2";
 #[derive(Debug, Clone, Copy)]
 enum Outcome {
     Connects,
-    /// The store connects, and logs one warning, which has this text.
+    /// The store connects and logs one warning, which contains this text.
     Warns(&'static str),
     Refuses(&'static str),
 }
 
-/// Settings, whether `psql` connects, and what the store does.
+/// The settings, whether `psql` connects, and the store's expected outcome.
 ///
-/// Settings are a query, and variables in upper case. `{own}` is the server's certificate, which names 127.0.0.1, and `{other}` another one. A first
-/// word `N+` means that `psql` behaves so from version N on, and `?+` that it depends on its version or on OpenSSL.
+/// The settings are a query string and upper-case environment variables. `{own}` is the server's certificate, issued
+/// for 127.0.0.1, and `{other}` is an unrelated one. The prefix `N+` means that `psql` behaves this way from version N
+/// on, and `?+` that it depends on its version or on OpenSSL.
 type Case = (&'static str, bool, Outcome);
 
 const CONNECTS: &str = "the store connected";
@@ -124,7 +126,7 @@ const WITHOUT_TLS: &[Case] = &[
     ("connect_timeout=soon", false, Warns("connect_timeout")),
 ];
 
-/// The store's side of a case. It has a process of its own, because a test cannot set variables.
+/// The store's half of a case. It runs in a child process, because a test cannot safely set environment variables.
 #[tokio::test]
 #[ignore = "the other tests of this file run it"]
 async fn open_the_store() {
@@ -143,7 +145,7 @@ fn text(command: &mut Command) -> String {
     String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned()
 }
 
-/// A home folder with the files that the cases name.
+/// Creates a home directory with the files that the cases refer to.
 fn home(cluster: &Cluster) -> tempfile::TempDir {
     let home = tempfile::tempdir().unwrap();
     certificate(home.path(), "other");
@@ -156,8 +158,8 @@ fn home(cluster: &Cluster) -> tempfile::TempDir {
          echo {SECRET} > malformed; touch index; printf '[ca]\\ndefault_ca=c\\n[c]\\ndatabase=index\\n' > ca.conf
          openssl ca -config ca.conf -gencrl -cert other.crt -keyfile other.key -md sha256 -crldays 1 -out with_crl/.postgresql/root.crl"
     );
-    let made = cluster.shell(&script).current_dir(&home).output().unwrap();
-    assert!(made.status.success(), "{}", String::from_utf8_lossy(&made.stderr));
+    let output = cluster.shell(&script).current_dir(&home).output().unwrap();
+    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
     home
 }
 
@@ -167,7 +169,7 @@ async fn compare(cluster: &Cluster, cases: &[Case]) {
     let show = |name: &str| text(&mut cluster.shell(&psql(&format!("{} -c 'SHOW {name}'", cluster.url()))));
     let version = show("server_version_num").trim().parse::<u32>().unwrap() / 10_000;
     let (socket, own) = (show("unix_socket_directories"), show("ssl_cert_file"));
-    let mut wrong = Vec::new();
+    let mut mismatches = Vec::new();
     for &(case, psql_connects, expected) in cases {
         let (since, settings) = case.split_once("+ ").unwrap_or(("0", case));
         let settings = format!("HOME={{home}} SSL_CERT_FILE={{other}} SSL_CERT_DIR={{home}}/with_crl {settings}")
@@ -181,15 +183,16 @@ async fn compare(cluster: &Cluster, cases: &[Case]) {
             command.envs(variables.iter().map(|variable| variable.split_once('=').unwrap()));
             text(command.env("SAGA_STORE", format!("{}?{}", cluster.url(), query.concat())))
         };
-        let said = run(&mut cluster.shell(&psql("\"$SAGA_STORE\" -c 'SELECT 6 * 7'")));
+        let printed = run(&mut cluster.shell(&psql("\"$SAGA_STORE\" -c 'SELECT 6 * 7'")));
         if since.parse().is_ok_and(|since: u32| version >= since)
-            && (said.lines().next() == Some("42")) != psql_connects
+            && (printed.lines().next() == Some("42")) != psql_connects
         {
-            wrong.push(format!("{case}: psql said {said}"));
+            mismatches.push(format!("{case}: psql printed {printed}"));
         }
-        let child = ["--exact", "like_psql::open_the_store", "--ignored", "--nocapture"];
+        let child = ["--exact", "psql_parity::open_the_store", "--ignored", "--nocapture"];
         let log = run(Command::new(std::env::current_exe().unwrap()).args(child));
-        let result = log.lines().filter(|line| line.contains("like_psql")).find_map(|line| line.split_once("result: "));
+        let result =
+            log.lines().filter(|line| line.contains("psql_parity")).find_map(|line| line.split_once("result: "));
         let result = result.map_or("", |(_, result)| result);
         let warnings: Vec<&str> =
             log.lines().filter(|line| line.contains("WARN") && line.contains("saga_postgres")).collect();
@@ -199,24 +202,24 @@ async fn compare(cluster: &Cluster, cases: &[Case]) {
             Refuses(text) => result.contains(text),
         };
         if !is_right {
-            wrong.push(format!("{case}: expected {expected:?}, got {result:?} and {warnings:?}"));
+            mismatches.push(format!("{case}: expected {expected:?}, got {result:?} and {warnings:?}"));
         }
         if log.contains(SECRET) {
-            wrong.push(format!("{case}: the log has the secret"));
+            mismatches.push(format!("{case}: the log contains the secret"));
         }
     }
-    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+    assert!(mismatches.is_empty(), "{}", mismatches.join("\n"));
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn on_a_server_with_tls() {
     let mut cluster = Cluster::start().unwrap();
     drop(PgStore::open(&cluster.url()).await.unwrap());
-    say(&cluster.url(), "ALTER SYSTEM SET ssl_max_protocol_version = 'TLSv1.2'").await;
+    run_sql(&cluster.url(), "ALTER SYSTEM SET ssl_max_protocol_version = 'TLSv1.2'").await;
     let own = cluster.encrypt().unwrap();
     compare(&cluster, WITH_TLS).await;
 
-    // OpenSSL makes a certificate of X.509 version 1 this way before its version 3.2.
+    // Before version 3.2, OpenSSL creates an X.509 version 1 certificate this way.
     let sign = "openssl req -new -key server.key -subj /CN=db | openssl x509 -req -signkey server.key -text";
     let old = cluster.shell(sign).current_dir(own.parent().unwrap()).output().unwrap().stdout;
     if String::from_utf8_lossy(&old).contains("Version: 1") {
@@ -230,13 +233,14 @@ async fn on_a_server_with_tls() {
 async fn on_a_server_without_tls() {
     let mut cluster = Cluster::start().unwrap();
     drop(PgStore::open(&cluster.url()).await.unwrap());
-    say(&cluster.url(), "CREATE ROLE \"a b\" LOGIN SUPERUSER; CREATE ROLE app LOGIN SUPERUSER PASSWORD 'first'").await;
+    run_sql(&cluster.url(), "CREATE ROLE \"a b\" LOGIN SUPERUSER; CREATE ROLE app LOGIN SUPERUSER PASSWORD 'first'")
+        .await;
     cluster.authenticate("host all app 127.0.0.1/32 scram-sha-256").unwrap();
     compare(&cluster, WITHOUT_TLS).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn on_a_server_whose_certificate_is_not_for_its_address() {
+async fn on_a_server_with_a_certificate_for_another_host() {
     const VERIFY_CA: &str = "sslmode=verify-ca&sslrootcert={own}";
     const WRONG_FILE: Case =
         ("sslmode=verify-ca&sslrootcert={other} SSL_CERT_FILE={own}", false, Refuses("sslrootcert"));

@@ -1,6 +1,6 @@
-//! What the server does for claims and for those who wait, counted statement by statement by `pg_stat_statements`.
+//! The cost of claims and of waiting clients, as measured by `pg_stat_statements`.
 
-use crate::common::{append, claim, head_in, new_run, number, say};
+use crate::common::{append, claim, head_in, new_run, query_number, run_sql};
 use saga_cluster::Cluster;
 use saga_core::decide::State;
 use saga_core::store::{Append, NewRun, Store, Write};
@@ -12,16 +12,16 @@ use sqlx::{Connection, Executor, PgConnection};
 use std::sync::Arc;
 use std::time::Duration;
 
-async fn counting() -> Cluster {
+async fn cluster_with_statistics() -> Cluster {
     let cluster = Cluster::with(&["shared_preload_libraries=pg_stat_statements"]).unwrap();
-    say(&cluster.url(), "CREATE EXTENSION pg_stat_statements").await;
+    run_sql(&cluster.url(), "CREATE EXTENSION pg_stat_statements").await;
     cluster
 }
 
-/// Runs that are due, and that nobody has.
-fn due(many: usize) -> Vec<Write> {
+/// Returns writes that create due, unleased runs.
+fn due(count: usize) -> Vec<Write> {
     let key = |_| uuid::Uuid::new_v4().to_string();
-    (0..many).map(|order| Write::Create(NewRun { claim: None, ..new_run(&key(order)) })).collect()
+    (0..count).map(|order| Write::Create(NewRun { claim: None, ..new_run(&key(order)) })).collect()
 }
 
 async fn end(store: &PgStore, claimed: Vec<saga_core::store::Claimed>) {
@@ -34,27 +34,27 @@ async fn end(store: &PgStore, claimed: Vec<saga_core::store::Claimed>) {
     assert!(store.commit(writes).await.unwrap().iter().all(Result::is_ok));
 }
 
-/// How many buffers the server looks at for a claim of a worker that has room for more than there is: the median of some.
+/// Returns the median number of buffers that a claim touches when it asks for more runs than are due.
 async fn buffers(cluster: &Cluster, store: &PgStore) -> i64 {
     let mut all = Vec::new();
     for _ in 0..15 {
         store.commit(due(1)).await.unwrap();
-        say(&cluster.url(), "SELECT pg_stat_statements_reset()").await;
+        run_sql(&cluster.url(), "SELECT pg_stat_statements_reset()").await;
         let claimed = claim(store, "w1", 9).await.unwrap();
         assert_eq!(claimed.len(), 1);
-        let looked = "SELECT sum(shared_blks_hit + shared_blks_read)::bigint FROM pg_stat_statements
+        let sql = "SELECT sum(shared_blks_hit + shared_blks_read)::bigint FROM pg_stat_statements
                       WHERE query LIKE '%SKIP LOCKED%'";
-        all.push(number(&cluster.url(), looked).await);
+        all.push(query_number(&cluster.url(), sql).await);
         end(store, claimed).await;
     }
     all.sort_unstable();
     all[7]
 }
 
-/// A backup, or a transaction that somebody forgot, keeps the server from cleaning up: what claims have changed stays in the indexes.
+/// A backup or a forgotten transaction blocks vacuuming, so the dead entries of claimed runs stay in the indexes.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_claim_beside_an_old_snapshot_looks_at_no_more_than_before() {
-    let cluster = counting().await;
+async fn old_snapshot_does_not_slow_down_claims() {
+    let cluster = cluster_with_statistics().await;
     let store = PgStore::open(&cluster.url()).await.unwrap();
     buffers(&cluster, &store).await;
     let before = buffers(&cluster, &store).await;
@@ -66,10 +66,10 @@ async fn a_claim_beside_an_old_snapshot_looks_at_no_more_than_before() {
         assert_eq!(claimed.len(), 200);
         end(&store, claimed).await;
     }
-    // What was written a moment ago is still looked for.
+    // Wait until these runs are outside the cursor's lookback.
     tokio::time::sleep(Duration::from_millis(1_500)).await;
-    let beside = buffers(&cluster, &store).await;
-    assert!(beside < before * 2, "{beside} buffers for a claim, and {before} before the snapshot");
+    let with_snapshot = buffers(&cluster, &store).await;
+    assert!(with_snapshot < before * 2, "{with_snapshot} buffers for a claim, and {before} before the snapshot");
 }
 
 #[derive(Debug, Serialize, Deserialize, Signal)]
@@ -79,15 +79,15 @@ pub struct Go;
 #[error("nobody said go")]
 pub struct Forgotten;
 
-#[saga(version = 1, owner = "me")]
+#[saga(version = 1, owner = "shop")]
 pub async fn order(cx: &mut Saga) -> Result<(), Forgotten> {
     signal::<Go>(cx).within(days(1)).await.map(|Go| ()).ok_or(Forgotten)
 }
 
-/// As in another process than the worker's.
+/// The client has its own store, as it would in another process.
 #[tokio::test(flavor = "multi_thread")]
-async fn those_who_wait_for_runs_elsewhere_ask_together() {
-    let cluster = counting().await;
+async fn waiting_clients_share_one_poll() {
+    let cluster = cluster_with_statistics().await;
     let mut settings = Settings::default();
     settings.poll = Duration::from_secs(3_600);
     let store = Arc::new(PgStore::open(&cluster.url()).await.unwrap());
@@ -104,15 +104,15 @@ async fn those_who_wait_for_runs_elsewhere_ask_together() {
         runs.push(run);
     }
     tokio::time::sleep(Duration::from_secs(2)).await;
-    say(&cluster.url(), "SELECT pg_stat_statements_reset()").await;
+    run_sql(&cluster.url(), "SELECT pg_stat_statements_reset()").await;
     tokio::time::sleep(Duration::from_secs(4)).await;
-    let asked = "SELECT coalesce(sum(calls), 0)::bigint FROM pg_stat_statements WHERE query LIKE '%saga_runs%'";
-    let asked = number(&cluster.url(), asked).await;
+    let queries = "SELECT coalesce(sum(calls), 0)::bigint FROM pg_stat_statements WHERE query LIKE '%saga_runs%'";
+    let queries = query_number(&cluster.url(), queries).await;
     for run in &runs {
         run.send(Go).await.unwrap();
     }
     for outcome in waiting {
         assert_eq!(outcome.await.unwrap(), RunOutcome::Completed(()));
     }
-    assert!(asked < 200, "100 waiters asked {asked} times in 4 seconds");
+    assert!(queries < 200, "100 waiters made {queries} queries in 4 seconds");
 }

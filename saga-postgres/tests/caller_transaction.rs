@@ -1,6 +1,6 @@
-//! Starts, signals and cancels in a transaction of the caller's.
+//! Starting, signalling and cancelling runs in the caller's transaction.
 
-use crate::common::{number, say};
+use crate::common::{query_number, run_sql};
 use saga_cluster::Cluster;
 use saga_core::decide::State;
 use saga_core::store::Refused;
@@ -39,7 +39,7 @@ impl Shop {
     }
 
     async fn count(&self, table: &str) -> i64 {
-        number(&self.cluster.url(), &format!("SELECT count(*) FROM {table}")).await
+        query_number(&self.cluster.url(), &format!("SELECT count(*) FROM {table}")).await
     }
 
     async fn cancel(&self, key: &str) -> CancelAnswer {
@@ -51,12 +51,12 @@ impl Shop {
     }
 }
 
-fn is_to_be_repeated(error: &sqlx::Error) -> bool {
+fn is_serialization_failure(error: &sqlx::Error) -> bool {
     error.as_database_error().unwrap().code().unwrap() == "40001"
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn the_row_the_run_and_the_signal_are_committed_together_or_not_at_all() {
+async fn row_run_and_signal_commit_atomically() {
     let shop = Shop::open().await;
     for end in ["SELECT pg_terminate_backend(pg_backend_pid())", "SELECT 1 / 0"] {
         let mut tx = shop.pool.begin().await.unwrap();
@@ -67,7 +67,7 @@ async fn the_row_the_run_and_the_signal_are_committed_together_or_not_at_all() {
     }
     let mut tx = shop.pool.begin_with("BEGIN ISOLATION LEVEL SERIALIZABLE").await.unwrap();
     tx.execute("SAVEPOINT first").await.unwrap();
-    shop.place(&mut tx, "taken back").await;
+    shop.place(&mut tx, "rolled back").await;
     tx.execute("ROLLBACK TO first").await.unwrap();
     let run = shop.place(&mut tx, "a").await;
     for _ in 0..2 {
@@ -87,7 +87,7 @@ async fn the_row_the_run_and_the_signal_are_committed_together_or_not_at_all() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn an_open_transaction_holds_up_no_run_and_fails_if_its_answer_no_longer_holds() {
+async fn open_transaction_blocks_no_run_and_fails_if_outdated() {
     let shop = Shop::open().await;
     let run = shop.waiting("a").await;
     let mut cancelling = shop.pool.begin().await.unwrap();
@@ -101,7 +101,7 @@ async fn an_open_transaction_holds_up_no_run_and_fails_if_its_answer_no_longer_h
     shop.waiting("b").await;
 
     for tx in [cancelling, starting] {
-        assert!(is_to_be_repeated(&tx.commit().await.unwrap_err()));
+        assert!(is_serialization_failure(&tx.commit().await.unwrap_err()));
     }
     assert_eq!(shop.count("orders").await, 0);
 }
@@ -120,7 +120,7 @@ async fn two_transactions_with_one_key_get_one_run() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_cancel_gets_the_answers_that_it_gets_outside_of_a_transaction() {
+async fn cancel_has_the_same_results_as_outside_a_transaction() {
     let shop = Shop::open().await;
     shop.remote.always("ship", Act::Hold);
     shop.waiting("sent").await.send(Paid::Cash).await.unwrap();
@@ -145,7 +145,7 @@ async fn a_connection_without_a_transaction_or_to_another_database_is_refused() 
         shop.engine.start(order(1, vec![])).inside(&shop.store, tx).await.unwrap_err().to_string()
     };
     assert!(refusal(&mut shop.pool.acquire().await.unwrap()).await.contains("no open transaction"));
-    say(&shop.cluster.url(), "CREATE DATABASE other").await;
+    run_sql(&shop.cluster.url(), "CREATE DATABASE other").await;
     let other = PgPool::connect_with((*shop.pool.connect_options()).clone().database("other")).await.unwrap();
     assert!(refusal(&mut other.begin().await.unwrap()).await.contains("in the database of the store"));
 }

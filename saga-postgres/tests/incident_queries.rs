@@ -1,6 +1,8 @@
-//! What people see who ask the database at night: the views say what happened, also where an entry is broken.
+//! The SQL views and the book's queries for investigating an incident.
 
-use crate::common::{self, append, definition, head_in, leased, new_run, number, say, worker, written};
+use crate::common::{
+    self, append, commit_one, definition, head_in, leased_run, new_run, query_number, run_sql, worker,
+};
 use saga_cluster::Cluster;
 use saga_core::decide::State;
 use saga_core::journal::Reason;
@@ -16,32 +18,32 @@ async fn text(url: &str, sql: &str) -> Option<String> {
     sqlx::query(AssertSqlSafe(sql.to_owned())).fetch_one(&mut connection).await.unwrap().try_get(0).unwrap()
 }
 
-fn of(kind: &'static str, body: &str) -> NewEntry {
+fn entry(kind: &'static str, body: &str) -> NewEntry {
     NewEntry { kind, call: Some(CallNumber(0)), step: Some("charge".to_owned()), body: body.as_bytes().to_vec() }
 }
 
-/// One run whose undo failed, with a broken entry at its end.
+/// Creates a run whose undo has failed.
 async fn incident(store: &PgStore) {
-    let run = leased(store, "order-1").await;
+    let run = leased_run(store, "order-1").await;
     let report = r#"{"class":"transient","reference":"pay_17","message":"the gateway is down"}"#;
-    let mut question =
+    let mut review =
         rules::set_aside_review(run, "approval", "editors", Reason::UndoFailed, "refund refused", Timestamp(0));
-    question.review = 1;
+    review.review = 1;
     let entries = vec![
-        of("step_intended", r#"{"step_intended":{"call":0,"step":"charge","inputs":"[]"}}"#),
-        of("attempt_failed", &format!(r#"{{"attempt_failed":{{"call":0,"phase":"forward","report":{report}}}}}"#)),
-        of("attempt_started", r#"{"attempt_started":{"call":0,"phase":"forward","attempt":2}}"#),
-        of("step_done", r#"{"step_done":{"call":0,"output":"1","by":"reply"}}"#),
-        of("attempt_started", r#"{"attempt_started":{"call":0,"phase":"undo","attempt":1}}"#),
+        entry("step_intended", r#"{"step_intended":{"call":0,"step":"charge","inputs":"[]"}}"#),
+        entry("attempt_failed", &format!(r#"{{"attempt_failed":{{"call":0,"phase":"forward","report":{report}}}}}"#)),
+        entry("attempt_started", r#"{"attempt_started":{"call":0,"phase":"forward","attempt":2}}"#),
+        entry("step_done", r#"{"step_done":{"call":0,"output":"1","by":"reply"}}"#),
+        entry("attempt_started", r#"{"attempt_started":{"call":0,"phase":"undo","attempt":1}}"#),
     ];
     let in_review = Append {
         entries,
         head: head_in(State::Review),
-        reviews: vec![ReviewChange::Open(Box::new(question))],
+        reviews: vec![ReviewChange::Open(Box::new(review))],
         then: LeaseAction::Release(Due::Never),
         ..append(run, 1)
     };
-    written(store, Write::Append(in_review)).await;
+    commit_one(store, Write::Append(in_review)).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -56,24 +58,24 @@ async fn the_views_show_what_happened() {
     let failure = "concat_ws(' ', key, step, owner, undo_error)";
     let shown = text(&url, &format!("SELECT {failure} FROM saga.saga_compensation_failures")).await;
     assert_eq!(shown.as_deref(), Some("order-1 editors refund refused"));
-    say(&url, r"UPDATE saga.saga_journal SET body = '\xff00' WHERE kind = 'attempt_failed'").await;
+    run_sql(&url, r"UPDATE saga.saga_journal SET body = '\xff00' WHERE kind = 'attempt_failed'").await;
     let shown = text(&url, "SELECT error FROM saga.saga_steps").await;
-    assert_eq!(shown, None, "a broken entry hides itself and nothing else");
+    assert_eq!(shown, None, "a corrupt entry is skipped without failing the view");
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn forgetting_a_run_forgets_all_of_it() {
+async fn deleting_a_run_deletes_its_dependent_rows() {
     let cluster = Cluster::start().unwrap();
     let url = cluster.url();
     let store = PgStore::open(&url).await.unwrap();
     incident(&store).await;
-    say(&url, "DELETE FROM saga.saga_runs").await;
+    run_sql(&url, "DELETE FROM saga.saga_runs").await;
     for table in ["saga_journal", "saga_inbox", "saga_reviews"] {
-        assert_eq!(number(&url, &format!("SELECT count(*) FROM saga.{table}")).await, 0, "{table}");
+        assert_eq!(query_number(&url, &format!("SELECT count(*) FROM saga.{table}")).await, 0, "{table}");
     }
 }
 
-/// The queries of the book, each with the columns that are compared and what they show.
+/// Each query of the book, the columns to compare, and the expected rows.
 const QUERIES: &[(&str, &str, &[&str])] = &[
     (
         include_str!("queries/overview.sql"),
@@ -118,26 +120,26 @@ const QUERIES: &[(&str, &str, &[&str])] = &[
 ];
 
 #[tokio::test(flavor = "multi_thread")]
-async fn the_queries_of_the_book_say_what_is_wrong() {
+async fn book_queries_return_the_expected_rows() {
     let cluster = Cluster::start().unwrap();
     let url = cluster.url();
     let store = PgStore::open(&url).await.unwrap();
     store.enroll(&worker(), vec![definition()], common::LEASE).await.unwrap();
     incident(&store).await;
-    written(&store, Write::Create(NewRun { claim: None, ..new_run("order-2") })).await;
-    say(&url, "UPDATE saga.saga_runs SET due = due - interval '1 hour' WHERE key = 'order-2'").await;
-    let failing = leased(&store, "order-3").await;
+    commit_one(&store, Write::Create(NewRun { claim: None, ..new_run("order-2") })).await;
+    run_sql(&url, "UPDATE saga.saga_runs SET due = due - interval '1 hour' WHERE key = 'order-2'").await;
+    let failing = leased_run(&store, "order-3").await;
     let report = r#"{"class":"transient","reference":null,"message":"the gateway is down"}"#;
     let entries = vec![
-        of("step_intended", r#"{"step_intended":{"call":0,"step":"charge","inputs":"[]"}}"#),
-        of("attempt_failed", &format!(r#"{{"attempt_failed":{{"call":0,"phase":"forward","report":{report}}}}}"#)),
+        entry("step_intended", r#"{"step_intended":{"call":0,"step":"charge","inputs":"[]"}}"#),
+        entry("attempt_failed", &format!(r#"{{"attempt_failed":{{"call":0,"phase":"forward","report":{report}}}}}"#)),
     ];
     let mut transaction = store.begin(common::LEASE).await.unwrap();
     transaction.publish("kitchen", "table 1", "soup").await.unwrap();
     transaction.publish("kitchen", "table 1", "fish").await.unwrap();
     store.finish(transaction, Append { entries, ..append(failing, 1) }).await.unwrap().unwrap();
-    let over = leased(&store, "order-0").await;
-    written(&store, Write::Append(Append { head: head_in(State::Completed), ..append(over, 1) })).await;
+    let ended = leased_run(&store, "order-0").await;
+    commit_one(&store, Write::Append(Append { head: head_in(State::Completed), ..append(ended, 1) })).await;
 
     let mut connection = PgConnection::connect(&url).await.unwrap();
     for (query, columns, expected) in QUERIES {
@@ -148,13 +150,13 @@ async fn the_queries_of_the_book_say_what_is_wrong() {
     }
 
     let forget = include_str!("queries/forget.sql");
-    say(&url, forget).await;
-    assert_eq!(number(&url, "SELECT count(*) FROM saga.saga_runs").await, 4, "it ended just now");
-    say(
+    run_sql(&url, forget).await;
+    assert_eq!(query_number(&url, "SELECT count(*) FROM saga.saga_runs").await, 4, "it ended just now");
+    run_sql(
         &url,
         "UPDATE saga.saga_runs SET updated = updated - interval '91 days', created = created - interval '91 days'",
     )
     .await;
-    say(&url, forget).await;
-    assert_eq!(number(&url, "SELECT count(*) FROM saga.saga_runs").await, 3, "what is open is kept");
+    run_sql(&url, forget).await;
+    assert_eq!(query_number(&url, "SELECT count(*) FROM saga.saga_runs").await, 3, "open runs are kept");
 }

@@ -1,6 +1,6 @@
-//! An idle worker hears of runs that others made due. It looks by itself once in an hour here: what ends in these tests was heard of.
+//! `LISTEN` and `NOTIFY`. Most workers here poll once an hour, so a run can only finish if a notification arrives.
 
-use crate::common::{number, say};
+use crate::common::{query_number, run_sql};
 use saga_cluster::{Cluster, Cut, Proxy};
 use saga_core::decide::State;
 use saga_core::time::days;
@@ -19,7 +19,7 @@ pub struct Go;
 #[error("nobody said go")]
 pub struct Forgotten;
 
-#[saga(version = 1, owner = "me")]
+#[saga(version = 1, owner = "shop")]
 pub async fn order(cx: &mut Saga) -> Result<(), Forgotten> {
     signal::<Go>(cx).within(days(1)).await.map(|Go| ()).ok_or(Forgotten)
 }
@@ -34,91 +34,93 @@ async fn worker(store: PgStore, poll: Duration) -> Engine {
     Engine::builder(Arc::new(store), ()).settings(settings).saga::<order>().start().await.unwrap()
 }
 
-async fn is_in(run: &Handle<order>, state: State) {
+async fn wait_for_state(run: &Handle<order>, state: State) {
     wait_until!(run.status().await.unwrap().state == state);
 }
 
-/// Started and signalled by a client with a store of its own, as in another process.
-async fn is_done(client: &Client) {
+/// Starts, signals and awaits a run through a client with its own store, as in another process.
+async fn complete_a_run(client: &Client) {
     let run = client.start(order()).await.unwrap();
-    is_in(&run, State::Waiting).await;
+    wait_for_state(&run, State::Waiting).await;
     run.send(Go).await.unwrap();
-    is_in(&run, State::Completed).await;
+    wait_for_state(&run, State::Completed).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_worker_hears_of_runs_that_others_started_signalled_or_handed_over() {
+async fn worker_is_notified_of_started_signalled_and_released_runs() {
     let cluster = Cluster::start().unwrap();
     let hour = Duration::from_secs(3_600);
     let client = Client::new(Arc::new(PgStore::open(&cluster.url()).await.unwrap()));
     let first = worker(PgStore::open(&cluster.url()).await.unwrap(), hour).await;
     for _ in 0..5 {
-        is_done(&client).await;
+        complete_a_run(&client).await;
     }
     let second = worker(PgStore::open(&cluster.url()).await.unwrap(), hour).await;
     let run = client.start(order()).await.unwrap();
-    is_in(&run, State::Waiting).await;
+    wait_for_state(&run, State::Waiting).await;
     assert!(first.stop(Duration::ZERO).await);
     run.send(Go).await.unwrap();
-    is_in(&run, State::Completed).await;
+    wait_for_state(&run, State::Completed).await;
     drop(second);
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn who_listens_comes_back_after_its_connection_or_its_server_was_lost() {
+async fn listener_reconnects_after_a_lost_connection_or_a_restart() {
     let mut cluster = Cluster::start().unwrap();
     let proxy = Proxy::to(cluster.port()).unwrap();
     let client = Client::new(Arc::new(PgStore::open(&proxy.url()).await.unwrap()));
     let _worker = worker(PgStore::open(&cluster.url()).await.unwrap(), Duration::from_secs(3_600)).await;
-    // The first hint is lost with its connection.
+    // The first notification is lost with its connection.
     proxy.cut_at("pg_notify", Cut::Message);
-    is_done(&client).await;
+    complete_a_run(&client).await;
     assert_eq!(proxy.cuts(), 1);
     for _ in 0..5 {
-        is_done(&client).await;
-        say(&cluster.url(), KILL_LISTENING).await;
+        complete_a_run(&client).await;
+        run_sql(&cluster.url(), KILL_LISTENING).await;
     }
     tokio::task::block_in_place(|| cluster.restart().unwrap());
-    is_done(&client).await;
+    complete_a_run(&client).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn who_does_not_listen_finds_runs_at_its_next_look() {
+async fn worker_without_a_listener_finds_runs_by_polling() {
     let cluster = Cluster::start().unwrap();
     let open = async || PgOptions::url(&cluster.url()).listen(false).open().await.unwrap();
     let _worker = worker(open().await, Duration::from_millis(50)).await;
-    is_done(&Client::new(Arc::new(open().await))).await;
-    assert_eq!(number(&cluster.url(), LISTENING).await, 0);
+    complete_a_run(&Client::new(Arc::new(open().await))).await;
+    assert_eq!(query_number(&cluster.url(), LISTENING).await, 0);
 }
 
-/// Hints cost a lock of the whole server: what a worker does with a run that it has is no news for others.
+/// A notification takes a server-wide lock, so a worker sends none for a run that it holds itself.
 #[tokio::test(flavor = "multi_thread")]
-async fn only_what_others_can_take_up_is_said() {
+async fn only_claimable_runs_are_announced() {
     let cluster = Cluster::start().unwrap();
     let worker = worker(PgStore::open(&cluster.url()).await.unwrap(), Duration::from_secs(3_600)).await;
     let mut listener = PgListener::connect(&cluster.url()).await.unwrap();
     listener.listen("typed_sagas").await.unwrap();
     let run = worker.start(order()).await.unwrap();
-    is_in(&run, State::Waiting).await;
-    say(&cluster.url(), "NOTIFY typed_sagas, 'so far'").await;
+    wait_for_state(&run, State::Waiting).await;
+    run_sql(&cluster.url(), "NOTIFY typed_sagas, 'so far'").await;
     assert_eq!(listener.recv().await.unwrap().payload(), "so far");
     run.send(Go).await.unwrap();
     assert_eq!(listener.recv().await.unwrap().payload(), "\"saga\"");
-    is_in(&run, State::Completed).await;
-    say(&cluster.url(), "NOTIFY typed_sagas, 'since then'").await;
+    wait_for_state(&run, State::Completed).await;
+    run_sql(&cluster.url(), "NOTIFY typed_sagas, 'since then'").await;
     assert_eq!(listener.recv().await.unwrap().payload(), "since then");
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_client_hears_which_run_has_ended_in_another_process() {
+async fn client_is_notified_of_a_run_that_ended_elsewhere() {
     use saga_core::store::Store;
     let cluster = Cluster::start().unwrap();
     let _worker = worker(PgStore::open(&cluster.url()).await.unwrap(), Duration::from_millis(50)).await;
     let store = PgStore::open(&cluster.url()).await.unwrap();
     let mut listener = store.news().unwrap().listen();
-    wait_until!(number(&cluster.url(), &format!("{LISTENING} AND query LIKE 'LISTEN%' AND state = 'idle'")).await == 2);
+    wait_until!(
+        query_number(&cluster.url(), &format!("{LISTENING} AND query LIKE 'LISTEN%' AND state = 'idle'")).await == 2
+    );
     let run = Client::new(Arc::new(store)).start(order()).await.unwrap();
-    // Nobody is told of a run that has just begun.
+    // Updates of a run that has just started are not announced.
     tokio::time::sleep(Duration::from_millis(100)).await;
     run.send(Go).await.unwrap();
     let named = async { while listener.next().await.runs() != Some(&[run.run()]) {} };
