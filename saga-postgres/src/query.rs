@@ -175,7 +175,7 @@ fn select(statements: &Statements, query: &Query, clock: Option<Timestamptz>) ->
             let text = "SELECT (SELECT count(*) FROM {schema}.saga_runs r
                                 WHERE r.saga = d.saga AND r.version = d.version AND r.fingerprint <> d.fingerprint AND NOT r.ended)
                         FROM unnest($1::text[], $2::bigint[], $3::text[]) WITH ORDINALITY d (saga, version, fingerprint, place)
-                        ORDER BY d.index";
+                        ORDER BY d.place";
             let (sagas, versions, fingerprints) = columns(&Vec::from_iter(definitions));
             let select = sqlx::query(statements.get(text)).bind(sagas).bind(versions).bind(fingerprints);
             (select, strict(|row| Columns::of(row).number()))
