@@ -2,11 +2,11 @@
 
 use crate::fast_path::FastPath;
 use crate::fault::{Fault, split_refusal};
-use crate::options::Place;
+use crate::options::Location;
 use crate::readers::Readers;
 use crate::updates::SharedUpdates;
-use crate::writer::{Guard, Urgency, Writer, alone};
-use crate::{claim, load, mutation, query, sweep, wal, write_back};
+use crate::writer::{Priority, Savepoints, Writer, atomically};
+use crate::{claim, load, mutation, orphans, query, wal, write_back};
 use rusqlite::Connection;
 use saga_model::run::{RunId, Timestamp};
 use saga_store::backend::{
@@ -20,7 +20,7 @@ use std::time::Duration;
 
 #[derive(Clone)]
 pub(crate) struct SqliteBackend {
-    pub(crate) place: Place,
+    pub(crate) location: Location,
     pub(crate) writer: Writer,
     pub(crate) readers: Readers,
     pub(crate) clock: Arc<dyn Clock>,
@@ -32,20 +32,22 @@ impl SqliteBackend {
     /// Runs `work` on the writer thread, with the time at which its transaction holds the lock.
     pub(crate) fn write<T: Send + 'static>(
         &self,
-        urgency: Urgency,
+        priority: Priority,
         work: impl Fn(&Connection, Timestamp) -> Result<T, Fault> + Send + 'static,
     ) -> StoreFuture<'_, T> {
-        self.write_guarded(urgency, move |connection, now, _| work(connection, now))
+        self.write_in_parts(priority, move |connection, now, _| work(connection, now))
     }
 
-    /// Like [`SqliteBackend::write`], for work with parts that can fail separately.
-    pub(crate) fn write_guarded<T: Send + 'static>(
+    /// Like [`SqliteBackend::write`], for work whose parts can fail independently.
+    pub(crate) fn write_in_parts<T: Send + 'static>(
         &self,
-        urgency: Urgency,
-        work: impl Fn(&Connection, Timestamp, Guard) -> Result<T, Fault> + Send + 'static,
+        priority: Priority,
+        work: impl Fn(&Connection, Timestamp, Savepoints) -> Result<T, Fault> + Send + 'static,
     ) -> StoreFuture<'_, T> {
         let clock = Arc::clone(&self.clock);
-        Box::pin(self.writer.perform(urgency, move |connection, guard| work(connection, clock.reading(), guard)))
+        Box::pin(
+            self.writer.perform(priority, move |connection, savepoints| work(connection, clock.reading(), savepoints)),
+        )
     }
 
     pub(crate) fn read<T: Send + 'static>(
@@ -56,10 +58,10 @@ impl SqliteBackend {
     }
 
     async fn orphans(&self, before: Timestamp, limit: u32) -> Result<Rows, StoreError> {
-        let (runs, has_unreadable) = self.read(move |connection| sweep::orphans(connection, before, limit)).await?;
+        let (runs, has_unreadable) = self.read(move |connection| orphans::find(connection, before, limit)).await?;
         if has_unreadable {
-            self.write(Urgency::Next, move |connection, now| {
-                sweep::quarantine_unreadable_orphans(connection, before, limit, now)
+            self.write(Priority::Normal, move |connection, now| {
+                orphans::quarantine_undecodable(connection, before, limit, now)
             })
             .await?;
         }
@@ -76,7 +78,7 @@ impl Backend for SqliteBackend {
         let now = self.clock.reading();
         match query {
             Query::Trouble => Box::pin(ready(Ok(Rows::default()))),
-            Query::Warnings => Box::pin(ready(Ok(wal::warning(&self.place).into_iter().collect()))),
+            Query::Warnings => Box::pin(ready(Ok(wal::warning(&self.location).into_iter().collect()))),
             Query::Orphans { grace, limit } => {
                 Box::pin(self.orphans(self.pace.judged(now, self.clock.steady(), grace).minus(grace), limit))
             }
@@ -85,25 +87,25 @@ impl Backend for SqliteBackend {
     }
 
     fn apply(&self, mutation: Mutation) -> StoreFuture<'_, bool> {
-        self.write(Urgency::Next, move |connection, now| mutation::apply(connection, &mutation, now))
+        self.write(Priority::Normal, move |connection, now| mutation::apply(connection, &mutation, now))
     }
 
     fn transact(&self, job: Job) -> StoreFuture<'_, Result<JobOutput, Refused>> {
-        self.write_guarded(Urgency::Next, move |connection, now, guard| {
-            split_refusal(alone(connection, guard, || run_blocking(job.run(&mut Tx { connection, now })))?)
+        self.write_in_parts(Priority::Normal, move |connection, now, savepoints| {
+            split_refusal(atomically(connection, savepoints, || run_blocking(job.run(&mut Tx { connection, now })))?)
         })
     }
 
     fn claim(&self, claim: Claim) -> StoreFuture<'_, Vec<Claimed>> {
         let (pace, steady) = (Arc::clone(&self.pace), self.clock.steady());
-        self.write(Urgency::Next, move |connection, now| {
+        self.write(Priority::Normal, move |connection, now| {
             claim::claim(connection, &claim, now, pace.judged(now, steady, claim.lease))
         })
     }
 
     fn renew(&self, worker: &WorkerId, lease: Duration) -> StoreFuture<'_, Vec<Lease>> {
         let worker = worker.clone();
-        self.write(Urgency::First, move |connection, now| mutation::renew(connection, &worker, now.plus(lease)))
+        self.write(Priority::High, move |connection, now| mutation::renew(connection, &worker, now.plus(lease)))
     }
 
     fn commit(&self, operations: Vec<Operation>) -> StoreFuture<'_, Vec<Result<Outcome, Refused>>> {
@@ -111,8 +113,8 @@ impl Backend for SqliteBackend {
             // This reference outlives the job, so the operations are freed here and not on the writer thread.
             let operations = Arc::new(operations);
             let shared = Arc::clone(&operations);
-            self.write_guarded(Urgency::Next, move |connection, now, guard| {
-                commit_batch(connection, &shared, now, guard)
+            self.write_in_parts(Priority::Normal, move |connection, now, savepoints| {
+                commit_batch(connection, &shared, now, savepoints)
             })
             .await
         })
@@ -123,7 +125,7 @@ impl Backend for SqliteBackend {
     }
 
     fn publish(&self, runs: &[RunId]) {
-        self.updates.tell(runs);
+        self.updates.publish(runs);
     }
 
     fn has_one_writer(&self) -> bool {
@@ -136,20 +138,20 @@ pub(crate) fn commit_batch(
     connection: &Connection,
     operations: &[Operation],
     now: Timestamp,
-    guard: Guard,
+    savepoints: Savepoints,
 ) -> Result<Vec<Result<Outcome, Refused>>, Fault> {
-    let (mut results, mut fast_path) = (Vec::with_capacity(operations.len()), FastPath::on(connection));
+    let (mut results, mut fast_path) = (Vec::with_capacity(operations.len()), FastPath::new(connection));
     for operation in operations {
         let work = || match fast_path.write(operation, now)? {
             Some(written) => Ok(Outcome::Written(written)),
             None => execute_one(connection, operation, now),
         };
-        results.push(split_refusal(alone(connection, guard, work)?)?);
+        results.push(split_refusal(atomically(connection, savepoints, work)?)?);
     }
     Ok(results)
 }
 
-/// Applies one operation through the kernel. Call it within [`alone`].
+/// Applies one operation through the kernel. Call it within [`atomically`].
 pub(crate) fn execute_one(connection: &Connection, operation: &Operation, now: Timestamp) -> Result<Outcome, Fault> {
     let result = run_blocking(execute(&mut Tx { connection, now }, &[operation]))?.pop();
     Ok(result.unwrap_or(Ok(Outcome::Done))?)

@@ -1,11 +1,11 @@
-//! Copies of a store: made while workers write, and put in the place of a store.
+//! Online backup and restore.
 //!
-//! Decides that a copy is whole, and that nothing which lies beside a file can change what is restored: SQLite applies a write-ahead log to
-//! whatever file has its name. What is replaced is kept.
+//! SQLite applies a write-ahead log to whatever file has the matching name, so a restore moves the old log out of the
+//! way. It keeps the replaced store.
 
-use crate::connection::{Purpose, connect, named};
-use crate::fault::{patiently, store};
-use crate::options::{Patience, Place};
+use crate::connection::{Purpose, connect, with_path};
+use crate::fault::{retry_while_busy, store_error};
+use crate::options::{Location, LockTimeouts};
 use crate::schema;
 use rusqlite::backup::{Backup, StepResult};
 use rusqlite::{Connection, OpenFlags};
@@ -14,93 +14,94 @@ use std::fs::{self, OpenOptions};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-const PATIENCE: Patience = Patience { busy: Duration::from_secs(5), bound: Duration::from_secs(60) };
+const TIMEOUTS: LockTimeouts = LockTimeouts { busy: Duration::from_secs(5), total: Duration::from_secs(60) };
 
-/// Copies the store in the file `from` into the new file `to`, as of one instant. Workers can go on writing. The copy is one file, which you can move
-/// and copy like any other.
+/// Copies a consistent snapshot of the store in `from` to the new file `to`. Workers can keep writing meanwhile. The
+/// copy is a single self-contained file.
 ///
 /// # Errors
-/// When `from` is no store or is damaged, when there is a file `to` already, or when it cannot be written. Then nothing is left of it.
+/// Fails if `from` is not a store or is damaged, if `to` already exists, or if it cannot be written. No partial copy is
+/// left behind.
 pub fn backup(from: impl AsRef<Path>, to: impl AsRef<Path>) -> Result<(), StoreError> {
-    let (from, to) = (place(from.as_ref())?, place(to.as_ref())?);
+    let (from, to) = (absolute_path(from.as_ref())?, absolute_path(to.as_ref())?);
     if to.exists() {
-        let taken = format!("{}: there is such a file already; name a new one", to.display());
-        return Err(StoreError::Unavailable(taken));
+        let message = format!("{}: the file already exists; name a new one", to.display());
+        return Err(StoreError::Unavailable(message));
     }
-    let source = connect(&Place::File(from.clone()), Purpose::Read, &PATIENCE)?;
-    copied(&source, &from, &to)
+    let source = connect(&Location::File(from.clone()), Purpose::Read, &TIMEOUTS)?;
+    copy_database(&source, &from, &to)
 }
 
-/// Puts the copy `from`, which [`backup`] made, in the place of the store in the file `to`. Stop all workers first: while one is there, this is refused.
-/// Returns the file under which the replaced store is kept, if there was one.
+/// Replaces the store in `to` with the copy `from`, which [`backup`] made. Stop all workers first. Returns the path
+/// under which the replaced store is kept, if there was one.
 ///
-/// Do not copy a file over a store by hand: its old write-ahead log, `to-wal`, would change the restored data back.
+/// Do not copy a file over a store by hand: its old write-ahead log, `to-wal`, would overwrite the restored data.
 ///
 /// # Errors
-/// When `from` is no store or is damaged, when a worker uses `to`, when `to` belongs to another application, or when a file cannot be written.
+/// Fails if `from` is not a store or is damaged, if a worker uses `to`, if `to` belongs to another application, or if a
+/// file cannot be written.
 pub fn restore(from: impl AsRef<Path>, to: impl AsRef<Path>) -> Result<Option<PathBuf>, StoreError> {
-    let (from, to) = (place(from.as_ref())?, place(to.as_ref())?);
-    let source = read(&from)?;
-    if schema::identify(&source).map_err(|error| named(&Place::File(from.clone()), error))? == 0 {
-        return Err(StoreError::NotAStore(format!("{}: it is empty", from.display())));
+    let (from, to) = (absolute_path(from.as_ref())?, absolute_path(to.as_ref())?);
+    let source = open_read_only(&from)?;
+    if schema::identify(&source).map_err(|error| with_path(&Location::File(from.clone()), error))? == 0 {
+        return Err(StoreError::NotAStore(format!("{}: the file is empty", from.display())));
     }
     let exists = to.exists();
     if exists {
-        is_idle(&to)?;
+        ensure_replaceable(&to)?;
     }
-    let fresh = beside(&to, ".restoring");
-    // What an interrupted attempt left.
-    drop(fs::remove_file(&fresh));
-    copied(&source, if exists { &to } else { &from }, &fresh)?;
-    // Also where only a log was left: it would be taken for that of the new file.
+    let staged = with_suffix(&to, ".restoring");
+    // An interrupted restore may have left this file.
+    drop(fs::remove_file(&staged));
+    copy_database(&source, if exists { &to } else { &from }, &staged)?;
+    // Move the log even if its database is gone: SQLite would apply it to the restored file.
     let kept = (1..).map(|number| match number {
-        1 => beside(&to, ".before-restore"),
-        number => beside(&to, &format!(".before-restore-{number}")),
+        1 => with_suffix(&to, ".before-restore"),
+        number => with_suffix(&to, &format!(".before-restore-{number}")),
     });
-    let kept = kept.into_iter().find(|kept| !kept.exists()).unwrap_or_else(|| beside(&to, ".before-restore"));
-    for part in ["", "-wal", "-shm", "-journal"] {
-        let old = beside(&to, part);
+    let kept = kept.into_iter().find(|kept| !kept.exists()).unwrap_or_else(|| with_suffix(&to, ".before-restore"));
+    for suffix in ["", "-wal", "-shm", "-journal"] {
+        let old = with_suffix(&to, suffix);
         if old.exists() {
-            fs::rename(&old, beside(&kept, part)).map_err(|error| failed(&old, &error))?;
+            fs::rename(&old, with_suffix(&kept, suffix)).map_err(|error| file_error(&old, &error))?;
         }
     }
-    fs::rename(&fresh, &to).map_err(|error| failed(&to, &error))?;
-    synced(&to)?;
+    fs::rename(&staged, &to).map_err(|error| file_error(&to, &error))?;
+    sync_parent(&to)?;
     Ok(exists.then_some(kept))
 }
 
-fn place(path: &Path) -> Result<PathBuf, StoreError> {
-    match Place::File(path.to_owned()).absolute()? {
-        Place::File(path) => Ok(path),
-        Place::Memory => Err(StoreError::NotAStore("it is no file".to_owned())),
+fn absolute_path(path: &Path) -> Result<PathBuf, StoreError> {
+    match Location::File(path.to_owned()).absolute()? {
+        Location::File(path) => Ok(path),
+        Location::Memory => Err(StoreError::NotAStore("expected a file".to_owned())),
     }
 }
 
-fn beside(path: &Path, more: &str) -> PathBuf {
+fn with_suffix(path: &Path, suffix: &str) -> PathBuf {
     let mut name = path.as_os_str().to_owned();
-    name.push(more);
+    name.push(suffix);
     PathBuf::from(name)
 }
 
-fn failed(path: &Path, error: &dyn std::fmt::Display) -> StoreError {
+fn file_error(path: &Path, error: &dyn std::fmt::Display) -> StoreError {
     StoreError::Unavailable(format!("{}: {error}", path.display()))
 }
 
-/// Opens a file without changing it.
-fn read(path: &Path) -> Result<Connection, StoreError> {
+fn open_read_only(path: &Path) -> Result<Connection, StoreError> {
     let flags = OpenFlags::SQLITE_OPEN_READ_ONLY | OpenFlags::SQLITE_OPEN_NO_MUTEX;
-    let connection = Connection::open_with_flags(path, flags).map_err(|error| failed(path, &error))?;
-    connection.busy_timeout(PATIENCE.busy).map_err(|error| store(&error))?;
+    let connection = Connection::open_with_flags(path, flags).map_err(|error| file_error(path, &error))?;
+    connection.busy_timeout(TIMEOUTS.busy).map_err(|error| store_error(&error))?;
     Ok(connection)
 }
 
-/// Whether the store may be replaced.
-fn is_idle(path: &Path) -> Result<(), StoreError> {
-    let connection = read(path)?;
+/// Fails if the file belongs to another application, or if a live worker uses it.
+fn ensure_replaceable(path: &Path) -> Result<(), StoreError> {
+    let connection = open_read_only(path)?;
     let tables = connection.query_row("SELECT count(*) FROM sqlite_schema", [], |row| row.get::<_, i64>(0));
-    // One that cannot be read is why somebody restores a backup.
+    // An unreadable file is the usual reason for a restore, so it may be replaced.
     if tables.is_err()
-        || schema::identify(&connection).map_err(|error| named(&Place::File(path.to_owned()), error))? == 0
+        || schema::identify(&connection).map_err(|error| with_path(&Location::File(path.to_owned()), error))? == 0
     {
         return Ok(());
     }
@@ -109,52 +110,52 @@ fn is_idle(path: &Path) -> Result<(), StoreError> {
     if live == 0 {
         return Ok(());
     }
-    let words = format!(
+    let message = format!(
         "{}: {live} workers use it. Stop them first; one that was killed counts until its lease has ended, after 15 seconds by default",
         path.display()
     );
-    Err(StoreError::Unavailable(words))
+    Err(StoreError::Unavailable(message))
 }
 
-/// Copies a database into a new file that only those can read who can read `like`.
-fn copied(source: &Connection, like: &Path, to: &Path) -> Result<(), StoreError> {
-    let partial = beside(to, ".partial");
+/// Copies a database to a new file that has the same permissions as `like`.
+fn copy_database(source: &Connection, like: &Path, to: &Path) -> Result<(), StoreError> {
+    let partial = with_suffix(to, ".partial");
     drop(fs::remove_file(&partial));
     let copy = || {
-        OpenOptions::new().write(true).create_new(true).open(&partial).map_err(|error| failed(&partial, &error))?;
-        let rights = fs::metadata(like).map_err(|error| failed(like, &error))?.permissions();
-        fs::set_permissions(&partial, rights).map_err(|error| failed(&partial, &error))?;
-        let mut target = Connection::open(&partial).map_err(|error| store(&error))?;
+        OpenOptions::new().write(true).create_new(true).open(&partial).map_err(|error| file_error(&partial, &error))?;
+        let permissions = fs::metadata(like).map_err(|error| file_error(like, &error))?.permissions();
+        fs::set_permissions(&partial, permissions).map_err(|error| file_error(&partial, &error))?;
+        let mut target = Connection::open(&partial).map_err(|error| store_error(&error))?;
         {
-            let backup = Backup::new(source, &mut target).map_err(|error| store(&error))?;
-            // All pages at once: whenever somebody else writes between two steps, SQLite begins anew.
-            patiently(&PATIENCE, || match backup.step(-1)? {
+            let backup = Backup::new(source, &mut target).map_err(|error| store_error(&error))?;
+            // Copy all pages in one step: SQLite restarts the backup whenever another connection writes between steps.
+            retry_while_busy(&TIMEOUTS, || match backup.step(-1)? {
                 StepResult::Done => Ok(()),
                 _ => Err(rusqlite::Error::SqliteFailure(rusqlite::ffi::Error::new(rusqlite::ffi::SQLITE_BUSY), None)),
             })?;
         }
-        // One file, and no log beside it.
+        // Leave WAL mode, so that the copy is a single file.
         target
             .pragma_update_and_check(None, "journal_mode", "DELETE", |row| row.get::<_, String>(0))
-            .map_err(|error| store(&error))?;
+            .map_err(|error| store_error(&error))?;
         let found: String =
-            target.pragma_query_value(None, "quick_check", |row| row.get(0)).map_err(|error| store(&error))?;
+            target.pragma_query_value(None, "quick_check", |row| row.get(0)).map_err(|error| store_error(&error))?;
         if found != "ok" {
             return Err(StoreError::NotAStore(format!("the database is damaged: {found}")));
         }
-        target.close().map_err(|(_, error)| store(&error))?;
-        fs::rename(&partial, to).map_err(|error| failed(to, &error))?;
-        synced(to)
+        target.close().map_err(|(_, error)| store_error(&error))?;
+        fs::rename(&partial, to).map_err(|error| file_error(to, &error))?;
+        sync_parent(to)
     };
     copy().inspect_err(|_| drop(fs::remove_file(&partial)))
 }
 
-/// Makes the name of a file durable.
-fn synced(path: &Path) -> Result<(), StoreError> {
+/// Syncs the parent directory, which makes a rename durable.
+fn sync_parent(path: &Path) -> Result<(), StoreError> {
     match path.parent() {
         #[cfg(unix)]
         Some(folder) => {
-            fs::File::open(folder).and_then(|folder| folder.sync_all()).map_err(|error| failed(folder, &error))
+            fs::File::open(folder).and_then(|folder| folder.sync_all()).map_err(|error| file_error(folder, &error))
         }
         _ => Ok(()),
     }

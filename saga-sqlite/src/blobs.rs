@@ -1,7 +1,7 @@
-//! The table `saga_blobs` as a blob store.
+//! The blob store, in the table `saga_blobs`.
 
 use crate::store::SqliteStore;
-use crate::writer::Urgency;
+use crate::writer::Priority;
 use rusqlite::{OptionalExtension, params};
 use saga_model::run::{RunId, Timestamp};
 use saga_store::StoreFuture;
@@ -15,7 +15,7 @@ const REMOVE: &str = "DELETE FROM saga_blobs WHERE run = ?1 AND written < ?2";
 impl BlobStore for SqliteStore {
     fn put(&self, run: RunId, digest: &str, bytes: Vec<u8>) -> StoreFuture<'_, ()> {
         let (run, digest) = (run.to_string(), digest.to_owned());
-        self.backend().write(Urgency::Next, move |connection, now| {
+        self.backend().write(Priority::Normal, move |connection, now| {
             Ok(connection.prepare_cached(PUT)?.execute(params![run, digest, now.0, bytes]).map(drop)?)
         })
     }
@@ -36,7 +36,7 @@ impl BlobStore for SqliteStore {
     }
 
     fn remove(&self, run: RunId, written_before: Timestamp) -> StoreFuture<'_, ()> {
-        self.backend().write(Urgency::Next, move |connection, _| {
+        self.backend().write(Priority::Normal, move |connection, _| {
             Ok(connection.prepare_cached(REMOVE)?.execute(params![run.to_string(), written_before.0]).map(drop)?)
         })
     }

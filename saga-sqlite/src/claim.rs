@@ -1,6 +1,6 @@
 //! Claims: the index lookups that find due runs without reading ended ones, and the updates that lease them.
 
-use crate::columns::{Columns, Unreadable, whole};
+use crate::columns::{Columns, Unreadable, to_i64};
 use crate::fault::{Fault, exactly_one};
 use crate::rows::{self, RUN};
 use crate::write_back::put_review;
@@ -21,23 +21,23 @@ pub(crate) const OLDEST: &str = "SELECT r.due, r.run, r.rowid, r.tenant FROM sag
      WHERE r.saga = ?1 AND r.version = ?2 AND r.fingerprint = ?3 AND r.due <= ?4 \
      AND r.ended = 0 AND (r.worker IS NULL OR r.worker <> ?6 AND r.due <= ?7) ORDER BY r.due, r.run LIMIT ?5";
 
-/// The same for one tenant.
-pub(crate) const OLDEST_OF: &str = "SELECT r.due, r.run, r.rowid, r.tenant FROM saga_runs r INDEXED BY saga_runs_turns \
+/// Like [`OLDEST`], for the tenant `?8`.
+pub(crate) const OLDEST_OF_TENANT: &str = "SELECT r.due, r.run, r.rowid, r.tenant FROM saga_runs r INDEXED BY saga_runs_turns \
      WHERE r.saga = ?1 AND r.version = ?2 AND r.fingerprint = ?3 AND r.tenant = ?8 AND r.due <= ?4 \
      AND r.ended = 0 AND (r.worker IS NULL OR r.worker <> ?6 AND r.due <= ?7) ORDER BY r.due, r.run LIMIT ?5";
 
 /// The next tenant with runs that can become due.
-pub(crate) const NEXT: &str = "SELECT tenant FROM saga_runs INDEXED BY saga_runs_turns \
+pub(crate) const NEXT_TENANT: &str = "SELECT tenant FROM saga_runs INDEXED BY saga_runs_turns \
      WHERE saga = ?1 AND version = ?2 AND fingerprint = ?3 AND due IS NOT NULL AND tenant > ?4 ORDER BY tenant LIMIT 1";
 
-const FIRST: &str = "SELECT tenant FROM saga_runs INDEXED BY saga_runs_turns \
+const FIRST_TENANT: &str = "SELECT tenant FROM saga_runs INDEXED BY saga_runs_turns \
      WHERE saga = ?1 AND version = ?2 AND fingerprint = ?3 AND due IS NOT NULL ORDER BY tenant LIMIT 1";
 
 /// The number of leased runs of each tenant.
-const HELD: &str = "SELECT tenant, count(*) FROM saga_runs INDEXED BY saga_runs_leased \
+const LEASED: &str = "SELECT tenant, count(*) FROM saga_runs INDEXED BY saga_runs_leased \
      WHERE worker IS NOT NULL AND due > ?1 GROUP BY tenant";
 
-/// Leases due runs. `judged` is the time by which the leases of other workers are judged.
+/// Leases due runs. The lease of another worker counts as expired only if it ended by `judged`.
 pub(crate) fn claim(
     connection: &Connection,
     claim: &Claim,
@@ -76,7 +76,7 @@ fn lease(connection: &Connection, row: i64, mut run: RunRow, claim: &Claim, now:
     (run.fence, run.claims) = (run.fence + 1, run.claims.saturating_add(1));
     let changed = connection
         .prepare_cached("UPDATE saga_runs SET fence = ?2, claims = ?3, worker = ?4, due = ?5 WHERE rowid = ?1")?
-        .execute(params![row, whole(run.fence), run.claims, claim.worker.0, run.due.map(|due| due.0)])?;
+        .execute(params![row, to_i64(run.fence), run.claims, claim.worker.0, run.due.map(|due| due.0)])?;
     exactly_one(changed)?;
     Ok(Claimed { row: run, at: now, due, lost_by })
 }
@@ -96,8 +96,8 @@ pub(crate) fn quarantine_unreadable(
     )?;
     let retry_at = now.plus(UNREADABLE_RETRY).0;
     let names = statement.query_row(params![row, rules::cause(&message), reason.name(), retry_at], |row| {
-        let from = &mut Columns::of(row);
-        Ok((from.run(), from.words().unwrap_or_default(), from.words().unwrap_or_default()))
+        let columns = &mut Columns::new(row);
+        Ok((columns.run(), columns.lossy_text().unwrap_or_default(), columns.lossy_text().unwrap_or_default()))
     })?;
     // A run whose ID is damaged gets no review, but is still listed as quarantined.
     let (Ok(run), saga, owner) = names else { return Ok(()) };
@@ -128,10 +128,10 @@ impl DueRuns for Due<'_> {
 
     async fn oldest(&mut self, tenant: Option<&str>, limit: usize) -> Result<Vec<(String, i64)>, Fault> {
         let mut found: Vec<(i64, Vec<u8>, i64, String)> = Vec::new();
-        let mut statement = self.connection.prepare_cached(if tenant.is_some() { OLDEST_OF } else { OLDEST })?;
+        let mut statement = self.connection.prepare_cached(if tenant.is_some() { OLDEST_OF_TENANT } else { OLDEST })?;
         for definition in self.definitions {
             let DefinitionRow { saga, version, fingerprint } = definition;
-            let (fingerprint, limit) = (fingerprint.to_string(), whole(limit as u64));
+            let (fingerprint, limit) = (fingerprint.to_string(), to_i64(limit as u64));
             let (now, judged, worker) = (self.now.0, self.judged.0, self.worker);
             let mut rows = match tenant {
                 Some(tenant) => {
@@ -151,7 +151,7 @@ impl DueRuns for Due<'_> {
 
     async fn next_tenant(&mut self, after: Option<&str>) -> Result<Option<String>, Fault> {
         let mut first: Option<String> = None;
-        let mut statement = self.connection.prepare_cached(if after.is_some() { NEXT } else { FIRST })?;
+        let mut statement = self.connection.prepare_cached(if after.is_some() { NEXT_TENANT } else { FIRST_TENANT })?;
         for DefinitionRow { saga, version, fingerprint } in self.definitions {
             let fingerprint = fingerprint.to_string();
             let mut rows = match after {
@@ -169,7 +169,7 @@ impl DueRuns for Due<'_> {
     }
 
     async fn leased(&mut self) -> Result<HashMap<String, usize>, Fault> {
-        let mut statement = self.connection.prepare_cached(HELD)?;
+        let mut statement = self.connection.prepare_cached(LEASED)?;
         let mut rows = statement.query([self.now.0])?;
         let mut held = HashMap::new();
         while let Some(row) = rows.next()? {
@@ -188,10 +188,10 @@ fn text(row: &Row<'_>, column: usize) -> Result<String, Fault> {
 mod tests {
     use super::*;
 
-    fn plan(sql: &str, of: &[&dyn rusqlite::ToSql]) -> Vec<String> {
+    fn plan(sql: &str, values: &[&dyn rusqlite::ToSql]) -> Vec<String> {
         let connection = crate::schema::fresh();
         let mut statement = connection.prepare(&format!("EXPLAIN QUERY PLAN {sql}")).unwrap();
-        let mut rows = statement.query(of).unwrap();
+        let mut rows = statement.query(values).unwrap();
         let mut plan = Vec::new();
         while let Some(row) = rows.next().unwrap() {
             plan.push(row.get::<_, String>(3).unwrap());
@@ -200,27 +200,27 @@ mod tests {
     }
 
     #[test]
-    fn a_claim_searches_the_partial_indexes_and_sorts_nothing() {
+    fn a_claim_uses_the_partial_indexes_without_sorting() {
         let searches = [
             plan(OLDEST, &[&"approval", &1, &"f", &7, &10, &"w", &7]),
-            plan(OLDEST_OF, &[&"approval", &1, &"f", &7, &10, &"w", &7, &"t"]),
-            plan(NEXT, &[&"approval", &1, &"f", &"t"]),
-            plan(FIRST, &[&"approval", &1, &"f"]),
+            plan(OLDEST_OF_TENANT, &[&"approval", &1, &"f", &7, &10, &"w", &7, &"t"]),
+            plan(NEXT_TENANT, &[&"approval", &1, &"f", &"t"]),
+            plan(FIRST_TENANT, &[&"approval", &1, &"f"]),
         ];
-        let of = "saga=? AND version=? AND fingerprint=?";
+        let definition = "saga=? AND version=? AND fingerprint=?";
         assert_eq!(
             searches.concat(),
             [
-                format!("SEARCH r USING INDEX saga_runs_open ({of} AND due<?)"),
-                format!("SEARCH r USING INDEX saga_runs_turns ({of} AND tenant=? AND due<?)"),
-                format!("SEARCH saga_runs USING COVERING INDEX saga_runs_turns ({of} AND tenant>?)"),
-                format!("SEARCH saga_runs USING COVERING INDEX saga_runs_turns ({of})"),
+                format!("SEARCH r USING INDEX saga_runs_open ({definition} AND due<?)"),
+                format!("SEARCH r USING INDEX saga_runs_turns ({definition} AND tenant=? AND due<?)"),
+                format!("SEARCH saga_runs USING COVERING INDEX saga_runs_turns ({definition} AND tenant>?)"),
+                format!("SEARCH saga_runs USING COVERING INDEX saga_runs_turns ({definition})"),
             ]
         );
     }
 
     #[test]
-    fn ended_runs_are_in_no_index_that_claims_and_renewals_use() {
+    fn ended_runs_are_not_in_the_claim_and_renewal_indexes() {
         let connection = crate::schema::fresh();
         let insert =
             "INSERT INTO saga_runs (run, tenant, key, saga, version, fingerprint, input_digest, owner, state, created, updated)
@@ -228,12 +228,12 @@ mod tests {
         for number in 0..100 {
             connection.execute(insert, [number.to_string()]).unwrap();
         }
-        for (index, wanted) in [
+        for (index, condition) in [
             ("saga_runs_turns", "due IS NOT NULL"),
             ("saga_runs_leased", "worker IS NOT NULL"),
             ("saga_runs_open", "ended = 0"),
         ] {
-            let sql = format!("SELECT count(*) FROM saga_runs INDEXED BY {index} WHERE {wanted}");
+            let sql = format!("SELECT count(*) FROM saga_runs INDEXED BY {index} WHERE {condition}");
             let entries: i64 = connection.query_row(&sql, [], |row| row.get(0)).unwrap();
             assert_eq!(entries, 0, "{index}");
         }

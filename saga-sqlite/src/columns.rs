@@ -1,6 +1,6 @@
-//! One column of a row after the other, each checked: what is wrong is said with the column's name.
+//! Validated decoding of a row's columns. Each error names its column.
 //!
-//! Decides which values are readable. The view `saga_unreadable` says the same in SQL, for lists and for people.
+//! The view `saga_unreadable` repeats these checks in SQL, so keep the two in step.
 
 use rusqlite::Row;
 use rusqlite::types::ValueRef;
@@ -9,25 +9,24 @@ use saga_model::definition::Fingerprint;
 use saga_model::journal::Reason;
 use saga_model::run::{CallNumber, RunId, Timestamp};
 
-/// The largest number that a row may have: there is room to count on.
+/// The largest valid number in a row. It leaves room for increments without overflow.
 const LARGEST: u64 = (1 << 62) - 1;
 
-/// Why a row cannot be read.
+/// The reason why a row cannot be decoded.
 pub(crate) type Unreadable = String;
 
-/// Reads columns one after the other.
+/// A cursor over the columns of a row. Each method consumes one column.
 pub(crate) struct Columns<'r> {
     row: &'r Row<'r>,
     next: usize,
 }
 
 impl<'r> Columns<'r> {
-    pub(crate) fn of(row: &'r Row<'r>) -> Columns<'r> {
-        Columns::from(row, 0)
+    pub(crate) fn new(row: &'r Row<'r>) -> Columns<'r> {
+        Columns::starting_at(row, 0)
     }
 
-    /// From the column with this number on.
-    pub(crate) fn from(row: &'r Row<'r>, next: usize) -> Columns<'r> {
+    pub(crate) fn starting_at(row: &'r Row<'r>, next: usize) -> Columns<'r> {
         Columns { row, next }
     }
 
@@ -36,16 +35,16 @@ impl<'r> Columns<'r> {
         self.row.get_ref(self.next - 1).map_err(|error| error.to_string())
     }
 
-    /// A text that must be exact.
+    /// Reads text that must be valid UTF-8.
     pub(crate) fn text(&mut self) -> Result<String, Unreadable> {
         match self.value()? {
-            ValueRef::Text(bytes) => String::from_utf8(bytes.to_vec()).map_err(|_| self.wrong("is not UTF-8 text")),
-            _ => Err(self.wrong("is not text")),
+            ValueRef::Text(bytes) => String::from_utf8(bytes.to_vec()).map_err(|_| self.invalid("is not UTF-8 text")),
+            _ => Err(self.invalid("is not text")),
         }
     }
 
-    /// A text for people: never a reason not to read a row.
-    pub(crate) fn words(&mut self) -> Option<String> {
+    /// Reads text that is only displayed, so damage to it never makes the row unreadable.
+    pub(crate) fn lossy_text(&mut self) -> Option<String> {
         match self.value() {
             Ok(ValueRef::Text(bytes) | ValueRef::Blob(bytes)) => Some(String::from_utf8_lossy(bytes).into_owned()),
             _ => None,
@@ -59,78 +58,78 @@ impl<'r> Columns<'r> {
         }
     }
 
-    pub(crate) fn maybe_number(&mut self) -> Result<Option<u64>, Unreadable> {
+    pub(crate) fn optional_number(&mut self) -> Result<Option<u64>, Unreadable> {
         match self.value()? {
             ValueRef::Null => Ok(None),
             ValueRef::Integer(number) => match u64::try_from(number) {
                 Ok(number) if number <= LARGEST => Ok(Some(number)),
-                _ => Err(self.wrong("is out of range")),
+                _ => Err(self.invalid("is out of range")),
             },
-            _ => Err(self.wrong("is not a number")),
+            _ => Err(self.invalid("is not a number")),
         }
     }
 
     pub(crate) fn number(&mut self) -> Result<u64, Unreadable> {
-        self.maybe_number()?.ok_or_else(|| self.wrong("is missing"))
+        self.optional_number()?.ok_or_else(|| self.invalid("is missing"))
     }
 
-    pub(crate) fn small(&mut self) -> Result<u32, Unreadable> {
-        u32::try_from(self.number()?).map_err(|_| self.wrong("is out of range"))
+    pub(crate) fn number_u32(&mut self) -> Result<u32, Unreadable> {
+        u32::try_from(self.number()?).map_err(|_| self.invalid("is out of range"))
     }
 
     pub(crate) fn flag(&mut self) -> Result<bool, Unreadable> {
         Ok(self.number()? != 0)
     }
 
-    pub(crate) fn maybe_instant(&mut self) -> Result<Option<Timestamp>, Unreadable> {
-        let at = self.maybe_number()?.map(|at| Timestamp(i64::try_from(at).unwrap_or(i64::MAX)));
+    pub(crate) fn optional_timestamp(&mut self) -> Result<Option<Timestamp>, Unreadable> {
+        let at = self.optional_number()?.map(|at| Timestamp(i64::try_from(at).unwrap_or(i64::MAX)));
         match at {
-            Some(at) if at > Timestamp::LATEST => Err(self.wrong("is not an instant before the year 10000")),
+            Some(at) if at > Timestamp::LATEST => Err(self.invalid("is not a timestamp before the year 10000")),
             at => Ok(at),
         }
     }
 
-    pub(crate) fn instant(&mut self) -> Result<Timestamp, Unreadable> {
-        self.maybe_instant()?.ok_or_else(|| self.wrong("is missing"))
+    pub(crate) fn timestamp(&mut self) -> Result<Timestamp, Unreadable> {
+        self.optional_timestamp()?.ok_or_else(|| self.invalid("is missing"))
     }
 
     pub(crate) fn run(&mut self) -> Result<RunId, Unreadable> {
         let text = self.text()?;
         match text.parse::<RunId>() {
             Ok(run) if run.to_string() == text => Ok(run),
-            _ => Err(self.wrong("is not a UUID")),
+            _ => Err(self.invalid("is not a UUID")),
         }
     }
 
     pub(crate) fn state(&mut self) -> Result<State, Unreadable> {
         let name = self.text()?;
-        State::named(&name).ok_or_else(|| self.wrong(&format!("is not known: `{name}`")))
+        State::named(&name).ok_or_else(|| self.invalid(&format!("is not known: `{name}`")))
     }
 
     pub(crate) fn fingerprint(&mut self) -> Result<Fingerprint, Unreadable> {
         let text = self.text()?;
         match u64::from_str_radix(&text, 16).map(Fingerprint) {
             Ok(fingerprint) if fingerprint.to_string() == text => Ok(fingerprint),
-            _ => Err(self.wrong("is not 16 hexadecimal digits")),
+            _ => Err(self.invalid("is not 16 hexadecimal digits")),
         }
     }
 
     pub(crate) fn call(&mut self) -> Option<CallNumber> {
-        self.maybe_number().ok().flatten().and_then(|call| u32::try_from(call).ok()).map(CallNumber)
+        self.optional_number().ok().flatten().and_then(|call| u32::try_from(call).ok()).map(CallNumber)
     }
 
     pub(crate) fn reason(&mut self) -> Result<Reason, Unreadable> {
         let name = self.text()?;
-        Reason::named(&name).ok_or_else(|| self.wrong(&format!("is not known: `{name}`")))
+        Reason::named(&name).ok_or_else(|| self.invalid(&format!("is not known: `{name}`")))
     }
 
-    fn wrong(&self, how: &str) -> Unreadable {
+    fn invalid(&self, problem: &str) -> Unreadable {
         let name = self.row.as_ref().column_name(self.next - 1).unwrap_or("a column");
-        format!("the column {name} {how}")
+        format!("the column {name} {problem}")
     }
 }
 
-/// A number as SQLite takes it. Larger ones than it can hold name nothing that is stored.
-pub(crate) fn whole(number: u64) -> i64 {
+/// Converts to SQLite's integer type. Saturating is safe, because no stored number is that large.
+pub(crate) fn to_i64(number: u64) -> i64 {
     i64::try_from(number).unwrap_or(i64::MAX)
 }

@@ -1,147 +1,153 @@
-//! One connection that keeps its promises, or none.
+//! Opens and configures connections.
 //!
-//! Decides the settings on which durability stands, and reads each of them back: SQLite ignores what it cannot do.
+//! The settings that durability depends on are read back, because SQLite silently ignores those that it cannot apply.
 
-use crate::fault::{patiently, store};
-use crate::options::{Patience, Place};
+use crate::fault::{retry_while_busy, store_error};
+use crate::options::{Location, LockTimeouts};
 use crate::schema;
 use rusqlite::config::DbConfig;
 use rusqlite::{Connection, OpenFlags};
 use saga_store::StoreError;
 use std::path::Path;
 
-/// How many prepared statements a connection keeps.
-const STATEMENTS: usize = 64;
+/// The capacity of each connection's prepared statement cache.
+const CACHED_STATEMENTS: usize = 64;
 
-/// How much of the file a reader keeps in memory.
+/// The page cache of a reader.
 const READER_CACHE_KIB: i64 = 16 * 1_024;
 
-/// The same of a writer: room for the pages of a batch, and no more. After a commit that rebalanced a tree, SQLite may walk its whole cache.
+/// The page cache of a writer: just enough for a batch. After a commit that rebalanced a B-tree, SQLite may scan its
+/// whole cache.
 const WRITER_CACHE_KIB: i64 = 4 * 1_024;
 
-/// What a connection is for.
+/// The role of a connection.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Purpose {
-    /// The first connection: the file is made if it is not there.
-    Make,
-    /// The same in a file that may have an application's tables.
-    Share,
-    /// A file that is there: one that was removed under a running store must not be replaced by an empty one.
+    /// The first connection, which creates the file if it is missing.
+    Create,
+    /// Like `Create`, for a file that may hold an application's tables.
+    CreateShared,
+    /// Requires the file to exist: if it was removed under a running store, it must not be recreated empty.
     Write,
     Read,
 }
 
 impl Purpose {
-    fn makes(self) -> bool {
-        matches!(self, Purpose::Make | Purpose::Share)
+    fn creates_file(self) -> bool {
+        matches!(self, Purpose::Create | Purpose::CreateShared)
     }
 }
 
-/// Opens a connection to a place whose schema may still be missing.
-///
-/// # Errors
-/// [`StoreError`] of every kind: see [`crate::SqliteOptions::open`].
-pub(crate) fn connect(place: &Place, purpose: Purpose, patience: &Patience) -> Result<Connection, StoreError> {
-    opened(place, purpose, patience).map_err(|error| named(place, error))
+/// Opens a connection. The schema may still be missing. For the errors, see [`crate::SqliteOptions::open`].
+pub(crate) fn connect(
+    location: &Location,
+    purpose: Purpose,
+    timeouts: &LockTimeouts,
+) -> Result<Connection, StoreError> {
+    open(location, purpose, timeouts).map_err(|error| with_path(location, error))
 }
 
-fn opened(place: &Place, purpose: Purpose, patience: &Patience) -> Result<Connection, StoreError> {
-    let make = if purpose.makes() { OpenFlags::SQLITE_OPEN_CREATE } else { OpenFlags::empty() };
-    let flags = OpenFlags::SQLITE_OPEN_READ_WRITE | OpenFlags::SQLITE_OPEN_NO_MUTEX | make;
-    let connection = match place {
-        Place::File(path) => {
-            check(path, purpose)?;
-            Connection::open_with_flags(path, flags).map_err(|error| store(&error))?
+fn open(location: &Location, purpose: Purpose, timeouts: &LockTimeouts) -> Result<Connection, StoreError> {
+    let create = if purpose.creates_file() { OpenFlags::SQLITE_OPEN_CREATE } else { OpenFlags::empty() };
+    let flags = OpenFlags::SQLITE_OPEN_READ_WRITE | OpenFlags::SQLITE_OPEN_NO_MUTEX | create;
+    let connection = match location {
+        Location::File(path) => {
+            check_path(path, purpose)?;
+            Connection::open_with_flags(path, flags).map_err(|error| store_error(&error))?
         }
-        Place::Memory => Connection::open_in_memory_with_flags(flags).map_err(|error| store(&error))?,
+        Location::Memory => Connection::open_in_memory_with_flags(flags).map_err(|error| store_error(&error))?,
     };
-    connection.busy_timeout(patience.busy).map_err(|error| store(&error))?;
-    connection.set_prepared_statement_cache_capacity(STATEMENTS);
-    if purpose == Purpose::Share {
-        patiently(patience, || schema::admit(&connection))?;
+    connection.busy_timeout(timeouts.busy).map_err(|error| store_error(&error))?;
+    connection.set_prepared_statement_cache_capacity(CACHED_STATEMENTS);
+    if purpose == Purpose::CreateShared {
+        retry_while_busy(timeouts, || schema::create_migrations_table(&connection))?;
     }
-    // Before anything is written: the file may be somebody else's.
+    // Check before writing anything: the file may belong to another application.
     schema::identify(&connection)?;
-    if connection.is_readonly("main").map_err(|error| store(&error))? {
+    if connection.is_readonly("main").map_err(|error| store_error(&error))? {
         return Err(StoreError::Unsafe("the database is read-only".to_owned()));
     }
-    settle(&connection, place, purpose, patience)?;
-    verify(&connection, place, patience)?;
+    configure(&connection, location, purpose, timeouts)?;
+    verify(&connection, location, timeouts)?;
     Ok(connection)
 }
 
-fn check(path: &Path, purpose: Purpose) -> Result<(), StoreError> {
+fn check_path(path: &Path, purpose: Purpose) -> Result<(), StoreError> {
     if path.is_dir() {
         return Err(StoreError::NotAStore("it is a directory".to_owned()));
     }
     match path.parent() {
         Some(parent) if !parent.as_os_str().is_empty() && !parent.is_dir() => {
-            Err(StoreError::Unavailable(format!("there is no directory {}", parent.display())))
+            Err(StoreError::Unavailable(format!("the directory {} does not exist", parent.display())))
         }
-        _ if !purpose.makes() && !path.exists() => Err(StoreError::Unavailable("there is no such file".to_owned())),
+        _ if !purpose.creates_file() && !path.exists() => {
+            Err(StoreError::Unavailable("there is no such file".to_owned()))
+        }
         _ => Ok(()),
     }
 }
 
-/// Whoever reads the error may have several files.
-pub(crate) fn named(place: &Place, error: StoreError) -> StoreError {
-    let Place::File(path) = place else { return error };
-    let named = |words: String| format!("{}: {words}", path.display());
+/// Adds the file's path to an error, because a program may use several stores.
+pub(crate) fn with_path(location: &Location, error: StoreError) -> StoreError {
+    let Location::File(path) = location else { return error };
+    let prefixed = |message: String| format!("{}: {message}", path.display());
     match error {
-        StoreError::Unavailable(words) => StoreError::Unavailable(format!("cannot open {}", named(words))),
-        StoreError::Unsafe(words) => StoreError::Unsafe(named(words)),
-        StoreError::NotAStore(words) => StoreError::NotAStore(named(words)),
+        StoreError::Unavailable(message) => StoreError::Unavailable(format!("cannot open {}", prefixed(message))),
+        StoreError::Unsafe(message) => StoreError::Unsafe(prefixed(message)),
+        StoreError::NotAStore(message) => StoreError::NotAStore(prefixed(message)),
         other => other,
     }
 }
 
-fn settle(connection: &Connection, place: &Place, purpose: Purpose, patience: &Patience) -> Result<(), StoreError> {
-    if let Place::File(_) = place {
+fn configure(
+    connection: &Connection,
+    location: &Location,
+    purpose: Purpose,
+    timeouts: &LockTimeouts,
+) -> Result<(), StoreError> {
+    if let Location::File(_) = location {
         let mode = || connection.pragma_update_and_check(None, "journal_mode", "WAL", |row| row.get::<_, String>(0));
-        patiently(patience, mode).map_err(no_log)?;
+        retry_while_busy(timeouts, mode).map_err(wal_unsupported)?;
     }
     let set = || {
         connection.pragma_update(None, "synchronous", "FULL")?;
-        // Where the system's usual sync does not reach the disk.
+        // On macOS, a plain `fsync` does not flush the disk's cache.
         connection.pragma_update(None, "fullfsync", true)?;
         connection.pragma_update(None, "checkpoint_fullfsync", true)?;
         connection.pragma_update(None, "foreign_keys", true)?;
         let cache = if purpose == Purpose::Read { READER_CACHE_KIB } else { WRITER_CACHE_KIB };
         connection.pragma_update(None, "cache_size", -cache)?;
-        // A plan is made once. Otherwise SQLite plans a statement with a range or a limit anew whenever it is given other values.
+        // Otherwise SQLite replans a statement with a range or a limit whenever its parameters change.
         connection.set_db_config(DbConfig::SQLITE_DBCONFIG_ENABLE_QPSG, true)?;
         connection.pragma_update(None, "query_only", purpose == Purpose::Read)
     };
-    patiently(patience, set)
+    retry_while_busy(timeouts, set)
 }
 
-fn no_log(error: StoreError) -> StoreError {
+fn wal_unsupported(error: StoreError) -> StoreError {
     match error {
-        StoreError::Unavailable(words) => StoreError::Unsafe(format!(
-            "SQLite cannot make its write-ahead log there: {words}. Network file systems do not support it"
+        StoreError::Unavailable(message) => StoreError::Unsafe(format!(
+            "SQLite cannot create its write-ahead log there: {message}. Network file systems do not support it"
         )),
         other => other,
     }
 }
 
-/// Reads the settings back.
-///
-/// # Errors
-/// [`StoreError::Unsafe`] if one of them is not what was asked for.
-pub(crate) fn verify(connection: &Connection, place: &Place, patience: &Patience) -> Result<(), StoreError> {
-    let log = if matches!(place, Place::File(_)) { "wal" } else { "memory" };
-    let busy = i64::try_from(patience.busy.as_millis()).unwrap_or(i64::from(i32::MAX)).min(i64::from(i32::MAX));
-    let wanted = [
+/// Reads the settings back, and returns [`StoreError::Unsafe`] if one did not take effect.
+pub(crate) fn verify(connection: &Connection, location: &Location, timeouts: &LockTimeouts) -> Result<(), StoreError> {
+    let log = if matches!(location, Location::File(_)) { "wal" } else { "memory" };
+    let busy = i64::try_from(timeouts.busy.as_millis()).unwrap_or(i64::from(i32::MAX)).min(i64::from(i32::MAX));
+    let expected = [
         ("journal_mode", log.to_owned()),
         ("synchronous", "2".to_owned()),
         ("foreign_keys", "1".to_owned()),
         ("busy_timeout", busy.to_string()),
     ];
-    for (pragma, wanted) in wanted {
+    for (pragma, expected) in expected {
         let read = || connection.pragma_query_value(None, pragma, |row| text(row.get_ref(0)?));
-        let found = patiently(patience, read)?;
-        if found != wanted {
-            return Err(StoreError::Unsafe(format!("{pragma} is {found}, and must be {wanted}")));
+        let found = retry_while_busy(timeouts, read)?;
+        if found != expected {
+            return Err(StoreError::Unsafe(format!("{pragma} is {found}, and must be {expected}")));
         }
     }
     Ok(())
@@ -160,7 +166,7 @@ mod tests {
     use rusqlite::StatementStatus;
     use std::time::Duration;
 
-    const PATIENCE: Patience = Patience { busy: Duration::from_millis(1_234), bound: Duration::from_secs(10) };
+    const TIMEOUTS: LockTimeouts = LockTimeouts { busy: Duration::from_millis(1_234), total: Duration::from_secs(10) };
 
     fn settings(connection: &Connection) -> [i64; 3] {
         ["synchronous", "foreign_keys", "busy_timeout"]
@@ -170,10 +176,10 @@ mod tests {
     #[test]
     fn every_connection_has_the_documented_settings() {
         let folder = tempfile::tempdir().unwrap();
-        let place = Place::File(folder.path().join("sagas.db"));
+        let location = Location::File(folder.path().join("sagas.db"));
         for _ in 0..2 {
-            for purpose in [Purpose::Make, Purpose::Write, Purpose::Read, Purpose::Read] {
-                let connection = connect(&place, purpose, &PATIENCE).unwrap();
+            for purpose in [Purpose::Create, Purpose::Write, Purpose::Read, Purpose::Read] {
+                let connection = connect(&location, purpose, &TIMEOUTS).unwrap();
                 assert_eq!(settings(&connection), [2, 1, 1_234]);
                 let log: String = connection.pragma_query_value(None, "journal_mode", |row| row.get(0)).unwrap();
                 assert_eq!(log, "wal");
@@ -184,51 +190,51 @@ mod tests {
     #[test]
     fn a_connection_that_lost_a_setting_is_unsafe() {
         let folder = tempfile::tempdir().unwrap();
-        let place = Place::File(folder.path().join("sagas.db"));
+        let location = Location::File(folder.path().join("sagas.db"));
         for (pragma, value) in [("synchronous", "NORMAL"), ("journal_mode", "DELETE"), ("foreign_keys", "OFF")] {
-            let connection = connect(&place, Purpose::Make, &PATIENCE).unwrap();
+            let connection = connect(&location, Purpose::Create, &TIMEOUTS).unwrap();
             connection.execute_batch(&format!("PRAGMA {pragma} = {value}")).unwrap();
-            let lost = verify(&connection, &place, &PATIENCE).unwrap_err();
-            assert!(matches!(&lost, StoreError::Unsafe(words) if words.contains(pragma)), "{lost}");
+            let error = verify(&connection, &location, &TIMEOUTS).unwrap_err();
+            assert!(matches!(&error, StoreError::Unsafe(message) if message.contains(pragma)), "{error}");
         }
     }
 
     #[test]
-    fn a_place_without_a_log_is_unsafe() {
-        let in_memory = connect(&Place::Memory, Purpose::Write, &PATIENCE).unwrap();
-        let lost = verify(&in_memory, &Place::File("sagas.db".into()), &PATIENCE).unwrap_err();
-        assert!(matches!(&lost, StoreError::Unsafe(words) if words.contains("journal_mode")), "{lost}");
+    fn a_file_without_a_write_ahead_log_is_unsafe() {
+        let in_memory = connect(&Location::Memory, Purpose::Write, &TIMEOUTS).unwrap();
+        let error = verify(&in_memory, &Location::File("sagas.db".into()), &TIMEOUTS).unwrap_err();
+        assert!(matches!(&error, StoreError::Unsafe(message) if message.contains("journal_mode")), "{error}");
     }
 
     #[test]
-    fn a_file_that_was_removed_is_not_made_again_by_a_later_connection() {
+    fn a_later_connection_does_not_recreate_a_removed_file() {
         let folder = tempfile::tempdir().unwrap();
-        let place = Place::File(folder.path().join("sagas.db"));
+        let location = Location::File(folder.path().join("sagas.db"));
         for purpose in [Purpose::Write, Purpose::Read] {
-            let missing = connect(&place, purpose, &PATIENCE).map(drop);
+            let missing = connect(&location, purpose, &TIMEOUTS).map(drop);
             assert!(matches!(missing, Err(StoreError::Unavailable(_))), "{missing:?}");
         }
         assert_eq!(std::fs::read_dir(folder.path()).unwrap().count(), 0);
     }
 
     #[test]
-    fn a_statement_is_planned_once_whatever_it_is_asked() {
+    fn a_statement_is_not_replanned_for_new_parameters() {
         let folder = tempfile::tempdir().unwrap();
-        let connection = connect(&Place::File(folder.path().join("sagas.db")), Purpose::Make, &PATIENCE).unwrap();
+        let connection = connect(&Location::File(folder.path().join("sagas.db")), Purpose::Create, &TIMEOUTS).unwrap();
         connection.execute_batch("CREATE TABLE a (b INTEGER, c INTEGER, PRIMARY KEY (b, c)) WITHOUT ROWID").unwrap();
-        let mut asked = connection.prepare("SELECT c FROM a WHERE b = ?1 AND c > ?2 ORDER BY c LIMIT ?3").unwrap();
+        let mut statement = connection.prepare("SELECT c FROM a WHERE b = ?1 AND c > ?2 ORDER BY c LIMIT ?3").unwrap();
         for value in 1..5 {
-            assert!(!asked.exists([value; 3]).unwrap());
+            assert!(!statement.exists([value; 3]).unwrap());
         }
-        assert_eq!(asked.get_status(StatementStatus::RePrepare), 0);
+        assert_eq!(statement.get_status(StatementStatus::RePrepare), 0);
     }
 
     #[test]
     fn readers_cannot_write() {
         let folder = tempfile::tempdir().unwrap();
-        let place = Place::File(folder.path().join("sagas.db"));
-        drop(connect(&place, Purpose::Make, &PATIENCE).unwrap());
-        let reader = connect(&place, Purpose::Read, &PATIENCE).unwrap();
+        let location = Location::File(folder.path().join("sagas.db"));
+        drop(connect(&location, Purpose::Create, &TIMEOUTS).unwrap());
+        let reader = connect(&location, Purpose::Read, &TIMEOUTS).unwrap();
         assert!(reader.execute_batch("CREATE TABLE a (b)").is_err());
     }
 }

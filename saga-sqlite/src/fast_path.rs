@@ -1,6 +1,6 @@
 //! Writes that need not load their run: one conditional statement, which changes nothing if its condition fails.
 
-use crate::columns::whole;
+use crate::columns::to_i64;
 use crate::fault::{Fault, exactly_one};
 use crate::write_back;
 use rusqlite::{CachedStatement, Connection, ToSql, params};
@@ -23,7 +23,7 @@ enum Sql {
 }
 
 impl<'c> FastPath<'c> {
-    pub(crate) fn on(connection: &'c Connection) -> Self {
+    pub(crate) fn new(connection: &'c Connection) -> Self {
         FastPath { connection, prepared: Default::default() }
     }
 
@@ -77,7 +77,7 @@ fn create(path: &mut FastPath<'_>, new: &NewRun, now: Timestamp) -> Result<Optio
             head.why,
             head.error,
             head.past_pivot,
-            whole(entries.len() as u64),
+            to_i64(entries.len() as u64),
             worker.0,
             now.plus(*lease).0,
             at.0,
@@ -113,16 +113,16 @@ fn append_entries(path: &mut FastPath<'_>, append: &Append, now: Timestamp) -> R
         update,
         params![
             run,
-            whole(append.fence),
-            whole(append.length),
+            to_i64(append.fence),
+            to_i64(append.length),
             head.state.name(),
             head.step,
             head.why,
             head.error,
             head.past_pivot,
-            whole(entries.len() as u64),
+            to_i64(entries.len() as u64),
             at.0,
-            whole(append.inbox_seen.unwrap_or(u64::MAX)),
+            to_i64(append.inbox_seen.unwrap_or(u64::MAX)),
         ],
     )?;
     if changed == 0 {
@@ -143,7 +143,7 @@ fn add_entries(
     for (sequence, entry) in (length + 1..).zip(entries) {
         let call = entry.call.map(|call| call.0);
         let NewEntry { kind, step, body, .. } = entry;
-        exactly_one(path.execute(Sql::AddEntry, params![run, whole(sequence), at.0, kind, call, step, body])?)?;
+        exactly_one(path.execute(Sql::AddEntry, params![run, to_i64(sequence), at.0, kind, call, step, body])?)?;
     }
     Ok(())
 }

@@ -1,23 +1,21 @@
-//! What an error of SQLite means: somebody else holds the lock, this one row is not acceptable, or the store is failing.
+//! Classifies SQLite's errors: a lock conflict, a rejected row, or a failure of the store.
 //!
-//! Decides that a lock never surfaces as a refused write: it is waited for here, with a bound.
+//! A lock conflict is retried until a timeout, and is never reported as a refused write.
 
-use crate::options::Patience;
+use crate::options::LockTimeouts;
 use rusqlite::{Error, ErrorCode};
 use saga_store::{Refused, StoreError};
 use std::time::{Duration, Instant};
 
-/// Why a piece of work within a transaction did not succeed.
+/// The failure of some work inside a transaction.
 #[derive(Debug)]
 pub(crate) enum Fault {
-    /// The write is refused.
     Refused(Refused),
-    /// SQLite failed.
     Sql(Error),
-    /// The store is not what it should be.
+    /// The store is unusable or inconsistent.
     Store(StoreError),
-    /// Something failed behind a change that it has made: nothing of the transaction may stay.
-    Spoiled,
+    /// Work without a savepoint failed after it had changed rows, so the whole transaction must be rolled back.
+    PartialWrite,
 }
 
 impl From<Refused> for Fault {
@@ -39,21 +37,21 @@ impl From<Error> for Fault {
 }
 
 impl Fault {
-    /// Whether one write is at fault, and what its author is told. Otherwise the store is failing.
-    pub(crate) fn refusal(self) -> Result<Refused, StoreError> {
+    /// Returns a refusal if only this write is at fault, and an error if the store is failing.
+    pub(crate) fn into_refusal(self) -> Result<Refused, StoreError> {
         match self {
             Fault::Refused(refused) => Ok(refused),
             Fault::Store(error) => Err(error),
-            Fault::Spoiled => Err(StoreError::Unavailable(
-                "a write failed after it had changed something, so the store rolled its transaction back".to_owned(),
+            Fault::PartialWrite => Err(StoreError::Unavailable(
+                "a write failed partway, so the store rolled back its transaction".to_owned(),
             )),
-            Fault::Sql(error) if is_of_the_row(&error) => Ok(Refused::Rejected(error.to_string())),
-            Fault::Sql(error) => Err(store(&error)),
+            Fault::Sql(error) if is_row_error(&error) => Ok(Refused::Rejected(error.to_string())),
+            Fault::Sql(error) => Err(store_error(&error)),
         }
     }
 
-    pub(crate) fn store(self) -> StoreError {
-        self.refusal().map_or_else(|error| error, |refused| StoreError::Unavailable(refused.to_string()))
+    pub(crate) fn into_store_error(self) -> StoreError {
+        self.into_refusal().map_or_else(|error| error, |refused| StoreError::Unavailable(refused.to_string()))
     }
 }
 
@@ -61,14 +59,11 @@ impl Fault {
 pub(crate) fn split_refusal<T>(result: Result<T, Fault>) -> Result<Result<T, Refused>, Fault> {
     match result {
         Ok(value) => Ok(Ok(value)),
-        Err(fault) => Ok(Err(fault.refusal()?)),
+        Err(fault) => Ok(Err(fault.into_refusal()?)),
     }
 }
 
-/// Exactly one row must have changed.
-///
-/// # Errors
-/// The transaction did not do what it was computed to do: everything is rolled back.
+/// Fails unless a statement changed exactly one row. Any other count is an inconsistency, which must be rolled back.
 pub(crate) fn exactly_one(changed: usize) -> Result<(), Fault> {
     if changed == 1 {
         return Ok(());
@@ -76,8 +71,8 @@ pub(crate) fn exactly_one(changed: usize) -> Result<(), Fault> {
     Err(Fault::Store(StoreError::Unavailable(format!("a write changed {changed} rows instead of one"))))
 }
 
-/// Whether repeating the same row will not help, but other rows are fine.
-fn is_of_the_row(error: &Error) -> bool {
+/// Whether the error is specific to one row: retrying it will not help, but other rows can be written.
+fn is_row_error(error: &Error) -> bool {
     match error.sqlite_error_code() {
         Some(code) => {
             matches!(code, ErrorCode::ConstraintViolation | ErrorCode::TooBig | ErrorCode::TypeMismatch)
@@ -90,8 +85,7 @@ pub(crate) fn is_busy(error: &Error) -> bool {
     matches!(error.sqlite_error_code(), Some(ErrorCode::DatabaseBusy | ErrorCode::DatabaseLocked))
 }
 
-/// The error of a store for an error of SQLite.
-pub(crate) fn store(error: &Error) -> StoreError {
+pub(crate) fn store_error(error: &Error) -> StoreError {
     match error.sqlite_error_code() {
         Some(ErrorCode::NotADatabase) => StoreError::NotAStore("the file is not a SQLite database".to_owned()),
         Some(ErrorCode::DatabaseCorrupt) => StoreError::NotAStore(format!("the database is damaged: {error}")),
@@ -100,32 +94,33 @@ pub(crate) fn store(error: &Error) -> StoreError {
     }
 }
 
-/// Repeats `attempt` while somebody else holds the lock, with growing and uneven pauses, up to the bound.
-pub(crate) fn patiently<T>(
-    patience: &Patience,
+/// Retries `attempt` while another connection holds the lock, with exponential backoff and jitter, until the total
+/// timeout.
+pub(crate) fn retry_while_busy<T>(
+    timeouts: &LockTimeouts,
     mut attempt: impl FnMut() -> rusqlite::Result<T>,
 ) -> Result<T, StoreError> {
     let started = Instant::now();
-    let mut pause = Duration::from_millis(1);
+    let mut backoff = Duration::from_millis(1);
     loop {
         match attempt() {
-            Err(error) if is_busy(&error) && started.elapsed() < patience.bound => {
-                std::thread::sleep(pause.mul_f64(uneven()));
-                pause = (pause * 2).min(Duration::from_millis(100));
+            Err(error) if is_busy(&error) && started.elapsed() < timeouts.total => {
+                std::thread::sleep(backoff.mul_f64(jitter()));
+                backoff = (backoff * 2).min(Duration::from_millis(100));
             }
             Err(error) if is_busy(&error) => {
-                let waited = patience.bound.as_secs_f64();
+                let waited = timeouts.total.as_secs_f64();
                 return Err(StoreError::Unavailable(format!(
                     "another process has locked the database for {waited} s: {error}"
                 )));
             }
-            other => return other.map_err(|error| store(&error)),
+            other => return other.map_err(|error| store_error(&error)),
         }
     }
 }
 
-/// Between a half and one and a half, so that two processes do not keep meeting.
-fn uneven() -> f64 {
+/// Returns a random factor from 0.5 to 1.5, so that two processes do not retry in lockstep.
+fn jitter() -> f64 {
     let bits = uuid::Uuid::new_v4().as_u64_pair().0 >> 32;
     0.5 + f64::from(u32::try_from(bits).unwrap_or(0)) / f64::from(u32::MAX)
 }

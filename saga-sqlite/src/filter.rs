@@ -1,63 +1,63 @@
-//! Which runs a list has, as a condition. Decides which index is walked for it.
+//! Translates a run query into a SQL condition and chooses its index.
 
 use rusqlite::types::Value;
 use saga_model::decide::State;
 use saga_store::{LabelFilter, RunFilter, RunQuery};
 
-/// A condition on `saga_runs r`, with what stands in it.
-pub(crate) struct Wanted {
-    /// `INDEXED BY ..` with the index that fits.
+/// A condition on `saga_runs r`, with its parameters.
+pub(crate) struct RunCondition {
+    /// An `INDEXED BY` clause, or empty to let the planner choose.
     pub(crate) index: &'static str,
     pub(crate) sql: String,
     pub(crate) values: Vec<Value>,
 }
 
-impl Wanted {
-    pub(crate) fn by(RunQuery { filter, labels, after, .. }: &RunQuery) -> Wanted {
+impl RunCondition {
+    pub(crate) fn new(RunQuery { filter, labels, after, .. }: &RunQuery) -> RunCondition {
         let RunFilter { states, saga, version, tenant, key, step, text, reason, reference, .. } = filter;
         let only_open = !states.is_empty() && states.iter().all(|state| !state.is_terminal());
-        // A key and labels are found at once; few runs are open: sort them. Otherwise walk from the newest.
+        // Keys and labels have selective indexes, and open runs are few enough to sort. Otherwise scan, newest first.
         let index = match (key, only_open) {
             (Some(_), _) if tenant.is_some() => "",
             _ if !labels.is_empty() => "",
             (_, true) => "INDEXED BY saga_runs_open",
             (_, false) => "INDEXED BY saga_runs_created",
         };
-        let mut wanted =
-            Wanted { index, sql: if only_open { "r.ended = 0" } else { "1" }.to_owned(), values: Vec::new() };
-        let among = |state: &State| states.is_empty() || states.contains(state);
+        let mut condition =
+            RunCondition { index, sql: if only_open { "r.ended = 0" } else { "1" }.to_owned(), values: Vec::new() };
+        let is_included = |state: &State| states.is_empty() || states.contains(state);
         let names: Vec<String> =
-            State::ALL.iter().filter(|state| among(state)).map(|state| format!("'{}'", state.name())).collect();
-        wanted.sql.push_str(&format!(" AND r.state IN ({})", names.join(", ")));
-        wanted.and("r.saga = ?", saga.clone());
-        wanted.and("r.version = ?", version.map(i64::from));
-        wanted.and("r.tenant = ?", tenant.clone());
-        wanted.and("r.key = ?", key.clone());
-        wanted.and("r.step = ?", step.clone());
-        wanted.and("r.created >= ?", filter.created_from.map(|from| from.0));
-        wanted.and("r.created < ?", filter.created_before.map(|before| before.0));
-        wanted.and("r.updated < ?", filter.still_since.map(|since| since.0));
-        wanted.and(
+            State::ALL.iter().filter(|state| is_included(state)).map(|state| format!("'{}'", state.name())).collect();
+        condition.sql.push_str(&format!(" AND r.state IN ({})", names.join(", ")));
+        condition.and("r.saga = ?", saga.clone());
+        condition.and("r.version = ?", version.map(i64::from));
+        condition.and("r.tenant = ?", tenant.clone());
+        condition.and("r.key = ?", key.clone());
+        condition.and("r.step = ?", step.clone());
+        condition.and("r.created >= ?", filter.created_from.map(|from| from.0));
+        condition.and("r.created < ?", filter.created_before.map(|before| before.0));
+        condition.and("r.updated < ?", filter.still_since.map(|since| since.0));
+        condition.and(
             "EXISTS (SELECT 1 FROM saga_reviews v WHERE v.run = r.run AND v.settled_at IS NULL AND v.reason = ?)",
             reason.map(|reason| reason.name().to_owned()),
         );
-        wanted.and(
+        condition.and(
             "EXISTS (SELECT 1 FROM saga_reviews v WHERE v.run = r.run AND json_valid(v.last)
                      AND json_extract(v.last, '$.reference') = ?)",
             reference.clone(),
         );
-        // `lower` of SQLite knows the Latin alphabet only, as promised.
-        wanted.and(
+        // SQLite's `lower` folds only ASCII, which is all that the filter promises.
+        condition.and(
             "instr(lower(r.key || char(10) || coalesce(r.error, '') || char(10) || coalesce(r.why, '')), ?) > 0",
             text.as_ref().map(|text| text.to_ascii_lowercase()),
         );
-        labels.iter().for_each(|label| wanted.and_label(label));
+        labels.iter().for_each(|label| condition.and_label(label));
         if let Some((created, run)) = after {
-            wanted.values.extend([created.0.into(), run.to_string().into()]);
-            let last = wanted.values.len();
-            wanted.sql.push_str(&format!(" AND (r.created, r.run) < (?{}, ?{last})", last - 1));
+            condition.values.extend([created.0.into(), run.to_string().into()]);
+            let last = condition.values.len();
+            condition.sql.push_str(&format!(" AND (r.created, r.run) < (?{}, ?{last})", last - 1));
         }
-        wanted
+        condition
     }
 
     fn and_label(&mut self, label: &LabelFilter) {

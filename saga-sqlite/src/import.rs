@@ -1,15 +1,15 @@
-//! Exported runs, read back for viewing. Decides that a file has either imported runs or workers, and that the file itself enforces this.
+//! Imports exported runs for viewing. A file has either imported runs or workers, never both.
 
 use crate::SqliteStore;
-use crate::columns::whole;
+use crate::columns::to_i64;
 use crate::fault::{Fault, split_refusal};
 use crate::mutation::put_description;
 use crate::write_back::write_back;
-use crate::writer::{Urgency, alone};
+use crate::writer::{Priority, atomically};
 use rusqlite::{Connection, OptionalExtension, params};
 use saga_store::{ExportedRun, InboxItem, Refused, StoreError};
 
-/// Triggers hold for every program that opens the file, also for one that knows nothing of imports.
+/// Triggers bind every program that opens the file, including versions that do not know about imports.
 const FOR_VIEWING: &str = "
     CREATE TRIGGER saga_viewing_has_no_workers BEFORE INSERT ON saga_workers
     BEGIN SELECT raise(ABORT, 'this file has imported runs, for viewing only: no worker can use it'); END;
@@ -19,26 +19,26 @@ const FOR_VIEWING: &str = "
     BEGIN SELECT raise(ABORT, 'this run is imported, for viewing only: nothing can change it'); END;";
 
 impl SqliteStore {
-    /// Adds exported runs for viewing, all or none, and returns how many were new. A run that is there already is replaced only by a later copy of
-    /// itself. A run whose key another run has gets the key `<key>#<its ID>`.
+    /// Atomically imports exported runs for viewing, and returns how many were added or updated. An existing run is
+    /// replaced only by a later copy of itself. A run whose key is taken gets the key `<key>#<its ID>`.
     ///
-    /// From the first call on, the file is for viewing only: no engine starts on it, no run starts in it, and nothing changes its runs.
-    /// A store that workers or clients have used refuses the import.
+    /// After the first call, the file is for viewing only: no engine or run can start in it, and its runs cannot
+    /// change. A store that workers or clients have used refuses the import.
     ///
     /// # Errors
-    /// When the store does not answer.
+    /// Fails if the store is unavailable.
     pub async fn import(&self, runs: Vec<ExportedRun>) -> Result<Result<usize, Refused>, StoreError> {
         self.backend()
-            .write_guarded(Urgency::Next, move |connection, _, guard| {
-                split_refusal(alone(connection, guard, || import(connection, &runs))?)
+            .write_in_parts(Priority::Normal, move |connection, _, savepoints| {
+                split_refusal(atomically(connection, savepoints, || import(connection, &runs))?)
             })
             .await
     }
 
-    /// Returns why [`SqliteStore::import`] would refuse any run, if it would.
+    /// Returns the reason why [`SqliteStore::import`] would refuse every import into this store, if it would.
     ///
     /// # Errors
-    /// When the store does not answer.
+    /// Fails if the store is unavailable.
     pub async fn import_refused(&self) -> Result<Option<String>, StoreError> {
         self.backend()
             .read(|connection| Ok((!is_for_viewing(connection)? && is_used(connection)?).then(|| USED.to_owned())))
@@ -46,7 +46,7 @@ impl SqliteStore {
     }
 }
 
-const USED: &str = "this is a store that workers or clients use: import into a new file";
+const USED: &str = "workers or clients use this store: import into a new file";
 
 fn is_for_viewing(connection: &Connection) -> Result<bool, Fault> {
     Ok(connection.prepare_cached("SELECT 1 FROM sqlite_schema WHERE name = 'saga_viewing_moves_no_runs'")?.exists([])?)
@@ -96,7 +96,7 @@ fn add(connection: &Connection, exported: &ExportedRun) -> Result<(), Fault> {
     let sql = "INSERT INTO saga_inbox (run, number, at, kind, body, by, note) VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7)";
     for InboxItem { number, at, body, by, note } in &exported.unread {
         let kind = if body.starts_with(br#"{"signal":"#) { "signal" } else { "imported" };
-        connection.prepare_cached(sql)?.execute(params![run, whole(*number), at.0, kind, body, by, note])?;
+        connection.prepare_cached(sql)?.execute(params![run, to_i64(*number), at.0, kind, body, by, note])?;
     }
     Ok(())
 }

@@ -1,4 +1,4 @@
-//! The embedded store of typed-sagas: one SQLite file. It survives a power failure, and you can read it with `sqlite3`.
+//! The embedded store of typed-sagas: one SQLite file that survives a power failure and that `sqlite3` can read.
 //!
 //! ```
 //! # fn main() -> Result<(), Box<dyn std::error::Error>> {
@@ -10,27 +10,30 @@
 //! # }
 //! ```
 //!
-//! - The store uses a write-ahead log with full synchronisation. It checks both on every connection, and refuses to open where they do not work.
-//! - One connection writes, on its own thread. Writes that arrive during a commit go into the next commit together.
+//! - The store uses a write-ahead log with `synchronous = FULL`. It verifies both on every connection, and refuses to
+//!   open where they do not work.
+//! - One connection writes, on its own thread. Writes that arrive during a commit are batched into the next one.
 //! - Several processes on one machine can use the same file. If another process has locked it, the store waits.
-//! - The tables and views are public: [`SCHEMA`] describes them, and has queries for an incident.
+//! - The tables and views are public. [`SCHEMA`] documents them, with queries for investigating an incident.
 
 mod backend;
 mod backup;
 mod blobs;
+mod caller_transaction;
 mod claim;
 mod columns;
 mod connection;
-mod disk;
 mod fast_path;
 mod fault;
+mod file_system;
 mod filter;
 mod import;
-mod inside;
 mod load;
 mod mutation;
-mod operators;
+mod opened_file;
+mod operator_reads;
 mod options;
+mod orphans;
 mod outbox;
 mod participant;
 mod query;
@@ -39,11 +42,9 @@ mod readers;
 mod rows;
 mod schema;
 mod store;
-mod sweep;
 mod transaction;
 mod updates;
 mod wal;
-mod watch;
 mod write_back;
 mod writer;
 
@@ -54,6 +55,6 @@ pub use rusqlite;
 pub use store::SqliteStore;
 pub use transaction::SqliteTransaction;
 
-/// The description of the tables and views, for people who open the file with `sqlite3`.
+/// The documentation of the tables and views, in Markdown.
 #[doc = include_str!("../SCHEMA.md")]
 pub const SCHEMA: &str = include_str!("../SCHEMA.md");

@@ -2,7 +2,7 @@
 
 use crate::columns::{Columns, Unreadable};
 use crate::fault::Fault;
-use crate::operators::{self, OPEN_REVIEW};
+use crate::operator_reads::{self, OPEN_REVIEW};
 use crate::read::{self, ALL, for_each_run, page};
 use crate::rows::{self, REVIEW, REVIEW_COLUMNS, RUN, RUN_COLUMNS};
 use rusqlite::{Connection, OptionalExtension, Params, Row, params};
@@ -40,14 +40,17 @@ pub(crate) fn load(connection: &Connection, load: &Load, now: Timestamp) -> Resu
         }
         Load::JournalEnds(runs) => {
             let sql = "SELECT ?1, coalesce(max(sequence), 0) FROM saga_journal WHERE run = ?1";
-            for_each_run(connection, sql, runs, |row| Ok((Columns::of(row).run()?, Columns::from(row, 1).number()?)))?
-                .into()
+            for_each_run(connection, sql, runs, |row| {
+                Ok((Columns::new(row).run()?, Columns::starting_at(row, 1).number()?))
+            })?
+            .into()
         }
         Load::Reviews(runs) => {
             let sql = format!("SELECT {REVIEW}, notify_at, notify_tries FROM saga_reviews WHERE run = ?1");
             let review = |row: &Row<'_>| {
-                let more = &mut Columns::from(row, REVIEW_COLUMNS);
-                let notice = more.maybe_instant().ok().flatten().map(|at| (at, more.small().unwrap_or_default()));
+                let more = &mut Columns::starting_at(row, REVIEW_COLUMNS);
+                let notice =
+                    more.optional_timestamp().ok().flatten().map(|at| (at, more.number_u32().unwrap_or_default()));
                 Ok((rows::review(row)?, notice))
             };
             for_each_run(connection, &sql, runs, review)?.into()
@@ -55,11 +58,11 @@ pub(crate) fn load(connection: &Connection, load: &Load, now: Timestamp) -> Resu
         Load::UnlockedRuns(runs) => read::runs(connection, runs)?.into(),
         Load::OpenReview { run, review } => {
             let sql = format!("{} WHERE run = ?1 AND review = ?2 AND settled_at IS NULL", *OPEN_REVIEW);
-            page(connection, &sql, params![run.to_string(), review], ALL, operators::open_review)?.into()
+            page(connection, &sql, params![run.to_string(), review], ALL, operator_reads::open_review)?.into()
         }
         Load::DueNotices { limit } => {
             let sql = format!("{} WHERE notify_at <= ?1 ORDER BY notify_at, run, review", *OPEN_REVIEW);
-            page(connection, &sql, [now.0], Page::first(*limit), operators::open_review)?.into()
+            page(connection, &sql, [now.0], Page::first(*limit), operator_reads::open_review)?.into()
         }
         Load::AuditEnd => {
             let mut statement =
@@ -72,14 +75,14 @@ pub(crate) fn load(connection: &Connection, load: &Load, now: Timestamp) -> Resu
             statement.query_map([name], |row| row.get::<_, String>(0))?.collect::<Result<_, _>>()?
         }
         Load::UndeliveredMessage(id) => {
-            let sql = format!("{} WHERE id = ?1", operators::UNDELIVERED);
-            page(connection, &sql, [id.to_string()], Page::first(1), operators::undelivered)?.into()
+            let sql = format!("{} WHERE id = ?1", operator_reads::UNDELIVERED);
+            page(connection, &sql, [id.to_string()], Page::first(1), operator_reads::undelivered)?.into()
         }
         other => return Err(unsupported(other).into()),
     })
 }
 
-/// `subject` names the row in the refusal if it cannot be decoded.
+/// Loads one run. If its row cannot be decoded, the refusal starts with `subject`.
 fn run(
     connection: &Connection,
     condition: &str,
@@ -87,11 +90,11 @@ fn run(
     subject: impl FnOnce() -> String,
 ) -> Result<Option<LoadedRun>, Fault> {
     let decode = |row: &Row<'_>| -> Result<LoadedRun, Unreadable> {
-        let (cancel, more) = (rows::cancel(row)?, &mut Columns::from(row, RUN_COLUMNS));
+        let (cancel, more) = (rows::cancel(row)?, &mut Columns::starting_at(row, RUN_COLUMNS));
         Ok(LoadedRun {
             row: rows::run(row)?,
             cancel,
-            input_digest: more.words().unwrap_or_default(),
+            input_digest: more.lossy_text().unwrap_or_default(),
             aside: more.reason().ok(),
         })
     };
@@ -101,8 +104,8 @@ fn run(
 }
 
 fn item(row: &Row<'_>) -> Result<(RunId, LoadedItem), Unreadable> {
-    let from = &mut Columns::of(row);
-    let (run, number, at) = (from.run()?, from.number()?, from.instant()?);
-    let kind = ItemKind::named(&from.words().unwrap_or_default(), from.words());
-    Ok((run, LoadedItem { number, at, kind, once: from.words(), taken: from.maybe_instant()? }))
+    let columns = &mut Columns::new(row);
+    let (run, number, at) = (columns.run()?, columns.number()?, columns.timestamp()?);
+    let kind = ItemKind::named(&columns.lossy_text().unwrap_or_default(), columns.lossy_text());
+    Ok((run, LoadedItem { number, at, kind, once: columns.lossy_text(), taken: columns.optional_timestamp()? }))
 }

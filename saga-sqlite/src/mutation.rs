@@ -1,6 +1,6 @@
 //! The SQL for each [`Mutation`], and for lease renewals.
 
-use crate::columns::{Columns, whole};
+use crate::columns::{Columns, to_i64};
 use crate::fault::{Fault, exactly_one};
 use rusqlite::{Connection, ToSql, params};
 use saga_model::run::Timestamp;
@@ -38,7 +38,7 @@ pub(crate) fn apply(connection: &Connection, mutation: &Mutation, now: Timestamp
         Mutation::SetClaimFigures(worker, claims) => {
             let waited = i64::try_from(claims.waited.as_micros()).unwrap_or(i64::MAX);
             let sql = "UPDATE saga_workers SET taken_over = ?2, waited = ?3 WHERE worker = ?1";
-            execute(sql, params![worker.0, whole(claims.taken_over), waited])?;
+            execute(sql, params![worker.0, to_i64(claims.taken_over), waited])?;
         }
         Mutation::PutDescriptions(rows) => {
             rows.iter().try_for_each(|(definition, text)| put_description(connection, definition, text))?;
@@ -67,10 +67,10 @@ pub(crate) fn apply(connection: &Connection, mutation: &Mutation, now: Timestamp
         Mutation::ClearDeduplicationIds { run, numbers } => {
             for number in numbers {
                 let sql = "UPDATE saga_inbox SET once = NULL WHERE run = ?1 AND number = ?2";
-                execute(sql, params![run.to_string(), whole(*number)])?;
+                execute(sql, params![run.to_string(), to_i64(*number)])?;
             }
         }
-        // Cascades and triggers do the rest, so that a `DELETE` by hand has the same effect.
+        // Cascades and triggers do the rest, so that a manual `DELETE` has the same effect.
         Mutation::DeleteRuns(runs) => {
             for (run, _) in runs {
                 exactly_one(execute("DELETE FROM saga_runs WHERE run = ?1", params![run.to_string()])?)?;
@@ -99,7 +99,7 @@ pub(crate) fn apply(connection: &Connection, mutation: &Mutation, now: Timestamp
         }
         Mutation::AppendAudit(entry) => {
             let AuditEntry { recorded, text, hash } = &**entry;
-            let (record, number, refused) = (&recorded.deed, whole(recorded.number), recorded.refused.is_some());
+            let (record, number, refused) = (&recorded.deed, to_i64(recorded.number), recorded.refused.is_some());
             let (run, batch) = (record.run.map(|run| run.to_string()), record.batch.map(|batch| batch.to_string()));
             let sql = "INSERT INTO saga_audit (number, at, actor, action, run, batch, refused, text, hash)
                        VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9)";
@@ -177,9 +177,9 @@ pub(crate) fn renew(connection: &Connection, worker: &WorkerId, until: Timestamp
     let mut rows = statement.query(params![worker.0, until.0])?;
     let mut leases = Vec::new();
     while let Some(row) = rows.next()? {
-        let from = &mut Columns::of(row);
+        let columns = &mut Columns::new(row);
         // A damaged row is quarantined later: when its lease ends, or on its first write outside the fast path.
-        if let (Ok(run), Ok(fence), Ok(inbox_last)) = (from.run(), from.number(), from.number()) {
+        if let (Ok(run), Ok(fence), Ok(inbox_last)) = (columns.run(), columns.number(), columns.number()) {
             leases.push(Lease { run, fence, inbox_last });
         }
     }

@@ -1,4 +1,4 @@
-//! How a store is opened. Decides the defaults; opens nothing itself.
+//! Options for opening a store, and their defaults.
 
 use saga_store::{Clock, StoreError, SystemClock};
 use std::path::{Path, PathBuf};
@@ -8,70 +8,70 @@ use std::time::Duration;
 /// The options of a [`SqliteStore`](crate::SqliteStore).
 #[derive(Debug, Clone)]
 pub struct SqliteOptions {
-    pub(crate) place: Place,
-    pub(crate) patience: Patience,
+    pub(crate) location: Location,
+    pub(crate) timeouts: LockTimeouts,
     pub(crate) readers: usize,
     pub(crate) existing: bool,
     pub(crate) shared: bool,
     pub(crate) clock: Arc<dyn Clock>,
 }
 
-/// Where the database is.
+/// The location of the database.
 #[derive(Debug, Clone)]
-pub(crate) enum Place {
+pub(crate) enum Location {
     File(PathBuf),
     Memory,
 }
 
-impl Place {
-    /// The same place, wherever the process goes: later connections are opened by its name.
-    pub(crate) fn absolute(self) -> Result<Place, StoreError> {
-        let Place::File(path) = self else { return Ok(self) };
-        // Elsewhere these names mean something. A file of that name would surprise whoever meant it.
-        let instead = match path.to_string_lossy() {
+impl Location {
+    /// Makes the path absolute, because later connections are opened after the working directory may have changed.
+    pub(crate) fn absolute(self) -> Result<Location, StoreError> {
+        let Location::File(path) = self else { return Ok(self) };
+        // These names are special in SQLite's own API, so a file with such a name is almost certainly a mistake.
+        let problem = match path.to_string_lossy() {
             name if name.is_empty() => Some("the path is empty: name a file"),
-            name if name == ":memory:" => Some("this is not a file: for a store in memory, use `open_in_memory`"),
-            name if name.starts_with("file:") => Some("this is a URI: give the path of a file"),
+            name if name == ":memory:" => Some("this is not a file: for an in-memory store, use `open_in_memory`"),
+            name if name.starts_with("file:") => Some("expected the path of a file, not a URI"),
             _ => None,
         };
-        if let Some(instead) = instead {
-            return Err(StoreError::NotAStore(format!("\"{}\": {instead}", path.display())));
+        if let Some(problem) = problem {
+            return Err(StoreError::NotAStore(format!("\"{}\": {problem}", path.display())));
         }
-        let named = |error| StoreError::Unavailable(format!("cannot open {}: {error}", path.display()));
-        std::path::absolute(&path).map(Place::File).map_err(named)
+        let cannot_open = |error| StoreError::Unavailable(format!("cannot open {}: {error}", path.display()));
+        std::path::absolute(&path).map(Location::File).map_err(cannot_open)
     }
 }
 
-/// How long a lock that somebody else holds is waited for.
+/// Limits on waiting for a lock that another connection holds.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Patience {
-    /// In one attempt, inside SQLite.
+pub(crate) struct LockTimeouts {
+    /// SQLite's busy timeout, which applies to one attempt.
     pub(crate) busy: Duration,
-    /// In all attempts together.
-    pub(crate) bound: Duration,
+    /// The limit for all attempts together.
+    pub(crate) total: Duration,
 }
 
-/// SQLite counts the wait in a small integer of milliseconds.
-const LONGEST_BUSY: Duration = Duration::from_secs(3_600);
+/// SQLite stores its busy timeout as a 32-bit number of milliseconds.
+const MAX_BUSY_TIMEOUT: Duration = Duration::from_secs(3_600);
 
-/// Each reader is a connection with a cache of its own.
-const MOST_READERS: usize = 256;
+/// Each reader is a connection with its own page cache.
+const MAX_READERS: usize = 256;
 
 impl SqliteOptions {
     /// Uses this file. [`SqliteOptions::open`] creates it if it does not exist.
     pub fn file(path: impl AsRef<Path>) -> SqliteOptions {
-        SqliteOptions::at(Place::File(path.as_ref().to_owned()))
+        SqliteOptions::new(Location::File(path.as_ref().to_owned()))
     }
 
     /// Uses memory instead of a file. All data is lost when the store is dropped.
     pub fn in_memory() -> SqliteOptions {
-        SqliteOptions::at(Place::Memory)
+        SqliteOptions::new(Location::Memory)
     }
 
-    fn at(place: Place) -> SqliteOptions {
+    fn new(location: Location) -> SqliteOptions {
         SqliteOptions {
-            place,
-            patience: Patience { busy: Duration::from_secs(5), bound: Duration::from_secs(60) },
+            location,
+            timeouts: LockTimeouts { busy: Duration::from_secs(5), total: Duration::from_secs(60) },
             readers: 4,
             existing: false,
             shared: false,
@@ -79,45 +79,49 @@ impl SqliteOptions {
         }
     }
 
-    /// Sets how long SQLite waits for a lock before the store tries again. The default is 5 seconds, the maximum an hour.
+    /// Sets how long SQLite waits for a lock before the store tries again. The default is 5 seconds, the maximum an
+    /// hour.
     #[must_use]
     pub fn busy_timeout(mut self, busy: Duration) -> SqliteOptions {
-        self.patience.busy = busy.min(LONGEST_BUSY);
+        self.timeouts.busy = busy.min(MAX_BUSY_TIMEOUT);
         self
     }
 
-    /// Sets how long the store waits for a lock in all, before it answers with [`StoreError::Unavailable`]. The default is a minute.
+    /// Sets the total time that the store waits for a lock before it returns [`StoreError::Unavailable`]. The default
+    /// is a minute.
     #[must_use]
-    pub fn patience(mut self, bound: Duration) -> SqliteOptions {
-        self.patience.bound = bound;
+    pub fn patience(mut self, total: Duration) -> SqliteOptions {
+        self.timeouts.total = total;
         self
     }
 
     /// Sets how many connections can read at the same time, from 1 to 256. The default is 4.
     #[must_use]
     pub fn readers(mut self, readers: usize) -> SqliteOptions {
-        self.readers = readers.clamp(1, MOST_READERS);
+        self.readers = readers.clamp(1, MAX_READERS);
         self
     }
 
-    /// Opens only an existing store, and does not change its schema: a missing file or an older schema is an error. Use this in tools that look
-    /// into the store of running workers.
+    /// Opens only an existing store, and does not change its schema: a missing file or an older schema is an error. Use
+    /// this in tools that inspect the store of running workers.
     #[must_use]
     pub fn existing(mut self) -> SqliteOptions {
         self.existing = true;
         self
     }
 
-    /// Adds the store to your application's own database. Without this, the store refuses a file with other tables and no store in it.
+    /// Adds the store to your application's own database. Without this, opening fails if the file has other tables but
+    /// no store.
     ///
-    /// The names of the store's tables begin with `saga_`. It turns the write-ahead log on, and leaves `user_version` and `application_id` to you.
+    /// The store's table names start with `saga_`. It enables the write-ahead log, and leaves `user_version` and
+    /// `application_id` unchanged.
     #[must_use]
     pub fn beside_other_tables(mut self) -> SqliteOptions {
         self.shared = true;
         self
     }
 
-    /// Replaces the system's clock, for tests.
+    /// Replaces the system clock, for tests.
     #[must_use]
     pub fn clock(mut self, clock: impl Clock) -> SqliteOptions {
         self.clock = Arc::new(clock);

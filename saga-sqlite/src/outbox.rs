@@ -1,11 +1,9 @@
-//! The outbox: written in the transaction of a step, emptied by a relay.
-//!
-//! Decides how the first message of each key is found without going through all others.
+//! The transactional outbox: steps write messages, and a relay delivers and deletes them.
 
 use crate::columns::Columns;
 use crate::fault::Fault;
 use crate::mutation::NEXT_NUMBER;
-use crate::writer::Urgency;
+use crate::writer::Priority;
 use crate::{SqliteStore, SqliteTransaction};
 use rusqlite::{Connection, params};
 use saga_model::run::Timestamp;
@@ -15,12 +13,13 @@ use std::time::Duration;
 use uuid::Uuid;
 
 impl SqliteTransaction {
-    /// Writes a message in this transaction. If the transaction commits, a [`Relay`](saga_store::outbox::Relay) delivers the message at least
-    /// once, and after all earlier messages with the same key.
+    /// Writes a message in this transaction. If the transaction commits, a [`Relay`](saga_store::outbox::Relay)
+    /// delivers the message at least once, and after all earlier messages with the same key.
     ///
     /// # Errors
-    /// When the database refuses it, or when the target can never take it: then [`Undeliverable::within`](saga_store::outbox::Undeliverable::within) finds
-    /// the reason in the error, and nothing is written.
+    /// Fails if the database rejects the message, or if the target can never accept it. In the latter case nothing is
+    /// written, and [`Undeliverable::within`](saga_store::outbox::Undeliverable::within) extracts the reason from the
+    /// error.
     pub fn publish(&mut self, topic: &str, key: &str, body: impl Into<Vec<u8>>) -> rusqlite::Result<Uuid> {
         let (id, body) = (Uuid::now_v7(), body.into());
         let accepted = self.targets.accept(topic, key, &body);
@@ -33,45 +32,47 @@ impl SqliteTransaction {
     }
 }
 
-/// The reason of who gives none.
-const UNSAID: &str = "the relay gave no reason";
+/// The error that is recorded when a relay calls [`Outbox::failed`], which takes no reason.
+const NO_REASON: &str = "the relay gave no reason";
 
 impl Outbox for SqliteStore {
     fn take(&self, after: &str, limit: u32, hold: Duration) -> StoreFuture<'_, Vec<Message>> {
         let after = after.to_owned();
         Box::pin(async move {
-            // Looking costs the writer nothing as long as there is nothing.
-            let waiting =
+            // Check on a reader first, so that polling an empty outbox does not occupy the writer.
+            let has_messages =
                 |connection: &Connection| Ok(connection.prepare_cached("SELECT 1 FROM saga_outbox")?.exists([])?);
-            if !self.backend().read(waiting).await? {
+            if !self.backend().read(has_messages).await? {
                 return Ok(Vec::new());
             }
-            self.backend().write(Urgency::Next, move |connection, now| take(connection, &after, limit, hold, now)).await
+            self.backend()
+                .write(Priority::Normal, move |connection, now| take(connection, &after, limit, hold, now))
+                .await
         })
     }
 
     fn delivered(&self, deliveries: Vec<Delivery>) -> StoreFuture<'_, ()> {
-        self.backend().write(Urgency::Next, move |connection, _| {
-            let mut gone = connection.prepare_cached("DELETE FROM saga_outbox WHERE id = ?1 AND attempts = ?2")?;
+        self.backend().write(Priority::Normal, move |connection, _| {
+            let mut delete = connection.prepare_cached("DELETE FROM saga_outbox WHERE id = ?1 AND attempts = ?2")?;
             for Delivery { message, attempt } in &deliveries {
-                gone.execute(params![message.to_string(), attempt])?;
+                delete.execute(params![message.to_string(), attempt])?;
             }
             Ok(())
         })
     }
 
     fn failed(&self, delivery: Delivery, pause: Duration) -> StoreFuture<'_, ()> {
-        self.undelivered(delivery, UNSAID.to_owned(), AfterFailure::Retry { pause })
+        self.undelivered(delivery, NO_REASON.to_owned(), AfterFailure::Retry { pause })
     }
 
-    fn undelivered(&self, delivery: Delivery, why: String, next: AfterFailure) -> StoreFuture<'_, ()> {
-        let (id, why) = (delivery.message.to_string(), rules::cause(&why));
-        self.backend().write(Urgency::Next, move |connection, now| {
+    fn undelivered(&self, delivery: Delivery, reason: String, next: AfterFailure) -> StoreFuture<'_, ()> {
+        let (id, reason) = (delivery.message.to_string(), rules::cause(&reason));
+        self.backend().write(Priority::Normal, move |connection, now| {
             let holds_key = match next {
                 AfterFailure::Dead { holds_key } => holds_key,
                 AfterFailure::Retry { pause } => {
                     let sql = "UPDATE saga_outbox SET held_until = ?3, error = ?4, failed = attempts WHERE id = ?1 AND attempts = ?2";
-                    connection.prepare_cached(sql)?.execute(params![id, delivery.attempt, now.plus(pause).0, why])?;
+                    connection.prepare_cached(sql)?.execute(params![id, delivery.attempt, now.plus(pause).0, reason])?;
                     return Ok(());
                 }
             };
@@ -81,9 +82,9 @@ impl Outbox for SqliteStore {
                      SELECT id, key, number, topic, body, attempts, written, ?3, ?4, ?5 FROM saga_outbox
                      WHERE id = ?1 AND attempts = ?2",
                 )?
-                .execute(params![id, delivery.attempt, now.0, why, holds_key])?;
-            let mut gone = connection.prepare_cached("DELETE FROM saga_outbox WHERE id = ?1 AND attempts = ?2")?;
-            gone.execute(params![id, delivery.attempt])?;
+                .execute(params![id, delivery.attempt, now.0, reason, holds_key])?;
+            let mut delete = connection.prepare_cached("DELETE FROM saga_outbox WHERE id = ?1 AND attempts = ?2")?;
+            delete.execute(params![id, delivery.attempt])?;
             Ok(())
         })
     }
@@ -93,8 +94,8 @@ impl Outbox for SqliteStore {
     }
 }
 
-/// One step in the index for each key that has messages, first for those behind `after`; an empty outbox is not written to. A key that a dead letter
-/// holds has none to give.
+/// Leases the first message of each key, starting with the keys after `after` and wrapping around. The query does one
+/// index seek per key. It skips keys that a dead letter holds.
 fn take(
     connection: &Connection,
     after: &str,
@@ -102,7 +103,7 @@ fn take(
     hold: Duration,
     now: Timestamp,
 ) -> Result<Vec<Message>, Fault> {
-    let mut heads = connection.prepare_cached(
+    let mut first_messages = connection.prepare_cached(
         "WITH RECURSIVE later (key) AS (
              SELECT min(key) FROM saga_outbox WHERE key > ?3
              UNION ALL
@@ -120,32 +121,31 @@ fn take(
          LIMIT ?2",
     )?;
     let read = |row: &rusqlite::Row<'_>| Ok((row.get::<_, i64>(0)?, message(row)));
-    let found = heads.query_map(params![now.0, limit, after], read)?.collect::<Result<Vec<_>, _>>()?;
-    let mut hold_it = connection
+    let found = first_messages.query_map(params![now.0, limit, after], read)?.collect::<Result<Vec<_>, _>>()?;
+    let mut set_hold = connection
         .prepare_cached("UPDATE saga_outbox SET held_until = ?2, attempts = attempts + 1 WHERE place = ?1")?;
     let mut messages = Vec::with_capacity(found.len());
-    for (place, message) in found {
-        hold_it.execute(params![place, now.plus(hold).0])?;
+    for (row_id, message) in found {
+        set_hold.execute(params![row_id, now.plus(hold).0])?;
         match message {
             Ok(message) => messages.push(message),
-            // Somebody changed the row: it is held, and comes up again when it is repaired. Others go on.
-            Err(error) => tracing::error!(place, %error, "cannot read a message of the outbox"),
+            // Skip a damaged row without blocking other keys. It is read again when its hold expires.
+            Err(error) => tracing::error!(row_id, %error, "cannot read a message of the outbox"),
         }
     }
     Ok(messages)
 }
 
 fn message(row: &rusqlite::Row<'_>) -> Result<Message, String> {
-    let mut from = Columns::of(row);
-    let _place = from.number()?;
-    let id: String = from.text()?;
+    let mut columns = Columns::starting_at(row, 1);
+    let id = columns.text()?;
     Ok(Message {
-        id: id.parse().map_err(|_| format!("`{id}` is no identity"))?,
-        key: from.text()?,
-        number: from.number()?,
-        topic: from.text()?,
-        body: from.bytes(),
-        attempt: u32::try_from(from.number()?).unwrap_or(u32::MAX),
-        written: from.instant()?,
+        id: id.parse().map_err(|_| format!("`{id}` is not a UUID"))?,
+        key: columns.text()?,
+        number: columns.number()?,
+        topic: columns.text()?,
+        body: columns.bytes(),
+        attempt: u32::try_from(columns.number()?).unwrap_or(u32::MAX),
+        written: columns.timestamp()?,
     })
 }

@@ -1,6 +1,6 @@
-//! For services that are called by sagas, or hear messages of them, and keep their own rows in SQLite.
+//! Idempotency for services that receive requests or messages from sagas and keep their own data in SQLite.
 //!
-//! Decides that what is remembered about a request is written in the transaction of what the request does. Needs no store of sagas.
+//! A request is recorded in the same transaction as its effect. The service needs no saga store.
 
 use rusqlite::{Connection, params};
 use saga_model::participant::{Action, Undo};
@@ -8,8 +8,10 @@ use saga_store::{Clock, SystemClock};
 use std::time::Duration;
 use uuid::Uuid;
 
-/// Remembers which requests came, in the service's own database. Every call takes the service's own connection, within a transaction that
-/// began with `BEGIN IMMEDIATE`: what it says holds if that is committed.
+/// Deduplicates requests and messages in the service's own database.
+///
+/// Pass the service's connection, inside a transaction that started with `BEGIN IMMEDIATE`. A result holds only if that
+/// transaction commits.
 ///
 /// ```
 /// # use saga_core::participant::{Action, Undo};
@@ -18,10 +20,10 @@ use uuid::Uuid;
 /// let service = rusqlite::Connection::open_in_memory()?;
 /// Participant::install(&service)?;
 /// assert_eq!(Participant::action(&service, "a:0:pay")?, Action::Act);
-/// assert_eq!(Participant::action(&service, "a:0:pay")?, Action::Done, "a second one does nothing");
+/// assert_eq!(Participant::action(&service, "a:0:pay")?, Action::Done, "a duplicate does nothing");
 /// assert_eq!(Participant::undo(&service, "a:0:pay")?, Undo::Undo);
-/// assert_eq!(Participant::undo(&service, "b:0:pay")?, Undo::Nothing, "it never came");
-/// assert_eq!(Participant::action(&service, "b:0:pay")?, Action::Undone, "and now it must not");
+/// assert_eq!(Participant::undo(&service, "b:0:pay")?, Undo::Nothing, "the action never arrived");
+/// assert_eq!(Participant::action(&service, "b:0:pay")?, Action::Undone, "a late action must not run");
 /// # Ok(())
 /// # }
 /// ```
@@ -29,39 +31,40 @@ use uuid::Uuid;
 pub struct Participant;
 
 impl Participant {
-    /// The statements that make the tables; they may be run again.
+    /// The idempotent SQL that creates the tables.
     pub const MIGRATION: &str = "
         CREATE TABLE IF NOT EXISTS saga_requests (
             key TEXT NOT NULL PRIMARY KEY, undone INTEGER NOT NULL, at INTEGER NOT NULL) STRICT;
         CREATE TABLE IF NOT EXISTS saga_messages (
             consumer TEXT NOT NULL, id TEXT NOT NULL, at INTEGER NOT NULL, PRIMARY KEY (consumer, id)) STRICT;";
 
-    /// Makes the tables, unless they are there.
+    /// Creates the tables if they do not exist.
     ///
     /// # Errors
-    /// When the database refuses it.
+    /// Returns the database's error.
     pub fn install(connection: &Connection) -> rusqlite::Result<()> {
         connection.execute_batch(Participant::MIGRATION)
     }
 
-    /// What to do with a request to act.
+    /// Records a request for the action with this key, and returns how to handle it.
     ///
     /// # Errors
-    /// When the database fails.
+    /// Returns the database's error.
     pub fn action(tx: &Connection, key: &str) -> rusqlite::Result<Action> {
-        if Participant::came_first(tx, key, false)? {
+        if Participant::insert_if_new(tx, key, false)? {
             return Ok(Action::Act);
         }
-        let known = tx.query_row("SELECT undone FROM saga_requests WHERE key = ?1", [key], |row| row.get(0))?;
-        Ok(if known { Action::Undone } else { Action::Done })
+        let is_undone = tx.query_row("SELECT undone FROM saga_requests WHERE key = ?1", [key], |row| row.get(0))?;
+        Ok(if is_undone { Action::Undone } else { Action::Done })
     }
 
-    /// What to do with a request to undo. An action that comes after it is refused.
+    /// Records a request to undo the action with this key, and returns how to handle it. An action that arrives later
+    /// is refused.
     ///
     /// # Errors
-    /// When the database fails.
+    /// Returns the database's error.
     pub fn undo(tx: &Connection, key: &str) -> rusqlite::Result<Undo> {
-        if Participant::came_first(tx, key, true)? {
+        if Participant::insert_if_new(tx, key, true)? {
             return Ok(Undo::Nothing);
         }
         let undone = tx.execute(
@@ -71,7 +74,7 @@ impl Participant {
         Ok(if undone == 1 { Undo::Undo } else { Undo::Nothing })
     }
 
-    fn came_first(tx: &Connection, key: &str, undone: bool) -> rusqlite::Result<bool> {
+    fn insert_if_new(tx: &Connection, key: &str, undone: bool) -> rusqlite::Result<bool> {
         let inserted = tx.execute(
             "INSERT INTO saga_requests (key, undone, at) VALUES (?1, ?2, ?3) ON CONFLICT (key) DO NOTHING",
             params![key, undone, SystemClock.reading().0],
@@ -79,11 +82,11 @@ impl Participant {
         Ok(inserted == 1)
     }
 
-    /// Whether a message comes to this consumer for the first time: an outbox delivers at least once. Write what follows from it in the same
-    /// transaction, or, if it is not the first time, nothing.
+    /// Records a message, and returns whether this consumer sees it for the first time: an outbox delivers at least
+    /// once. If so, write the message's effects in the same transaction. Otherwise skip it.
     ///
     /// # Errors
-    /// When the database fails.
+    /// Returns the database's error.
     pub fn is_new(tx: &Connection, consumer: &str, message: Uuid) -> rusqlite::Result<bool> {
         let inserted = tx.execute(
             "INSERT INTO saga_messages (consumer, id, at) VALUES (?1, ?2, ?3) ON CONFLICT (consumer, id) DO NOTHING",
@@ -92,10 +95,11 @@ impl Participant {
         Ok(inserted == 1)
     }
 
-    /// Forgets what is older; how much that was. Longer than any request or message may be under way: what is forgotten is new again.
+    /// Deletes the records older than `older_than`, and returns their number. Choose a duration longer than any request
+    /// or message can be in flight: a duplicate of a deleted record counts as new.
     ///
     /// # Errors
-    /// When the database fails.
+    /// Returns the database's error.
     pub fn forget(connection: &Connection, older_than: Duration) -> rusqlite::Result<usize> {
         let before = SystemClock.reading().minus(older_than).0;
         let requests = connection.execute("DELETE FROM saga_requests WHERE at < ?1", [before])?;

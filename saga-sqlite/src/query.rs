@@ -1,8 +1,8 @@
 //! The SQL for each [`Query`].
 
-use crate::columns::{Columns, Unreadable, whole};
+use crate::columns::{Columns, Unreadable, to_i64};
 use crate::fault::Fault;
-use crate::operators::{self, OPEN_REVIEW};
+use crate::operator_reads::{self, OPEN_REVIEW};
 use crate::read::{self, ALL, for_each_run, page};
 use crate::rows::{self, ENTRY, ITEM, REVIEW, RUN};
 use rusqlite::{Connection, Row, params};
@@ -20,11 +20,11 @@ const DUE_SCHEDULES: &str = "
     ORDER BY due";
 
 pub(crate) fn query(connection: &Connection, query: &Query, now: Timestamp) -> Result<Rows, Fault> {
-    let run_id = |row: &Row<'_>| Columns::of(row).run();
+    let run_id = |row: &Row<'_>| Columns::new(row).run();
     Ok(match query {
         Query::RunsById(runs) => read::runs(connection, runs)?.into(),
         Query::RunByKey { tenant, key } => read::find(connection, tenant, key)?.into_iter().collect(),
-        Query::Runs(query, part) => read::list(connection, query, *part)?.into(),
+        Query::Runs(query, paging) => read::list(connection, query, *paging)?.into(),
         Query::RunCounts(query) => read::count(connection, query)?.into(),
         Query::EndedRuns(runs) => {
             let sql = "SELECT ?1 WHERE NOT EXISTS (SELECT 1 FROM saga_runs WHERE run = ?1 AND ended = 0)";
@@ -39,8 +39,8 @@ pub(crate) fn query(connection: &Connection, query: &Query, now: Timestamp) -> R
             let mut found = Vec::new();
             for (tenant, keys) in ranges {
                 found.extend(page(connection, sql, [tenant, keys.start(), keys.end()], ALL, |row| {
-                    let from = &mut Columns::of(row);
-                    Ok((from.run()?, from.text()?, from.words().unwrap_or_default()))
+                    let columns = &mut Columns::new(row);
+                    Ok((columns.run()?, columns.text()?, columns.lossy_text().unwrap_or_default()))
                 })?);
             }
             found.into()
@@ -54,7 +54,7 @@ pub(crate) fn query(connection: &Connection, query: &Query, now: Timestamp) -> R
             page(connection, &sql, params![before.0, created.0, run.to_string()], Page::first(*limit), rows::run)?
                 .into()
         }
-        Query::Quarantined(part) => read::quarantined(connection, *part)?.into(),
+        Query::Quarantined(paging) => read::quarantined(connection, *paging)?.into(),
         Query::OtherFingerprints(definitions) => {
             let mut statement = connection.prepare_cached(
                 "SELECT count(*) FROM saga_runs INDEXED BY saga_runs_open
@@ -91,36 +91,37 @@ pub(crate) fn query(connection: &Connection, query: &Query, now: Timestamp) -> R
             let sql = format!(
                 "SELECT {ITEM} FROM saga_inbox WHERE run = ?1 AND number > ?2 AND taken IS NULL ORDER BY number"
             );
-            page(connection, &sql, params![run.to_string(), whole(*after)], Page::first(*limit), rows::item)?.into()
+            page(connection, &sql, params![run.to_string(), to_i64(*after)], Page::first(*limit), rows::item)?.into()
         }
         Query::DeduplicatedItem { run, id } => read::item_with_id(connection, *run, id)?.into(),
         Query::RememberedItems(runs) => {
             let sql = "SELECT run, taken FROM saga_inbox WHERE run = ?1 AND turn_of IS NOT NULL AND taken IS NOT NULL";
-            for_each_run(connection, sql, runs, |row| Ok((run_id(row)?, Columns::from(row, 1).instant()?)))?.into()
+            for_each_run(connection, sql, runs, |row| Ok((run_id(row)?, Columns::starting_at(row, 1).timestamp()?)))?
+                .into()
         }
-        Query::Reviews { only_open, page: part } => {
+        Query::Reviews { only_open, page: paging } => {
             let open = if *only_open { "WHERE settled_at IS NULL" } else { "" };
             let sql = format!("SELECT {REVIEW} FROM saga_reviews {open} ORDER BY opened, run, review");
-            page(connection, &sql, [], *part, rows::review)?.into()
+            page(connection, &sql, [], *paging, rows::review)?.into()
         }
-        Query::ListedReviews(filter, part) => operators::reviews(connection, filter, *part)?.into(),
+        Query::ListedReviews(filter, paging) => operator_reads::reviews(connection, filter, *paging)?.into(),
         Query::OpenReviews(runs) => {
             let sql = format!("{} WHERE run = ?1 AND settled_at IS NULL", *OPEN_REVIEW);
-            for_each_run(connection, &sql, runs, operators::open_review)?.into()
+            for_each_run(connection, &sql, runs, operator_reads::open_review)?.into()
         }
         Query::HasDueNotices => {
             let sql = "SELECT 1 FROM saga_reviews WHERE notify_at <= ?1 LIMIT 1";
             vec![connection.prepare_cached(sql)?.exists([now.0])?].into()
         }
         Query::Workers { grace } => read::workers(connection, now.minus(*grace))?.into(),
-        Query::Description(definition) => operators::description(connection, definition)?.into_iter().collect(),
-        Query::Descriptions => operators::descriptions(connection)?.into(),
-        Query::Pauses => operators::pauses(connection)?.into(),
-        Query::Batches { id, page } => operators::batches(connection, *id, *page)?.into(),
-        Query::Audit { filter, after, limit } => operators::audit(connection, filter, *after, *limit)?.into(),
-        Query::UndeliveredMessages(part) => {
-            let sql = format!("{} ORDER BY at IS NULL, at, written, id", operators::UNDELIVERED);
-            page(connection, &sql, [], *part, |row| Ok(operators::undelivered(row)?.0))?.into()
+        Query::Description(definition) => operator_reads::description(connection, definition)?.into_iter().collect(),
+        Query::Descriptions => operator_reads::descriptions(connection)?.into(),
+        Query::Pauses => operator_reads::pauses(connection)?.into(),
+        Query::Batches { id, page } => operator_reads::batches(connection, *id, *page)?.into(),
+        Query::Audit { filter, after, limit } => operator_reads::audit(connection, filter, *after, *limit)?.into(),
+        Query::UndeliveredMessages(paging) => {
+            let sql = format!("{} ORDER BY at IS NULL, at, written, id", operator_reads::UNDELIVERED);
+            page(connection, &sql, [], *paging, |row| Ok(operator_reads::undelivered(row)?.0))?.into()
         }
         Query::Schedules { from, limit } => {
             let sql = "SELECT * FROM saga_schedules WHERE name >= ?1 ORDER BY name";
@@ -132,7 +133,7 @@ pub(crate) fn query(connection: &Connection, query: &Query, now: Timestamp) -> R
         }
         Query::Registers { from, limit } => {
             let sql = "SELECT name, value FROM saga_registers WHERE name >= ?1 ORDER BY name";
-            let register = |row: &Row<'_>| Ok((Columns::of(row).text()?, Columns::from(row, 1).text()?));
+            let register = |row: &Row<'_>| Ok((Columns::new(row).text()?, Columns::starting_at(row, 1).text()?));
             page(connection, sql, [from], Page::first(*limit), register)?.into()
         }
         Query::Health => vec![read::health(connection, now)?].into(),
@@ -141,12 +142,12 @@ pub(crate) fn query(connection: &Connection, query: &Query, now: Timestamp) -> R
 }
 
 fn schedule(row: &Row<'_>) -> Result<ScheduleRow, Unreadable> {
-    let from = &mut Columns::of(row);
+    let columns = &mut Columns::new(row);
     Ok(ScheduleRow {
-        name: from.text()?,
-        saga: from.text()?,
-        due: from.maybe_instant()?,
-        waits_for: from.words().and_then(|run| run.parse().ok()),
-        plan: from.text()?,
+        name: columns.text()?,
+        saga: columns.text()?,
+        due: columns.optional_timestamp()?,
+        waits_for: columns.lossy_text().and_then(|run| run.parse().ok()),
+        plan: columns.text()?,
     })
 }

@@ -1,8 +1,8 @@
 //! Reads of runs, journals and workers. Each one names its index, so that none scans ended runs needlessly.
 
-use crate::columns::{Columns, Unreadable, whole};
+use crate::columns::{Columns, Unreadable, to_i64};
 use crate::fault::Fault;
-use crate::filter::Wanted;
+use crate::filter::RunCondition;
 use crate::rows::{self, ENTRY, ITEM, RUN, RUN_COLUMNS};
 use rusqlite::{Connection, Params, Row, params, params_from_iter};
 use saga_model::decide::State;
@@ -22,14 +22,14 @@ pub(crate) const ALL: Page = Page::first(u32::MAX);
 pub(crate) fn page<T>(
     connection: &Connection,
     sql: &str,
-    of: impl Params,
+    values: impl Params,
     page: Page,
     read: impl Fn(&Row<'_>) -> Result<T, Unreadable>,
 ) -> Result<Vec<T>, Fault> {
     let (mut skip, limit) = (page.skip, page.limit as usize);
     let mut found = Vec::new();
     let mut statement = connection.prepare_cached(sql)?;
-    let mut rows = statement.query(of)?;
+    let mut rows = statement.query(values)?;
     while found.len() < limit {
         let Some(row) = rows.next()? else { break };
         match read(row) {
@@ -43,7 +43,7 @@ pub(crate) fn page<T>(
 
 pub(crate) fn journal(connection: &Connection, run: RunId, after: u64, limit: u32) -> Result<Vec<StoredEntry>, Fault> {
     let sql = format!("SELECT {ENTRY} FROM saga_journal WHERE run = ?1 AND sequence > ?2 ORDER BY sequence");
-    page(connection, &sql, params![run.to_string(), whole(after)], Page::first(limit), rows::entry)
+    page(connection, &sql, params![run.to_string(), to_i64(after)], Page::first(limit), rows::entry)
 }
 
 /// Runs a statement once for each run, which is its only parameter.
@@ -78,38 +78,38 @@ pub(crate) const WITH_ID: [&str; 2] = [
 pub(crate) fn item_with_id(connection: &Connection, run: RunId, id: &str) -> Result<Vec<(RunId, InboxItem)>, Fault> {
     let sql =
         WITH_ID.map(|condition| format!("SELECT {ITEM}, run FROM saga_inbox WHERE {condition}")).join(" UNION ALL ");
-    let read = |row: &Row<'_>| Ok((Columns::from(row, rows::ITEM_COLUMNS).run()?, rows::item(row)?));
+    let read = |row: &Row<'_>| Ok((Columns::starting_at(row, rows::ITEM_COLUMNS).run()?, rows::item(row)?));
     page(connection, &sql, params![run.to_string(), id], Page::first(1), read)
 }
 
 pub(crate) fn list(connection: &Connection, query: &RunQuery, part: Page) -> Result<Vec<RunRow>, Fault> {
-    let Wanted { index, sql, values } = Wanted::by(query);
+    let RunCondition { index, sql, values } = RunCondition::new(query);
     let sql = format!("SELECT {RUN} FROM saga_runs r {index} WHERE {sql} ORDER BY r.created DESC, r.run DESC");
     page(connection, &sql, params_from_iter(values), part, rows::run)
 }
 
 pub(crate) fn count(connection: &Connection, query: &RunQuery) -> Result<Vec<(State, u64)>, Fault> {
-    let Wanted { index, sql, values } = Wanted::by(query);
+    let RunCondition { index, sql, values } = RunCondition::new(query);
     // A count needs no order, so a table scan is faster than the index by creation time.
     let index = if index.ends_with("created") { "NOT INDEXED" } else { index };
     let readable = "r.rowid NOT IN (SELECT row FROM saga_unreadable)";
-    let counted = |index: &str, part: &str| {
+    let counting = |index: &str, part: &str| {
         format!("SELECT r.state, count(*) FROM saga_runs r {index} WHERE {part}{sql} AND {readable} GROUP BY r.state")
     };
     let sql = if *query == (RunFilter { states: query.filter.states.clone(), ..RunFilter::default() }).into() {
         // These two indexes cover the query.
-        let ended = counted("INDEXED BY saga_runs_ended", "r.ended = 1 AND ");
-        format!("{ended} UNION ALL {}", counted("INDEXED BY saga_runs_open", "r.ended = 0 AND "))
+        let ended = counting("INDEXED BY saga_runs_ended", "r.ended = 1 AND ");
+        format!("{ended} UNION ALL {}", counting("INDEXED BY saga_runs_open", "r.ended = 0 AND "))
     } else {
-        counted(index, "")
+        counting(index, "")
     };
     page(connection, &sql, params_from_iter(values), ALL, |row| {
-        let from = &mut Columns::of(row);
-        Ok((from.state()?, from.number()?))
+        let columns = &mut Columns::new(row);
+        Ok((columns.state()?, columns.number()?))
     })
 }
 
-/// Runs that were quarantined, and those whose row cannot be read; both from indexes that have no other rows.
+/// Lists quarantined runs and runs with unreadable rows. Both come from partial indexes.
 pub(crate) fn quarantined(connection: &Connection, part: Page) -> Result<Vec<Quarantined>, Fault> {
     let sql = format!(
         "SELECT {RUN}, r.quarantined_as, r.run, v.owner, v.opened
@@ -120,13 +120,13 @@ pub(crate) fn quarantined(connection: &Connection, part: Page) -> Result<Vec<Qua
     );
     page(connection, &sql, [], part, |row| {
         let readable = rows::run(row);
-        let mut more = Columns::from(row, RUN_COLUMNS);
+        let mut more = Columns::starting_at(row, RUN_COLUMNS);
         let reason = more.reason().unwrap_or(Reason::JournalBroken);
-        let run = more.words().unwrap_or_default();
-        let owner = more.words().unwrap_or_else(|| OPERATORS.to_owned());
-        let since = more.maybe_instant().unwrap_or_default();
+        let run = more.lossy_text().unwrap_or_default();
+        let owner = more.lossy_text().unwrap_or_else(|| OPERATORS.to_owned());
+        let since = more.optional_timestamp().unwrap_or_default();
         let (fence, cause) = match readable {
-            Ok(head) => (Some(head.fence).filter(|fence| *fence > 0), head.quarantined.unwrap_or_default()),
+            Ok(run) => (Some(run.fence).filter(|fence| *fence > 0), run.quarantined.unwrap_or_default()),
             Err(cause) => (None, format!("the run's row cannot be read: {cause}")),
         };
         Ok(Quarantined { run, fence, owner, reason, cause, since })
@@ -141,14 +141,15 @@ pub(crate) fn workers(connection: &Connection, now: Timestamp) -> Result<Vec<Wor
     let mut statement = connection.prepare_cached(sql)?;
     let mut found = statement.query([now.0])?;
     while let Some(row) = found.next()? {
-        let from = &mut Columns::of(row);
-        let (worker, until) = (WorkerId(from.words().unwrap_or_default()), from.instant().unwrap_or(Timestamp::LATEST));
-        let (taken_over, waited) = (from.number().unwrap_or_default(), from.number().unwrap_or_default());
+        let columns = &mut Columns::new(row);
+        let (worker, until) =
+            (WorkerId(columns.lossy_text().unwrap_or_default()), columns.timestamp().unwrap_or(Timestamp::LATEST));
+        let (taken_over, waited) = (columns.number().unwrap_or_default(), columns.number().unwrap_or_default());
         if live.last().is_none_or(|last| last.worker != worker) {
             let claims = ClaimFigures { taken_over, waited: Duration::from_micros(waited) };
             live.push(WorkerRow { worker, until, definitions: Vec::new(), claims });
         }
-        let definition = (from.text(), from.small(), from.fingerprint());
+        let definition = (columns.text(), columns.number_u32(), columns.fingerprint());
         if let (Some(last), (Ok(saga), Ok(version), Ok(fingerprint))) = (live.last_mut(), definition) {
             last.definitions.push(DefinitionRow { saga, version, fingerprint });
         }
@@ -157,9 +158,9 @@ pub(crate) fn workers(connection: &Connection, now: Timestamp) -> Result<Vec<Wor
 }
 
 pub(crate) fn health(connection: &Connection, now: Timestamp) -> Result<Health, Fault> {
-    let count = |sql: &str, of: &[&dyn rusqlite::ToSql]| -> Result<u64, Fault> {
-        let counted: i64 = connection.prepare_cached(sql)?.query_row(of, |row| row.get(0))?;
-        Ok(counted.unsigned_abs())
+    let count = |sql: &str, values: &[&dyn rusqlite::ToSql]| -> Result<u64, Fault> {
+        let counting: i64 = connection.prepare_cached(sql)?.query_row(values, |row| row.get(0))?;
+        Ok(counting.unsigned_abs())
     };
     let mut runs = Vec::with_capacity(State::ALL.len());
     for state in State::ALL {

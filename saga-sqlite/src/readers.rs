@@ -1,39 +1,44 @@
-//! Connections that only read. Decides how many there are; a database in memory has one connection, and it reads too.
+//! The pool of read-only connections.
 
 use crate::connection::{Purpose, connect};
 use crate::fault::Fault;
-use crate::options::{Patience, Place};
-use crate::watch::Watch;
-use crate::writer::{Urgency, Writer};
+use crate::opened_file::OpenedFile;
+use crate::options::{Location, LockTimeouts};
+use crate::writer::{Priority, Writer};
 use rusqlite::Connection;
 use saga_store::StoreError;
 use std::sync::{Arc, Mutex, PoisonError};
 use tokio::sync::Semaphore;
 
-/// Where reads are done.
+/// The connections that serve reads.
 #[derive(Clone)]
 pub(crate) enum Readers {
-    /// On connections of their own.
     Pool(Arc<Pool>),
-    /// On the writer's connection.
+    /// An in-memory database has only one connection, so reads go through the writer.
     Writer(Writer),
 }
 
 pub(crate) struct Pool {
-    place: Place,
-    watch: Watch,
-    patience: Patience,
+    location: Location,
+    opened_file: OpenedFile,
+    timeouts: LockTimeouts,
     idle: Mutex<Vec<Connection>>,
-    room: Arc<Semaphore>,
+    permits: Arc<Semaphore>,
 }
 
 impl Readers {
-    pub(crate) fn new(place: Place, watch: Watch, patience: Patience, most: usize, writer: &Writer) -> Readers {
-        match place {
-            Place::Memory => Readers::Writer(writer.clone()),
-            Place::File(_) => {
-                let room = Arc::new(Semaphore::new(most));
-                Readers::Pool(Arc::new(Pool { place, watch, patience, idle: Mutex::default(), room }))
+    pub(crate) fn new(
+        location: Location,
+        opened_file: OpenedFile,
+        timeouts: LockTimeouts,
+        size: usize,
+        writer: &Writer,
+    ) -> Readers {
+        match location {
+            Location::Memory => Readers::Writer(writer.clone()),
+            Location::File(_) => {
+                let permits = Arc::new(Semaphore::new(size));
+                Readers::Pool(Arc::new(Pool { location, opened_file, timeouts, idle: Mutex::default(), permits }))
             }
         }
     }
@@ -44,33 +49,33 @@ impl Readers {
     ) -> Result<T, StoreError> {
         let pool = match self {
             Readers::Writer(writer) => {
-                return writer.perform(Urgency::Next, move |connection, _| work(connection)).await;
+                return writer.perform(Priority::Normal, move |connection, _| work(connection)).await;
             }
             Readers::Pool(pool) => Arc::clone(pool),
         };
-        let closed =
+        let interrupted =
             |error: &dyn std::fmt::Display| StoreError::Unavailable(format!("the read was interrupted: {error}"));
-        let permit = Arc::clone(&pool.room).acquire_owned().await.map_err(|error| closed(&error))?;
+        let permit = Arc::clone(&pool.permits).acquire_owned().await.map_err(|error| interrupted(&error))?;
         let task = move || {
-            let answer = pool.with(work);
+            let result = pool.read_snapshot(work);
             drop(permit);
-            answer
+            result
         };
-        tokio::task::spawn_blocking(task).await.map_err(|error| closed(&error))?
+        tokio::task::spawn_blocking(task).await.map_err(|error| interrupted(&error))?
     }
 }
 
 impl Pool {
-    fn with<T>(&self, work: impl FnOnce(&Connection) -> Result<T, Fault>) -> Result<T, StoreError> {
-        // What a file says that nobody can find any more is no answer.
-        self.watch.check()?;
+    fn read_snapshot<T>(&self, work: impl FnOnce(&Connection) -> Result<T, Fault>) -> Result<T, StoreError> {
+        // A removed or replaced file can still be read, but its data is stale.
+        self.opened_file.check()?;
         let idle = self.idle.lock().unwrap_or_else(PoisonError::into_inner).pop();
         let connection = match idle {
             Some(connection) => connection,
-            None => connect(&self.place, Purpose::Read, &self.patience)?,
+            None => connect(&self.location, Purpose::Read, &self.timeouts)?,
         };
-        // One transaction: what is read belongs together.
-        let answer = connection
+        // One transaction, so that all statements see the same snapshot.
+        let result = connection
             .prepare_cached("BEGIN")
             .and_then(|mut begin| begin.execute([]))
             .map_err(Fault::Sql)
@@ -79,10 +84,10 @@ impl Pool {
                 connection.prepare_cached("COMMIT")?.execute([])?;
                 Ok(value)
             });
-        // A connection that failed is not used again.
-        if answer.is_ok() {
+        // Discard the connection after an error.
+        if result.is_ok() {
             self.idle.lock().unwrap_or_else(PoisonError::into_inner).push(connection);
         }
-        answer.map_err(Fault::store)
+        result.map_err(Fault::into_store_error)
     }
 }

@@ -1,6 +1,6 @@
-//! What a row says. One function for each kind of row; a row that cannot be read is an answer, not an error.
+//! Column lists and decoders for runs, journal entries, inbox items and reviews.
 //!
-//! Decides which columns a row has, in which order, and which of them a person can do without.
+//! Damage to a column that is only displayed does not make its row unreadable.
 
 use crate::columns::{Columns, Unreadable};
 use rusqlite::Row;
@@ -8,107 +8,109 @@ use saga_model::exchange::FailureReport;
 use saga_model::run::Timestamp;
 use saga_store::{DefinitionRow, InboxItem, ReviewRow, RunRow, StoredEntry, WorkerId};
 
-/// The columns of a run, in the order in which [`run`] reads them, of a table called `r`.
+/// The columns that [`run`] decodes, from a table with the alias `r`.
 pub(crate) const RUN: &str = "r.run, r.tenant, r.key, r.saga, r.version, r.fingerprint, r.owner, r.state, r.step, r.why, r.error, \
      r.past_pivot, r.cancel, r.length, r.inbox_last, \
      (SELECT count(*) FROM saga_inbox i WHERE i.run = r.run AND i.taken IS NULL AND i.kind = 'signal'), \
      r.fence, r.worker, r.due, r.claims, r.quarantined, r.created, r.updated";
 
-/// How many columns [`RUN`] has.
+/// The number of columns in [`RUN`].
 pub(crate) const RUN_COLUMNS: usize = 23;
 
-/// A run's head, from the columns of [`RUN`].
 pub(crate) fn run(row: &Row<'_>) -> Result<RunRow, Unreadable> {
-    let from = &mut Columns::of(row);
+    let columns = &mut Columns::new(row);
     Ok(RunRow {
-        run: from.run()?,
-        tenant: from.text()?,
-        key: from.text()?,
-        definition: DefinitionRow { saga: from.text()?, version: from.small()?, fingerprint: from.fingerprint()? },
-        owner: from.words().unwrap_or_default(),
-        state: from.state()?,
-        step: from.words(),
-        why: from.words(),
-        error: from.words(),
-        past_pivot: from.flag()?,
-        cancel_requested: from.maybe_number()?.is_some(),
-        length: from.number()?,
-        inbox_last: from.number()?,
-        unconsumed_signals: from.number()?,
-        fence: from.number()?,
-        worker: from.words().map(WorkerId),
-        due: from.maybe_instant()?,
-        claims: from.small()?,
-        quarantined: from.words(),
-        created: from.instant()?,
-        updated: from.instant()?,
+        run: columns.run()?,
+        tenant: columns.text()?,
+        key: columns.text()?,
+        definition: DefinitionRow {
+            saga: columns.text()?,
+            version: columns.number_u32()?,
+            fingerprint: columns.fingerprint()?,
+        },
+        owner: columns.lossy_text().unwrap_or_default(),
+        state: columns.state()?,
+        step: columns.lossy_text(),
+        why: columns.lossy_text(),
+        error: columns.lossy_text(),
+        past_pivot: columns.flag()?,
+        cancel_requested: columns.optional_number()?.is_some(),
+        length: columns.number()?,
+        inbox_last: columns.number()?,
+        unconsumed_signals: columns.number()?,
+        fence: columns.number()?,
+        worker: columns.lossy_text().map(WorkerId),
+        due: columns.optional_timestamp()?,
+        claims: columns.number_u32()?,
+        quarantined: columns.lossy_text(),
+        created: columns.timestamp()?,
+        updated: columns.timestamp()?,
     })
 }
 
-/// The number of the cancel that was accepted, from the columns of [`RUN`].
+/// Decodes the inbox number of the accepted cancel, from the columns of [`RUN`].
 pub(crate) fn cancel(row: &Row<'_>) -> Result<Option<u64>, Unreadable> {
-    Columns::from(row, 12).maybe_number()
+    Columns::starting_at(row, 12).optional_number()
 }
 
-/// The columns of an entry, as [`entry`] reads them.
+/// The columns that [`entry`] decodes.
 pub(crate) const ENTRY: &str = "sequence, at, kind, call, step, body";
 
-/// An entry. Its body is judged by whoever folds the journal.
+/// Decodes a journal entry. Its body is validated later, when the journal is folded.
 pub(crate) fn entry(row: &Row<'_>) -> Result<StoredEntry, Unreadable> {
-    let from = &mut Columns::of(row);
+    let columns = &mut Columns::new(row);
     Ok(StoredEntry {
-        sequence: from.number()?,
-        at: from.instant().unwrap_or(Timestamp(0)),
-        kind: from.words().unwrap_or_default(),
-        call: from.call(),
-        step: from.words(),
-        body: from.bytes(),
+        sequence: columns.number()?,
+        at: columns.timestamp().unwrap_or(Timestamp(0)),
+        kind: columns.lossy_text().unwrap_or_default(),
+        call: columns.call(),
+        step: columns.lossy_text(),
+        body: columns.bytes(),
     })
 }
 
-/// The columns of an inbox item, as [`item`] reads them.
+/// The columns that [`item`] decodes.
 pub(crate) const ITEM: &str = "number, at, body, by, note";
 
 /// The number of columns in [`ITEM`].
 pub(crate) const ITEM_COLUMNS: usize = 5;
 
-/// An inbox item. Its body is judged by whoever takes it up.
+/// Decodes an inbox item. Its body is validated later, when the item is consumed.
 pub(crate) fn item(row: &Row<'_>) -> Result<InboxItem, Unreadable> {
-    let from = &mut Columns::of(row);
+    let columns = &mut Columns::new(row);
     Ok(InboxItem {
-        number: from.number()?,
-        at: from.instant().unwrap_or(Timestamp(0)),
-        body: from.bytes(),
-        by: from.words().unwrap_or_default(),
-        note: from.words().unwrap_or_default(),
+        number: columns.number()?,
+        at: columns.timestamp().unwrap_or(Timestamp(0)),
+        body: columns.bytes(),
+        by: columns.lossy_text().unwrap_or_default(),
+        note: columns.lossy_text().unwrap_or_default(),
     })
 }
 
-/// The columns of a review, as [`review`] reads them.
+/// The columns that [`review`] decodes.
 pub(crate) const REVIEW: &str = "run, saga, review, call, step, reason, owner, level, last, first, actions, opened, \
      requested_by, requested_at, decision, settled_by, settled_at";
 
-/// How many columns [`REVIEW`] has.
+/// The number of columns in [`REVIEW`].
 pub(crate) const REVIEW_COLUMNS: usize = 17;
 
-/// A review.
 pub(crate) fn review(row: &Row<'_>) -> Result<ReviewRow, Unreadable> {
-    let from = &mut Columns::of(row);
+    let columns = &mut Columns::new(row);
     Ok(ReviewRow {
-        run: from.run()?,
-        saga: from.text()?,
-        review: from.small()?,
-        call: from.call(),
-        step: from.words(),
-        reason: from.reason()?,
-        owner: from.words().unwrap_or_default(),
-        level: from.small()?,
-        last: FailureReport::stored(&from.words().unwrap_or_default()),
-        first: from.words().as_deref().map(FailureReport::stored),
-        actions: from.words().and_then(|text| serde_json::from_str(&text).ok()).unwrap_or_default(),
-        opened: from.instant()?,
-        requested: from.words().zip(from.maybe_instant()?),
-        settled: match (from.words(), from.words(), from.maybe_instant()?) {
+        run: columns.run()?,
+        saga: columns.text()?,
+        review: columns.number_u32()?,
+        call: columns.call(),
+        step: columns.lossy_text(),
+        reason: columns.reason()?,
+        owner: columns.lossy_text().unwrap_or_default(),
+        level: columns.number_u32()?,
+        last: FailureReport::stored(&columns.lossy_text().unwrap_or_default()),
+        first: columns.lossy_text().as_deref().map(FailureReport::stored),
+        actions: columns.lossy_text().and_then(|text| serde_json::from_str(&text).ok()).unwrap_or_default(),
+        opened: columns.timestamp()?,
+        requested: columns.lossy_text().zip(columns.optional_timestamp()?),
+        settled: match (columns.lossy_text(), columns.lossy_text(), columns.optional_timestamp()?) {
             (decision, by, Some(at)) => Some((decision.unwrap_or_default(), by.unwrap_or_default(), at)),
             _ => None,
         },
@@ -120,8 +122,8 @@ mod tests {
     use super::*;
     use rusqlite::Connection;
 
-    /// A good row, then changed.
-    fn read(connection: &Connection, change: &str) -> (bool, Result<RunRow, Unreadable>) {
+    /// Applies `change` to a valid row. Returns whether the view considers it readable, and the decoder's result.
+    fn decode_after(connection: &Connection, change: &str) -> (bool, Result<RunRow, Unreadable>) {
         let insert =
             "INSERT INTO saga_runs (run, tenant, key, saga, version, fingerprint, input_digest, owner, state, created, updated)
                       VALUES ('0198f0a2-7c1b-7d3e-8f00-0123456789ab', '', 'k', 'approval', 1, '00000000deadbeef', 'd',
@@ -132,7 +134,7 @@ mod tests {
     }
 
     #[test]
-    fn the_view_of_unreadable_rows_says_what_the_library_cannot_read() {
+    fn the_unreadable_view_agrees_with_the_decoder() {
         let connection = crate::schema::fresh();
         let good =
             ["version = 0", "version = 4294967295", "due = 253402300799999999", "state = 'abandoned'", "key = ''"];
@@ -161,32 +163,32 @@ mod tests {
             "updated = 9223372036854775807",
         ];
         for change in good {
-            let (readable, row) = read(&connection, change);
+            let (readable, row) = decode_after(&connection, change);
             assert!(readable && row.is_ok(), "{change}: {row:?}");
         }
         for change in bad {
-            let (readable, row) = read(&connection, change);
+            let (readable, row) = decode_after(&connection, change);
             assert!(!readable && row.is_err(), "{change}: {readable} {row:?}");
         }
     }
 
     #[test]
-    fn what_cannot_be_read_is_named() {
+    fn a_decoding_error_names_its_column() {
         let connection = crate::schema::fresh();
-        for (change, words) in [
+        for (change, message) in [
             ("state = 'runing'", "the column state is not known: `runing`"),
             ("created = -1", "the column created is out of range"),
-            ("due = 253402300800000000", "the column due is not an instant before the year 10000"),
+            ("due = 253402300800000000", "the column due is not a timestamp before the year 10000"),
             ("key = CAST(x'ff' AS TEXT)", "the column key is not UTF-8 text"),
         ] {
-            assert_eq!(read(&connection, change).1.unwrap_err(), words);
+            assert_eq!(decode_after(&connection, change).1.unwrap_err(), message);
         }
     }
 
     #[test]
-    fn texts_for_people_never_make_a_row_unreadable() {
+    fn damaged_display_text_does_not_make_a_row_unreadable() {
         let connection = crate::schema::fresh();
-        let (_, row) = read(&connection, "why = CAST(x'61ff' AS TEXT), error = CAST(x'00' AS TEXT)");
+        let (_, row) = decode_after(&connection, "why = CAST(x'61ff' AS TEXT), error = CAST(x'00' AS TEXT)");
         let row = row.unwrap();
         assert_eq!((row.why.as_deref(), row.error.as_deref()), (Some("a\u{fffd}"), Some("\0")));
     }

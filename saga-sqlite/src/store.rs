@@ -1,14 +1,14 @@
 //! The public store type, and how it is opened.
 
 use crate::backend::SqliteBackend;
-use crate::connection::{Purpose, connect, named};
-use crate::options::{Place, SqliteOptions};
+use crate::connection::{Purpose, connect, with_path};
+use crate::opened_file::OpenedFile;
+use crate::options::{Location, SqliteOptions};
 use crate::readers::Readers;
-use crate::transaction::{SqliteTransaction, Steps};
+use crate::transaction::{SqliteTransaction, StepConnections};
 use crate::updates::SharedUpdates;
-use crate::watch::Watch;
 use crate::writer::Writer;
-use crate::{disk, schema};
+use crate::{file_system, schema};
 use saga_store::backend::Kernel;
 use saga_store::{Append, Refused, StoreError, StoreFuture, TransactionalStore, Written};
 use std::fmt;
@@ -16,13 +16,13 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// A store in one SQLite file. Clones use the same connections. Use it within a tokio runtime.
+/// A store in one SQLite file. Clones share their connections. It must be used inside a tokio runtime.
 ///
-/// Once a write has begun, the store carries it out, even if you drop its future before the answer.
+/// Once a write has been submitted, it completes even if its future is dropped.
 #[derive(Clone)]
 pub struct SqliteStore {
     kernel: Kernel<SqliteBackend>,
-    pub(crate) steps: Steps,
+    pub(crate) steps: StepConnections,
 }
 
 saga_store::impl_store!(SqliteStore, kernel);
@@ -50,38 +50,41 @@ impl SqliteStore {
         SqliteOptions::in_memory().open()
     }
 
-    fn with(options: SqliteOptions) -> Result<SqliteStore, StoreError> {
-        let SqliteOptions { place, patience, readers, existing, shared, clock } = options;
+    fn from_options(options: SqliteOptions) -> Result<SqliteStore, StoreError> {
+        let SqliteOptions { location, timeouts, readers, existing, shared, clock } = options;
         if clock.is_virtual() {
-            let words = "a `VirtualClock` works only with a `MemoryStore`: the threads of SQLite do not see the time of the runtime. Use a `ManualClock`";
-            return Err(StoreError::Unsafe(words.to_owned()));
+            let message = "a `VirtualClock` works only with a `MemoryStore`: SQLite's threads do not see the runtime's time. Use a `ManualClock`";
+            return Err(StoreError::Unsafe(message.to_owned()));
         }
-        let place = place.absolute()?;
-        // To open it would already write its header.
-        if let (true, Place::File(path)) = (existing, &place)
+        let location = location.absolute()?;
+        // Check first, because opening an empty file writes a header to it.
+        if let (true, Location::File(path)) = (existing, &location)
             && std::fs::metadata(path).is_ok_and(|file| file.len() == 0)
         {
-            return Err(named(&place, StoreError::NotAStore("the file is empty: create the store first".to_owned())));
+            return Err(with_path(
+                &location,
+                StoreError::NotAStore("the file is empty: create the store first".to_owned()),
+            ));
         }
-        if let Place::File(path) = &place {
-            disk::is_local(path).map_err(|error| named(&place, error))?;
+        if let Location::File(path) = &location {
+            file_system::ensure_local(path).map_err(|error| with_path(&location, error))?;
         }
-        let make = if shared { Purpose::Share } else { Purpose::Make };
-        let mut connection = connect(&place, if existing { Purpose::Write } else { make }, &patience)?;
-        let watch = Watch::over(&place);
-        let newest = if existing {
-            schema::is_newest(&connection)
-        } else if matches!(place, Place::Memory) && !shared {
-            schema::create_in_memory(&mut connection, &patience, clock.reading())
+        let create = if shared { Purpose::CreateShared } else { Purpose::Create };
+        let mut connection = connect(&location, if existing { Purpose::Write } else { create }, &timeouts)?;
+        let opened_file = OpenedFile::new(&location);
+        let migrated = if existing {
+            schema::ensure_newest(&connection)
+        } else if matches!(location, Location::Memory) && !shared {
+            schema::create_in_memory(&mut connection, &timeouts, clock.reading())
         } else {
-            schema::migrate(&connection, &patience, clock.reading())
+            schema::migrate(&connection, &timeouts, clock.reading())
         };
-        newest.map_err(|error| named(&place, error))?;
-        let writer = Writer::start(connection, place.clone(), watch.clone(), patience)?;
-        let steps = Steps::at(place.clone(), watch.clone(), patience);
-        let updates = Arc::new(SharedUpdates::at(&place));
-        let readers = Readers::new(place.clone(), watch, patience, readers, &writer);
-        let backend = SqliteBackend { place, writer, readers, clock, pace: Arc::default(), updates };
+        migrated.map_err(|error| with_path(&location, error))?;
+        let writer = Writer::start(connection, location.clone(), opened_file.clone(), timeouts)?;
+        let steps = StepConnections::new(location.clone(), opened_file.clone(), timeouts);
+        let updates = Arc::new(SharedUpdates::new(&location));
+        let readers = Readers::new(location.clone(), opened_file, timeouts, readers, &writer);
+        let backend = SqliteBackend { location, writer, readers, clock, pace: Arc::default(), updates };
         Ok(SqliteStore { kernel: Kernel::new(backend), steps })
     }
 
@@ -94,17 +97,19 @@ impl SqliteOptions {
     /// Opens the store. Creates the file if it does not exist, and upgrades an older schema.
     ///
     /// # Errors
-    /// [`StoreError::NotAStore`], [`StoreError::NewerSchema`], [`StoreError::OlderSchema`] after [`SqliteOptions::existing`],
-    /// [`StoreError::Unsafe`] if a write-ahead log with full synchronisation does not work there, [`StoreError::Unavailable`] if the file
-    /// cannot be opened.
+    /// - [`StoreError::NotAStore`] if the file is damaged or is not a store.
+    /// - [`StoreError::NewerSchema`] if a later version has migrated the file.
+    /// - [`StoreError::OlderSchema`] if the file needs a migration, but [`SqliteOptions::existing`] is set.
+    /// - [`StoreError::Unsafe`] if a fully synchronised write-ahead log does not work at this location.
+    /// - [`StoreError::Unavailable`] if the file cannot be opened.
     pub fn open(self) -> Result<SqliteStore, StoreError> {
-        SqliteStore::with(self)
+        SqliteStore::from_options(self)
     }
 }
 
 impl TransactionalStore<SqliteTransaction> for SqliteStore {
     fn is(&self, other: &SqliteStore) -> bool {
-        self.steps.are(&other.steps)
+        self.steps.is_same(&other.steps)
     }
 
     fn begin(&self, _: Duration) -> StoreFuture<'_, SqliteTransaction> {
@@ -112,8 +117,8 @@ impl TransactionalStore<SqliteTransaction> for SqliteStore {
     }
 
     fn begin_for_a_step(&self, within: Duration) -> StoreFuture<'_, SqliteTransaction> {
-        let begun = self.begin(within);
-        Box::pin(async move { begun.await?.for_a_step() })
+        let started = self.begin(within);
+        Box::pin(async move { started.await?.without_commit() })
     }
 
     fn finish(&self, transaction: SqliteTransaction, append: Append) -> StoreFuture<'_, Result<Written, Refused>> {

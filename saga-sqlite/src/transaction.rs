@@ -1,13 +1,11 @@
-//! The transaction of a step: its own statements, and the append that says that it is done, in one commit.
-//!
-//! Decides that one step at a time has the write lock, and what the end of its transaction means. Knows no step.
+//! The transaction of a transactional step, which commits the step's statements together with its journal entry.
 
 use crate::backend::commit_batch;
 use crate::connection::{Purpose, connect};
-use crate::fault::{Fault, patiently};
-use crate::options::{Patience, Place};
-use crate::watch::Watch;
-use crate::writer::Guard;
+use crate::fault::{Fault, retry_while_busy};
+use crate::opened_file::OpenedFile;
+use crate::options::{Location, LockTimeouts};
+use crate::writer::Savepoints;
 use rusqlite::Connection;
 use rusqlite::hooks::{AuthAction, AuthContext, Authorization, TransactionOperation};
 use saga_model::run::Timestamp;
@@ -19,51 +17,52 @@ use std::ops::Deref;
 use std::sync::Arc;
 use tokio::sync::{Mutex, OwnedMutexGuard};
 
-/// Where the connections of steps go, and whose turn it is.
+/// Opens a connection for each transactional step, one step at a time.
 #[derive(Clone)]
-pub(crate) struct Steps {
-    pub(crate) place: Place,
-    pub(crate) watch: Watch,
-    patience: Patience,
-    /// SQLite has one writer: who waits here waits in order, and keeps no thread busy.
-    turn: Arc<Mutex<()>>,
-    /// Where the messages of steps go.
+pub(crate) struct StepConnections {
+    pub(crate) location: Location,
+    pub(crate) opened_file: OpenedFile,
+    timeouts: LockTimeouts,
+    /// SQLite has one writer. Waiting on this mutex is fair and, unlike waiting for SQLite's lock, blocks no thread.
+    lock: Arc<Mutex<()>>,
+    /// The relays' targets, which validate the messages that steps publish.
     pub(crate) targets: Targets,
 }
 
-impl Steps {
-    pub(crate) fn at(place: Place, watch: Watch, patience: Patience) -> Steps {
-        Steps { place, watch, patience, turn: Arc::default(), targets: Targets::default() }
+impl StepConnections {
+    pub(crate) fn new(location: Location, opened_file: OpenedFile, timeouts: LockTimeouts) -> StepConnections {
+        StepConnections { location, opened_file, timeouts, lock: Arc::default(), targets: Targets::default() }
     }
 
-    /// Whether these are the same steps: they take turns.
-    pub(crate) fn are(&self, others: &Steps) -> bool {
-        Arc::ptr_eq(&self.turn, &others.turn)
+    /// Whether both belong to the same store.
+    pub(crate) fn is_same(&self, other: &StepConnections) -> bool {
+        Arc::ptr_eq(&self.lock, &other.lock)
     }
 
     fn open(&self) -> Result<Connection, StoreError> {
-        let Place::File(_) = &self.place else {
-            let words = "a database in memory has one connection, and a transactional step needs its own: open a file";
-            return Err(StoreError::NotAStore(words.to_owned()));
+        let Location::File(_) = &self.location else {
+            let message =
+                "an in-memory database has one connection, and a transactional step needs its own: open a file";
+            return Err(StoreError::NotAStore(message.to_owned()));
         };
-        self.watch.check()?;
-        let connection = connect(&self.place, Purpose::Write, &self.patience)?;
-        patiently(&self.patience, || connection.execute_batch("BEGIN IMMEDIATE"))?;
+        self.opened_file.check()?;
+        let connection = connect(&self.location, Purpose::Write, &self.timeouts)?;
+        retry_while_busy(&self.timeouts, || connection.execute_batch("BEGIN IMMEDIATE"))?;
         Ok(connection)
     }
 }
 
-/// The step cannot commit: what it had written would be there, and the journal would not say so. It can roll back, and then writes nothing more.
-/// Savepoints are its own.
-fn no_commit() -> impl FnMut(AuthContext<'_>) -> Authorization + Send + 'static {
-    let mut ended = false;
+/// Returns an authorizer that denies `COMMIT`, which would persist the step's writes without a journal entry. It allows
+/// savepoints, and `ROLLBACK`, after which it denies all writes.
+fn deny_commit() -> impl FnMut(AuthContext<'_>) -> Authorization + Send + 'static {
+    let mut rolled_back = false;
     move |context| match context.action {
         AuthAction::Transaction { operation: TransactionOperation::Rollback } => {
-            ended = true;
+            rolled_back = true;
             Authorization::Allow
         }
         AuthAction::Transaction { .. } => Authorization::Deny,
-        AuthAction::Insert { .. } | AuthAction::Update { .. } | AuthAction::Delete { .. } if ended => {
+        AuthAction::Insert { .. } | AuthAction::Update { .. } | AuthAction::Delete { .. } if rolled_back => {
             Authorization::Deny
         }
         _ => Authorization::Allow,
@@ -72,15 +71,17 @@ fn no_commit() -> impl FnMut(AuthContext<'_>) -> Authorization + Send + 'static 
 
 /// The transaction of a `transactional` step. Use it like a connection: `tx.execute("..", ..)`.
 ///
-/// The engine commits it together with the step's outcome when the step returns, and rolls it back if the step fails, takes too long or is
-/// lost. SQLite refuses a `COMMIT` of your own as "not authorized". While the transaction is open, nobody else
-/// can write to the file, and no worker can renew its leases. So do nothing in such a step but write.
+/// When the step returns, the engine commits the transaction together with the step's outcome. It rolls back if the
+/// step fails, times out or is lost. SQLite rejects your own `COMMIT` as "not authorized".
+///
+/// While the transaction is open, no other connection can write to the file, and no worker can renew its leases. Keep
+/// such a step to database writes.
 pub struct SqliteTransaction {
     connection: Connection,
     pub(crate) clock: Arc<dyn Clock>,
     pub(crate) targets: Targets,
-    /// Given back when the connection is closed: fields are dropped in this order.
-    _turn: OwnedMutexGuard<()>,
+    /// Declared after `connection`, so that the lock is released only after the connection has closed.
+    _lock: OwnedMutexGuard<()>,
 }
 
 impl fmt::Debug for SqliteTransaction {
@@ -97,51 +98,55 @@ impl Deref for SqliteTransaction {
 }
 
 impl SqliteTransaction {
-    /// Waits for its turn, and begins.
-    pub(crate) async fn begin(steps: Steps, clock: Arc<dyn Clock>) -> Result<SqliteTransaction, StoreError> {
-        let (turn, targets) = (steps.turn.clone().lock_owned().await, steps.targets.clone());
-        let connection = tokio::task::spawn_blocking(move || steps.open()).await.map_err(|_| ended())??;
-        Ok(SqliteTransaction { connection, clock, targets, _turn: turn })
+    /// Waits until no other step has a transaction, and begins one.
+    pub(crate) async fn begin(steps: StepConnections, clock: Arc<dyn Clock>) -> Result<SqliteTransaction, StoreError> {
+        let (lock, targets) = (steps.lock.clone().lock_owned().await, steps.targets.clone());
+        let connection = tokio::task::spawn_blocking(move || steps.open()).await.map_err(|_| runtime_shut_down())??;
+        Ok(SqliteTransaction { connection, clock, targets, _lock: lock })
     }
 
-    /// The same for whoever may not end it.
-    pub(crate) fn for_a_step(mut self) -> Result<SqliteTransaction, StoreError> {
-        self.connection.authorizer(Some(no_commit())).map_err(|error| Fault::Sql(error).store())?;
+    /// Prevents the holder from committing.
+    pub(crate) fn without_commit(mut self) -> Result<SqliteTransaction, StoreError> {
+        self.connection.authorizer(Some(deny_commit())).map_err(|error| Fault::Sql(error).into_store_error())?;
         Ok(self)
     }
 
     /// Writes the append, and commits.
     pub(crate) async fn finish(mut self, append: Append) -> Result<Result<Written, Refused>, StoreError> {
         let now = self.clock.reading();
-        tokio::task::spawn_blocking(move || finished(&mut self.connection, append, now)).await.map_err(|_| ended())?
+        tokio::task::spawn_blocking(move || append_and_commit(&mut self.connection, append, now))
+            .await
+            .map_err(|_| runtime_shut_down())?
     }
 }
 
-fn ended() -> StoreError {
-    StoreError::Unavailable("the async runtime has ended".to_owned())
+fn runtime_shut_down() -> StoreError {
+    StoreError::Unavailable("the async runtime has shut down".to_owned())
 }
 
-/// Closed without a commit, the connection rolls back.
-fn finished(
+/// On any early return, dropping the connection rolls the transaction back.
+fn append_and_commit(
     connection: &mut Connection,
     append: Append,
     now: Timestamp,
 ) -> Result<Result<Written, Refused>, StoreError> {
-    connection.authorizer(None::<fn(AuthContext<'_>) -> Authorization>).map_err(|error| Fault::Sql(error).store())?;
+    connection
+        .authorizer(None::<fn(AuthContext<'_>) -> Authorization>)
+        .map_err(|error| Fault::Sql(error).into_store_error())?;
     if connection.is_autocommit() {
-        let words = "the step ended its transaction itself: its effect cannot be committed with its outcome";
-        return Ok(Err(Refused::Rejected(words.to_owned())));
+        let message = "the step ended its transaction itself: its effect cannot be committed with its outcome";
+        return Ok(Err(Refused::Rejected(message.to_owned())));
     }
-    let answers =
-        commit_batch(connection, &[Write::Append(append).into()], now, Guard::Savepoints).map_err(Fault::store)?;
-    let written = match answers.into_iter().next().map(|result| result.and_then(Outcome::into_written)) {
+    let results = commit_batch(connection, &[Write::Append(append).into()], now, Savepoints::On)
+        .map_err(Fault::into_store_error)?;
+    let written = match results.into_iter().next().map(|result| result.and_then(Outcome::into_written)) {
         Some(Ok(written)) => written,
         Some(Err(refused)) => return Ok(Err(refused)),
-        None => return Err(StoreError::Unavailable("the store did not answer an append".to_owned())),
+        None => return Err(StoreError::Unavailable("the store returned no result for an append".to_owned())),
     };
     match connection.execute_batch("COMMIT") {
         Ok(()) => Ok(Ok(written)),
-        // A deferred constraint, or a disk that failed: in both cases nothing was committed, or the journal tells.
-        Err(error) => Fault::Sql(error).refusal().map(Err),
+        // A deferred constraint or a disk failure. Either nothing was committed, or the journal has the outcome.
+        Err(error) => Fault::Sql(error).into_refusal().map(Err),
     }
 }

@@ -3,7 +3,7 @@
 //! Watching the database's own files would not work: a commit becomes visible in shared memory, after the last write
 //! that a watcher can see. The first process that waits for a run creates the file. Notifications are only hints.
 
-use crate::options::Place;
+use crate::options::Location;
 use notify::{RecommendedWatcher, RecursiveMode, Watcher};
 use saga_model::run::RunId;
 use saga_store::RunUpdates;
@@ -19,7 +19,7 @@ const PAUSE: Duration = Duration::from_millis(25);
 /// The update notifications of one store, within and across processes.
 pub(crate) struct SharedUpdates {
     updates: RunUpdates,
-    /// None for a store in memory.
+    /// `None` for an in-memory store.
     file: Option<PathBuf>,
     /// Wakes the thread that touches the file. The thread starts with the first update, and ends when this is dropped.
     touch: OnceLock<SyncSender<()>>,
@@ -27,53 +27,55 @@ pub(crate) struct SharedUpdates {
 }
 
 impl SharedUpdates {
-    pub(crate) fn at(place: &Place) -> SharedUpdates {
-        let file = match place {
-            Place::File(path) => {
+    pub(crate) fn new(location: &Location) -> SharedUpdates {
+        let file = match location {
+            Location::File(path) => {
                 // Processes may reach the database through different links.
                 let mut name = path.canonicalize().unwrap_or_else(|_| path.clone()).into_os_string();
                 name.push("-news");
                 Some(name.into())
             }
-            Place::Memory => None,
+            Location::Memory => None,
         };
         SharedUpdates { updates: RunUpdates::default(), file, touch: OnceLock::new(), watcher: OnceLock::new() }
     }
 
     /// Announces committed updates of these runs.
-    pub(crate) fn tell(&self, runs: &[RunId]) {
+    pub(crate) fn publish(&self, runs: &[RunId]) {
         self.updates.tell(runs);
         if let Some(file) = self.file.as_ref().filter(|_| !runs.is_empty()) {
             // A full channel already has a pending notification.
-            let _ = self.touch.get_or_init(|| toucher(file.clone())).try_send(());
+            let _ = self.touch.get_or_init(|| spawn_toucher(file.clone())).try_send(());
         }
     }
 
     /// Returns the channel, unless the file cannot be watched.
     pub(crate) fn channel(&self) -> Option<RunUpdates> {
         if let Some(file) = &self.file {
-            let cannot = |error: &notify::Error| tracing::debug!(%error, "cannot watch the file: those who wait for a run poll instead");
-            self.watcher.get_or_init(|| watch(file, self.updates.clone()).inspect_err(cannot).ok()).as_ref()?;
+            let log_failure = |error: &notify::Error| tracing::debug!(%error, "cannot watch the notification file; falling back to polling");
+            self.watcher
+                .get_or_init(|| watch_file(file, self.updates.clone()).inspect_err(log_failure).ok())
+                .as_ref()?;
         }
         Some(self.updates.clone())
     }
 }
 
-fn toucher(file: PathBuf) -> SyncSender<()> {
-    let (touch, asked) = sync_channel(1);
+fn spawn_toucher(file: PathBuf) -> SyncSender<()> {
+    let (touch, requests) = sync_channel(1);
     let work = move || {
-        for () in asked {
+        for () in requests {
             // The file is missing if no process has ever waited.
             let _ = OpenOptions::new().write(true).truncate(true).open(&file);
             std::thread::sleep(PAUSE);
         }
     };
-    // Without the thread, others poll.
+    // If the thread cannot start, other processes fall back to polling.
     let _ = std::thread::Builder::new().name("saga-sqlite-news".to_owned()).spawn(work);
     touch
 }
 
-fn watch(file: &Path, updates: RunUpdates) -> notify::Result<RecommendedWatcher> {
+fn watch_file(file: &Path, updates: RunUpdates) -> notify::Result<RecommendedWatcher> {
     if !file.exists() {
         OpenOptions::new().append(true).create(true).open(file)?;
     }

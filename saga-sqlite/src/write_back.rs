@@ -1,6 +1,6 @@
 //! Writes the changes of a working set.
 
-use crate::columns::whole;
+use crate::columns::to_i64;
 use crate::fault::{Fault, exactly_one};
 use rusqlite::{Connection, ToSql, params, params_from_iter};
 use saga_model::run::RunId;
@@ -13,7 +13,7 @@ pub(crate) fn write_back(connection: &Connection, changes: Changes) -> Result<()
         create(connection, run)?;
     }
     for run in &changed {
-        change(connection, run)?;
+        update(connection, run)?;
     }
     for (run, entry) in &entries {
         add_entry(connection, *run, entry)?;
@@ -23,7 +23,7 @@ pub(crate) fn write_back(connection: &Connection, changes: Changes) -> Result<()
     }
     for (run, number, at) in taken {
         let sql = "UPDATE saga_inbox SET taken = ?3 WHERE run = ?1 AND number = ?2 AND taken IS NULL";
-        exactly_one(connection.prepare_cached(sql)?.execute(params![run.to_string(), whole(number), at.0])?)?;
+        exactly_one(connection.prepare_cached(sql)?.execute(params![run.to_string(), to_i64(number), at.0])?)?;
     }
     for (review, notice) in &reviews {
         put_review(connection, review, *notice)?;
@@ -41,10 +41,10 @@ fn with_columns<T>(run: &LoadedRun, then: impl FnOnce(&[&dyn ToSql]) -> T) -> T 
         row.why,
         row.error,
         row.past_pivot,
-        cancel.map(whole),
-        whole(row.length),
-        whole(row.inbox_last),
-        whole(row.fence),
+        cancel.map(to_i64),
+        to_i64(row.length),
+        to_i64(row.inbox_last),
+        to_i64(row.fence),
         row.worker.as_ref().map(|worker| &worker.0),
         row.due.map(|due| due.0),
         row.claims,
@@ -62,7 +62,7 @@ fn create(connection: &Connection, run: &LoadedRun) -> Result<(), Fault> {
     )?;
     let row = &run.row;
     let definition = &row.definition;
-    let others = params![
+    let immutable = params![
         row.tenant,
         row.key,
         definition.saga,
@@ -72,10 +72,10 @@ fn create(connection: &Connection, run: &LoadedRun) -> Result<(), Fault> {
         row.owner,
         row.created.0,
     ];
-    exactly_one(with_columns(run, |columns| statement.execute(params_from_iter(columns.iter().chain(others))))?)
+    exactly_one(with_columns(run, |columns| statement.execute(params_from_iter(columns.iter().chain(immutable))))?)
 }
 
-fn change(connection: &Connection, run: &LoadedRun) -> Result<(), Fault> {
+fn update(connection: &Connection, run: &LoadedRun) -> Result<(), Fault> {
     let mut statement = connection.prepare_cached(
         "UPDATE saga_runs SET state = ?2, step = ?3, why = ?4, error = ?5, past_pivot = ?6, cancel = ?7, length = ?8, inbox_last = ?9,
                 fence = ?10, worker = ?11, due = ?12, claims = ?13, quarantined = ?14, quarantined_as = ?15, updated = ?16
@@ -88,7 +88,7 @@ fn add_entry(connection: &Connection, run: RunId, entry: &StoredEntry) -> Result
     let StoredEntry { sequence, at, kind, call, step, body } = entry;
     let mut statement = connection.prepare_cached(ADD_ENTRY)?;
     let call = call.map(|call| call.0);
-    exactly_one(statement.execute(params![run.to_string(), whole(*sequence), at.0, kind, call, step, body])?)
+    exactly_one(statement.execute(params![run.to_string(), to_i64(*sequence), at.0, kind, call, step, body])?)
 }
 
 /// The parameters are the run, sequence number, time, kind, call, step and body.
@@ -103,7 +103,7 @@ fn add_item(connection: &Connection, run: RunId, new: &NewItem) -> Result<(), Fa
     )?;
     exactly_one(statement.execute(params![
         run.to_string(),
-        whole(item.number),
+        to_i64(item.number),
         item.at.0,
         kind.name(),
         kind.signal(),

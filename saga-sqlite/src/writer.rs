@@ -1,12 +1,12 @@
-//! The one connection that writes, on a thread of its own.
+//! The writer thread, which owns the write connection and commits jobs in batches.
 //!
-//! Decides that a job which fails leaves no trace and spoils no other, and that answers are given only after the commit. Knows no saga.
+//! A failed job leaves no changes and does not affect the others in its batch. Results are sent only after the commit.
 
 use crate::connection::{Purpose, connect};
-use crate::fault::{Fault, patiently, store};
-use crate::options::{Patience, Place};
-use crate::wal::Log;
-use crate::watch::Watch;
+use crate::fault::{Fault, retry_while_busy, store_error};
+use crate::opened_file::OpenedFile;
+use crate::options::{Location, LockTimeouts};
+use crate::wal::Wal;
 use rusqlite::Connection;
 use saga_store::StoreError;
 use saga_store::group_commit::{CommitQueue, Grouping, Turn};
@@ -17,65 +17,64 @@ use tokio::sync::oneshot;
 /// SQLite has one writer.
 const GROUPING: Grouping = Grouping { largest: 128, second_from: None };
 
-/// How soon a job is done among those that wait.
+/// The order of a job within its batch.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Urgency {
-    /// Renewals: a lease must not be lost because others write.
-    First,
-    /// All others, in the order in which they arrived.
-    Next,
+pub(crate) enum Priority {
+    /// Lease renewals, which must not be delayed by other writes.
+    High,
+    /// All other jobs, in order of arrival.
+    Normal,
 }
 
-/// How work that fails is kept from leaving a trace. A savepoint costs as much as the work that it guards, and hardly any work fails behind
-/// a change: so savepoints are set only where that has happened.
+/// Whether each unit of work gets a savepoint. A savepoint costs as much as the work itself, and work rarely fails
+/// after changing rows, so a batch first runs without them.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Guard {
-    /// Nothing is set. A failure behind a change spoils the transaction: it is rolled back, and done again with savepoints.
-    None,
-    /// A savepoint around each piece of work.
-    Savepoints,
+pub(crate) enum Savepoints {
+    /// If work fails after changing rows, the transaction is rolled back and retried with savepoints.
+    Off,
+    On,
 }
 
-/// Work within a transaction, and whom to tell when that is durable.
+/// Work to do in a transaction, and the channel for its result.
 trait Job: Send {
-    fn urgency(&self) -> Urgency;
+    fn priority(&self) -> Priority;
     /// May be called again after the transaction was rolled back.
-    fn work(&mut self, connection: &Connection, guard: Guard) -> Result<(), Fault>;
-    fn answer(self: Box<Self>, durable: Result<(), StoreError>);
+    fn work(&mut self, connection: &Connection, savepoints: Savepoints) -> Result<(), Fault>;
+    fn reply(self: Box<Self>, durable: Result<(), StoreError>);
 }
 
 struct Task<T, F> {
-    urgency: Urgency,
+    priority: Priority,
     work: F,
     value: Option<T>,
-    answer: oneshot::Sender<Result<T, StoreError>>,
+    reply: oneshot::Sender<Result<T, StoreError>>,
 }
 
-impl<T: Send, F: Fn(&Connection, Guard) -> Result<T, Fault> + Send> Job for Task<T, F> {
-    fn urgency(&self) -> Urgency {
-        self.urgency
+impl<T: Send, F: Fn(&Connection, Savepoints) -> Result<T, Fault> + Send> Job for Task<T, F> {
+    fn priority(&self) -> Priority {
+        self.priority
     }
 
-    fn work(&mut self, connection: &Connection, guard: Guard) -> Result<(), Fault> {
+    fn work(&mut self, connection: &Connection, savepoints: Savepoints) -> Result<(), Fault> {
         self.value = None;
-        self.value = Some((self.work)(connection, guard)?);
+        self.value = Some((self.work)(connection, savepoints)?);
         Ok(())
     }
 
-    fn answer(self: Box<Self>, durable: Result<(), StoreError>) {
-        let Task { value, answer, work, .. } = *self;
-        // Before the answer: see `SqliteBackend::commit`.
+    fn reply(self: Box<Self>, durable: Result<(), StoreError>) {
+        let Task { value, reply, work, .. } = *self;
+        // Drop the closure before replying: see `SqliteBackend::commit`.
         drop(work);
-        // Nobody may be waiting any more; the work is done all the same.
-        drop(answer.send(durable.and_then(|()| value.ok_or_else(gone))));
+        // The caller may have stopped waiting.
+        drop(reply.send(durable.and_then(|()| value.ok_or_else(thread_ended))));
     }
 }
 
-fn gone() -> StoreError {
+fn thread_ended() -> StoreError {
     StoreError::Unavailable("the store's writer thread has ended".to_owned())
 }
 
-/// The way to the writer's thread. It ends when this is dropped and everything that was asked for is done.
+/// A handle to the writer thread, which exits once all handles are dropped and all queued jobs are done.
 #[derive(Clone)]
 pub(crate) struct Writer {
     queue: Arc<CommitQueue<Box<dyn Job>>>,
@@ -83,69 +82,69 @@ pub(crate) struct Writer {
 }
 
 impl Writer {
-    /// Starts the thread with a connection that is ready.
+    /// Starts the thread with a configured connection.
     pub(crate) fn start(
         connection: Connection,
-        place: Place,
-        watch: Watch,
-        patience: Patience,
+        location: Location,
+        opened_file: OpenedFile,
+        timeouts: LockTimeouts,
     ) -> Result<Writer, StoreError> {
-        let (thread, turns) = channel();
+        let (thread, batches) = channel();
         std::thread::Builder::new()
             .name("saga-sqlite".to_owned())
             .spawn(move || {
-                let log = Log::of(&place);
-                Thread { connection: Some(connection), place, watch, patience, log }.run(&turns);
+                let log = Wal::new(&location);
+                Thread { connection: Some(connection), location, opened_file, timeouts, log }.run(&batches);
             })
             .map_err(|error| StoreError::Unavailable(format!("cannot start the writer thread: {error}")))?;
         Ok(Writer { queue: CommitQueue::new(GROUPING), thread })
     }
 
-    /// Does `work` in a transaction and answers when it is durable. It is done even if nobody waits for the answer.
+    /// Runs `work` in a transaction, and returns after the commit. Once queued, it runs even if the future is dropped.
     pub(crate) async fn perform<T: Send + 'static>(
         &self,
-        urgency: Urgency,
-        work: impl Fn(&Connection, Guard) -> Result<T, Fault> + Send + 'static,
+        priority: Priority,
+        work: impl Fn(&Connection, Savepoints) -> Result<T, Fault> + Send + 'static,
     ) -> Result<T, StoreError> {
-        let (answer, answered) = oneshot::channel();
-        let task = Task { urgency, work, value: None, answer };
+        let (reply, result) = oneshot::channel();
+        let task = Task { priority, work, value: None, reply };
         if let Some(turn) = self.queue.push(Box::new(task), 1) {
-            self.thread.send(turn).map_err(|_| gone())?;
+            self.thread.send(turn).map_err(|_| thread_ended())?;
         }
-        answered.await.map_err(|_| gone())?
+        result.await.map_err(|_| thread_ended())?
     }
 }
 
 struct Thread {
-    /// `None` after a failure: it is opened again for the next jobs.
+    /// `None` after a failure. The next batch reconnects.
     connection: Option<Connection>,
-    place: Place,
-    watch: Watch,
-    patience: Patience,
-    log: Log,
+    location: Location,
+    opened_file: OpenedFile,
+    timeouts: LockTimeouts,
+    log: Wal,
 }
 
 impl Thread {
-    fn run(mut self, turns: &Receiver<Turn<Box<dyn Job>>>) {
+    fn run(mut self, batches: &Receiver<Turn<Box<dyn Job>>>) {
         let mut next = None;
-        while let Some(turn) = next.or_else(|| turns.recv().ok()) {
+        while let Some(turn) = next.or_else(|| batches.recv().ok()) {
             let mut batch: Vec<Box<dyn Job>> = turn.group();
-            batch.sort_by_key(|job| job.urgency());
+            batch.sort_by_key(|job| job.priority());
             let mut failures = Vec::new();
             let durable = self.transact(&mut batch, &mut failures);
-            for (place, job) in batch.into_iter().enumerate() {
-                let own = failures.iter().find(|(failed, _)| *failed == place).map(|(_, error)| error.clone());
-                job.answer(durable.clone().and(own.map_or(Ok(()), Err)));
+            for (index, job) in batch.into_iter().enumerate() {
+                let job_error = failures.iter().find(|(failed, _)| *failed == index).map(|(_, error)| error.clone());
+                job.reply(durable.clone().and(job_error.map_or(Ok(()), Err)));
             }
             match &self.connection {
-                Some(connection) => self.log.keep_short(connection, &self.patience),
+                Some(connection) => self.log.truncate_if_large(connection, &self.timeouts),
                 None => self.log.close(),
             }
             next = turn.again();
         }
     }
 
-    /// Does all jobs and commits once. `failures`: those that failed alone.
+    /// Runs all jobs in one transaction. `failures` receives the index and error of each job that failed by itself.
     fn transact(
         &mut self,
         batch: &mut [Box<dyn Job>],
@@ -154,91 +153,92 @@ impl Thread {
         let connection = match self.connection.take() {
             Some(connection) => connection,
             None => {
-                self.watch.check()?;
-                connect(&self.place, Purpose::Write, &self.patience)?
+                self.opened_file.check()?;
+                connect(&self.location, Purpose::Write, &self.timeouts)?
             }
         };
-        // Looked at after the commit: what was durable before the file went is no longer ours to lose.
-        let outcome = attempt(&connection, &self.patience, batch, failures).and_then(|()| self.watch.check());
+        // Check after the commit, so that no write to a file that was already gone is acknowledged.
+        let outcome = commit_jobs(&connection, &self.timeouts, batch, failures).and_then(|()| self.opened_file.check());
         if let Err(error) = &outcome {
             tracing::warn!(%error, "a commit of the SQLite store failed; the store acknowledges none of its writes");
         }
         let clean = connection.is_autocommit() || connection.execute_batch("ROLLBACK").is_ok();
-        // After a failure a connection is in doubt: a file is opened again, memory has nowhere else to go.
-        if matches!(self.place, Place::Memory) || (outcome.is_ok() && clean) {
+        // After a failure the connection's state is unknown, so discard it, unless it holds an in-memory database.
+        if matches!(self.location, Location::Memory) || (outcome.is_ok() && clean) {
             self.connection = Some(connection);
         }
         outcome
     }
 }
 
-fn attempt(
+fn commit_jobs(
     connection: &Connection,
-    patience: &Patience,
+    timeouts: &LockTimeouts,
     batch: &mut [Box<dyn Job>],
     failures: &mut Vec<(usize, StoreError)>,
 ) -> Result<(), StoreError> {
-    let mut guard = Guard::None;
+    let mut savepoints = Savepoints::Off;
     loop {
-        patiently(patience, || connection.prepare_cached("BEGIN IMMEDIATE")?.execute([]))?;
-        match together(connection, batch, failures, guard) {
-            Err(Fault::Spoiled) if guard == Guard::None => {
+        retry_while_busy(timeouts, || connection.prepare_cached("BEGIN IMMEDIATE")?.execute([]))?;
+        match run_jobs(connection, batch, failures, savepoints) {
+            Err(Fault::PartialWrite) if savepoints == Savepoints::Off => {
                 connection
                     .prepare_cached("ROLLBACK")
-                    .and_then(|mut undo| undo.execute([]))
-                    .map_err(|error| store(&error))?;
+                    .and_then(|mut rollback| rollback.execute([]))
+                    .map_err(|error| store_error(&error))?;
                 failures.clear();
-                guard = Guard::Savepoints;
+                savepoints = Savepoints::On;
             }
             done => {
-                done.map_err(Fault::store)?;
-                patiently(patience, || connection.prepare_cached("COMMIT")?.execute([]))?;
+                done.map_err(Fault::into_store_error)?;
+                retry_while_busy(timeouts, || connection.prepare_cached("COMMIT")?.execute([]))?;
                 return Ok(());
             }
         }
     }
 }
 
-fn together(
+fn run_jobs(
     connection: &Connection,
     batch: &mut [Box<dyn Job>],
     failures: &mut Vec<(usize, StoreError)>,
-    guard: Guard,
+    savepoints: Savepoints,
 ) -> Result<(), Fault> {
-    for (place, job) in batch.iter_mut().enumerate() {
-        if let Err(fault) = alone(connection, guard, || job.work(connection, guard))? {
-            failures.push((place, fault.store()));
+    for (index, job) in batch.iter_mut().enumerate() {
+        if let Err(fault) = atomically(connection, savepoints, || job.work(connection, savepoints))? {
+            failures.push((index, fault.into_store_error()));
         }
     }
     Ok(())
 }
 
-/// Does `work` so that it leaves no trace if it fails. The outer error says that the transaction itself is lost, or spoiled.
-pub(crate) fn alone<T>(
+/// Runs `work` so that it leaves no changes if it fails. The outer error means that the whole transaction is lost or
+/// must be rolled back.
+pub(crate) fn atomically<T>(
     connection: &Connection,
-    guard: Guard,
+    savepoints: Savepoints,
     work: impl FnOnce() -> Result<T, Fault>,
 ) -> Result<Result<T, Fault>, Fault> {
-    if guard == Guard::None {
+    if savepoints == Savepoints::Off {
         let before = connection.total_changes();
         return match work() {
-            // A full disk, for one, ends the transaction by itself.
+            // Some errors, such as a full disk, roll the transaction back automatically.
             Err(fault) if connection.is_autocommit() => Err(fault),
-            Err(_) if connection.total_changes() != before => Err(Fault::Spoiled),
+            Err(_) if connection.total_changes() != before => Err(Fault::PartialWrite),
             outcome => Ok(outcome),
         };
     }
     connection.prepare_cached("SAVEPOINT alone")?.execute([])?;
     let outcome = work();
-    let undo = |statement| connection.prepare_cached(statement)?.execute([]);
+    let execute = |statement| connection.prepare_cached(statement)?.execute([]);
     if let Err(fault) = outcome {
-        // A full disk, for one, ends the transaction by itself: then the fault is what is told, not that nothing is left.
-        return if undo("ROLLBACK TO alone").and_then(|_| undo("RELEASE alone")).is_ok() {
+        // If the transaction was rolled back automatically, report the original error and not the missing savepoint.
+        return if execute("ROLLBACK TO alone").and_then(|_| execute("RELEASE alone")).is_ok() {
             Ok(Err(fault))
         } else {
             Err(fault)
         };
     }
-    undo("RELEASE alone")?;
+    execute("RELEASE alone")?;
     Ok(outcome)
 }

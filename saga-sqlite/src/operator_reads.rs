@@ -1,6 +1,6 @@
 //! Reads for operators: reviews, descriptions, pauses, batches, the audit log and undelivered messages.
 
-use crate::columns::{Columns, Unreadable, whole};
+use crate::columns::{Columns, Unreadable, to_i64};
 use crate::fault::Fault;
 use crate::read::{ALL, page};
 use crate::rows::{self, REVIEW, REVIEW_COLUMNS};
@@ -15,7 +15,11 @@ use saga_store::{
 use std::sync::LazyLock;
 use uuid::Uuid;
 
-pub(crate) fn reviews(connection: &Connection, filter: &ReviewFilter, part: Page) -> Result<Vec<ListedReview>, Fault> {
+pub(crate) fn reviews(
+    connection: &Connection,
+    filter: &ReviewFilter,
+    paging: Page,
+) -> Result<Vec<ListedReview>, Fault> {
     let columns = REVIEW.split(", ").map(|column| format!("v.{}", column.trim())).collect::<Vec<_>>().join(", ");
     let open = if filter.settled { "1" } else { "v.settled_at IS NULL" };
     let of_run = if filter.run.is_some() { "v.run = ?1" } else { "?1 IS NULL" };
@@ -30,23 +34,27 @@ pub(crate) fn reviews(connection: &Connection, filter: &ReviewFilter, part: Page
     );
     let run = filter.run.map(|run| run.to_string());
     let reason = filter.reason.map(|reason| reason.name());
-    page(connection, &sql, params![run, filter.saga, filter.owner, reason, filter.assignee], part, |row| {
-        let from = &mut Columns::from(row, REVIEW_COLUMNS);
+    page(connection, &sql, params![run, filter.saga, filter.owner, reason, filter.assignee], paging, |row| {
+        let columns = &mut Columns::starting_at(row, REVIEW_COLUMNS);
         Ok(ListedReview {
             review: rows::review(row)?,
-            tenant: from.text()?,
-            key: from.text()?,
-            definition: definition(from)?,
-            length: from.number()?,
-            assignee: from.words(),
-            proposal: proposal(from)?,
+            tenant: columns.text()?,
+            key: columns.text()?,
+            definition: definition(columns)?,
+            length: columns.number()?,
+            assignee: columns.lossy_text(),
+            proposal: proposal(columns)?,
         })
     })
 }
 
-fn proposal(from: &mut Columns<'_>) -> Result<Option<Proposal>, Unreadable> {
-    let (by, at, action) = (from.words(), from.maybe_instant()?, from.words().and_then(|name| Action::named(&name)));
-    let (note, body) = (from.words().unwrap_or_default(), from.bytes());
+fn proposal(columns: &mut Columns<'_>) -> Result<Option<Proposal>, Unreadable> {
+    let (by, at, action) = (
+        columns.lossy_text(),
+        columns.optional_timestamp()?,
+        columns.lossy_text().and_then(|name| Action::named(&name)),
+    );
+    let (note, body) = (columns.lossy_text().unwrap_or_default(), columns.bytes());
     Ok(by.zip(at).zip(action).map(|((by, at), action)| Proposal { by, at, action, note, body }))
 }
 
@@ -55,8 +63,8 @@ pub(crate) static OPEN_REVIEW: LazyLock<String> =
     LazyLock::new(|| format!("SELECT {REVIEW}, notify_tries FROM saga_reviews"));
 
 pub(crate) fn open_review(row: &Row<'_>) -> Result<OpenReview, Unreadable> {
-    let (run, review) = (Columns::of(row).run()?, Columns::from(row, 2).small()?);
-    let attempts = Columns::from(row, REVIEW_COLUMNS).small().unwrap_or_default();
+    let (run, review) = (Columns::new(row).run()?, Columns::starting_at(row, 2).number_u32()?);
+    let attempts = Columns::starting_at(row, REVIEW_COLUMNS).number_u32().unwrap_or_default();
     let decoded = rows::review(row).inspect_err(|cause| tracing::warn!(%run, cause, "cannot read a review"));
     Ok(OpenReview::new(run, review, attempts, decoded.ok()))
 }
@@ -64,7 +72,7 @@ pub(crate) fn open_review(row: &Row<'_>) -> Result<OpenReview, Unreadable> {
 pub(crate) fn description(connection: &Connection, definition: &DefinitionRow) -> Result<Option<String>, Fault> {
     let DefinitionRow { saga, version, fingerprint } = definition;
     let sql = "SELECT machine FROM saga_definitions WHERE saga = ?1 AND version = ?2 AND fingerprint = ?3";
-    Ok(page(connection, sql, params![saga, version, fingerprint.to_string()], ALL, |row| Columns::of(row).text())?
+    Ok(page(connection, sql, params![saga, version, fingerprint.to_string()], ALL, |row| Columns::new(row).text())?
         .pop())
 }
 
@@ -74,24 +82,24 @@ pub(crate) fn descriptions(connection: &Connection) -> Result<Vec<DescriptionRow
                        WHERE r.saga = d.saga AND r.version = d.version AND r.fingerprint = d.fingerprint AND r.ended = 0)
                FROM saga_definitions d ORDER BY d.saga, d.version, d.fingerprint";
     page(connection, sql, [], ALL, |row| {
-        let from = &mut Columns::of(row);
-        Ok(DescriptionRow { definition: definition(from)?, machine: from.text()?, open: from.number()? })
+        let columns = &mut Columns::new(row);
+        Ok(DescriptionRow { definition: definition(columns)?, machine: columns.text()?, open: columns.number()? })
     })
 }
 
-fn definition(from: &mut Columns<'_>) -> Result<DefinitionRow, Unreadable> {
-    Ok(DefinitionRow { saga: from.text()?, version: from.small()?, fingerprint: from.fingerprint()? })
+fn definition(columns: &mut Columns<'_>) -> Result<DefinitionRow, Unreadable> {
+    Ok(DefinitionRow { saga: columns.text()?, version: columns.number_u32()?, fingerprint: columns.fingerprint()? })
 }
 
 pub(crate) fn pauses(connection: &Connection) -> Result<Vec<PausedRow>, Fault> {
     page(connection, "SELECT saga, version, by, at, why FROM saga_paused ORDER BY saga, version", [], ALL, |row| {
-        let from = &mut Columns::of(row);
-        let (saga, version, by) = (from.text()?, from.small()?, from.words().unwrap_or_default());
-        Ok(PausedRow { saga, version, by, at: from.instant()?, why: from.words().unwrap_or_default() })
+        let columns = &mut Columns::new(row);
+        let (saga, version, by) = (columns.text()?, columns.number_u32()?, columns.lossy_text().unwrap_or_default());
+        Ok(PausedRow { saga, version, by, at: columns.timestamp()?, why: columns.lossy_text().unwrap_or_default() })
     })
 }
 
-pub(crate) fn batches(connection: &Connection, id: Option<Uuid>, part: Page) -> Result<Vec<BatchRow>, Fault> {
+pub(crate) fn batches(connection: &Connection, id: Option<Uuid>, paging: Page) -> Result<Vec<BatchRow>, Fault> {
     let condition = if id.is_some() { "b.batch = ?1" } else { "?1 IS NULL" };
     let sql = format!(
         "SELECT b.batch, b.what, b.items, b.by, b.at, b.why, b.stopped_by, b.stopped_at,
@@ -99,19 +107,20 @@ pub(crate) fn batches(connection: &Connection, id: Option<Uuid>, part: Page) -> 
                 (SELECT count(*) FROM saga_audit a WHERE a.batch = b.batch AND a.run IS NOT NULL AND a.refused = 1)
          FROM saga_batches b WHERE {condition} ORDER BY b.at DESC, b.batch DESC"
     );
-    page(connection, &sql, [id.map(|id| id.to_string())], part, |row| {
-        let from = &mut Columns::of(row);
-        let batch = from.text()?.parse().map_err(|error| format!("the ID of a batch: {error}"))?;
-        let what = from.words().unwrap_or_default();
-        let items = serde_json::from_slice(&from.bytes()).map_err(|error| format!("the items of a batch: {error}"))?;
+    page(connection, &sql, [id.map(|id| id.to_string())], paging, |row| {
+        let columns = &mut Columns::new(row);
+        let batch = columns.text()?.parse().map_err(|error| format!("the ID of a batch: {error}"))?;
+        let what = columns.lossy_text().unwrap_or_default();
+        let items =
+            serde_json::from_slice(&columns.bytes()).map_err(|error| format!("the items of a batch: {error}"))?;
         Ok(BatchRow {
             frozen: NewBatch { batch, what, items },
-            by: from.words().unwrap_or_default(),
-            at: from.instant()?,
-            why: from.words().unwrap_or_default(),
-            stopped: from.words().zip(from.maybe_instant()?),
-            done: from.number()?,
-            refused: from.number()?,
+            by: columns.lossy_text().unwrap_or_default(),
+            at: columns.timestamp()?,
+            why: columns.lossy_text().unwrap_or_default(),
+            stopped: columns.lossy_text().zip(columns.optional_timestamp()?),
+            done: columns.number()?,
+            refused: columns.number()?,
         })
     })
 }
@@ -138,14 +147,15 @@ pub(crate) fn audit(
     };
     let mut statement = connection.prepare_cached(&sql)?;
     let (run, batch) = (filter.run.map(|run| run.to_string()), filter.batch.map(|batch| batch.to_string()));
-    let mut rows = statement.query(params![whole(after), run, batch, filter.actor, filter.action, limit])?;
+    let mut rows = statement.query(params![to_i64(after), run, batch, filter.actor, filter.action, limit])?;
     let mut entries = Vec::new();
     while let Some(row) = rows.next()? {
-        let from = &mut Columns::of(row);
-        let (text, hash) = (from.words().unwrap_or_default(), from.words().unwrap_or_default());
-        let number = from.number().unwrap_or_default();
-        let (actor, action) = (from.words().unwrap_or_default(), from.words().unwrap_or_default());
-        let (run, batch) = (from.words().and_then(|id| id.parse().ok()), from.words().and_then(|id| id.parse().ok()));
+        let columns = &mut Columns::new(row);
+        let (text, hash) = (columns.lossy_text().unwrap_or_default(), columns.lossy_text().unwrap_or_default());
+        let number = columns.number().unwrap_or_default();
+        let (actor, action) = (columns.lossy_text().unwrap_or_default(), columns.lossy_text().unwrap_or_default());
+        let (run, batch) =
+            (columns.lossy_text().and_then(|id| id.parse().ok()), columns.lossy_text().and_then(|id| id.parse().ok()));
         entries.push(AuditEntry::from_row(text, hash, (number, &actor, &action, run, batch))?);
     }
     Ok(entries)
@@ -159,20 +169,20 @@ pub(crate) const UNDELIVERED: &str = "
         SELECT id, key, topic, length(body), written, attempts, error, NULL, 1, failed IS NOT attempts
         FROM saga_outbox INDEXED BY saga_outbox_failing WHERE error IS NOT NULL)";
 
-/// Decodes a message, and whether a relay is sending it.
+/// Decodes a message, and whether it is in flight.
 pub(crate) fn undelivered(row: &Row<'_>) -> Result<(UndeliveredRow, bool), Unreadable> {
-    let from = &mut Columns::of(row);
-    let id = from.text()?;
+    let columns = &mut Columns::new(row);
+    let id = columns.text()?;
     let message = UndeliveredRow {
         message: id.parse().map_err(|_| format!("`{id}` is not a UUID"))?,
-        key: from.text()?,
-        topic: from.text()?,
-        size: from.number()?,
-        written: from.instant()?,
-        attempts: from.small()?,
-        error: from.words().unwrap_or_default(),
-        dead_since: from.maybe_instant()?,
-        holds_key: from.flag()?,
+        key: columns.text()?,
+        topic: columns.text()?,
+        size: columns.number()?,
+        written: columns.timestamp()?,
+        attempts: columns.number_u32()?,
+        error: columns.lossy_text().unwrap_or_default(),
+        dead_since: columns.optional_timestamp()?,
+        holds_key: columns.flag()?,
     };
-    Ok((message, from.flag()?))
+    Ok((message, columns.flag()?))
 }

@@ -1,27 +1,27 @@
-//! Finds due runs whose definition no worker has, without reading ended runs and without the write lock.
+//! Finds orphans: due runs whose definition no worker has. The search reads no ended runs and takes no write lock.
 
 use crate::claim::{quarantine_unreadable, summary};
-use crate::columns::whole;
+use crate::columns::to_i64;
 use crate::fault::Fault;
 use rusqlite::{Connection, OptionalExtension, params};
 use saga_model::run::{RunId, Timestamp};
 
-/// The next definition that a run which can become due has: one step in an index for each definition, however many
-/// runs.
-pub(crate) const DEFINITION: &str = "SELECT saga, version, fingerprint FROM saga_runs INDEXED BY saga_runs_turns \
+/// The next definition with runs that can become due. It costs one index seek per definition, regardless of the number
+/// of runs.
+pub(crate) const NEXT_DEFINITION: &str = "SELECT saga, version, fingerprint FROM saga_runs INDEXED BY saga_runs_turns \
      WHERE due IS NOT NULL AND (saga, version, fingerprint) > (?1, ?2, ?3) ORDER BY saga, version, fingerprint LIMIT 1";
 
-/// Whether a worker with the definition lived after an instant.
-const KNOWN: &str = "SELECT 1 FROM saga_worker_definitions d JOIN saga_workers w ON w.worker = d.worker \
+/// Whether a worker with the definition was alive after `?4`.
+const HAS_WORKER: &str = "SELECT 1 FROM saga_worker_definitions d JOIN saga_workers w ON w.worker = d.worker \
      WHERE d.saga = ?1 AND d.version = ?2 AND d.fingerprint = ?3 AND w.until > ?4";
 
-/// The definition's runs that have been due since then and are not quarantined.
-const MISSING: &str = "SELECT due, run, rowid FROM saga_runs INDEXED BY saga_runs_open \
+/// The definition's runs that have been due since `?4` and are not quarantined.
+const OVERDUE_RUNS: &str = "SELECT due, run, rowid FROM saga_runs INDEXED BY saga_runs_open \
      WHERE saga = ?1 AND version = ?2 AND fingerprint = ?3 AND due <= ?4 AND ended = 0 AND quarantined IS NULL \
      ORDER BY due, run LIMIT ?5";
 
 /// Returns the IDs of the orphans, longest due first, and whether any of their rows cannot be decoded.
-pub(crate) fn orphans(connection: &Connection, before: Timestamp, limit: u32) -> Result<(Vec<RunId>, bool), Fault> {
+pub(crate) fn find(connection: &Connection, before: Timestamp, limit: u32) -> Result<(Vec<RunId>, bool), Fault> {
     let (rows, mut runs) = (candidates(connection, before, limit as usize)?, Vec::new());
     for row in &rows {
         runs.extend(summary(connection, *row)?.map(|run| run.run));
@@ -31,7 +31,7 @@ pub(crate) fn orphans(connection: &Connection, before: Timestamp, limit: u32) ->
 }
 
 /// Quarantines the orphans whose rows cannot be decoded. No claim would ever find them.
-pub(crate) fn quarantine_unreadable_orphans(
+pub(crate) fn quarantine_undecodable(
     connection: &Connection,
     before: Timestamp,
     limit: u32,
@@ -49,18 +49,18 @@ pub(crate) fn quarantine_unreadable_orphans(
 fn candidates(connection: &Connection, before: Timestamp, limit: usize) -> Result<Vec<i64>, Fault> {
     let mut definition = (String::new(), -1_i64, String::new());
     let mut found: Vec<(i64, Vec<u8>, i64)> = Vec::new();
-    let mut next = connection.prepare_cached(DEFINITION)?;
+    let mut next = connection.prepare_cached(NEXT_DEFINITION)?;
     while let Some(row) = next
         .query_row(params![definition.0, definition.1, definition.2], |row| Ok((row.get(0)?, row.get(1)?, row.get(2)?)))
         .optional()?
     {
         definition = row;
         let (saga, version, fingerprint) = &definition;
-        if connection.prepare_cached(KNOWN)?.exists(params![saga, version, fingerprint, before.0])? {
+        if connection.prepare_cached(HAS_WORKER)?.exists(params![saga, version, fingerprint, before.0])? {
             continue;
         }
-        let mut statement = connection.prepare_cached(MISSING)?;
-        let mut rows = statement.query(params![saga, version, fingerprint, before.0, whole(limit as u64)])?;
+        let mut statement = connection.prepare_cached(OVERDUE_RUNS)?;
+        let mut rows = statement.query(params![saga, version, fingerprint, before.0, to_i64(limit as u64)])?;
         while let Some(row) = rows.next()? {
             found.push((row.get(0)?, row.get_ref(1)?.as_bytes().unwrap_or_default().to_vec(), row.get(2)?));
         }
@@ -75,9 +75,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn definitions_are_found_by_steps_in_an_index_of_runnable_runs() {
+    fn the_next_definition_is_found_with_an_index_seek() {
         let connection = crate::schema::fresh();
-        let mut statement = connection.prepare(&format!("EXPLAIN QUERY PLAN {DEFINITION}")).unwrap();
+        let mut statement = connection.prepare(&format!("EXPLAIN QUERY PLAN {NEXT_DEFINITION}")).unwrap();
         let mut rows = statement.query(params!["approval", 1, "f"]).unwrap();
         let mut plan = Vec::new();
         while let Some(row) = rows.next().unwrap() {

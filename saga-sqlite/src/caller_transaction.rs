@@ -1,13 +1,13 @@
-//! Writes in a transaction of the caller's, with the code of the store's own writer.
+//! Starts, signals and cancels inside the caller's own transaction.
 //!
-//! Decides that the transaction takes the write lock before it reads: then its answers hold until its commit.
+//! The write lock is taken before the first read, so the results stay valid until the caller commits.
 
 use crate::SqliteStore;
 use crate::backend::execute_one;
-use crate::fault::{Fault, is_busy, store};
-use crate::options::Place;
-use crate::writer::{Guard, alone};
-use crate::{operators, read};
+use crate::fault::{Fault, is_busy, store_error};
+use crate::options::Location;
+use crate::writer::{Savepoints, atomically};
+use crate::{operator_reads, read};
 use rusqlite::{Connection, Transaction};
 use saga_engine::ClientError;
 use saga_engine::client::inside::request::{JoinsTransactions, KnownRun, OpenTransaction, Request, no_transaction};
@@ -30,10 +30,10 @@ impl JoinsTransactions for SqliteStore {
         if connection.is_autocommit() {
             return Err(no_transaction("transaction()"));
         }
-        is_in(&self.steps.place, connection)?;
-        self.steps.watch.check()?;
-        lock(connection)?;
-        run_blocking(request.perform(&mut Open { connection, now: self.backend().clock.reading() }))
+        ensure_same_file(&self.steps.location, connection)?;
+        self.steps.opened_file.check()?;
+        take_write_lock(connection)?;
+        run_blocking(request.perform(&mut CallerTransaction { connection, now: self.backend().clock.reading() }))
     }
 
     fn commit_then<'a, T: Send + 'static>(
@@ -45,11 +45,13 @@ impl JoinsTransactions for SqliteStore {
     }
 }
 
-fn is_in(place: &Place, connection: &Connection) -> Result<(), StoreError> {
-    let Place::File(path) = place else {
-        return Err(StoreError::NotAStore("no other connection reaches a store in memory: open a file".to_owned()));
+fn ensure_same_file(location: &Location, connection: &Connection) -> Result<(), StoreError> {
+    let Location::File(path) = location else {
+        return Err(StoreError::NotAStore(
+            "another connection cannot reach an in-memory store: open a file".to_owned(),
+        ));
     };
-    // rusqlite has no name for a path that is not UTF-8.
+    // rusqlite returns `None` for a path that is not UTF-8.
     match connection.path() {
         Some(theirs) if std::fs::canonicalize(theirs).ok() != path.canonicalize().ok() => Err(StoreError::NotAStore(
             format!("the transaction is in \"{theirs}\": begin it in the file of the store, {}", path.display()),
@@ -58,58 +60,66 @@ fn is_in(place: &Place, connection: &Connection) -> Result<(), StoreError> {
     }
 }
 
-fn lock(connection: &Connection) -> Result<(), StoreError> {
+/// Takes the write lock with a statement that changes nothing.
+fn take_write_lock(connection: &Connection) -> Result<(), StoreError> {
     connection.execute_batch("DELETE FROM saga_migrations WHERE false").map_err(|error| match is_busy(&error) {
         true => StoreError::Unavailable(format!(
             "{error}. SQLite does not wait for the write lock in a transaction that has read already: begin it with \
              `TransactionBehavior::Immediate`, and keep a busy timeout on the connection"
         )),
-        false => store(&error),
+        false => store_error(&error),
     })
 }
 
-struct Open<'a> {
+struct CallerTransaction<'a> {
     connection: &'a Connection,
     now: Timestamp,
 }
 
-impl Open<'_> {
+impl CallerTransaction<'_> {
     fn write(&self, write: Write) -> Result<(), ClientError> {
-        match alone(self.connection, Guard::Savepoints, || execute_one(self.connection, &write.into(), self.now)) {
+        match atomically(self.connection, Savepoints::On, || execute_one(self.connection, &write.into(), self.now)) {
             Ok(Ok(_)) => Ok(()),
-            Ok(Err(fault)) | Err(fault) => Err(fault.refusal()?.into()),
+            Ok(Err(fault)) | Err(fault) => Err(fault.into_refusal()?.into()),
         }
     }
 }
 
-impl OpenTransaction for Open<'_> {
+impl OpenTransaction for CallerTransaction<'_> {
     async fn find(&mut self, tenant: &str, key: &str) -> Result<Option<KnownRun>, StoreError> {
-        Ok(read::find(self.connection, tenant, key).map_err(Fault::store)?.map(|row| (row.run, row.definition)))
+        Ok(read::find(self.connection, tenant, key)
+            .map_err(Fault::into_store_error)?
+            .map(|row| (row.run, row.definition)))
     }
 
     async fn first_entries(&mut self, run: RunId) -> Result<Vec<StoredEntry>, StoreError> {
-        read::journal(self.connection, run, 0, 2).map_err(Fault::store)
+        read::journal(self.connection, run, 0, 2).map_err(Fault::into_store_error)
     }
 
     async fn described(&mut self, definition: &DefinitionRow) -> Result<Option<String>, StoreError> {
-        operators::description(self.connection, definition).map_err(Fault::store)
+        operator_reads::description(self.connection, definition).map_err(Fault::into_store_error)
     }
 
     async fn create(&mut self, new: NewRun) -> Result<KnownRun, ClientError> {
-        if let Some(there) = self.find(&new.tenant, &new.key).await? {
-            return Ok(there);
+        if let Some(existing) = self.find(&new.tenant, &new.key).await? {
+            return Ok(existing);
         }
         let known = (new.run, new.definition.clone());
         self.write(Write::Create(new)).map(|()| known)
     }
 
     async fn post(&mut self, tenant: &str, key: &str, post: InboxPost) -> Result<(), ClientError> {
-        let row =
-            read::find(self.connection, tenant, key).map_err(Fault::store)?.ok_or(Refused::NoSuchRun(post.run))?;
+        let row = read::find(self.connection, tenant, key)
+            .map_err(Fault::into_store_error)?
+            .ok_or(Refused::NoSuchRun(post.run))?;
         // The row of a run in review does not say whether it was unwinding before.
         if matches!(post.kind, InboxKind::Cancel) && row.state == State::Review {
             let sql = "SELECT EXISTS (SELECT 1 FROM saga_journal WHERE run = ?1 AND kind = 'unwind_started')";
-            if self.connection.query_row(sql, [row.run.to_string()], |row| row.get(0)).map_err(|error| store(&error))? {
+            if self
+                .connection
+                .query_row(sql, [row.run.to_string()], |row| row.get(0))
+                .map_err(|error| store_error(&error))?
+            {
                 return Err(Refused::AlreadyUnwinding(row.run).into());
             }
         }
@@ -117,11 +127,11 @@ impl OpenTransaction for Open<'_> {
     }
 
     async fn is_cancelled(&mut self, run: RunId) -> Result<bool, StoreError> {
-        Ok(read::runs(self.connection, &[run]).map_err(Fault::store)?.iter().any(|row| row.is_cancelled()))
+        Ok(read::runs(self.connection, &[run]).map_err(Fault::into_store_error)?.iter().any(|row| row.is_cancelled()))
     }
 
     async fn sent_once(&mut self, tenant: &str, key: &str, once: &str) -> Result<Option<InboxItem>, StoreError> {
         let Some((run, _)) = self.find(tenant, key).await? else { return Ok(None) };
-        Ok(read::item_with_id(self.connection, run, once).map_err(Fault::store)?.pop().map(|(_, item)| item))
+        Ok(read::item_with_id(self.connection, run, once).map_err(Fault::into_store_error)?.pop().map(|(_, item)| item))
     }
 }
