@@ -1,7 +1,7 @@
-//! Commits and rows per second of one store in a file, for batches of 1, 16 and 128 appends. Not a test: it takes some seconds.
+//! Measures the commits and rows per second of a file store, for batches of 1, 16 and 128 appends.
 //!
-//! `cargo run --release -p saga-sqlite --example throughput [SECONDS] [FOLDER]` prints a line of JSON for each batch size. Put
-//! the folder on the disk that is to be measured: each commit waits for it.
+//! `cargo run --release -p saga-sqlite --example throughput [SECONDS] [FOLDER]` prints a line of JSON for each batch
+//! size. Choose a folder on the disk that you want to measure, because each commit waits for a sync.
 
 use saga_core::decide::{RunSummary, State};
 use saga_core::definition::Fingerprint;
@@ -14,7 +14,7 @@ use std::time::{Duration, Instant};
 
 const BATCHES: [usize; 3] = [1, 16, 128];
 
-/// Two entries of the usual size: an outcome and the next intent, which travel together.
+/// A typical append has two entries: a step's outcome and the next intent.
 const ENTRIES: usize = 2;
 
 fn entry() -> NewEntry {
@@ -22,7 +22,7 @@ fn entry() -> NewEntry {
     NewEntry { kind: "step_done", call: Some(CallNumber(1)), step: Some("charge".to_owned()), body: body.into_bytes() }
 }
 
-fn head() -> RunSummary {
+fn summary() -> RunSummary {
     let step = Some("charge".to_owned());
     RunSummary { state: State::Running, step, why: None, error: None, past_pivot: false, until: None }
 }
@@ -41,7 +41,7 @@ fn new_run(key: &str, worker: &WorkerId) -> NewRun {
         input_digest: "digest".to_owned(),
         input_size: 2,
         entries: vec![entry()],
-        head: head(),
+        head: summary(),
         claim: Some((worker.clone(), Duration::from_secs(3_600))),
         then: LeaseAction::Keep,
     }
@@ -53,7 +53,7 @@ fn append(run: RunId, length: u64) -> Write {
         fence: 1,
         length,
         entries: vec![entry(); ENTRIES],
-        head: head(),
+        head: summary(),
         inbox_seen: Some(0),
         inbox_taken: Vec::new(),
         reviews: Vec::new(),
@@ -62,8 +62,8 @@ fn append(run: RunId, length: u64) -> Write {
     })
 }
 
-/// Appends to `batch` runs in each commit, for a while.
-async fn measure(store: &SqliteStore, batch: usize, span: Duration) -> Result<String, Box<dyn Error>> {
+/// Commits one append to each of `batch` runs, repeatedly for `duration`.
+async fn measure(store: &SqliteStore, batch: usize, duration: Duration) -> Result<String, Box<dyn Error>> {
     let worker = WorkerId::fresh("throughput");
     let new: Vec<NewRun> = (0..batch).map(|number| new_run(&format!("{worker} {number}"), &worker)).collect();
     let runs: Vec<RunId> = new.iter().map(|new| new.run).collect();
@@ -71,7 +71,7 @@ async fn measure(store: &SqliteStore, batch: usize, span: Duration) -> Result<St
         outcome?;
     }
     let (started, mut commits, mut length) = (Instant::now(), 0_u64, 1);
-    while started.elapsed() < span {
+    while started.elapsed() < duration {
         let outcomes = store.commit(runs.iter().map(|run| append(*run, length)).collect()).await?;
         outcomes.into_iter().collect::<Result<Vec<_>, Refused>>()?;
         commits += 1;
@@ -83,20 +83,20 @@ async fn measure(store: &SqliteStore, batch: usize, span: Duration) -> Result<St
         r#"{{"store":"sqlite","batch":{batch},"commits_per_second":{:.0},"appends_per_second":{:.0},"rows_per_second":{:.0}}}"#,
         commits as f64 / seconds,
         appends / seconds,
-        // The head of each run is a row too.
+        // Each append also updates its run's row.
         appends * (ENTRIES + 1) as f64 / seconds
     ))
 }
 
-/// How long a claim of 16 takes beside `ended` runs that are over.
+/// Measures a claim of 16 runs in a store that also holds `ended` completed runs.
 async fn claims(store: &SqliteStore, ended: usize) -> Result<String, Box<dyn Error>> {
     let worker = WorkerId::fresh("throughput");
-    let over = |number| {
-        let head = RunSummary { state: State::Completed, ..head() };
+    let completed = |number| {
+        let head = RunSummary { state: State::Completed, ..summary() };
         Write::Create(NewRun { head, ..new_run(&format!("over {worker} {number}"), &worker) })
     };
     for first in (0..ended).step_by(500) {
-        store.commit((first..ended.min(first + 500)).map(over).collect()).await?;
+        store.commit((first..ended.min(first + 500)).map(completed).collect()).await?;
     }
     let due = |number| Write::Create(NewRun { claim: None, ..new_run(&format!("due {worker} {number}"), &worker) });
     store.commit((0..320).map(due).collect()).await?;

@@ -1,17 +1,17 @@
-//! The tests of the SQLite store, as one program: each further program would compile the shared code again.
+//! The tests of the SQLite store, in one binary so that their shared code is compiled once.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, missing_docs, unreachable_pub, reason = "test code")]
 
 mod backup;
+mod caller_transaction;
 mod common;
 mod conformance;
 mod dead_letters;
-mod durable;
-mod incident;
-mod inside;
-mod keys;
+mod durability;
+mod effect_keys;
 mod opening;
 mod outbox;
-mod poison;
 mod processes;
-mod replaced;
+mod replaced_file;
+mod schema_doc;
 mod transactional;
+mod unreadable_rows;

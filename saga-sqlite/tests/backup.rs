@@ -1,4 +1,4 @@
-//! A backup is whole while somebody writes, and what is restored stays restored.
+//! Backup during writes, and restore.
 
 use rusqlite::Connection;
 use saga_core::store::{Page, RunFilter, Store, StoreError, WorkerId};
@@ -8,13 +8,13 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-#[saga(version = 1, owner = "me")]
+#[saga(version = 1, owner = "support")]
 pub async fn nothing(cx: &mut Saga) -> Result<(), PlainFailure> {
     sleep(cx, Duration::from_secs(1)).await;
     Ok(())
 }
 
-async fn started(store: &SqliteStore, key: &str) {
+async fn start_run(store: &SqliteStore, key: &str) {
     Client::new(Arc::new(store.clone())).start(nothing()).key(key).await.unwrap();
 }
 
@@ -25,24 +25,24 @@ async fn keys(path: &Path) -> Vec<String> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn what_is_restored_is_not_changed_back_by_the_log_of_the_old_file() {
+async fn the_old_write_ahead_log_does_not_overwrite_a_restore() {
     let folder = tempfile::tempdir().unwrap();
     let (path, copy) = (folder.path().join("sagas.db"), folder.path().join("copy.db"));
     let store = SqliteStore::open(&path).unwrap();
-    started(&store, "before").await;
+    start_run(&store, "before").await;
     backup(&path, &copy).unwrap();
-    started(&store, "after").await;
-    assert!(folder.path().join("sagas.db-wal").exists(), "as a crash leaves it");
+    start_run(&store, "after").await;
+    assert!(folder.path().join("sagas.db-wal").exists(), "the log is present, as after a crash");
 
     let kept = restore(&copy, &path).unwrap().unwrap();
     assert_eq!(keys(&path).await, ["before"]);
     assert_eq!(keys(&kept).await, ["before", "after"], "nothing is lost");
-    // Whoever still has the old file open acknowledges nothing more into it.
+    // A store that still has the old file open must not acknowledge more writes.
     let late = Client::new(Arc::new(store.clone())).start(nothing()).key("late").await.unwrap_err();
     assert!(late.to_string().contains("replaced by another file"), "{late}");
     drop(store);
 
-    // A second time, and also where only a log was left.
+    // Restore a second time, and then with only a log left.
     assert_ne!(restore(&copy, &path).unwrap().unwrap(), kept);
     std::fs::remove_file(&path).unwrap();
     std::fs::write(folder.path().join("sagas.db-wal"), "an old log").unwrap();
@@ -51,7 +51,7 @@ async fn what_is_restored_is_not_changed_back_by_the_log_of_the_old_file() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_backup_is_whole_while_others_write() {
+async fn a_backup_is_consistent_during_writes() {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("sagas.db");
     let store = SqliteStore::open(&path).unwrap();
@@ -59,7 +59,7 @@ async fn a_backup_is_whole_while_others_write() {
         let store = store.clone();
         async move {
             for number in 0..300 {
-                started(&store, &format!("run {number:03}")).await;
+                start_run(&store, &format!("run {number:03}")).await;
             }
         }
     });
@@ -88,28 +88,28 @@ async fn a_backup_is_whole_while_others_write() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn what_would_do_harm_is_refused_and_leaves_everything_as_it_was() {
+async fn unsafe_backups_and_restores_are_refused_and_change_nothing() {
     let folder = tempfile::tempdir().unwrap();
     let path = |name: &str| folder.path().join(name);
     let store = SqliteStore::open(path("sagas.db")).unwrap();
-    started(&store, "a").await;
+    start_run(&store, "a").await;
     backup(path("sagas.db"), path("copy.db")).unwrap();
-    let words = |result: Result<(), StoreError>| result.unwrap_err().to_string();
-    assert!(words(backup(path("sagas.db"), path("copy.db"))).contains("name a new one"));
-    assert!(words(backup(path("none.db"), path("new.db"))).contains("no such file"));
+    let message = |result: Result<(), StoreError>| result.unwrap_err().to_string();
+    assert!(message(backup(path("sagas.db"), path("copy.db"))).contains("name a new one"));
+    assert!(message(backup(path("none.db"), path("new.db"))).contains("no such file"));
 
     let worker = WorkerId::fresh("w");
     store.enroll(&worker, Vec::new(), Duration::from_secs(15)).await.unwrap();
-    let busy = words(restore(path("copy.db"), path("sagas.db")).map(drop));
+    let busy = message(restore(path("copy.db"), path("sagas.db")).map(drop));
     assert!(busy.contains("1 workers use it. Stop them first"), "{busy}");
     store.leave(&worker).await.unwrap();
 
-    std::fs::write(path("text.db"), "this is no database, but a text that is long enough to be looked at as one")
+    std::fs::write(path("text.db"), "this is not a database, but is long enough to be read as the header of one")
         .unwrap();
-    assert!(words(restore(path("text.db"), path("sagas.db")).map(drop)).contains("not a SQLite database"));
+    assert!(message(restore(path("text.db"), path("sagas.db")).map(drop)).contains("not a SQLite database"));
     Connection::open(path("other.db")).unwrap().execute_batch("CREATE TABLE theirs (a)").unwrap();
-    assert!(words(restore(path("copy.db"), path("other.db")).map(drop)).contains("another application"));
-    assert!(words(restore(path("other.db"), path("sagas.db")).map(drop)).contains("another application"));
+    assert!(message(restore(path("copy.db"), path("other.db")).map(drop)).contains("another application"));
+    assert!(message(restore(path("other.db"), path("sagas.db")).map(drop)).contains("another application"));
     assert_eq!(keys(&path("sagas.db")).await, ["a"]);
     let mut left: Vec<String> = std::fs::read_dir(folder.path())
         .unwrap()
@@ -119,7 +119,7 @@ async fn what_would_do_harm_is_refused_and_leaves_everything_as_it_was() {
     left.sort();
     assert_eq!(left, ["copy.db", "other.db", "sagas.db", "text.db"]);
 
-    // A store that cannot be read is what backups are for.
+    // An unreadable store can be replaced.
     assert!(restore(path("copy.db"), path("text.db")).unwrap().is_some());
     assert_eq!(keys(&path("text.db")).await, ["a"]);
 }

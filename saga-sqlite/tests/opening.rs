@@ -1,4 +1,4 @@
-//! What is opened: a new file, ours, and nothing else.
+//! Opening a store: new files and existing stores are accepted, and everything else is refused.
 
 use rusqlite::Connection;
 use saga_core::store::StoreError;
@@ -6,7 +6,7 @@ use saga_sqlite::SqliteStore;
 use std::path::Path;
 use std::process::Command;
 
-fn refused(path: &Path) -> StoreError {
+fn open_error(path: &Path) -> StoreError {
     SqliteStore::open(path).map(drop).unwrap_err()
 }
 
@@ -18,17 +18,17 @@ async fn another_applications_database_is_left_alone() {
     other.execute_batch("CREATE TABLE orders (id INTEGER)").unwrap();
     drop(other);
     let before = std::fs::read(&path).unwrap();
-    assert!(matches!(refused(&path), StoreError::NotAStore(_)));
+    assert!(matches!(open_error(&path), StoreError::NotAStore(_)));
     assert_eq!(std::fs::read(&path).unwrap(), before);
     assert_eq!(std::fs::read_dir(folder.path()).unwrap().count(), 1);
 }
 
 #[tokio::test]
-async fn a_file_that_is_no_database_is_left_alone() {
+async fn a_file_that_is_not_a_database_is_left_alone() {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("notes.txt");
     std::fs::write(&path, "not a database, but long enough to be read as the header of one".repeat(40)).unwrap();
-    assert!(matches!(refused(&path), StoreError::NotAStore(_)));
+    assert!(matches!(open_error(&path), StoreError::NotAStore(_)));
     assert!(std::fs::read_to_string(&path).unwrap().starts_with("not a database"));
 }
 
@@ -41,55 +41,56 @@ async fn an_empty_file_becomes_a_store() {
 }
 
 #[tokio::test]
-async fn a_newer_schema_is_named_and_not_touched() {
+async fn a_newer_schema_is_refused_with_its_version() {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("sagas.db");
     drop(SqliteStore::open(&path).unwrap());
     Connection::open(&path).unwrap().pragma_update(None, "user_version", 99).unwrap();
-    let error = refused(&path);
+    let error = open_error(&path);
     assert!(matches!(error, StoreError::NewerSchema { found: 99, .. }), "{error}");
 }
 
 #[tokio::test]
-async fn a_number_that_somebody_changed_is_named_and_nothing_is_migrated() {
+async fn an_invalid_user_version_is_refused() {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("sagas.db");
     drop(SqliteStore::open(&path).unwrap());
     for number in [0, -5] {
         Connection::open(&path).unwrap().pragma_update(None, "user_version", number).unwrap();
-        let error = refused(&path);
+        let error = open_error(&path);
         let named = error.to_string().contains(&format!("user_version {number}"));
         assert!(matches!(error, StoreError::NotAStore(_)) && named, "{error}");
     }
 }
 
 #[tokio::test]
-async fn names_that_mean_something_elsewhere_are_no_files() {
-    for (name, words) in [("", "name a file"), (":memory:", "open_in_memory"), ("file:sagas.db?mode=memory", "URI")] {
-        let error = refused(Path::new(name));
-        assert!(matches!(error, StoreError::NotAStore(_)) && error.to_string().contains(words), "{error}");
-        assert!(name.is_empty() || !Path::new(name).exists(), "made {name}");
+async fn special_sqlite_file_names_are_refused() {
+    for (name, fragment) in [("", "name a file"), (":memory:", "open_in_memory"), ("file:sagas.db?mode=memory", "URI")]
+    {
+        let error = open_error(Path::new(name));
+        assert!(matches!(error, StoreError::NotAStore(_)) && error.to_string().contains(fragment), "{error}");
+        assert!(name.is_empty() || !Path::new(name).exists(), "created {name}");
     }
 }
 
 #[tokio::test]
-async fn a_folder_and_a_missing_folder_are_named() {
+async fn a_directory_and_a_missing_parent_are_reported() {
     let folder = tempfile::tempdir().unwrap();
-    let error = refused(folder.path());
+    let error = open_error(folder.path());
     assert!(matches!(error, StoreError::NotAStore(_)) && error.to_string().contains("is a directory"), "{error}");
-    let error = refused(&folder.path().join("missing").join("sagas.db"));
+    let error = open_error(&folder.path().join("missing").join("sagas.db"));
     assert!(matches!(error, StoreError::Unavailable(_)) && error.to_string().contains("missing"), "{error}");
 }
 
 #[cfg(unix)]
 #[tokio::test]
-async fn what_is_no_file_is_named() {
-    let error = refused(Path::new("/dev/null")).to_string();
+async fn a_device_is_refused_with_its_path() {
+    let error = open_error(Path::new("/dev/null")).to_string();
     assert!(error.contains("/dev/null"), "{error}");
 }
 
 #[tokio::test]
-async fn a_file_that_can_only_be_read_is_refused() {
+async fn a_read_only_file_is_refused() {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("sagas.db");
     drop(SqliteStore::open(&path).unwrap());
@@ -97,16 +98,16 @@ async fn a_file_that_can_only_be_read_is_refused() {
     permissions.set_readonly(true);
     std::fs::set_permissions(&path, permissions).unwrap();
     if std::fs::OpenOptions::new().write(true).open(&path).is_ok() {
-        // Root may write to any file: the test runs again in a process without that capability.
+        // Root can write to any file, so rerun the test in a process without that capability.
         assert!(std::env::var_os("SAGA_UNPRIVILEGED").is_none(), "the file can still be written");
         let mut again = Command::new("setpriv");
         again.args(["--bounding-set=-dac_override", "--inh-caps=-dac_override"]).arg(std::env::current_exe().unwrap());
-        again.args(["--exact", "opening::a_file_that_can_only_be_read_is_refused"]).env("SAGA_UNPRIVILEGED", "1");
+        again.args(["--exact", "opening::a_read_only_file_is_refused"]).env("SAGA_UNPRIVILEGED", "1");
         let output = again.output().unwrap();
         assert!(String::from_utf8_lossy(&output.stdout).contains("ok. 1 passed"), "{output:?}");
         return;
     }
-    let error = refused(&path);
+    let error = open_error(&path);
     assert!(matches!(error, StoreError::Unsafe(_) | StoreError::Unavailable(_)), "{error}");
 }
 
@@ -115,7 +116,7 @@ async fn a_damaged_file_is_not_a_store() {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("sagas.db");
     drop(SqliteStore::open(&path).unwrap());
-    // The writer's thread closes the file soon after.
+    // The writer thread closes the file asynchronously, so damage a copy.
     let mut bytes = std::fs::read(&path).unwrap();
     bytes.truncate(bytes.len().max(100) / 2);
     for byte in &mut bytes[100..] {
@@ -123,17 +124,17 @@ async fn a_damaged_file_is_not_a_store() {
     }
     let damaged = folder.path().join("damaged.db");
     std::fs::write(&damaged, bytes).unwrap();
-    let error = refused(&damaged);
+    let error = open_error(&damaged);
     assert!(matches!(error, StoreError::NotAStore(_)), "{error}");
 }
 
 #[tokio::test]
-async fn a_store_that_others_work_with_can_be_opened_as_it_is() {
+async fn existing_neither_creates_nor_migrates_a_store() {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("sagas.db");
     let existing = || saga_sqlite::SqliteOptions::file(&path).existing().open().map(drop);
     assert!(matches!(existing(), Err(StoreError::Unavailable(_))));
-    assert!(!path.exists(), "nothing was made");
+    assert!(!path.exists(), "no file was created");
     drop(SqliteStore::open(&path).unwrap());
     existing().unwrap();
     Connection::open(&path).unwrap().pragma_update(None, "user_version", 1).unwrap();

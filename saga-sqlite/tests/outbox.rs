@@ -1,6 +1,6 @@
-//! The outbox of a file, and what a relay makes of it: a message that does not arrive is nobody else's trouble.
+//! The outbox and its relay: a slow or failing message delays only its own key.
 
-use crate::common::Sagas;
+use crate::common::TestStore;
 use saga_core::outbox::{Delivery, Message, Outbox, Publish, PublishError, Relay, RelaySettings, conformance};
 use saga_core::store::{StoreError, StoreFuture, TransactionalStore};
 use saga_sqlite::{SqliteStore, SqliteTransaction};
@@ -10,47 +10,47 @@ use tokio::sync::watch;
 
 async fn write(store: &SqliteStore, key: &str, body: &str) {
     let mut transaction: SqliteTransaction = store.begin(Duration::from_secs(60)).await.unwrap();
-    transaction.publish("kitchen", key, body).unwrap();
+    transaction.publish("orders", key, body).unwrap();
     transaction.execute_batch("COMMIT").unwrap();
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn it_keeps_the_contract() {
-    let sagas = Sagas::open();
-    conformance::check(&sagas.store, async |key: &str| write(&sagas.store, key, "soup").await).await.unwrap();
-    conformance::dead_letters(&sagas.store, async |key: &str| write(&sagas.store, key, "soup").await).await.unwrap();
+async fn the_outbox_passes_the_conformance_suite() {
+    let db = TestStore::open();
+    conformance::check(&db.store, async |key: &str| write(&db.store, key, "body").await).await.unwrap();
+    conformance::dead_letters(&db.store, async |key: &str| write(&db.store, key, "body").await).await.unwrap();
 }
 
-/// Remembers what it got, in its order. Soup arrives when all else has, and stew never.
+/// Records messages in order of delivery. `slow` completes only after `before_slow` others, and `failing` never does.
 #[derive(Clone)]
-struct Kitchen {
-    got: watch::Sender<Vec<String>>,
-    before_soup: usize,
+struct Broker {
+    received: watch::Sender<Vec<String>>,
+    before_slow: usize,
 }
 
-impl Kitchen {
-    fn new(before_soup: usize) -> Kitchen {
-        Kitchen { got: watch::Sender::default(), before_soup }
+impl Broker {
+    fn new(before_slow: usize) -> Broker {
+        Broker { received: watch::Sender::default(), before_slow }
     }
 
-    /// Waits until it has so much.
-    async fn has(&self, count: usize) -> Vec<String> {
-        let mut got = self.got.subscribe();
-        let enough = got.wait_for(|got| got.len() >= count);
-        let got = tokio::time::timeout(Duration::from_secs(30), enough).await;
-        got.unwrap_or_else(|_| panic!("no more than {:?}", *self.got.borrow())).unwrap().clone()
+    /// Waits until `count` messages have been delivered.
+    async fn wait_for_count(&self, count: usize) -> Vec<String> {
+        let mut received = self.received.subscribe();
+        let enough = received.wait_for(|received| received.len() >= count);
+        let received = tokio::time::timeout(Duration::from_secs(30), enough).await;
+        received.unwrap_or_else(|_| panic!("only {:?} arrived", *self.received.borrow())).unwrap().clone()
     }
 }
 
-impl Publish for Kitchen {
+impl Publish for Broker {
     async fn publish(&self, message: &Message) -> Result<(), PublishError> {
         let body = String::from_utf8(message.body.clone())?;
         match body.as_str() {
-            "stew" => return Err("nobody eats stew".into()),
-            "soup" => drop(self.got.subscribe().wait_for(|got| got.len() >= self.before_soup).await?),
+            "failing" => return Err("the broker is down".into()),
+            "slow" => drop(self.received.subscribe().wait_for(|received| received.len() >= self.before_slow).await?),
             _ => {}
         }
-        self.got.send_modify(|got| got.push(format!("{} {body}", message.key)));
+        self.received.send_modify(|received| received.push(format!("{} {body}", message.key)));
         Ok(())
     }
 }
@@ -58,42 +58,42 @@ impl Publish for Kitchen {
 fn settings(at_once: u32) -> RelaySettings {
     let mut settings = RelaySettings::default();
     (settings.at_once, settings.poll) = (at_once, Duration::from_millis(10));
-    // Whoever waits for this waits for longer than a test may.
+    // Longer than the test's own timeout, so that the test cannot pass by waiting for it.
     settings.within = Duration::from_secs(60);
     settings
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_delivery_that_goes_on_holds_up_its_own_key_only() {
-    let sagas = Sagas::open();
-    for (key, body) in [("a", "soup"), ("a", "fish"), ("b", "1"), ("b", "2"), ("b", "3")] {
-        write(&sagas.store, key, body).await;
+async fn a_slow_delivery_blocks_only_its_own_key() {
+    let db = TestStore::open();
+    for (key, body) in [("a", "slow"), ("a", "ok"), ("b", "1"), ("b", "2"), ("b", "3")] {
+        write(&db.store, key, body).await;
     }
-    let kitchen = Kitchen::new(3);
-    let relay = Relay::start(sagas.store.clone(), kitchen.clone(), settings(64));
-    assert_eq!(kitchen.has(5).await, ["b 1", "b 2", "b 3", "a soup", "a fish"]);
+    let broker = Broker::new(3);
+    let relay = Relay::start(db.store.clone(), broker.clone(), settings(64));
+    assert_eq!(broker.wait_for_count(5).await, ["b 1", "b 2", "b 3", "a slow", "a ok"]);
     relay.stop().await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_key_with_much_to_say_lets_the_others_have_their_turn() {
-    let sagas = Sagas::open();
+async fn a_busy_key_does_not_starve_the_others() {
+    let db = TestStore::open();
     for (key, body) in [("a", "1"), ("a", "2"), ("a", "3"), ("b", "1"), ("c", "1"), ("c", "2")] {
-        write(&sagas.store, key, body).await;
+        write(&db.store, key, body).await;
     }
-    let kitchen = Kitchen::new(0);
-    let relay = Relay::start(sagas.store.clone(), kitchen.clone(), settings(1));
-    assert_eq!(kitchen.has(6).await, ["a 1", "b 1", "c 1", "a 2", "c 2", "a 3"]);
+    let broker = Broker::new(0);
+    let relay = Relay::start(db.store.clone(), broker.clone(), settings(1));
+    assert_eq!(broker.wait_for_count(6).await, ["a 1", "b 1", "c 1", "a 2", "c 2", "a 3"]);
     relay.stop().await;
 }
 
-/// Hears what arrived, and fails when it is told of what did not.
-struct HalfDeaf {
+/// An outbox that counts acknowledged deliveries, and cannot record failed ones.
+struct FailureRecordingFails {
     store: SqliteStore,
     delivered: Arc<Mutex<u32>>,
 }
 
-impl Outbox for HalfDeaf {
+impl Outbox for FailureRecordingFails {
     fn take(&self, after: &str, limit: u32, hold: Duration) -> StoreFuture<'_, Vec<Message>> {
         self.store.take(after, limit, hold)
     }
@@ -104,22 +104,22 @@ impl Outbox for HalfDeaf {
     }
 
     fn failed(&self, _: Delivery, _: Duration) -> StoreFuture<'_, ()> {
-        Box::pin(async { Err(StoreError::Unavailable("half deaf".to_owned())) })
+        Box::pin(async { Err(StoreError::Unavailable("injected failure".to_owned())) })
     }
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn what_arrived_is_acknowledged_whatever_became_of_the_others() {
-    let sagas = Sagas::open();
-    for (key, body) in [("a", "stew"), ("b", "soup"), ("c", "stew"), ("d", "fish")] {
-        write(&sagas.store, key, body).await;
+async fn deliveries_are_acknowledged_even_if_recording_a_failure_fails() {
+    let db = TestStore::open();
+    for (key, body) in [("a", "failing"), ("b", "slow"), ("c", "failing"), ("d", "ok")] {
+        write(&db.store, key, body).await;
     }
-    let kitchen = Kitchen::new(1);
+    let broker = Broker::new(1);
     let delivered = Arc::new(Mutex::new(0));
-    let outbox = HalfDeaf { store: sagas.store.clone(), delivered: delivered.clone() };
-    let relay = Relay::start(outbox, kitchen.clone(), settings(64));
-    assert_eq!(kitchen.has(2).await, ["d fish", "b soup"]);
-    // It waits for what is under way, and for that it is acknowledged.
+    let outbox = FailureRecordingFails { store: db.store.clone(), delivered: delivered.clone() };
+    let relay = Relay::start(outbox, broker.clone(), settings(64));
+    assert_eq!(broker.wait_for_count(2).await, ["d ok", "b slow"]);
+    // `stop` waits for the deliveries in flight, and for their acknowledgements.
     relay.stop().await;
     assert_eq!(*delivered.lock().unwrap(), 2);
 }

@@ -1,4 +1,4 @@
-//! The messages of a transactional step reach their target if, and only if, the step took place.
+//! The messages of a transactional step are delivered if and only if the step commits.
 
 use super::{Shop, number, shop};
 use saga_core::outbox::{Message, Publish, PublishError, Relay, RelaySettings};
@@ -9,9 +9,9 @@ use saga_sqlite::{SqliteStore, SqliteTransaction};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-/// Says so to the kitchen, and then is declined, or not.
+/// Publishes two messages, and then fails if `declined` is set.
 #[step(transactional, irreversible)]
-pub async fn tell(
+pub async fn notify_kitchen(
     cx: &StepCx<SqliteStore>,
     tx: &mut SqliteTransaction,
     table: &str,
@@ -24,24 +24,24 @@ pub async fn tell(
 
 #[saga(version = 1, owner = "shop")]
 pub async fn meal(cx: &mut Saga, table: String, declined: bool) -> Result<(), StepError<Shop>> {
-    tell(cx, &table, declined).await?;
+    notify_kitchen(cx, &table, declined).await?;
     Ok(())
 }
 
-/// Remembers what arrived; every third time it says that nothing did.
+/// Records every message, but reports every third delivery as failed.
 #[derive(Clone, Default)]
 struct Kitchen(Arc<Mutex<Vec<Message>>>);
 
 impl Publish for Kitchen {
     async fn publish(&self, message: &Message) -> Result<(), PublishError> {
-        let mut heard = self.0.lock().unwrap();
-        heard.push(message.clone());
-        if heard.len().is_multiple_of(3) { Err("nobody said yes".into()) } else { Ok(()) }
+        let mut received = self.0.lock().unwrap();
+        received.push(message.clone());
+        if received.len().is_multiple_of(3) { Err("no acknowledgement".into()) } else { Ok(()) }
     }
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn messages_of_what_took_place_arrive_at_least_once_and_in_the_order_of_their_key() {
+async fn committed_messages_arrive_at_least_once_in_key_order() {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("shop.db");
     let store = shop(&path);
@@ -56,26 +56,26 @@ async fn messages_of_what_took_place_arrive_at_least_once_and_in_the_order_of_th
         let run = engine.start(meal(format!("table {}", number % 4), declined)).await.unwrap();
         assert_eq!(matches!(ended(&run).await, RunOutcome::Refused(_)), declined);
         if !declined {
-            expected.extend(["cook", "serve"].map(|word| format!("{} {word}", run.run())));
+            expected.extend(["cook", "serve"].map(|body| format!("{} {body}", run.run())));
         }
     }
     wait_until!(number(&path, "SELECT count(*) FROM saga_outbox") == 0, seconds = 20);
     for relay in relays {
         relay.stop().await;
     }
-    let heard = kitchen.0.lock().unwrap().clone();
-    let mut words: Vec<String> = Vec::new();
-    for message in &heard {
-        let word = String::from_utf8(message.body.clone()).unwrap();
-        if let Some(run) = word.strip_suffix(" serve") {
-            assert!(words.contains(&format!("{run} cook")), "{run} was served before it was cooked");
+    let received = kitchen.0.lock().unwrap().clone();
+    let mut bodies: Vec<String> = Vec::new();
+    for message in &received {
+        let body = String::from_utf8(message.body.clone()).unwrap();
+        if let Some(run) = body.strip_suffix(" serve") {
+            assert!(bodies.contains(&format!("{run} cook")), "{run} was served before it was cooked");
         }
-        if !words.contains(&word) {
-            words.push(word);
+        if !bodies.contains(&body) {
+            bodies.push(body);
         }
     }
-    words.sort();
+    bodies.sort();
     expected.sort();
-    assert_eq!(words, expected, "what was declined says nothing, all else is heard");
-    assert!(heard.len() > words.len(), "some came twice");
+    assert_eq!(bodies, expected, "only the messages of committed steps arrive");
+    assert!(received.len() > bodies.len(), "some messages arrive twice");
 }

@@ -1,4 +1,4 @@
-//! Steps whose effect and whose outcome are one commit of the file: they take place exactly once, however their workers die.
+//! Transactional steps commit their effect with their outcome, so they apply exactly once even if workers are killed.
 
 mod messages;
 mod simulated;
@@ -38,7 +38,7 @@ pub async fn deduct(_cx: &StepCx<SqliteStore>, tx: &mut SqliteTransaction, sku: 
     if taken == 0 { Err(Shop::SoldOut) } else { Ok(count) }
 }
 
-/// Without a guard of its own: that it comes once is the engine's promise.
+/// Not idempotent: the engine guarantees that it applies only once.
 pub async fn restock(
     _cx: &StepCx<SqliteStore>,
     tx: &mut SqliteTransaction,
@@ -59,28 +59,28 @@ pub async fn record(cx: &StepCx<SqliteStore>, tx: &mut SqliteTransaction, declin
     Ok(())
 }
 
-/// Ends its transaction by itself, which it cannot.
-#[allow(deprecated, reason = "the compiler warns of it")]
+/// Tries to commit its own transaction.
+#[allow(deprecated, reason = "the macro warns about this misuse")]
 #[step(transactional, irreversible)]
-pub async fn hasty(_cx: &StepCx<SqliteStore>, tx: &mut SqliteTransaction) -> Result<(), Shop> {
+pub async fn commit_early(_cx: &StepCx<SqliteStore>, tx: &mut SqliteTransaction) -> Result<(), Shop> {
     tx.execute("UPDATE stock SET amount = 0", [])?;
     tx.execute_batch("COMMIT")?;
     Ok(())
 }
 
-/// Rolls back, and writes all the same.
-#[allow(deprecated, reason = "the compiler warns of it")]
+/// Rolls back its own transaction, and then tries to write.
+#[allow(deprecated, reason = "the macro warns about this misuse")]
 #[step(transactional, irreversible)]
-pub async fn undecided(_cx: &StepCx<SqliteStore>, tx: &mut SqliteTransaction) -> Result<(), Shop> {
+pub async fn write_after_rollback(_cx: &StepCx<SqliteStore>, tx: &mut SqliteTransaction) -> Result<(), Shop> {
     tx.execute_batch("ROLLBACK")?;
     tx.execute("UPDATE stock SET amount = 0", [])?;
     Ok(())
 }
 
 #[saga(version = 1, owner = "shop")]
-pub async fn undecidedly(cx: &mut Saga) -> Result<(), StepError<Shop>> {
+pub async fn writes_after_rollback(cx: &mut Saga) -> Result<(), StepError<Shop>> {
     deduct(cx, "pen", 1).await?;
-    undecided(cx).await?;
+    write_after_rollback(cx).await?;
     Ok(())
 }
 
@@ -92,14 +92,14 @@ pub async fn order(cx: &mut Saga, sku: String, count: u32, declined: bool) -> Re
 }
 
 #[saga(version = 1, owner = "shop")]
-pub async fn hastily(cx: &mut Saga) -> Result<(), StepError<Shop>> {
+pub async fn commits_early(cx: &mut Saga) -> Result<(), StepError<Shop>> {
     deduct(cx, "pen", 1).await?;
-    hasty(cx).await?;
+    commit_early(cx).await?;
     Ok(())
 }
 
-/// Ends at the very moment at which the step beside it ends: that one is told.
-#[step(transactional, compensable(undo = unring))]
+/// Wakes `await_bell` just before it returns, so that both steps finish at the same time.
+#[step(transactional, compensable(undo = put_back))]
 pub async fn ring(_cx: &StepCx<SqliteStore>, tx: &mut SqliteTransaction) -> Result<(), Shop> {
     tx.execute("UPDATE stock SET amount = amount - 1", [])?;
     tokio::time::sleep(Duration::from_millis(100)).await;
@@ -107,7 +107,7 @@ pub async fn ring(_cx: &StepCx<SqliteStore>, tx: &mut SqliteTransaction) -> Resu
     Ok(())
 }
 
-pub async fn unring(_cx: &StepCx<SqliteStore>, tx: &mut SqliteTransaction, _made: Option<&()>) -> Result<(), Shop> {
+pub async fn put_back(_cx: &StepCx<SqliteStore>, tx: &mut SqliteTransaction, _made: Option<&()>) -> Result<(), Shop> {
     tx.execute("UPDATE stock SET amount = amount + 1", [])?;
     Ok(())
 }
@@ -115,27 +115,27 @@ pub async fn unring(_cx: &StepCx<SqliteStore>, tx: &mut SqliteTransaction, _made
 static BELL: tokio::sync::Notify = tokio::sync::Notify::const_new();
 
 #[step(read_only, idempotent)]
-pub async fn hear(_cx: &StepCx<SqliteStore>) -> Result<(), Shop> {
+pub async fn await_bell(_cx: &StepCx<SqliteStore>) -> Result<(), Shop> {
     BELL.notified().await;
     Ok(())
 }
 
 #[saga(version = 1, owner = "shop")]
-pub async fn both(cx: &mut Saga) -> Result<(), StepError<Shop>> {
-    join!(cx, { Ok(ring(cx).await.map(drop)?) }, { Ok(hear(cx).await.map(drop)?) }).await?;
+pub async fn finish_together(cx: &mut Saga) -> Result<(), StepError<Shop>> {
+    join!(cx, { Ok(ring(cx).await.map(drop)?) }, { Ok(await_bell(cx).await.map(drop)?) }).await?;
     Ok(())
 }
 
 #[step(read_only, idempotent)]
-pub async fn glance(_cx: &StepCx<SqliteStore>) -> Result<(), Shop> {
+pub async fn quick_read(_cx: &StepCx<SqliteStore>) -> Result<(), Shop> {
     tokio::time::sleep(Duration::from_millis(30)).await;
     Ok(())
 }
 
-/// The second branch ends, and the timer of the third runs out, while the first holds the write lock.
+/// The second branch finishes, and the timer of the third fires, while the first holds the write lock.
 #[saga(version = 1, owner = "shop")]
 pub async fn overtaken(cx: &mut Saga) -> Result<(), StepError<Shop>> {
-    join!(cx, { Ok(take_slowly(cx).await.map(drop)?) }, { Ok(glance(cx).await.map(drop)?) }, {
+    join!(cx, { Ok(take_slowly(cx).await.map(drop)?) }, { Ok(quick_read(cx).await.map(drop)?) }, {
         saga_core::sleep(cx, Duration::from_millis(60)).await;
         Ok(())
     })
@@ -143,7 +143,7 @@ pub async fn overtaken(cx: &mut Saga) -> Result<(), StepError<Shop>> {
     Ok(())
 }
 
-#[step(transactional, compensable(undo = unring))]
+#[step(transactional, compensable(undo = put_back))]
 pub async fn take_slowly(_cx: &StepCx<SqliteStore>, tx: &mut SqliteTransaction) -> Result<(), Shop> {
     tx.execute("UPDATE stock SET amount = amount - 1", [])?;
     tokio::time::sleep(Duration::from_millis(150)).await;
@@ -161,8 +161,8 @@ fn shop(path: &Path) -> SqliteStore {
 
 async fn engine(store: &SqliteStore) -> Engine<SqliteStore> {
     let builder = Engine::builder(Arc::new(store.clone()), store.clone()).settings(short_leases());
-    let builder = builder.saga::<order>().saga::<hastily>().saga::<undecidedly>();
-    builder.saga::<both>().saga::<overtaken>().start().await.unwrap()
+    let builder = builder.saga::<order>().saga::<commits_early>().saga::<writes_after_rollback>();
+    builder.saga::<finish_together>().saga::<overtaken>().start().await.unwrap()
 }
 
 fn number(path: &Path, query: &str) -> i64 {
@@ -170,7 +170,7 @@ fn number(path: &Path, query: &str) -> i64 {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn what_a_step_writes_is_there_with_its_outcome_and_gone_with_its_undo() {
+async fn writes_commit_with_the_outcome_and_the_undo_reverts_them() {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("shop.db");
     let engine = engine(&shop(&path)).await;
@@ -180,33 +180,36 @@ async fn what_a_step_writes_is_there_with_its_outcome_and_gone_with_its_undo() {
     assert!(matches!(ended(&declined).await, RunOutcome::Refused(StepError::Failed(Shop::Declined))));
     let sold_out = engine.start(order("pen".to_owned(), 5_000, false)).await.unwrap();
     assert!(matches!(ended(&sold_out).await, RunOutcome::Refused(StepError::Failed(Shop::SoldOut))));
-    let hasty = ended(&engine.start(hastily()).await.unwrap()).await;
-    assert!(matches!(&hasty, RunOutcome::Refused(error) if error.to_string().contains("not authorized")), "{hasty:?}");
-    let undecided = ended(&engine.start(undecidedly()).await.unwrap()).await;
-    assert!(matches!(&undecided, RunOutcome::Refused(_)), "{undecided:?}");
+    let commit_early = ended(&engine.start(commits_early()).await.unwrap()).await;
+    assert!(
+        matches!(&commit_early, RunOutcome::Refused(error) if error.to_string().contains("not authorized")),
+        "{commit_early:?}"
+    );
+    let write_after_rollback = ended(&engine.start(writes_after_rollback()).await.unwrap()).await;
+    assert!(matches!(&write_after_rollback, RunOutcome::Refused(_)), "{write_after_rollback:?}");
     let counted = (number(&path, "SELECT amount FROM stock"), number(&path, "SELECT count(*) FROM orders"));
     assert_eq!(counted, (997, 1));
 }
 
-/// While the transaction is open nobody else can write, not even what the step beside it brought.
+/// No other connection can write while the transaction is open, so it must also carry the other step's outcome.
 #[tokio::test(flavor = "multi_thread")]
-async fn what_ends_beside_a_transaction_is_committed_with_it() {
+async fn a_concurrent_outcome_commits_with_the_transaction() {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("shop.db");
     let engine = engine(&shop(&path)).await;
-    let run = engine.start(both()).await.unwrap();
-    let outcome = tokio::time::timeout(Duration::from_secs(10), run.outcome()).await.expect("nobody waits for a lock");
+    let run = engine.start(finish_together()).await.unwrap();
+    let outcome = tokio::time::timeout(Duration::from_secs(10), run.outcome()).await.expect("the run deadlocked");
     assert_eq!(outcome.unwrap(), RunOutcome::Completed(()));
     assert_eq!(number(&path, "SELECT amount FROM stock"), 999);
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn what_ends_before_a_transaction_does_not_wait_for_its_lock() {
+async fn branches_that_finish_during_a_transaction_do_not_deadlock() {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("shop.db");
     let engine = engine(&shop(&path)).await;
     let run = engine.start(overtaken()).await.unwrap();
-    let outcome = tokio::time::timeout(Duration::from_secs(20), run.outcome()).await.expect("nobody waits for a lock");
+    let outcome = tokio::time::timeout(Duration::from_secs(20), run.outcome()).await.expect("the run deadlocked");
     assert_eq!(outcome.unwrap(), RunOutcome::Completed(()));
     assert_eq!(number(&path, "SELECT amount FROM stock"), 999);
 }
@@ -220,7 +223,7 @@ async fn a_transactional_step_is_not_adopted_with_an_unknown_outcome() {
 }
 
 #[tokio::test]
-async fn a_database_in_memory_says_that_it_cannot() {
+async fn an_in_memory_database_refuses_transactional_steps() {
     let engine = engine(&SqliteStore::open_in_memory().unwrap()).await;
     let run = engine.start(order("pen".to_owned(), 3, false)).await.unwrap();
     let outcome = ended(&run).await;
@@ -230,7 +233,7 @@ async fn a_database_in_memory_says_that_it_cannot() {
     );
 }
 
-/// No test: a worker process of the one below, where that starts it.
+/// The worker process of the next test.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "started as a process by another test"]
 async fn worker() {
@@ -239,9 +242,9 @@ async fn worker() {
     std::future::pending::<()>().await;
 }
 
-/// Each order takes one; half of them are declined and give it back. Neither the step nor its undo knows of keys or duplicates.
+/// Each order deducts one item; half are declined and restock it. Neither the step nor its undo deduplicates.
 #[tokio::test(flavor = "multi_thread")]
-async fn kills_of_workers_lose_and_repeat_nothing() {
+async fn killed_workers_neither_lose_nor_repeat_effects() {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("shop.db");
     let client = Client::new(Arc::new(shop(&path)));
@@ -267,11 +270,11 @@ async fn kills_of_workers_lose_and_repeat_nothing() {
             other => panic!("{other:?}"),
         }
     }
-    assert!(!operator.is_finished(), "something else was asked");
+    assert!(!operator.is_finished(), "a review other than a crash loop was opened");
     operator.abort();
     drop(last);
     let lost = number(&path, "SELECT count(*) FROM saga_journal WHERE kind = 'attempt_lost'");
     let left = 1_000 - number(&path, "SELECT amount FROM stock");
     assert_eq!((bought, left, number(&path, "SELECT count(*) FROM orders")), (75, 75, 75), "{lost} attempts were lost");
-    assert!(lost > 0, "the kills must have hit something");
+    assert!(lost > 0, "the kills must have interrupted an attempt");
 }

@@ -1,4 +1,4 @@
-//! A file that is removed or replaced under an open store: nothing is acknowledged into it, and nothing read from it.
+//! A store whose file is removed or replaced neither acknowledges writes nor serves reads.
 #![cfg(unix)]
 
 use crate::common::new_run;
@@ -16,10 +16,10 @@ async fn keys(store: &SqliteStore) -> Result<Vec<String>, StoreError> {
     Ok(rows.into_iter().map(|row| row.key).collect())
 }
 
-/// Moves a store's files.
-fn shift(from: &Path, to: &Path) {
-    for end in ["", "-wal", "-shm"] {
-        let with = |path: &Path| PathBuf::from(format!("{}{end}", path.display()));
+/// Moves a database together with its `-wal` and `-shm` files.
+fn move_store(from: &Path, to: &Path) {
+    for suffix in ["", "-wal", "-shm"] {
+        let with = |path: &Path| PathBuf::from(format!("{}{suffix}", path.display()));
         if with(from).exists() {
             std::fs::rename(with(from), with(to)).unwrap();
         }
@@ -27,37 +27,40 @@ fn shift(from: &Path, to: &Path) {
 }
 
 #[tokio::test]
-async fn a_start_into_a_file_that_was_removed_is_not_acknowledged() {
+async fn a_write_to_a_removed_file_is_not_acknowledged() {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("sagas.db");
     let store = SqliteStore::open(&path).unwrap();
     create(&store, "before").await.unwrap();
     assert_eq!(keys(&store).await.unwrap(), ["before"]);
-    shift(&path, &folder.path().join("away.db"));
+    move_store(&path, &folder.path().join("away.db"));
     for _ in 0..2 {
         let error = create(&store, "lost").await.unwrap_err();
-        assert!(matches!(&error, StoreError::Replaced(words) if words.ends_with("sagas.db was removed")), "{error}");
+        assert!(
+            matches!(&error, StoreError::Replaced(message) if message.ends_with("sagas.db was removed")),
+            "{error}"
+        );
         assert!(matches!(keys(&store).await.unwrap_err(), StoreError::Replaced(_)));
     }
-    assert!(!path.exists(), "no empty store was made in its place");
-    shift(&folder.path().join("away.db"), &path);
+    assert!(!path.exists(), "no empty store was created in its place");
+    move_store(&folder.path().join("away.db"), &path);
     create(&store, "after").await.unwrap();
     assert!(keys(&store).await.unwrap().contains(&"before".to_owned()));
 }
 
 #[tokio::test]
-async fn a_file_in_the_place_of_the_one_that_was_opened_is_left_alone() {
+async fn a_replacement_file_is_left_alone() {
     let folder = tempfile::tempdir().unwrap();
     let (path, copy) = (folder.path().join("sagas.db"), folder.path().join("copy.db"));
     let store = SqliteStore::open(&path).unwrap();
     create(&store, "mine").await.unwrap();
     create(&SqliteStore::open(&copy).unwrap(), "theirs").await.unwrap();
-    shift(&path, &folder.path().join("away.db"));
-    shift(&copy, &path);
+    move_store(&path, &folder.path().join("away.db"));
+    move_store(&copy, &path);
     for _ in 0..2 {
         let error = create(&store, "lost").await.unwrap_err();
         assert!(
-            matches!(&error, StoreError::Replaced(words) if words.ends_with("was replaced by another file")),
+            matches!(&error, StoreError::Replaced(message) if message.ends_with("was replaced by another file")),
             "{error}"
         );
         assert!(matches!(keys(&store).await.unwrap_err(), StoreError::Replaced(_)));

@@ -1,4 +1,4 @@
-//! Keys in every form lead back to their calls: in SQLite, in memory and on shards.
+//! Looks up effects by every form of their keys: in SQLite, in memory and on shards.
 
 use saga_core::operator::{EffectState, Operator, OperatorClient, Report, Reported, Role};
 use saga_core::shards::ShardTable;
@@ -64,7 +64,7 @@ struct Case {
 }
 
 impl Case {
-    /// The workers use `store`, and the operator `view`.
+    /// The workers use `store`, and the operator uses `view`.
     async fn new(form: usize, store: Arc<dyn OperatorStore>, view: Arc<dyn OperatorStore>) -> Case {
         let remote = FakeRemote::default();
         let engine = Engine::builder(store, remote.clone()).saga::<two_turns>().saga::<order>().saga::<payment>();
@@ -74,7 +74,7 @@ impl Case {
         Case { form, remote, engine: engine.start().await.unwrap(), operator }
     }
 
-    /// Each form on each store.
+    /// Returns a case for each key form on each kind of store.
     async fn all() -> Vec<Case> {
         let sqlite = || Arc::new(SqliteOptions::in_memory().open().unwrap());
         let table = r#"{"shards": [{"name": "one", "address": "1"}, {"name": "two", "address": "2"}]}"#;
@@ -91,7 +91,7 @@ impl Case {
         cases
     }
 
-    /// Plays both turns, and undoes the second. Returns the keys of the two payments and of the refund.
+    /// Runs both turns, and undoes the second. Returns the keys of the two payments and of the refund.
     async fn undo_the_second_turn(&self) -> [String; 3] {
         self.remote.always("book", Act::Refuse);
         let _run = self.engine.start(two_turns(self.form, 1)).await.unwrap();
@@ -100,27 +100,27 @@ impl Case {
     }
 }
 
-fn in_any_case(key: &str) -> [String; 2] {
+fn in_both_cases(key: &str) -> [String; 2] {
     [key.to_lowercase(), key.to_uppercase()]
 }
 
 #[tokio::test]
-async fn an_effect_is_found_by_its_key_and_by_that_of_its_undo() {
+async fn an_effect_is_found_by_its_key_and_its_undo_key() {
     for case in Case::all().await {
         let (operator, form) = (&case.operator, FORMS[case.form]);
         let [first, second, undo] = case.undo_the_second_turn().await;
         assert_eq!([&first, &second, &undo].map(|key| KeyForm::of(key)), [Some(form); 3]);
-        assert_eq!(case.remote.notes(), [&*second], "the undo names the effect as the step sent it");
+        assert_eq!(case.remote.notes(), [&*second], "the undo gets the key that the step sent");
         wait_until!(operator.effect(&second).await.unwrap().unwrap().state == EffectState::Undone);
         for (sent, version) in [(&first, 7), (&second, 4)] {
             let effect = operator.effect(sent).await.unwrap().unwrap();
             assert_eq!((&effect.key_in(form), effect.run.0.get_version_num()), (sent, version));
             assert_eq!(effect.undo_key_in(form) == undo, *sent == second);
-            for key in in_any_case(sent) {
+            for key in in_both_cases(sent) {
                 assert_eq!(operator.effect(&key).await.unwrap().as_ref(), Some(&effect));
                 assert_eq!(operator.undone_effect(&key).await.unwrap(), None);
             }
-            for key in in_any_case(&effect.undo_key_in(form)) {
+            for key in in_both_cases(&effect.undo_key_in(form)) {
                 assert_eq!(operator.undone_effect(&key).await.unwrap().as_ref(), Some(&effect));
                 assert_eq!(operator.effect(&key).await.unwrap(), None);
             }
@@ -147,7 +147,7 @@ async fn an_adopted_effect_keeps_its_key_in_every_form() {
         let effect = operator.undone_effect(&undo).await.unwrap().unwrap();
         assert_eq!((effect.key_in(form), effect.undo_key_in(form)), ("old-17".to_owned(), undo));
 
-        // A request whose outcome is unknown is repeated under the key that the other side has seen.
+        // A request with an unknown outcome is retried under the key that the remote service has seen.
         let adoption = engine.adopt(order(index)).sent::<book>("old-18", "the old log");
         adoption.by(&operator, "the old system is off").await.unwrap().unwrap();
         wait_until!(remote.count("book") == 2);
@@ -168,7 +168,7 @@ async fn a_search_finds_a_run_by_the_key_of_an_effect_or_an_undo() {
         let [first, second, undo] = case.undo_the_second_turn().await;
         for (key, effect) in [(&first, &first), (&second, &second), (&undo, &second)] {
             let run = case.operator.effect(effect).await.unwrap().unwrap().run;
-            for key in in_any_case(key) {
+            for key in in_both_cases(key) {
                 assert_eq!(case.operator.run_named("", &key).await.unwrap(), Some(run), "{key}");
                 assert_eq!(case.operator.search(&key).await.unwrap().runs[0].run, run);
             }
@@ -186,7 +186,7 @@ async fn a_report_names_its_effect_by_a_key_in_any_form() {
         let undo_key = case.operator.effect(&key).await.unwrap().unwrap().undo_key_in(FORMS[case.form]);
         assert_eq!(report(Report::applied::<book>(&key, &1)).await, Reported::UnknownKey);
         assert_eq!(report(Report::applied::<pay_out>(undo_key, &1)).await, Reported::UnknownKey);
-        let [lower, upper] = in_any_case(&key);
+        let [lower, upper] = in_both_cases(&key);
         assert_eq!(report(Report::applied::<pay_out>(lower, &1)).await, Reported::Settles { run }, "{key}");
         wait_until!(case.remote.count("book") == 1);
         assert_eq!(report(Report::applied::<pay_out>(upper, &1)).await, Reported::Agrees, "{key}");

@@ -1,6 +1,6 @@
-//! The schema document is run: every query in it works on a file with runs of every kind, and finds what it should.
+//! Runs every query of `SCHEMA.md` on a store with runs of every kind, and checks the results.
 
-use crate::common::{self, Sagas, appended, head_in, new_run};
+use crate::common::{self, TestStore, head_in, new_entry, new_run};
 use rusqlite::Connection;
 use rusqlite::types::ValueRef;
 use saga_core::decide::State;
@@ -13,11 +13,11 @@ use std::time::Duration;
 
 fn queries() -> Vec<String> {
     let parts = saga_sqlite::SCHEMA.split("```sql\n").skip(1);
-    parts.filter_map(|part| part.split("```").next()).map(str::to_owned).collect()
+    parts.filter_map(|fragment| fragment.split("```").next()).map(str::to_owned).collect()
 }
 
-/// Runs a query and gives all that it shows.
-fn shown(connection: &Connection, sql: &str) -> String {
+/// Runs a query and returns its rows as text.
+fn query_text(connection: &Connection, sql: &str) -> String {
     let mut statement = connection.prepare(sql).unwrap_or_else(|error| panic!("{sql}: {error}"));
     let columns = statement.column_count();
     let mut rows = statement.query([]).unwrap();
@@ -35,12 +35,12 @@ fn shown(connection: &Connection, sql: &str) -> String {
     text
 }
 
-/// One run whose undo failed, one that is set aside, one that ended, one broken body.
-async fn incident(sagas: &Sagas) {
-    let entry = |kind, json: &str| appended(kind, Some(0), Some("charge"), json.as_bytes());
-    let run = sagas.leased("order-1").await;
+/// Creates a run with a failed undo and a corrupt entry, an ended run, a quarantined run and a due run.
+async fn create_incident(db: &TestStore) {
+    let entry = |kind, json: &str| new_entry(kind, Some(0), Some("charge"), json.as_bytes());
+    let run = db.leased("order-1").await;
     let report = r#"{"class":"transient","reference":"pay_17","message":"the gateway is down"}"#;
-    let mut question = rules::set_aside_review(
+    let mut review = rules::set_aside_review(
         run,
         "approval",
         "editors",
@@ -48,7 +48,7 @@ async fn incident(sagas: &Sagas) {
         "refund refused",
         saga_core::Timestamp(0),
     );
-    question.review = 1;
+    review.review = 1;
     let entries = vec![
         entry("step_intended", r#"{"step_intended":{"call":0,"step":"charge","inputs":"[]"}}"#),
         entry("attempt_failed", &format!(r#"{{"attempt_failed":{{"call":0,"phase":"forward","report":{report}}}}}"#)),
@@ -60,27 +60,27 @@ async fn incident(sagas: &Sagas) {
     let append = Append {
         entries,
         head: head_in(State::Review),
-        reviews: vec![ReviewChange::Open(Box::new(question))],
+        reviews: vec![ReviewChange::Open(Box::new(review))],
         then: LeaseAction::Release(Due::Never),
         ..common::append(run, 1)
     };
-    sagas.accepted(Write::Append(append)).await;
-    let ended = sagas.leased("order-2").await;
-    sagas.accepted(Write::Append(Append { head: head_in(State::Completed), ..common::append(ended, 1) })).await;
-    let aside = sagas.leased("order-3").await;
-    let why = QuarantineRequest {
-        run: aside,
+    db.accepted(Write::Append(append)).await;
+    let ended = db.leased("order-2").await;
+    db.accepted(Write::Append(Append { head: head_in(State::Completed), ..common::append(ended, 1) })).await;
+    let broken = db.leased("order-3").await;
+    let request = QuarantineRequest {
+        run: broken,
         fence: Some(1),
         reason: Reason::JournalBroken,
         cause: "the journal has a gap".to_owned(),
     };
-    sagas.store.quarantine(why, Duration::from_secs(600)).await.unwrap().unwrap();
-    sagas.accepted(Write::Create(new_run("order-4"))).await;
-    sagas.accepted(Write::Post(common::signal(run))).await;
+    db.store.quarantine(request, Duration::from_secs(600)).await.unwrap().unwrap();
+    db.accepted(Write::Create(new_run("order-4"))).await;
+    db.accepted(Write::Post(common::signal(run))).await;
 }
 
-/// For each `SELECT` of the document, in order: how many rows it finds, and a part of them.
-const FOUND: &[(usize, &str)] = &[
+/// The expected row count and a fragment of the output for each `SELECT` of the document, in order.
+const EXPECTED: &[(usize, &str)] = &[
     (4, "order-1|review|"),
     (3, "approval|1|review|1|"),
     (8, "|step_done|charge|"),
@@ -99,55 +99,58 @@ const FOUND: &[(usize, &str)] = &[
     (1, "order-4|approval|2|Null|3|"),
 ];
 
-/// Adds what the other queries look for: a child whose step is sent, a note, a worker, a crash loop of an unknown version, and an old run.
-async fn more_trouble(sagas: &Sagas) {
-    let (parent, child) = (sagas.store.find("", "order-1").await.unwrap().unwrap(), sagas.leased("order-5").await);
-    let entries = vec![appended("step_intended", Some(0), Some("pack"), b"{}")];
-    sagas.accepted(Write::Append(Append { entries, ..common::append(child, 1) })).await;
+/// Adds data for the other queries: a child with a step in flight, a note, a worker, a crash loop of an unknown
+/// version, and an old run.
+async fn extend_incident(db: &TestStore) {
+    let (parent, child) = (db.store.find("", "order-1").await.unwrap().unwrap(), db.leased("order-5").await);
+    let entries = vec![new_entry("step_intended", Some(0), Some("pack"), b"{}")];
+    db.accepted(Write::Append(Append { entries, ..common::append(child, 1) })).await;
     let body = format!(r#"{{"step_intended":{{"call":1,"child":"{child}"}}}}"#);
-    let entries = vec![appended("step_intended", Some(1), Some("shipping"), body.as_bytes())];
+    let entries = vec![new_entry("step_intended", Some(1), Some("shipping"), body.as_bytes())];
     let changes = "UPDATE saga_runs SET version = 2, claims = 3 WHERE key = 'order-4';
                    UPDATE saga_runs SET updated = 0 WHERE key = 'order-2'";
-    sagas.sql().execute_batch(changes).unwrap();
-    sagas.store.enroll(&WorkerId("w0".to_owned()), vec![common::definition()], Duration::from_secs(60)).await.unwrap();
-    let fence = common::claim(&sagas.store, "w0", 1).await[0].row.fence;
+    db.sql().execute_batch(changes).unwrap();
+    db.store.enroll(&WorkerId("w0".to_owned()), vec![common::definition()], Duration::from_secs(60)).await.unwrap();
+    let fence = common::claim(&db.store, "w0", 1).await[0].row.fence;
     let (head, then) = (head_in(State::Review), LeaseAction::Release(Due::Never));
-    sagas
-        .accepted(Write::Append(Append { entries, fence, head, then, ..common::append(parent.run, parent.length) }))
+    db.accepted(Write::Append(Append { entries, fence, head, then, ..common::append(parent.run, parent.length) }))
         .await;
-    let anna = OperatorClient::new(Arc::new(sagas.store.clone())).operator(person("anna", Role::Operator));
+    let anna = OperatorClient::new(Arc::new(db.store.clone())).operator(person("anna", Role::Operator));
     assert!(anna.note(parent.run, None, "I called the bank").await.unwrap().is_accepted());
 }
 
 #[tokio::test]
-async fn every_query_of_the_document_finds_what_it_should() {
-    let sagas = Sagas::open();
-    incident(&sagas).await;
-    more_trouble(&sagas).await;
-    let connection = sagas.sql();
+async fn every_documented_query_returns_the_expected_rows() {
+    let db = TestStore::open();
+    create_incident(&db).await;
+    extend_incident(&db).await;
+    let connection = db.sql();
     let (selects, changes): (Vec<_>, Vec<_>) = queries().into_iter().partition(|sql| sql.starts_with("SELECT"));
-    assert_eq!(selects.len(), FOUND.len());
-    for (sql, (count, part)) in selects.iter().zip(FOUND) {
-        let rows = shown(&connection, sql);
-        assert!(rows.lines().count() == *count && rows.contains(part), "{sql}expected {count} with {part}:\n{rows}");
+    assert_eq!(selects.len(), EXPECTED.len());
+    for (sql, (count, fragment)) in selects.iter().zip(EXPECTED) {
+        let rows = query_text(&connection, sql);
+        assert!(
+            rows.lines().count() == *count && rows.contains(fragment),
+            "{sql}expected {count} with {fragment}:\n{rows}"
+        );
     }
-    let copy = sagas.folder.path().join("copy.db");
+    let copy = db.folder.path().join("copy.db");
     for sql in changes {
         let sql = sql.replace("copy.db", copy.to_str().unwrap()).replace("order-1", "order-3");
         connection.execute_batch(&sql).unwrap_or_else(|error| panic!("{sql}: {error}"));
     }
-    let quarantined = sagas.store.find("", "order-3").await.unwrap().unwrap();
-    assert!(quarantined.due.unwrap() <= sagas.store.now().await.unwrap(), "the quarantined run is due again");
-    assert_eq!(sagas.store.find("", "order-2").await.unwrap(), None, "the old run is deleted");
+    let quarantined = db.store.find("", "order-3").await.unwrap().unwrap();
+    assert!(quarantined.due.unwrap() <= db.store.now().await.unwrap(), "the quarantined run is due again");
+    assert_eq!(db.store.find("", "order-2").await.unwrap(), None, "the old run is deleted");
     assert!(saga_sqlite::SqliteStore::open(copy).unwrap().find("", "order-1").await.unwrap().is_some());
 }
 
 #[tokio::test]
 async fn the_views_show_what_happened() {
-    let sagas = Sagas::open();
-    incident(&sagas).await;
-    let connection = Connection::open(&sagas.path).unwrap();
-    let steps = shown(&connection, "SELECT step, status, attempts, undo_attempts FROM saga_steps");
+    let db = TestStore::open();
+    create_incident(&db).await;
+    let connection = Connection::open(&db.path).unwrap();
+    let steps = query_text(&connection, "SELECT step, status, attempts, undo_attempts FROM saga_steps");
     assert_eq!(steps, "charge|attempt failed|2|1|\n");
     let text = |sql: &str| connection.query_row(sql, [], |row| row.get::<_, Option<String>>(0)).unwrap();
     assert_eq!(text("SELECT undo_error FROM saga_compensation_failures").as_deref(), Some("refund refused"));
@@ -156,15 +159,15 @@ async fn the_views_show_what_happened() {
         Some("the journal has a gap")
     );
     assert_eq!(text("SELECT due FROM saga_runs_readable WHERE key = 'order-2'"), None);
-    let row = sagas.store.find("", "order-4").await.unwrap().unwrap();
+    let row = db.store.find("", "order-4").await.unwrap().unwrap();
     assert_eq!(text("SELECT created FROM saga_runs_readable WHERE key = 'order-4'"), Some(row.created.to_string()));
 }
 
 #[tokio::test]
-async fn forgetting_a_run_forgets_all_of_it() {
-    let sagas = Sagas::open();
-    incident(&sagas).await;
-    let connection = Connection::open(&sagas.path).unwrap();
+async fn deleting_a_run_cascades_to_its_journal_inbox_and_reviews() {
+    let db = TestStore::open();
+    create_incident(&db).await;
+    let connection = Connection::open(&db.path).unwrap();
     connection.execute_batch("PRAGMA foreign_keys = ON; DELETE FROM saga_runs").unwrap();
     for table in ["saga_journal", "saga_inbox", "saga_reviews"] {
         let left: i64 = connection.query_row(&format!("SELECT count(*) FROM {table}"), [], |row| row.get(0)).unwrap();
