@@ -1,4 +1,4 @@
-//! What the PostgreSQL store needs beyond the suite of all stores: local steps, the outbox, notifications, and rows that others have locked.
+//! Checks that go beyond the common suite: transactional steps, the outbox, notifications and concurrent claims.
 
 use crate::Outcome;
 use saga_core::outbox;
@@ -13,7 +13,7 @@ const LONG: Duration = Duration::from_secs(60);
 
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum Extra {
-    LocalStep,
+    TransactionalStep,
     Outbox,
     Notifications,
     Claims,
@@ -21,16 +21,16 @@ pub(crate) enum Extra {
 
 impl Extra {
     pub(crate) const ALL: [(&str, Extra); 4] = [
-        ("a local step is committed with its entry, or not at all", Extra::LocalStep),
-        ("the outbox gives each key its turn", Extra::Outbox),
+        ("a transactional step commits atomically with its entry", Extra::TransactionalStep),
+        ("the outbox delivers the messages of each key in order", Extra::Outbox),
         ("another process is notified of new runs (optional: see `PgOptions::listen`)", Extra::Notifications),
         ("two workers that claim at the same time get different runs", Extra::Claims),
     ];
 
-    /// Both stores are open on the same empty schema.
+    /// Both stores must be open on the same empty schema.
     pub(crate) async fn check(self, store: PgStore, other: PgStore) -> Outcome<()> {
         match self {
-            Extra::LocalStep => local_step(&store).await,
+            Extra::TransactionalStep => transactional_step(&store).await,
             Extra::Outbox => {
                 Ok(outbox::conformance::check(&store, async |key| drop(publish(&store, key).await)).await?)
             }
@@ -46,11 +46,11 @@ async fn publish(store: &PgStore, key: &str) -> Outcome<()> {
     Ok(transaction.execute("COMMIT").await.map(drop)?)
 }
 
-async fn local_step(store: &PgStore) -> Outcome<()> {
+async fn transactional_step(store: &PgStore) -> Outcome<()> {
     let new = NewRun { claim: Some((WorkerId("w0".to_owned()), LONG)), ..requests::new_run("local") };
     let run = new.run;
     store.commit(vec![Write::Create(new)]).await?;
-    // The second append names a length that the journal no longer has.
+    // The second append has a stale journal length, so it is refused.
     for key in ["kept", "refused"] {
         let mut transaction: PgTransaction = store.begin(LONG).await?;
         transaction.publish("topic", key, "body").await?;
@@ -62,18 +62,18 @@ async fn local_step(store: &PgStore) -> Outcome<()> {
     if keys == ["kept"] && length == 2 {
         Ok(())
     } else {
-        Err(format!("{length} entries, and the messages {keys:?}").into())
+        Err(format!("expected 2 entries and the message `kept`, found {length} entries and {keys:?}").into())
     }
 }
 
 async fn notifications(store: &PgStore, other: &PgStore) -> Outcome<()> {
-    // Twice: a store also looks once when it begins to listen.
+    // Twice, because a store also wakes once when it starts listening.
     for key in ["first", "second"] {
         let changed = other.changed();
         store.commit(vec![Write::Create(requests::new_run(key))]).await?;
         tokio::time::timeout(Duration::from_secs(10), changed)
             .await
-            .map_err(|_| "nothing was heard within 10 seconds")?;
+            .map_err(|_| "no notification arrived within 10 seconds")?;
     }
     Ok(())
 }
@@ -90,6 +90,6 @@ async fn claims(store: &PgStore, other: &PgStore) -> Outcome<()> {
     if (runs.len(), distinct) == (100, 100) {
         Ok(())
     } else {
-        Err(format!("{} claims of {distinct} runs, of 100", runs.len()).into())
+        Err(format!("expected 100 claims of 100 runs, found {} claims of {distinct} runs", runs.len()).into())
     }
 }

@@ -1,5 +1,6 @@
-//! `cargo xtask conformance --postgres URL`: says case by case what works on a server. Decides that each case has a new schema, which is dropped afterwards, so
-//! that nothing else in the database is touched.
+//! `cargo xtask conformance --postgres URL`: runs the conformance suite on a server, and reports each case.
+//!
+//! Each case gets a new schema, which is dropped afterwards, so nothing else in the database is touched.
 #![allow(clippy::print_stdout, clippy::print_stderr, reason = "a report is printed")]
 
 mod extras;
@@ -15,8 +16,8 @@ use std::time::Duration;
 
 type Outcome<T> = Result<T, Box<dyn Error + Send + Sync>>;
 
-/// A distributed database may take long to create tables.
-const PATIENCE: Duration = Duration::from_secs(300);
+/// Generous, because a distributed database can be slow to create tables.
+const TIMEOUT: Duration = Duration::from_secs(300);
 
 #[derive(Clone, Copy)]
 enum Check {
@@ -25,25 +26,25 @@ enum Check {
 }
 
 impl Check {
-    async fn play(self, options: PgOptions) -> Outcome<()> {
+    async fn run(self, options: PgOptions) -> Outcome<()> {
         let case = match self {
             Check::Extra(extra) => return extra.check(options.clone().open().await?, options.open().await?).await,
             Check::Suite(case) => case,
         };
-        // With a clock of the test, the distance to the server does not matter.
+        // A manual clock makes the case independent of network latency.
         let clock = ManualClock::at(Fresh::START);
         let store = options.listen(false).clock(clock.clone()).open().await?;
         let answer = case.answer(Fresh::with_operators(store).with_clock(clock)).await;
         if answer == case.expected {
             Ok(())
         } else {
-            Err(format!("expected {:?}\nanswered {answer:?}", case.expected).into())
+            Err(format!("expected {:?}\nfound    {answer:?}", case.expected).into())
         }
     }
 }
 
-/// The store's options, and the words that a case must have in its name.
-fn arguments() -> Outcome<(PgOptions, String)> {
+/// Returns the store's options, and the text that the name of a case must contain.
+fn parse_arguments() -> Outcome<(PgOptions, String)> {
     use lexopt::prelude::{Long, ValueExt};
     let (mut url, mut only) = (std::env::var("SAGA_STORE").ok(), String::new());
     let mut durable_storage = false;
@@ -53,17 +54,18 @@ fn arguments() -> Outcome<(PgOptions, String)> {
             Long("postgres") => url = Some(parser.value()?.string()?),
             Long("only") => only = parser.value()?.string()?,
             Long("durable-storage") => durable_storage = true,
-            // Not printed: it may be an address with a password.
-            _ => return Err("expected `--postgres URL`, and perhaps `--only WORDS` or `--durable-storage`".into()),
+            // Do not print the argument: it may be a URL with a password.
+            _ => return Err("expected `--postgres URL`, and optionally `--only TEXT` or `--durable-storage`".into()),
         }
     }
-    let url = url.ok_or("name the server: add `--postgres postgres://user@host/database`, or set SAGA_STORE")?;
+    let url = url.ok_or("a server is required: add `--postgres postgres://user@host/database`, or set SAGA_STORE")?;
     let options = PgOptions::url(&url);
     Ok((if durable_storage { options.durable_storage() } else { options }, only))
 }
 
-async fn all() -> Outcome<bool> {
-    let (server, only) = arguments()?;
+/// Returns whether all selected cases passed.
+async fn run_all() -> Outcome<bool> {
+    let (server, only) = parse_arguments()?;
     let suite = suite().into_iter().map(|case| (case.name, Check::Suite(case)));
     let checks = suite.chain(Extra::ALL.map(|(name, extra)| (name, Check::Extra(extra))));
     let checks: Vec<(&str, Check)> = checks.filter(|(name, _)| name.contains(&only)).collect();
@@ -71,30 +73,30 @@ async fn all() -> Outcome<bool> {
         return Err(format!("no case has `{only}` in its name").into());
     }
     let prefix = format!("saga_conformance_{}", uuid::Uuid::new_v4().simple());
-    let options = |schema: &str| server.clone().schema(schema).answer_within(PATIENCE);
+    let options = |schema: &str| server.clone().schema(schema).answer_within(TIMEOUT);
     let first = options(&prefix).listen(false).open().await;
-    let first = first.map_err(|error| format!("the store does not open, so no case can be played: {error}"))?;
-    let remove = async |schema: &str| -> Outcome<()> {
+    let first = first.map_err(|error| format!("cannot open the store: {error}"))?;
+    let drop_schema = async |schema: &str| -> Outcome<()> {
         let dropped =
             first.pool().await?.execute(AssertSqlSafe(format!("DROP SCHEMA IF EXISTS {schema} CASCADE"))).await;
-        Ok(dropped.map(drop).map_err(|error| format!("drop the schema {schema} yourself: {error}"))?)
+        Ok(dropped.map(drop).map_err(|error| format!("cannot drop the schema {schema}; drop it manually: {error}"))?)
     };
-    remove(&prefix).await?;
+    drop_schema(&prefix).await?;
     let mut failed = 0;
     for (number, (name, check)) in checks.iter().copied().enumerate() {
         let schema = format!("{prefix}_{number}");
         let (options, runtime) = (options(&schema), tokio::runtime::Handle::current());
-        // On a thread of its own: a case may end with a panic.
-        let played =
-            tokio::task::spawn_blocking(move || runtime.block_on(tokio::time::timeout(PATIENCE, check.play(options))));
-        match async { played.await?? }.await {
+        // Run on a separate thread, because a case may panic.
+        let task =
+            tokio::task::spawn_blocking(move || runtime.block_on(tokio::time::timeout(TIMEOUT, check.run(options))));
+        match async { task.await?? }.await {
             Ok(()) => println!("ok      {name}"),
             Err(error) => {
                 failed += 1;
                 println!("FAILED  {name}\n        {}", error.to_string().replace('\n', "\n        "));
             }
         }
-        remove(&schema).await?;
+        drop_schema(&schema).await?;
     }
     println!("\n{} passed, {failed} failed", checks.len() - failed);
     Ok(failed == 0)
@@ -102,7 +104,7 @@ async fn all() -> Outcome<bool> {
 
 #[tokio::main]
 async fn main() -> ExitCode {
-    match all().await {
+    match run_all().await {
         Ok(true) => ExitCode::SUCCESS,
         Ok(false) => ExitCode::FAILURE,
         Err(error) => {

@@ -1,4 +1,4 @@
-//! A store wrapper with which tests delay or fail requests, and change their arguments or results.
+//! A store wrapper that lets tests delay or fail requests, and change their arguments or results.
 
 use saga_core::store::{
     Append, Capability, Claim, ClaimFigures, Claimed, DeduplicationStore, DefinitionRow, Health, InboxItem, Lease,
@@ -32,7 +32,7 @@ pub trait Interceptor: Send + Sync + 'static {
         true
     }
 
-    /// Performs a swap of a register.
+    /// Performs a compare-and-swap on a register.
     fn swap<'a>(
         &'a self,
         registers: &'a dyn RegisterStore,
@@ -73,14 +73,14 @@ impl InterceptedStore {
         InterceptedStore { store, interceptor }
     }
 
-    fn through<'a, T: Send + 'a>(
+    fn intercept<'a, T: Send + 'a>(
         &'a self,
         name: &'static str,
-        ask: impl FnOnce(&'a dyn Store) -> StoreFuture<'a, T> + Send + 'a,
+        call: impl FnOnce(&'a dyn Store) -> StoreFuture<'a, T> + Send + 'a,
     ) -> StoreFuture<'a, T> {
         Box::pin(async move {
             self.interceptor.request(name).await?;
-            ask(&*self.store).await
+            call(&*self.store).await
         })
     }
 }
@@ -89,7 +89,7 @@ impl InterceptedStore {
 macro_rules! forward {
     ($($name:ident($($argument:ident: $type:ty),*) -> $output:ty;)*) => {$(
         fn $name(&self, $($argument: $type),*) -> StoreFuture<'_, $output> {
-            self.through(stringify!($name), move |store| store.$name($($argument),*))
+            self.intercept(stringify!($name), move |store| store.$name($($argument),*))
         }
     )*};
 }
@@ -99,7 +99,7 @@ macro_rules! forward_borrowed {
     ($($name:ident($first:ident: $borrowed:ty $(, $argument:ident: $type:ty)*) -> $output:ty;)*) => {$(
         fn $name(&self, $first: $borrowed, $($argument: $type),*) -> StoreFuture<'_, $output> {
             let $first = $first.clone();
-            self.through(stringify!($name), move |store| store.$name(&$first, $($argument),*))
+            self.intercept(stringify!($name), move |store| store.$name(&$first, $($argument),*))
         }
     )*};
 }
@@ -139,29 +139,29 @@ impl Store for InterceptedStore {
     }
 
     fn commit(&self, writes: Vec<Write>) -> CommitFuture<'_> {
-        self.through("commit", move |store| self.interceptor.commit(store, writes))
+        self.intercept("commit", move |store| self.interceptor.commit(store, writes))
     }
 
     fn journal(&self, run: RunId, after: u64, limit: u32) -> StoreFuture<'_, Vec<StoredEntry>> {
-        let entries = self.through("journal", move |store| store.journal(run, after, limit));
+        let entries = self.intercept("journal", move |store| store.journal(run, after, limit));
         Box::pin(async move { Ok(self.interceptor.journal(run, limit, entries.await?)) })
     }
 
     fn journals(&self, runs: Vec<RunId>, limit: u32) -> StoreFuture<'_, Vec<Vec<StoredEntry>>> {
         Box::pin(async move {
-            let journals = self.through("journals", |store| store.journals(runs.clone(), limit)).await?;
+            let journals = self.intercept("journals", |store| store.journals(runs.clone(), limit)).await?;
             Ok(runs.iter().zip(journals).map(|(run, entries)| self.interceptor.journal(*run, limit, entries)).collect())
         })
     }
 
     fn run(&self, run: RunId) -> StoreFuture<'_, Option<RunRow>> {
-        let row = self.through("run", move |store| store.run(run));
+        let row = self.intercept("run", move |store| store.run(run));
         Box::pin(async move { Ok(self.interceptor.head(row.await?)) })
     }
 
     fn find(&self, tenant: &str, key: &str) -> StoreFuture<'_, Option<RunRow>> {
         let (tenant, key) = (tenant.to_owned(), key.to_owned());
-        let row = self.through("find", move |store| store.find(&tenant, &key));
+        let row = self.intercept("find", move |store| store.find(&tenant, &key));
         Box::pin(async move { Ok(self.interceptor.head(row.await?)) })
     }
 
@@ -218,5 +218,5 @@ impl RegisterStore for InterceptedStore {
 /// # Errors
 /// Always fails.
 pub fn cut_off<T>() -> Result<T, StoreError> {
-    Err(StoreError::Unavailable("cut off, as told".to_owned()))
+    Err(StoreError::Unavailable("simulated outage".to_owned()))
 }
