@@ -1,8 +1,8 @@
-//! Lets a schedule play on a database.
+//! Runs the simulator on a real database.
 //!
-//! Virtual time passes whenever the simulator's runtime is idle, and the places of a schedule are numbered in the order
-//! in which they come. So the database must seem to answer at once, as the memory store does: each request sets the
-//! database's clock, runs on another runtime, and blocks the simulator's thread until it is answered.
+//! Virtual time advances whenever the simulator's runtime is idle, and choice points are numbered in the order in which
+//! they occur. So the database must appear to respond instantly, like the memory store. Each request sets the
+//! database's clock, runs on another runtime, and blocks the simulator's thread until it completes.
 
 use saga_model::decide::State;
 use saga_model::run::{RunId, Timestamp};
@@ -24,14 +24,14 @@ use uuid::Uuid;
 
 type Open = Box<dyn Fn(ManualClock) -> StoreFuture<'static, Arc<dyn OperatorStore>> + Send + Sync>;
 
-/// How a test makes its stores.
+/// A factory for stores, supplied by the test.
 pub(crate) struct OtherStore {
     pub(crate) runtime: Handle,
     pub(crate) open: Open,
 }
 
 impl OtherStore {
-    /// An empty store that follows this clock.
+    /// Opens an empty store that follows this clock.
     pub(crate) fn open(&self, time: VirtualClock) -> Result<Arc<dyn OperatorStore>, StoreError> {
         let clock = ManualClock::at(time.reading());
         let store = wait_for(&self.runtime, (self.open)(clock.clone()))?;
@@ -43,9 +43,9 @@ fn wait_for<T: Send + 'static>(
     runtime: &Handle,
     request: impl Future<Output = Result<T, StoreError>> + Send + 'static,
 ) -> Result<T, StoreError> {
-    let (sender, mut answer) = tokio::sync::oneshot::channel();
+    let (sender, mut output) = tokio::sync::oneshot::channel();
     run_to_end(runtime, Box::pin(async move { drop(sender.send(request.await)) }));
-    answer
+    output
         .try_recv()
         .map_err(|_| StoreError::Unavailable("the store panicked, or its runtime has stopped".to_owned()))?
 }
@@ -61,7 +61,7 @@ fn run_to_end(runtime: &Handle, task: Pin<Box<dyn Future<Output = ()> + Send>>) 
 }
 
 struct Blocking {
-    /// `None` only while this is dropped.
+    /// `None` only during `drop`.
     store: Option<Arc<dyn OperatorStore>>,
     runtime: Handle,
     time: VirtualClock,
@@ -74,7 +74,7 @@ impl Blocking {
         request: impl FnOnce(Arc<dyn OperatorStore>) -> F,
     ) -> StoreFuture<'_, T> {
         self.clock.set(self.time.reading());
-        let store = self.store.clone().ok_or_else(|| lacks("connection"));
+        let store = self.store.clone().ok_or_else(|| missing("connection"));
         Box::pin(std::future::ready(store.and_then(|store| wait_for(&self.runtime, request(store)))))
     }
 }
@@ -87,30 +87,30 @@ impl Drop for Blocking {
     }
 }
 
-fn lacks(part: &str) -> StoreError {
+fn missing(part: &str) -> StoreError {
     StoreError::Unavailable(format!("the store has no {part}"))
 }
 
-/// Passes requests on. The first form is for a part of the store, named in brackets, and for arguments that the store
-/// borrows.
+/// Forwards methods to the store. The first form takes borrowed arguments, and optionally the accessor of a sub-store
+/// in brackets.
 macro_rules! blocking {
-    ($([$part:ident])? $name:ident($($argument:ident: $type:ty),*) -> $answer:ty, $passed:tt) => {
-        fn $name(&self, $($argument: $type),*) -> StoreFuture<'_, $answer> {
+    ($([$part:ident])? $name:ident($($argument:ident: $type:ty),*) -> $output:ty, $forwarded:tt) => {
+        fn $name(&self, $($argument: $type),*) -> StoreFuture<'_, $output> {
             $(let $argument = $argument.to_owned();)*
             self.call(move |store| async move {
-                $(let store = store.$part().ok_or_else(|| lacks(stringify!($part)))?;)?
-                store.$name $passed.await
+                $(let store = store.$part().ok_or_else(|| missing(stringify!($part)))?;)?
+                store.$name $forwarded.await
             })
         }
     };
-    ($($name:ident($($argument:ident: $type:ty),*) -> $answer:ty;)*) => {$(
-        fn $name(&self, $($argument: $type),*) -> StoreFuture<'_, $answer> {
+    ($($name:ident($($argument:ident: $type:ty),*) -> $output:ty;)*) => {$(
+        fn $name(&self, $($argument: $type),*) -> StoreFuture<'_, $output> {
             self.call(move |store| async move { store.$name($($argument),*).await })
         }
     )*};
 }
 
-/// It forwards everything except `changed` and `news`, which would fire in real time and make schedules unrepeatable,
+/// Forwards everything except `changed` and `news`, which would fire in real time and make schedules nondeterministic,
 /// and `has_one_writer`, because simulated steps open no transaction.
 impl Store for Blocking {
     blocking! {
@@ -125,10 +125,10 @@ impl Store for Blocking {
         list(filter: RunFilter, page: Page) -> Vec<RunRow>;
         reviews(only_open: bool, page: Page) -> Vec<ReviewRow>;
         notices(wait: Duration, limit: u32) -> Vec<Notice>;
-        quarantine(aside: QuarantineRequest, retry_in: Duration) -> Result<(), Refused>;
+        quarantine(request: QuarantineRequest, retry_in: Duration) -> Result<(), Refused>;
         sweep(grace: Duration, limit: u32) -> Vec<RunId>;
         quarantined(page: Page) -> Vec<Quarantined>;
-        describe(machines: Vec<(DefinitionRow, String)>) -> ();
+        describe(descriptions: Vec<(DefinitionRow, String)>) -> ();
         paused() -> Vec<PausedRow>;
         workers() -> Vec<WorkerRow>;
         health() -> Health;
@@ -150,7 +150,7 @@ impl Store for Blocking {
     fn claim(&self, claim: Claim) -> StoreFuture<'_, Vec<Claimed>> {
         self.call(move |store| async move {
             let mut claimed = store.claim(claim).await?;
-            // The contract leaves the order open among runs that are due at one instant.
+            // The order of runs with the same due time is unspecified, but the simulator must be deterministic.
             claimed.sort_by_key(|claimed| (claimed.due, claimed.row.run));
             Ok(claimed)
         })

@@ -1,6 +1,7 @@
-//! The memory store as one simulated worker sees it: it dies, stands still and meets others at every commit.
+//! The store as one simulated worker sees it.
 //!
-//! Decides what may happen around a commit. The store behind it is the real one.
+//! Each commit is a choice point at which the worker can die or freeze, the store can fail, or an event can occur. The
+//! requests then go to a real store.
 
 use super::choice::Choice;
 use super::events::{self, deploys};
@@ -22,9 +23,8 @@ use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Duration;
 
-type Answers = Result<Vec<Result<Written, Refused>>, StoreError>;
+type CommitResults = Result<Vec<Result<Written, Refused>>, StoreError>;
 
-/// The store of one worker.
 pub(crate) struct SimulatedStore {
     pub(crate) stage: Arc<Stage>,
     pub(crate) worker: u32,
@@ -32,44 +32,44 @@ pub(crate) struct SimulatedStore {
 }
 
 impl SimulatedStore {
-    async fn committed(&self, writes: Vec<Write>) -> Answers {
+    async fn commit_each(&self, writes: Vec<Write>) -> CommitResults {
         if !self.stage.has_events {
-            return self.committed_with(writes, None, &|| ()).await;
+            return self.commit_with_faults(writes, None, &|| ()).await;
         }
-        // One by one, so that events can come between the writes of different runs.
-        let mut answers = Vec::new();
+        // Commit one at a time, so that events can occur between the writes of different runs.
+        let mut results = Vec::new();
         for write in writes {
-            match self.committed_with(vec![write], None, &|| ()).await {
-                Ok(answer) => answers.extend(answer),
-                Err(error) if answers.is_empty() => return Err(error),
+            match self.commit_with_faults(vec![write], None, &|| ()).await {
+                Ok(result) => results.extend(result),
+                Err(error) if results.is_empty() => return Err(error),
                 Err(_) => break,
             }
         }
-        Ok(answers)
+        Ok(results)
     }
 
-    /// An append, and an effect that takes place if it is accepted.
+    /// Commits an append, and applies `effect` if it is accepted.
     pub(crate) async fn commit_with(
         &self,
         append: Append,
         effect: &(impl Fn() + Sync),
     ) -> Result<Result<Written, Refused>, StoreError> {
-        let mut answers = self.committed_with(vec![Write::Append(append)], None, effect).await?;
-        answers.pop().ok_or_else(|| StoreError::Unavailable("the simulated store gave no answer".to_owned()))
+        let mut results = self.commit_with_faults(vec![Write::Append(append)], None, effect).await?;
+        results.pop().ok_or_else(no_result)
     }
 
-    async fn committed_with(
+    async fn commit_with_faults(
         &self,
         writes: Vec<Write>,
         next_turn: Option<NewRun>,
         effect: &(impl Fn() + Sync),
-    ) -> Answers {
+    ) -> CommitResults {
         let commit = async |writes: Vec<Write>| {
-            let answers = self.write(writes, next_turn.clone()).await?;
-            if matches!(answers.first(), Some(Ok(_))) {
+            let results = self.write(writes, next_turn.clone()).await?;
+            if matches!(results.first(), Some(Ok(_))) {
                 effect();
             }
-            Ok(answers)
+            Ok(results)
         };
         let stage = &self.stage;
         stage.director.gate(self.worker).await;
@@ -84,16 +84,16 @@ impl SimulatedStore {
                 return written;
             }
         };
-        let words = words(entries);
+        let description = describe_entries(entries);
         let definition = stage.definition(run).await;
         let mut options = self.options(&writes, definition);
         if let Some(Write::Append(append)) = writes.first().filter(|_| stage.has_events) {
             reduction::faults_of_a_commit(stage, append, &mut options);
             options.extend(events::before_a_commit(stage, append).await);
         }
-        // What is about to be written is known nowhere else: it belongs to the state.
-        let state = if stage.director.asks_for_the_state() { stage.state(run, &words, entries).await } else { 0 };
-        let choice = stage.director.at(format!("worker {} commits {words}", self.worker), options, state).await;
+        // The pending entries are recorded nowhere else, so they must be part of the state hash.
+        let state = if stage.director.asks_for_the_state() { stage.state(run, &description, entries).await } else { 0 };
+        let choice = stage.director.at(format!("worker {} commits {description}", self.worker), options, state).await;
         if matches!(choice, Choice::DieBefore | Choice::DieAfter | Choice::Freeze) {
             stage.lose_a_worker();
         }
@@ -112,10 +112,10 @@ impl SimulatedStore {
             Choice::Cancel => stage.cancel(run).await,
             Choice::Deadline => {
                 if let Some(deadline) = definition.and_then(|definition| definition.deadline) {
-                    // A worker that is well keeps its leases meanwhile.
+                    // A healthy worker would have renewed its leases during the skipped time.
                     stage.clock.skip(deadline + Duration::from_secs(1));
                     stage.record().jumped_to = Some(stage.now());
-                    // Its timers do not see the jump.
+                    // The worker's timers do not see the jump, so excuse their delay.
                     stage.lose_a_worker();
                     if stage.has_events {
                         stage.change();
@@ -134,41 +134,41 @@ impl SimulatedStore {
         written
     }
 
-    /// Passes writes on to the store, and has the invariants look at those that it accepts.
-    async fn write(&self, writes: Vec<Write>, next_turn: Option<NewRun>) -> Answers {
+    /// Forwards writes to the store, and checks the invariants if they are accepted.
+    async fn write(&self, writes: Vec<Write>, next_turn: Option<NewRun>) -> CommitResults {
         let stage = &self.stage;
         let commit = if stage.has_events { self.describe_commit(&writes, next_turn.as_ref()).await } else { None };
-        let answers = match (&writes[..], next_turn) {
+        let results = match (&writes[..], next_turn) {
             ([Write::Append(append)], Some(next)) => vec![stage.store.begin_again(append.clone(), next).await?],
             _ => stage.store.commit(writes.clone()).await?,
         };
-        for (write, _) in writes.iter().zip(&answers).filter(|(_, answer)| answer.is_ok()) {
+        for (write, _) in writes.iter().zip(&results).filter(|(_, result)| result.is_ok()) {
             match write {
                 Write::Append(append) => stage.pace().appended(append, stage.now()),
                 _ => stage.change(),
             }
         }
         stage.changed.notify_waiters();
-        if let (Some(commit), Some(Ok(Written::Created { .. } | Written::Appended { .. }))) = (commit, answers.first())
-            && let Some(fault) = invariants::after_commit(stage, &commit).await
+        if let (Some(commit), Some(Ok(Written::Created { .. } | Written::Appended { .. }))) = (commit, results.first())
+            && let Some(violation) = invariants::after_commit(stage, &commit).await
         {
-            stage.director.fault(fault);
+            stage.director.fault(violation);
         }
-        Ok(answers)
+        Ok(results)
     }
 
-    /// What the invariants need to know of a write. Also notes the runs that a competitor begins with it.
+    /// Summarises a write for the invariants. Also records the runs that a competitor starts with it.
     async fn describe_commit(&self, writes: &[Write], next_turn: Option<&NewRun>) -> Option<Commit> {
         let stage = &self.stage;
         let (run, entries, previous) = match writes.first()? {
             Write::Create(new) => (new.run, &new.entries, None),
             Write::Append(append) => {
                 if !events::is_explored(stage, append.run) {
-                    let begun = append.relatives.iter().filter_map(|relative| match relative {
+                    let started = append.relatives.iter().filter_map(|relative| match relative {
                         RelatedWrite::Begin(new) => Some(&**new),
                         RelatedWrite::Tell(_) => None,
                     });
-                    stage.record().competitors.extend(begun.chain(next_turn).map(|new| new.run));
+                    stage.record().competitors.extend(started.chain(next_turn).map(|new| new.run));
                 }
                 (append.run, &append.entries, stage.store.run(append.run).await.ok()?.map(|row| row.updated))
             }
@@ -179,7 +179,7 @@ impl SimulatedStore {
     }
 
     fn register_store(&self) -> Result<&dyn RegisterStore, StoreError> {
-        self.stage.store.registers().ok_or_else(|| StoreError::Unavailable("the store keeps no registers".to_owned()))
+        self.stage.store.registers().ok_or_else(|| StoreError::Unavailable("the store has no registers".to_owned()))
     }
 
     fn options(&self, writes: &[Write], definition: Option<&Definition>) -> Vec<Choice> {
@@ -190,7 +190,7 @@ impl SimulatedStore {
             if !self.stage.director.was_cancelled() {
                 options.push(Choice::Cancel);
             }
-            // The clock would jump past a settle window, and leave the late request behind.
+            // A jump of the clock would skip a settle window while a late request is still in flight.
             let is_congested = {
                 let record = self.stage.record();
                 !record.competitors.is_empty() && record.limited.iter().any(|attempt| attempt.ended.is_none())
@@ -204,18 +204,26 @@ impl SimulatedStore {
     }
 }
 
-fn words(entries: &[NewEntry]) -> String {
-    let one = |entry: &NewEntry| match &entry.step {
+fn no_result() -> StoreError {
+    StoreError::Unavailable("the simulated store returned no result".to_owned())
+}
+
+fn describe_entries(entries: &[NewEntry]) -> String {
+    let describe = |entry: &NewEntry| match &entry.step {
         Some(step) => format!("{} of {step}", entry.kind),
         None => entry.kind.to_owned(),
     };
-    if entries.is_empty() { "its leave".to_owned() } else { entries.iter().map(one).collect::<Vec<_>>().join(", ") }
+    if entries.is_empty() {
+        "its release".to_owned()
+    } else {
+        entries.iter().map(describe).collect::<Vec<_>>().join(", ")
+    }
 }
 
-/// Everything but a commit: only the dead and those who stand still notice.
-macro_rules! passed_on {
-    ($($name:ident($($argument:ident: $type:ty),*) -> $answer:ty;)*) => {$(
-        fn $name(&self, $($argument: $type),*) -> StoreFuture<'_, $answer> {
+/// Forwards methods that are not choice points. They block only if the worker is dead or frozen.
+macro_rules! forward {
+    ($($name:ident($($argument:ident: $type:ty),*) -> $result:ty;)*) => {$(
+        fn $name(&self, $($argument: $type),*) -> StoreFuture<'_, $result> {
             Box::pin(async move {
                 self.stage.director.gate(self.worker).await;
                 self.stage.store.$name($($argument),*).await
@@ -226,7 +234,7 @@ macro_rules! passed_on {
 
 impl Store for SimulatedStore {
     fn commit(&self, writes: Vec<Write>) -> StoreFuture<'_, Vec<Result<Written, Refused>>> {
-        Box::pin(self.committed(writes))
+        Box::pin(self.commit_each(writes))
     }
 
     fn begin_again(&self, append: Append, mut next: NewRun) -> StoreFuture<'_, Result<Written, Refused>> {
@@ -234,12 +242,12 @@ impl Store for SimulatedStore {
             if self.stage.with_run(append.run, |run| run.turn >= self.stage.turns).await.unwrap_or(true) {
                 (next.then, next.head.state) = (LeaseAction::Release(Due::Never), State::Waiting);
             }
-            let mut answers = self.committed_with(vec![Write::Append(append)], Some(next), &|| ()).await?;
-            answers.pop().ok_or_else(|| StoreError::Unavailable("the simulated store gave no answer".to_owned()))
+            let mut results = self.commit_with_faults(vec![Write::Append(append)], Some(next), &|| ()).await?;
+            results.pop().ok_or_else(no_result)
         })
     }
 
-    passed_on! {
+    forward! {
         now() -> Timestamp;
         journal(run: RunId, after: u64, limit: u32) -> Vec<StoredEntry>;
         inbox(run: RunId, after: u64, limit: u32) -> Vec<InboxItem>;
@@ -272,7 +280,8 @@ impl Store for SimulatedStore {
             if !claimed.is_empty() {
                 stage.pace().claim(stage.now());
                 deploys::claimed(stage, self.generation);
-                // An idle worker does not renew here, and others would take its share of a limit for a lost one.
+                // Idle simulated workers do not renew, so others would consider this one lost and take its share of a
+                // limit.
                 if stage.has_events && stage.limits().next().is_some() {
                     stage.store.renew(&worker, lease).await?;
                     stage.changed.notify_waiters();
@@ -286,28 +295,28 @@ impl Store for SimulatedStore {
         Some(self)
     }
 
-    fn quarantine(&self, aside: QuarantineRequest, retry_in: Duration) -> StoreFuture<'_, Result<(), Refused>> {
+    fn quarantine(&self, request: QuarantineRequest, retry_in: Duration) -> StoreFuture<'_, Result<(), Refused>> {
         Box::pin(async move {
             self.stage.director.gate(self.worker).await;
-            // An old worker has to leave a run that a new one has taken further.
+            // An old worker may have to quarantine a run that a new worker has advanced.
             let is_outdated = self.generation == Generation::Old && self.stage.record().rollout != Rollout::Before;
-            // A worker that has stood still may have lost the run. The store refuses its quarantine.
-            let answer = self.stage.store.quarantine(aside.clone(), retry_in).await;
+            // A worker that was frozen may have lost the run, in which case the store refuses the quarantine.
+            let result = self.stage.store.quarantine(request.clone(), retry_in).await;
             if is_outdated {
                 self.stage.record().excuse_until(self.stage.now().plus(retry_in));
                 self.stage.director.happened.notify_one();
-            } else if aside.reason != Reason::CrashLoop && matches!(answer, Ok(Ok(()))) {
-                // Otherwise every journal can be read and every definition is known.
-                self.stage.director.fault(match aside.cause.split_once(": run the code that fits") {
-                    // It is the same code here.
+            } else if request.reason != Reason::CrashLoop && matches!(result, Ok(Ok(()))) {
+                // Any other quarantine is a violation: every journal is readable and every definition is registered.
+                self.stage.director.fault(match request.cause.split_once(": run the code that fits") {
+                    // The code has not changed, so the body must be nondeterministic.
                     Some((difference, _)) => format!(
-                        "the run was set aside, as its body did something else when it ran again: {difference}. It reads something that changes, \
-                         like a counter or a setting: read that in a step"
+                        "the run was quarantined, because its body did something else when it ran again: {difference}. \
+                         It reads something that changes, like a counter or a setting: read that in a step"
                     ),
-                    None => format!("the run was set aside: {}", aside.cause),
+                    None => format!("the run was quarantined: {}", request.cause),
                 });
             }
-            answer
+            result
         })
     }
 
