@@ -1,12 +1,12 @@
 //! [`Explore`], the builder that configures a simulation.
 
+use super::context::Message;
 use super::exploration::Exploration;
 use super::invariants::base::End;
 use super::other_store::OtherStore;
 use super::report::{Counterexample, Summary};
 use super::sagas::{MakeStart, OtherSagas, Registration, TypedSagaSet, untyped};
 use super::setup::{Setup, Starter};
-use super::stage::Message;
 use super::world::World;
 use saga_engine::authoring::{Awaits, RunsOn, SagaType, Signal, Start, Step};
 use saga_engine::storage::codec::encode_command;

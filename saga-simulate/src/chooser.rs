@@ -1,4 +1,4 @@
-//! The director picks an option at each choice point, records the trace, and tracks which workers are dead or frozen.
+//! Picks an option at each choice point, records the trace, and tracks which workers are dead or frozen.
 
 use super::choice::event::Kind;
 use super::choice::{Budget, Choice, Schedule};
@@ -23,7 +23,7 @@ pub(crate) enum Strategy {
 }
 
 #[derive(Debug)]
-struct DirectorState {
+struct ChooserState {
     schedule: HashMap<usize, Choice>,
     strategy: Strategy,
     visited: Vec<ChoicePoint>,
@@ -50,18 +50,18 @@ struct DirectorState {
 
 /// A shared handle to the choices of one execution.
 #[derive(Debug, Clone)]
-pub(crate) struct Director {
-    inner: Arc<Mutex<DirectorState>>,
+pub(crate) struct Chooser {
+    inner: Arc<Mutex<ChooserState>>,
     /// Wakes the driver.
-    pub(crate) happened: Arc<Notify>,
+    pub(crate) wake_driver: Arc<Notify>,
     known: Option<(ExploredStates, Budget)>,
     first_new: usize,
 }
 
-impl Director {
+impl Chooser {
     /// `known` holds the explored states and the budget left after the schedule. It enables pruning.
-    pub(crate) fn new(schedule: &Schedule, strategy: Strategy, known: Option<(ExploredStates, Budget)>) -> Director {
-        let inner = DirectorState {
+    pub(crate) fn new(schedule: &Schedule, strategy: Strategy, known: Option<(ExploredStates, Budget)>) -> Chooser {
+        let inner = ChooserState {
             schedule: schedule.0.iter().copied().collect(),
             strategy,
             visited: Vec::new(),
@@ -78,10 +78,10 @@ impl Director {
             tried: BTreeSet::new(),
         };
         let first_new = schedule.first_new();
-        Director { inner: Arc::new(Mutex::new(inner)), happened: Arc::default(), known, first_new }
+        Chooser { inner: Arc::new(Mutex::new(inner)), wake_driver: Arc::default(), known, first_new }
     }
 
-    fn inner(&self) -> MutexGuard<'_, DirectorState> {
+    fn inner(&self) -> MutexGuard<'_, ChooserState> {
         self.inner.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -90,7 +90,7 @@ impl Director {
         self.inner().visited.len() >= self.first_new
     }
 
-    pub(crate) fn asks_for_the_state(&self) -> bool {
+    pub(crate) fn needs_state_hash(&self) -> bool {
         self.known.is_some() && self.is_past_schedule()
     }
 
@@ -111,7 +111,7 @@ impl Director {
         !matches!(inner.strategy, Strategy::Random(_)) && !inner.schedule.contains_key(&inner.visited.len())
     }
 
-    /// Like [`Director::choose`], but never completes if the execution is pruned.
+    /// Like [`Chooser::choose`], but never completes if the execution is pruned.
     pub(crate) async fn at(&self, label: String, options: Vec<Choice>, state: u64) -> Choice {
         match self.choose(label, options, state) {
             Some(choice) => choice,
@@ -132,7 +132,7 @@ impl Director {
             && (known.has(state, *left) || !inner.states.insert(state))
         {
             inner.pruned_at = Some(state);
-            self.happened.notify_one();
+            self.wake_driver.notify_one();
             return None;
         }
         let default = options.first().copied().unwrap_or(Choice::Go);
@@ -145,7 +145,7 @@ impl Director {
                     possible.join(", ")
                 );
                 inner.fault.get_or_insert(message);
-                self.happened.notify_one();
+                self.wake_driver.notify_one();
                 default
             }
             None => match &mut inner.strategy {
@@ -225,9 +225,9 @@ impl Director {
     }
 
     /// Reports a violation. Only the first is kept, because later ones may be its consequences.
-    pub(crate) fn fault(&self, message: String) {
+    pub(crate) fn report_violation(&self, message: String) {
         self.inner().fault.get_or_insert(message);
-        self.happened.notify_one();
+        self.wake_driver.notify_one();
     }
 
     pub(crate) fn violation(&self) -> Option<String> {
@@ -262,17 +262,17 @@ impl Director {
     /// Marks the worker as dead, and never completes. A task cannot be killed from outside, so its calls hang instead.
     pub(crate) async fn die<T>(&self, worker: u32) -> T {
         self.inner().dead.push(worker);
-        self.happened.notify_one();
+        self.wake_driver.notify_one();
         std::future::pending().await
     }
 
     /// Stalls the worker. `pending_work` is a hash of its pending work.
     pub(crate) fn freeze(&self, worker: u32, duration: Duration, pending_work: u64) {
         self.inner().frozen.insert(worker, (Instant::now() + duration, pending_work));
-        self.happened.notify_one();
+        self.wake_driver.notify_one();
     }
 
-    /// Like [`Director::freeze`], but no other worker replaces it.
+    /// Like [`Chooser::freeze`], but no other worker replaces it.
     pub(crate) fn disconnect(&self, worker: u32, duration: Duration) {
         self.inner().disconnected.push((worker, Instant::now() + duration));
         self.freeze(worker, duration, 0);

@@ -1,8 +1,8 @@
 //! The state that the workers, events and invariants of one execution share.
 
 use super::choice::Choice;
+use super::chooser::Chooser;
 use super::declarations::Declarations;
-use super::director::Director;
 use super::pace::Pace;
 use super::record::Record;
 use super::runs::{RunSnapshot, Runs, effect_key};
@@ -37,9 +37,9 @@ pub(crate) struct Message {
     pub(crate) times: Option<usize>,
 }
 
-pub(crate) struct Stage {
+pub(crate) struct Context {
     pub(crate) sagas: Arc<dyn SagaSet>,
-    pub(crate) director: Director,
+    pub(crate) chooser: Chooser,
     pub(crate) store: Arc<dyn OperatorStore>,
     pub(crate) clock: VirtualClock,
     pub(crate) world: World,
@@ -64,7 +64,7 @@ pub(crate) struct Stage {
     pub(crate) pace: Mutex<Pace>,
     /// Wakes the reads that [`Pace::throttle`] delays.
     pub(crate) changed: Notify,
-    /// Weak, because the workers' stores hold the stage.
+    /// Weak, because the workers' stores hold the context.
     pub(crate) workers: Mutex<Vec<Weak<Engine<()>>>>,
 }
 
@@ -72,7 +72,7 @@ fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-impl Stage {
+impl Context {
     pub(crate) fn now(&self) -> Timestamp {
         self.clock.reading()
     }
@@ -93,18 +93,18 @@ impl Stage {
 
     /// Excuses the delays caused by a dead or frozen worker: its lease must expire, and its requests still count
     /// against rate limits.
-    pub(crate) fn lose_a_worker(&self) {
+    pub(crate) fn excuse_lost_worker(&self) {
         let period = self.limits().filter_map(|limit| limit.rate).map(|(_, period)| period).max().unwrap_or_default();
         self.record().excuse_until(self.now().plus(self.lease * 4 + period * 2));
     }
 
     /// Disconnects the worker until its leases have expired, and returns when it reconnects.
     pub(crate) async fn disconnect(&self, worker: u32) {
-        self.lose_a_worker();
-        self.director.disconnect(worker, self.lease * 2);
+        self.excuse_lost_worker();
+        self.chooser.disconnect(worker, self.lease * 2);
         // Drop the leases immediately. A simulated lease is so long that every step would time out first.
         self.workers().get(worker as usize - 1).into_iter().for_each(|engine| engine.lose_leases());
-        self.director.gate(worker).await;
+        self.chooser.gate(worker).await;
     }
 
     pub(crate) fn workers(&self) -> Vec<Arc<Engine<()>>> {
@@ -118,7 +118,7 @@ impl Stage {
     pub(crate) fn has_healthy_worker(&self, row: &RunRow) -> bool {
         let position = |id| self.workers().iter().position(|known| known.worker() == id);
         let number = row.worker.as_ref().and_then(position).and_then(|index| u32::try_from(index + 1).ok());
-        number.is_some_and(|number| self.director.is_healthy(number))
+        number.is_some_and(|number| self.chooser.is_healthy(number))
     }
 
     pub(crate) fn operator(&self, name: &str, kind: ActorKind) -> Operator {
@@ -161,7 +161,7 @@ impl Stage {
             };
             match folded {
                 Ok(run) => runs.push(RunSnapshot { row, run }),
-                Err(error) => self.director.fault(format!("the journal cannot be read: {error}")),
+                Err(error) => self.chooser.report_violation(format!("the journal cannot be read: {error}")),
             }
         }
         Runs(runs)
@@ -251,7 +251,7 @@ impl Stage {
     pub(crate) fn messages_for(&self, waits_for: impl Fn(&str) -> bool) -> Vec<usize> {
         let messages = self.messages.iter().enumerate();
         let left = |(number, message): &(usize, &Message)| {
-            waits_for(message.name) && message.times.is_none_or(|times| self.director.arrivals(*number) < times)
+            waits_for(message.name) && message.times.is_none_or(|times| self.chooser.arrivals(*number) < times)
         };
         messages.filter(left).map(|(number, _)| number).collect()
     }
@@ -277,7 +277,7 @@ impl Stage {
     pub(crate) async fn post(&self, item: InboxPost) {
         // The store refuses an item that arrives too late, which is normal.
         let _ = self.store.commit(vec![Write::Post(item)]).await;
-        self.director.happened.notify_one();
+        self.chooser.wake_driver.notify_one();
     }
 
     pub(crate) async fn cancel(&self, run: RunId) {
@@ -295,7 +295,7 @@ impl Stage {
     /// Makes a choice outside the workers. Returns `None` if the execution is pruned.
     pub(crate) async fn choose(&self, run: Option<RunId>, label: String, options: Vec<Choice>) -> Option<Choice> {
         let run = run.unwrap_or(RunId(uuid::Uuid::nil()));
-        let state = if self.director.asks_for_the_state() { self.state(run, &label, &[]).await } else { 0 };
-        self.director.choose(label, options, state)
+        let state = if self.chooser.needs_state_hash() { self.state_hash(run, &label, &[]).await } else { 0 };
+        self.chooser.choose(label, options, state)
     }
 }

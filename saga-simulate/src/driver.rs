@@ -2,7 +2,8 @@
 
 use super::choice::event::Kind;
 use super::choice::{Budget, Choice, Schedule};
-use super::director::{Director, Strategy};
+use super::chooser::{Chooser, Strategy};
+use super::context::Context;
 use super::events::adoption::Adoptable;
 use super::events::{self, pauses};
 use super::fleet::Fleet;
@@ -14,7 +15,6 @@ use super::runs::{Runs, timers};
 use super::sagas::SagaSet;
 use super::search::{ChoicePoint, ExploredStates};
 use super::setup::{Setup, Starter};
-use super::stage::Stage;
 use super::transactional_start::start_in_a_transaction;
 use super::world::World;
 use saga_engine::storage::encoding::Encoding;
@@ -82,11 +82,11 @@ impl Simulation {
         strategy: Strategy,
         known: Option<(ExploredStates, Budget)>,
     ) -> Execution {
-        self.execute_on(None, Director::new(schedule, strategy, known))
+        self.execute_on(None, Chooser::new(schedule, strategy, known))
     }
 
     /// Executes a schedule on `other`, or on the memory store if that is `None`.
-    pub(crate) fn execute_on(&self, other: Option<&OtherStore>, director: Director) -> Execution {
+    pub(crate) fn execute_on(&self, other: Option<&OtherStore>, chooser: Chooser) -> Execution {
         let drive = async || {
             let clock = VirtualClock::start();
             let store = match other.map(|other| other.open(clock.clone())) {
@@ -94,7 +94,7 @@ impl Simulation {
                 Some(Ok(store)) => store,
                 Some(Err(error)) => return ScheduleEnd::Violation(format!("the store cannot be opened: {error}")),
             };
-            Driver::new(self, store, clock, director.clone()).drive().await
+            Driver::new(self, store, clock, chooser.clone()).drive().await
         };
         let execute = || {
             let runtime = tokio::runtime::Builder::new_current_thread().enable_time().start_paused(true).build();
@@ -102,7 +102,7 @@ impl Simulation {
                 Ok(runtime) => runtime.block_on(drive()),
                 Err(error) => ScheduleEnd::Violation(format!("the simulator cannot run: {error}")),
             };
-            Execution { visited: director.visited(), pruned_at: director.pruned_at(), end, tried: director.tried() }
+            Execution { visited: chooser.visited(), pruned_at: chooser.pruned_at(), end, tried: chooser.tried() }
         };
         if Handle::try_current().is_err() {
             return execute();
@@ -115,7 +115,7 @@ impl Simulation {
 
 struct Driver<'a> {
     simulation: &'a Simulation,
-    stage: Arc<Stage>,
+    context: Arc<Context>,
     fleet: Fleet<'a>,
     /// The waits for which a response has been chosen.
     decided: BTreeSet<(RunId, CallNumber)>,
@@ -131,7 +131,7 @@ enum Next {
 }
 
 impl<'a> Driver<'a> {
-    fn new(simulation: &'a Simulation, store: Arc<dyn OperatorStore>, clock: VirtualClock, director: Director) -> Self {
+    fn new(simulation: &'a Simulation, store: Arc<dyn OperatorStore>, clock: VirtualClock, chooser: Chooser) -> Self {
         let Simulation { sagas, setup, .. } = simulation;
         let mut definitions = definitions_of(sagas.definition());
         if setup.events.is_some() {
@@ -142,9 +142,9 @@ impl<'a> Driver<'a> {
         let encoding = setup.blobs_above.map_or_else(Encoding::default, blobs);
         let mut operators = OperatorClient::new(store.clone());
         operators.client.encoding = encoding.clone().lenient();
-        let stage = Arc::new(Stage {
+        let context = Arc::new(Context {
             sagas: sagas.clone(),
-            director,
+            chooser,
             store,
             pace: Mutex::new(Pace::new(clock.reading())),
             clock,
@@ -164,34 +164,34 @@ impl<'a> Driver<'a> {
             changed: Default::default(),
             workers: Mutex::default(),
         });
-        Driver { simulation, fleet: Fleet::new(stage.clone(), setup), stage, decided: BTreeSet::new(), seen: 0 }
+        Driver { simulation, fleet: Fleet::new(context.clone(), setup), context, decided: BTreeSet::new(), seen: 0 }
     }
 
     async fn drive(mut self) -> ScheduleEnd {
         if let Err(violation) = self.prepare().await {
             return ScheduleEnd::Violation(violation);
         }
-        let director = self.stage.director.clone();
+        let chooser = self.context.chooser.clone();
         loop {
-            if let Some(violation) = director.violation() {
+            if let Some(violation) = chooser.violation() {
                 return ScheduleEnd::Violation(violation);
             }
-            if director.is_pruned() {
+            if chooser.is_pruned() {
                 return ScheduleEnd::Pruned;
             }
-            if director.count() > MAX_CHOICE_POINTS {
+            if chooser.count() > MAX_CHOICE_POINTS {
                 return ScheduleEnd::Endless;
             }
             if let Err(violation) = self.fleet.ensure_workers().await {
                 return ScheduleEnd::Violation(violation);
             }
-            let next = if self.stage.has_events { self.next_with_events().await } else { Ok(self.next().await) };
+            let next = if self.context.has_events { self.next_with_events().await } else { Ok(self.next().await) };
             match next {
-                Err(violation) => return ScheduleEnd::Violation(director.violation().unwrap_or(violation)),
+                Err(violation) => return ScheduleEnd::Violation(chooser.violation().unwrap_or(violation)),
                 Ok(Next::End) => return self.check_end().await,
-                Ok(Next::Sleep(at_most)) if !director.is_pruned() => tokio::select! {
+                Ok(Next::Sleep(at_most)) if !chooser.is_pruned() => tokio::select! {
                     biased;
-                    () = director.happened.notified() => {}
+                    () = chooser.wake_driver.notified() => {}
                     () = tokio::time::sleep(at_most) => self.fleet.poll_now(),
                 },
                 Ok(_) => {}
@@ -201,41 +201,41 @@ impl<'a> Driver<'a> {
 
     /// Executes the choices that precede the first worker.
     async fn prepare(&self) -> Result<(), String> {
-        let (stage, Simulation { setup, adoptable, .. }) = (&*self.stage, self.simulation);
-        if stage.has_events && !stage.is_scheduled {
-            let options = [Choice::Go].into_iter().chain(events::before_start(stage, adoptable)).collect();
-            match stage.choose(None, "the run is about to start".to_owned(), options).await {
+        let (context, Simulation { setup, adoptable, .. }) = (&*self.context, self.simulation);
+        if context.has_events && !context.is_scheduled {
+            let options = [Choice::Go].into_iter().chain(events::before_start(context, adoptable)).collect();
+            match context.choose(None, "the run is about to start".to_owned(), options).await {
                 Some(Choice::Event(event)) if matches!(event.kind, Kind::Adopt | Kind::AdoptInDoubt) => {
-                    adoptable.adopt(stage, event).await;
-                    if !stage.run_rows().await.is_empty() {
+                    adoptable.adopt(context, event).await;
+                    if !context.run_rows().await.is_empty() {
                         return Ok(());
                     }
                 }
-                Some(Choice::Event(event)) => events::perform(stage, event).await,
+                Some(Choice::Event(event)) => events::perform(context, event).await,
                 _ => {}
             }
         }
         match setup.starter {
             Starter::Worker => Ok(()),
-            Starter::Caller(delay) => start_in_a_transaction(stage, delay).await,
+            Starter::Caller(delay) => start_in_a_transaction(context, delay).await,
             #[cfg(feature = "schedules")]
-            Starter::Schedule(overlap) => super::scheduled_start::declare(stage, overlap).await,
+            Starter::Schedule(overlap) => super::scheduled_start::declare(context, overlap).await,
         }
     }
 
     /// Returns when a worker must claim the run, or `None` if only an external input can advance it.
     async fn due(&self, row: &RunRow) -> Option<Timestamp> {
-        let stage = &self.stage;
+        let context = &self.context;
         // A healthy worker renews its leases.
-        let due = row.due.filter(|_| !stage.has_healthy_worker(row) && stage.record().can_be_claimed(row))?;
-        if !stage.pace().is_polling(row.run) {
+        let due = row.due.filter(|_| !context.has_healthy_worker(row) && context.record().can_be_claimed(row))?;
+        if !context.pace().is_polling(row.run) {
             return Some(due);
         }
-        stage.with_run(row.run, |run| stage.pace().due(row.run, due, timers(run))).await.unwrap_or(Some(due))
+        context.with_run(row.run, |run| context.pace().due(row.run, due, timers(run))).await.unwrap_or(Some(due))
     }
 
     async fn first_due(&self, rows: impl Iterator<Item = &RunRow>) -> Option<Timestamp> {
-        let mut dues = vec![self.stage.schedule_due().await];
+        let mut dues = vec![self.context.schedule_due().await];
         for row in rows {
             dues.push(self.due(row).await);
         }
@@ -243,12 +243,12 @@ impl<'a> Driver<'a> {
     }
 
     fn sleep_until(&self, due: Option<Timestamp>) -> Next {
-        Next::Sleep(due.map_or(self.stage.lease, |due| due.since(self.stage.now()).max(Duration::from_millis(1))))
+        Next::Sleep(due.map_or(self.context.lease, |due| due.since(self.context.now()).max(Duration::from_millis(1))))
     }
 
     async fn next(&mut self) -> Next {
-        let rows = self.stage.run_rows().await;
-        if !rows.is_empty() && self.all_idle(&rows).await && self.stage.schedule_due().await.is_none() {
+        let rows = self.context.run_rows().await;
+        if !rows.is_empty() && self.all_idle(&rows).await && self.context.schedule_due().await.is_none() {
             return Next::End;
         }
         self.sleep_until(self.first_due(rows.iter()).await)
@@ -256,60 +256,60 @@ impl<'a> Driver<'a> {
 
     /// Waits until the workers are idle. Then performs an event, responds to a waiting run, or lets time pass.
     async fn next_with_events(&mut self) -> Result<Next, String> {
-        let stage = &*self.stage;
-        if tokio::time::timeout(IDLE, stage.director.happened.notified()).await.is_ok() {
+        let context = &*self.context;
+        if tokio::time::timeout(IDLE, context.chooser.wake_driver.notified()).await.is_ok() {
             return Ok(Next::Again);
         }
-        pauses::resume_saga_when_due(stage).await;
-        let runs = stage.runs().await;
+        pauses::resume_saga_when_due(context).await;
+        let runs = context.runs().await;
         let due = self.first_due(runs.iter().map(|run| &run.row)).await;
-        if due.is_some_and(|due| due <= stage.now()) {
+        if due.is_some_and(|due| due <= context.now()) {
             self.fleet.poll_now();
             return Ok(Next::Again);
         }
         if !self.fleet.has_started() {
             return Ok(self.sleep_until(due));
         }
-        let changes = stage.pace().changes;
+        let changes = context.pace().changes;
         if std::mem::replace(&mut self.seen, changes) != changes {
             if self.is_settled(&runs) {
-                invariants::when_settled(stage, &runs).await.map_or(Ok(()), Err)?;
+                invariants::when_settled(context, &runs).await.map_or(Ok(()), Err)?;
             }
-            events::forget_closed_topics(stage, &runs).await;
-            let options = [Choice::Go].into_iter().chain(events::when_idle(stage, &runs).await).collect();
-            match stage.choose(None, "the workers are idle".to_owned(), options).await {
+            events::forget_closed_topics(context, &runs).await;
+            let options = [Choice::Go].into_iter().chain(events::when_idle(context, &runs).await).collect();
+            match context.choose(None, "the workers are idle".to_owned(), options).await {
                 Some(Choice::Go) => {}
                 Some(Choice::Event(event)) => {
-                    events::perform(stage, event).await;
+                    events::perform(context, event).await;
                     return Ok(Next::Again);
                 }
                 _ => return Ok(Next::Again),
             }
         }
-        if events::respond(stage, &runs).await {
+        if events::respond(context, &runs).await {
             return Ok(Next::Again);
         }
-        let resumed = stage.record().saga_pause.as_ref().map(|pause| pause.until);
+        let resumed = context.record().saga_pause.as_ref().map(|pause| pause.until);
         if let Some(next) = due.into_iter().chain(resumed).min() {
             return Ok(self.sleep_until(Some(next)));
         }
-        let is_quiet = stage.pace().idle_for(stage.now()) > HORIZON + stage.lease * 4;
-        match runs.iter().find(|run| stage.has_healthy_worker(&run.row)) {
+        let is_quiet = context.pace().idle_for(context.now()) > HORIZON + context.lease * 4;
+        match runs.iter().find(|run| context.has_healthy_worker(&run.row)) {
             Some(run) if is_quiet && !run.is_attempting() => {
                 let reason = run.row.why.as_deref().unwrap_or_default();
                 return Err(format!("a worker has held `{}` for days without progress: {reason}", run.saga));
             }
             Some(_) => return Ok(self.sleep_until(None)),
-            None if stage.world.has_requests_under_way() => return Ok(self.sleep_until(None)),
+            None if context.world.has_requests_in_flight() => return Ok(self.sleep_until(None)),
             None => {}
         }
-        invariants::before_release(stage, &runs).map_or(Ok(()), Err)?;
-        Ok(if events::release(stage, &runs).await { Next::Again } else { Next::End })
+        invariants::before_release(context, &runs).map_or(Ok(()), Err)?;
+        Ok(if events::release(context, &runs).await { Next::Again } else { Next::End })
     }
 
     /// Whether the workers have consumed all input: no open run is leased, quarantined or unclaimable.
     fn is_settled(&self, runs: &Runs) -> bool {
-        let record = self.stage.record();
+        let record = self.context.record();
         let is_settled = |row: &RunRow| row.worker.is_none() && row.quarantined.is_none() && record.can_be_claimed(row);
         runs.iter().filter(|run| run.is_open()).all(|run| is_settled(&run.row))
     }
@@ -321,7 +321,7 @@ impl<'a> Driver<'a> {
             let is_stopped = row.state.is_terminal() || row.state == State::Review;
             let is_idle = if is_stopped {
                 true
-            } else if self.stage.pace().is_polling(row.run) && row.worker.is_none() {
+            } else if self.context.pace().is_polling(row.run) && row.worker.is_none() {
                 // It waits for an `alone` key, whose holder may be waiting for a message.
                 all &= self.due(row).await.is_none();
                 continue;
@@ -355,15 +355,15 @@ impl<'a> Driver<'a> {
             });
             open.find(|(call, _)| !self.decided.contains(&(row.run, *call)))
         };
-        let undecided = self.stage.with_run(row.run, undecided).await.ok()?;
+        let undecided = self.context.with_run(row.run, undecided).await.ok()?;
         if let Some((call, name)) = undecided {
             self.decided.insert((row.run, call));
-            let messages = self.stage.messages_for(|signal| WaitName(&name).is_for(signal));
+            let messages = self.context.messages_for(|signal| WaitName(&name).is_for(signal));
             let mut options: Vec<Choice> = messages.into_iter().map(Choice::Receive).collect();
             options.push(Choice::Nothing);
             let label = format!("the run waits for {name}");
-            if let Some(Choice::Receive(message)) = self.stage.choose(Some(row.run), label, options).await {
-                self.stage.send(row.run, message).await;
+            if let Some(Choice::Receive(message)) = self.context.choose(Some(row.run), label, options).await {
+                self.context.send(row.run, message).await;
                 self.fleet.poll_now();
             }
             return None;
@@ -373,26 +373,26 @@ impl<'a> Driver<'a> {
 
     async fn check_end(&self) -> ScheduleEnd {
         tokio::time::sleep(DRAIN_TIME).await;
-        let (stage, setup) = (&*self.stage, &self.simulation.setup);
-        let (runs, reviews) = (stage.runs().await, stage.open_reviews().await);
-        let end = match base::build_end(stage, &runs, &reviews) {
+        let (context, setup) = (&*self.context, &self.simulation.setup);
+        let (runs, reviews) = (context.runs().await, context.open_reviews().await);
+        let end = match base::build_end(context, &runs, &reviews) {
             Ok(end) => end,
-            Err(violation) => return ScheduleEnd::Violation(stage.director.violation().unwrap_or(violation)),
+            Err(violation) => return ScheduleEnd::Violation(context.chooser.violation().unwrap_or(violation)),
         };
-        let mut violation = base::check_end(stage, &end, &runs, &reviews)
-            .or_else(|| base::check_unprovoked_reviews(stage, &end))
-            .or_else(|| invariants::compounds::check(stage, &runs));
-        if violation.is_none() && stage.has_events {
-            violation = invariants::at_end(stage, &runs).await;
+        let mut violation = base::check_end(context, &end, &runs, &reviews)
+            .or_else(|| base::check_unprovoked_reviews(context, &end))
+            .or_else(|| invariants::compounds::check(context, &runs));
+        if violation.is_none() && context.has_events {
+            violation = invariants::at_end(context, &runs).await;
         }
-        let end = base::without_competitors(stage, end);
+        let end = base::without_competitors(context, end);
         #[cfg(feature = "schedules")]
         if let Starter::Schedule(overlap) = setup.starter {
             violation = violation.or_else(|| super::scheduled_start::check(&end, overlap));
         }
         let user_checks =
             || setup.checks.iter().find(|(_, check)| !check(&end)).map(|(name, _)| format!("not so: {name}"));
-        match stage.director.violation().or(violation).or_else(user_checks) {
+        match context.chooser.violation().or(violation).or_else(user_checks) {
             Some(violation) => ScheduleEnd::Violation(violation),
             None => ScheduleEnd::Idle(Box::new(end)),
         }

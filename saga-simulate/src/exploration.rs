@@ -3,8 +3,8 @@
 //! Nothing here is generic over the saga, so it is compiled only once.
 
 use super::choice::{Budget, Choice, Schedule};
+use super::chooser::{Chooser, Strategy};
 use super::coverage;
-use super::director::{Director, Strategy};
 use super::driver::{Execution, MAX_CHOICE_POINTS, ScheduleEnd, Simulation, definitions_of};
 use super::events::adoption::Adoptable;
 use super::invariants::base::End;
@@ -136,7 +136,7 @@ impl Exploration {
     /// Repeats the execution on the test's other store, if any. A different end is a violation.
     fn compare_stores(&self, execution: Execution) -> Execution {
         let (Some(store), ScheduleEnd::Idle(end)) = (&self.setup.other_store, &execution.end) else { return execution };
-        let other = self.execute_on(Some(store), Director::new(&schedule_of(&execution), Strategy::HappyPath, None));
+        let other = self.execute_on(Some(store), Chooser::new(&schedule_of(&execution), Strategy::HappyPath, None));
         let (expected, found) = (
             describe_end(end),
             match &other.end {

@@ -4,11 +4,11 @@
 //! declared output.
 
 use super::choice::Choice;
+use super::context::Context;
 use super::events::{self, reports};
 use super::invariants::{base, limits};
 use super::record::Generation;
 use super::reduction;
-use super::stage::Stage;
 use super::store::SimulatedStore;
 use saga_engine::authoring::step::Commit;
 use saga_engine::authoring::step_table::{AnyStep, AttemptFuture, AttemptInput, AttemptResult, UNRECORDABLE};
@@ -39,7 +39,7 @@ pub(crate) type Declared = Arc<dyn Fn() -> Result<Payload, PayloadError> + Send 
 
 pub(crate) struct FaultInjector {
     pub(crate) step: Arc<dyn AnyStep>,
-    pub(crate) stage: Arc<Stage>,
+    pub(crate) context: Arc<Context>,
     pub(crate) worker: u32,
     pub(crate) generation: Generation,
     pub(crate) declared: Option<Declared>,
@@ -61,16 +61,16 @@ impl AnyStep for FaultInjector {
     fn attempt(&self, phase: Phase, cx: AttemptCx, input: AttemptInput) -> AttemptFuture {
         let injector = FaultInjector {
             step: self.step.clone(),
-            stage: self.stage.clone(),
+            context: self.context.clone(),
             worker: self.worker,
             generation: self.generation,
             declared: self.declared.clone(),
         };
         Box::pin(async move {
-            let (director, worker, run, call) = (injector.stage.director.clone(), injector.worker, cx.run, cx.call);
-            director.start_attempt(injector.contract().name, run, call);
+            let (chooser, worker, run, call) = (injector.context.chooser.clone(), injector.worker, cx.run, cx.call);
+            chooser.start_attempt(injector.contract().name, run, call);
             let attempted = injector.perform(phase, cx, input).await?;
-            director.end_attempt(worker, run, call, &attempted.outcome);
+            chooser.end_attempt(worker, run, call, &attempted.outcome);
             Ok(attempted)
         })
     }
@@ -78,25 +78,25 @@ impl AnyStep for FaultInjector {
 
 impl FaultInjector {
     async fn perform(self, phase: Phase, cx: AttemptCx, input: AttemptInput) -> Result<AttemptResult, DecodeError> {
-        let (stage, worker, contract) = (self.stage.clone(), self.worker, self.contract());
-        stage.director.gate(worker).await;
+        let (context, worker, contract) = (self.context.clone(), self.worker, self.contract());
+        context.chooser.gate(worker).await;
         let verb = match phase {
             Phase::Forward => "runs",
             Phase::Check => "checks",
             Phase::Undo => "undoes",
         };
         let label = format!("worker {worker} {verb} {} ({}), attempt {}", contract.name, cx.call, cx.attempt);
-        if stage.director.is_past_schedule()
-            && let Some(violation) = base::check_attempt(&stage, contract, phase, &cx).await
+        if context.chooser.is_past_schedule()
+            && let Some(violation) = base::check_attempt(&context, contract, phase, &cx).await
         {
-            stage.director.fault(format!("{label}: {violation}"));
+            context.chooser.report_violation(format!("{label}: {violation}"));
         }
-        let _limit_guard = if stage.has_events { self.send_request(phase, &cx).await } else { None };
-        if !events::is_explored(&stage, cx.run) {
+        let _limit_guard = if context.has_events { self.send_request(phase, &cx).await } else { None };
+        if !events::is_explored(&context, cx.run) {
             return self.deliver(phase, cx, input).await;
         }
-        let state = match stage.director.asks_for_the_state() {
-            true => stage.state(cx.run, &format!("{verb} {}", cx.call), &[]).await,
+        let state = match context.chooser.needs_state_hash() {
+            true => context.state_hash(cx.run, &format!("{verb} {}", cx.call), &[]).await,
             false => 0,
         };
         let failure = |class, message: &str| {
@@ -104,23 +104,23 @@ impl FaultInjector {
         };
         let mut options = options(contract, phase);
         options.extend(self.may_lag(phase, &cx).await.then_some(Choice::Lags));
-        if stage.has_concurrent_attempt(cx.run, cx.call).await {
+        if context.has_concurrent_attempt(cx.run, cx.call).await {
             options.insert(1, Choice::Slow);
         }
         let must_not_repeat = phase == Phase::Forward && contract.idempotency == Idempotency::NotIdempotent;
-        if !contract.is_transactional() && reduction::may_disconnect(&stage, must_not_repeat) {
+        if !contract.is_transactional() && reduction::may_disconnect(&context, must_not_repeat) {
             options.push(Choice::Disconnect);
         }
-        if stage.has_events && cx.blobs.is_some() && self.declared.is_none() {
+        if context.has_events && cx.blobs.is_some() && self.declared.is_none() {
             options.push(Choice::BlobStoreFails);
         }
-        reduction::filter_attempt_faults(&stage, &mut options);
-        let choice = stage.director.at(label, options, state).await;
+        reduction::filter_attempt_faults(&context, &mut options);
+        let choice = context.chooser.at(label, options, state).await;
         if !choice.is_free() {
-            stage.director.mark_disturbed((cx.run, cx.call, phase));
+            context.chooser.mark_disturbed((cx.run, cx.call, phase));
         }
         if matches!(choice, Choice::DieBefore | Choice::DieAfter) {
-            stage.lose_a_worker();
+            context.excuse_lost_worker();
         }
         if matches!(choice, Choice::Transient | Choice::Refused | Choice::RequestLost | Choice::DieBefore) {
             self.note_request(phase, (cx.run, cx.call), &cx.effect_key, None);
@@ -136,15 +136,15 @@ impl FaultInjector {
             Choice::Pending => Ok(Outcome::Found(Found::Pending).into()),
             Choice::Lags => Ok(Outcome::Found(Found::NotApplied).into()),
             Choice::CannotTell => Ok(Outcome::Found(Found::CannotTell).into()),
-            Choice::DieBefore => stage.director.die(worker).await,
+            Choice::DieBefore => context.chooser.die(worker).await,
             Choice::DieAfter => {
                 let _ = self.deliver(phase, cx, input).await;
-                stage.director.die(worker).await
+                context.chooser.die(worker).await
             }
             Choice::Disconnect => {
                 let attempted = self.deliver(phase, cx, input).await;
                 // The worker drops the attempt when its lease ends.
-                stage.disconnect(worker).await;
+                context.disconnect(worker).await;
                 attempted
             }
             Choice::BlobStoreFails => {
@@ -157,15 +157,15 @@ impl FaultInjector {
             }
             Choice::Late => {
                 let late = contract.verification.map_or(LATE, |verification| verification.settle / 2);
-                let key = stage.world.sent_as(&cx.effect_key);
-                stage.world.mark_in_flight(&key);
+                let key = context.world.sent_as(&cx.effect_key);
+                context.world.mark_in_flight(&key);
                 tokio::spawn(async move {
                     tokio::time::sleep(late).await;
-                    self.stage.world.mark_arrived(&key);
+                    self.context.world.mark_arrived(&key);
                     let _ = self.deliver(phase, cx, input).await;
-                    if self.stage.has_events {
-                        self.stage.change();
-                        self.stage.director.happened.notify_one();
+                    if self.context.has_events {
+                        self.context.change();
+                        self.context.chooser.wake_driver.notify_one();
                     }
                 });
                 failure(Class::Unknown, "the request is delayed")
@@ -176,41 +176,44 @@ impl FaultInjector {
 
     /// Simulates the request's latency. Returns a guard that occupies the step's limit, if it has one.
     async fn send_request(&self, phase: Phase, cx: &AttemptCx) -> Option<limits::InFlight> {
-        let (stage, contract) = (&self.stage, self.contract());
-        let limit = stage.with_run(cx.run, |run| stage.limit_of(run, contract.name)).await.ok().flatten();
+        let (context, contract) = (&self.context, self.contract());
+        let limit = context.with_run(cx.run, |run| context.limit_of(run, contract.name)).await.ok().flatten();
         // Old workers may not know the limit.
         let limit = limit.filter(|_| self.generation == Generation::New);
-        let in_flight = limit.map(|limit| limits::begin(stage, limit, self.worker));
-        let is_congested = limit.is_some() && phase == Phase::Forward && !stage.record().competitors.is_empty();
+        let in_flight = limit.map(|limit| limits::begin(context, limit, self.worker));
+        let is_congested = limit.is_some() && phase == Phase::Forward && !context.record().competitors.is_empty();
         tokio::time::sleep(if is_congested { CONGESTED.min(contract.timeout / 2) } else { reports::LATENCY }).await;
         in_flight
     }
 
     fn note_request(&self, phase: Phase, call: (RunId, CallNumber), key: &str, outcome: Option<&Outcome>) {
         let contract = self.contract();
-        if self.stage.has_events && phase == Phase::Forward && !contract.is_read_only() && !contract.is_transactional()
+        if self.context.has_events
+            && phase == Phase::Forward
+            && !contract.is_read_only()
+            && !contract.is_transactional()
         {
-            reports::note_request(&self.stage, call, &self.stage.world.sent_as(key), outcome);
+            reports::note_request(&self.context, call, &self.context.world.sent_as(key), outcome);
         }
     }
 
     /// Whether a check may miss an existing effect: within the settle window, or at any time for a non-idempotent step
     /// that declares no window.
     async fn may_lag(&self, phase: Phase, cx: &AttemptCx) -> bool {
-        let (contract, stage) = (self.contract(), &self.stage);
+        let (contract, context) = (self.contract(), &self.context);
         let (Phase::Check, Some(verification)) = (phase, contract.verification) else { return false };
-        let since = stage.with_run(cx.run, |run| run.step(cx.call).and_then(|step| step.doubt)).await.ok().flatten();
+        let since = context.with_run(cx.run, |run| run.step(cx.call).and_then(|step| step.doubt)).await.ok().flatten();
         // A commit after a clock jump has the new time, although its request was sent long before.
-        let since = since.filter(|since| Some(*since) > stage.record().jumped_to);
-        let in_time = || since.is_some_and(|since| stage.now() < since.plus(verification.settle));
+        let since = since.filter(|since| Some(*since) > context.record().jumped_to);
+        let in_time = || since.is_some_and(|since| context.now() < since.plus(verification.settle));
         let is_unbounded = !verification.declares_settle() && contract.idempotency == Idempotency::NotIdempotent;
-        stage.world.has_effect(&stage.world.sent_as(&cx.effect_key)) && (is_unbounded || in_time())
+        context.world.has_effect(&context.world.sent_as(&cx.effect_key)) && (is_unbounded || in_time())
     }
 
     /// Reports a bug in the step, its undo or its check, with the step's source location.
     fn report_bug(&self, message: String) {
         let location = self.step.place().map_or_else(String::new, |location| format!("\n  --> {location}"));
-        self.stage.director.fault(message + &location);
+        self.context.chooser.report_violation(message + &location);
     }
 
     /// Executes the request, and records it for the provider.
@@ -230,9 +233,9 @@ impl FaultInjector {
     ) -> Result<AttemptResult, DecodeError> {
         let contract = self.contract();
         if contract.is_transactional() {
-            return self.model_transaction(phase, self.stage.world.sent_as(&cx.effect_key).into());
+            return self.model_transaction(phase, self.context.world.sent_as(&cx.effect_key).into());
         }
-        let world = &self.stage.world;
+        let world = &self.context.world;
         let (key, made) = (world.sent_as(&cx.effect_key), input.made.clone());
         if let Some(declared) = &self.declared {
             if phase == Phase::Forward {
@@ -260,9 +263,9 @@ impl FaultInjector {
         let mut attempt = std::pin::pin!(catch_async_panic(self.step.attempt(phase, cx, input)));
         // Count accesses only during a poll, because other tasks use the world while this one is pending.
         let mut used_world = false;
-        let attempt = std::future::poll_fn(|context| {
+        let attempt = std::future::poll_fn(|task_context| {
             let accesses = world.accesses();
-            let polled = attempt.as_mut().poll(context);
+            let polled = attempt.as_mut().poll(task_context);
             used_world |= world.accesses() > accesses;
             polled
         });
@@ -358,15 +361,15 @@ impl FaultInjector {
     fn model_transaction(&self, phase: Phase, key: Arc<str>) -> Result<AttemptResult, DecodeError> {
         let Some(declared) = &self.declared else {
             let name = self.contract().name;
-            self.stage.director.fault(format!(
+            self.context.chooser.report_violation(format!(
                 "`{name}` is transactional, and the simulator has no database: add `.output::<{name}>(..)`"
             ));
             return Ok(Outcome::Interrupted.into());
         };
         let output = || declared().map_err(|source| DecodeError::Input { name: "the declared output", source });
         let outcome = if phase == Phase::Undo { Outcome::Undone } else { Outcome::Done(output()?) };
-        let store = SimulatedStore { stage: self.stage.clone(), worker: self.worker, generation: self.generation };
-        let world = self.stage.world.clone();
+        let store = SimulatedStore { context: self.context.clone(), worker: self.worker, generation: self.generation };
+        let world = self.context.world.clone();
         // No deduplication by key: every commit takes effect.
         let effect = move || match phase {
             Phase::Undo => world.revert_any_form(&key),

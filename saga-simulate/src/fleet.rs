@@ -1,9 +1,9 @@
 //! The workers of one execution. A worker that dies, stalls or stops is replaced, and the newest one starts the run.
 
+use super::context::Context;
 use super::fault_injector::FaultInjector;
 use super::record::Generation;
 use super::setup::Setup;
-use super::stage::Stage;
 use super::store::SimulatedStore;
 use super::world::KEY;
 use saga_engine::authoring::step_table::AnyStep;
@@ -13,7 +13,7 @@ use std::time::Duration;
 use tokio::task::JoinHandle;
 
 pub(crate) struct Fleet<'a> {
-    stage: Arc<Stage>,
+    context: Arc<Context>,
     setup: &'a Setup,
     /// Worker `n` is at index `n - 1`.
     workers: Vec<(Arc<Engine<()>>, Generation)>,
@@ -23,8 +23,8 @@ pub(crate) struct Fleet<'a> {
 }
 
 impl<'a> Fleet<'a> {
-    pub(crate) fn new(stage: Arc<Stage>, setup: &'a Setup) -> Fleet<'a> {
-        Fleet { stage, setup, workers: Vec::new(), starting: None, has_started: false }
+    pub(crate) fn new(context: Arc<Context>, setup: &'a Setup) -> Fleet<'a> {
+        Fleet { context, setup, workers: Vec::new(), starting: None, has_started: false }
     }
 
     pub(crate) fn has_started(&self) -> bool {
@@ -42,23 +42,23 @@ impl<'a> Fleet<'a> {
 
     /// Ensures that each active generation has a healthy worker, and that the run is being started.
     pub(crate) async fn ensure_workers(&mut self) -> Result<(), String> {
-        let stage = self.stage.clone();
-        while let Some((number, until)) = stage.director.take_disconnected() {
+        let context = self.context.clone();
+        while let Some((number, until)) = context.chooser.take_disconnected() {
             tokio::time::sleep_until(until).await;
             self.workers[number as usize - 1].0.renew_now();
         }
         let (stopping, generations) = {
-            let mut record = stage.record();
+            let mut record = context.record();
             (record.stopping.take(), record.rollout.generations())
         };
         for (number, worker) in stopping.into_iter().flat_map(|generation| self.workers_of(generation)) {
-            if stage.director.is_healthy(number) {
+            if context.chooser.is_healthy(number) {
                 worker.stop(Duration::from_secs(1)).await;
-                stage.director.retire(number);
+                context.chooser.retire(number);
             }
         }
         for &generation in generations {
-            if self.workers_of(generation).last().is_none_or(|(number, _)| !stage.director.is_healthy(number)) {
+            if self.workers_of(generation).last().is_none_or(|(number, _)| !context.chooser.is_healthy(number)) {
                 self.start_worker(generation).await?;
                 self.starting = None;
             }
@@ -66,20 +66,20 @@ impl<'a> Fleet<'a> {
         let is_starting = self.starting.as_ref().is_some_and(|starting| !starting.is_finished());
         let Some((worker, generation)) = self.workers.last().cloned() else { return Ok(()) };
         #[cfg(feature = "schedules")]
-        if stage.is_scheduled {
-            self.has_started = self.has_started || !stage.run_rows().await.is_empty();
+        if context.is_scheduled {
+            self.has_started = self.has_started || !context.run_rows().await.is_empty();
             if !is_starting {
                 self.starting = Some(tokio::spawn(async move { worker.start_scheduled().await }));
             }
             return Ok(());
         }
-        self.has_started = self.has_started || stage.store.find("", KEY).await.ok().flatten().is_some();
+        self.has_started = self.has_started || context.store.find("", KEY).await.ok().flatten().is_some();
         if !self.has_started && !is_starting {
-            let prepared = stage.sagas.prepare_run(generation, stage.now(), None);
+            let prepared = context.sagas.prepare_run(generation, context.now(), None);
             let prepared = prepared.map_err(|error| format!("the saga cannot be started: {error}"))?;
             self.starting = Some(tokio::spawn(async move {
                 let started = worker.begin(prepared).await;
-                stage.director.happened.notify_one();
+                context.chooser.wake_driver.notify_one();
                 matches!(started, Ok(CreateResult::Created | CreateResult::Existing(_)))
             }));
         }
@@ -87,31 +87,31 @@ impl<'a> Fleet<'a> {
     }
 
     async fn start_worker(&mut self, generation: Generation) -> Result<(), String> {
-        let (stage, worker) = (&self.stage, u32::try_from(self.workers.len() + 1).unwrap_or(u32::MAX));
-        let store = Arc::new(SimulatedStore { stage: stage.clone(), worker, generation });
+        let (context, worker) = (&self.context, u32::try_from(self.workers.len() + 1).unwrap_or(u32::MAX));
+        let store = Arc::new(SimulatedStore { context: context.clone(), worker, generation });
         let mut settings = Settings::default();
         settings.name = format!("worker-{worker}");
         settings.lease = self.setup.lease;
         settings.renew = self.setup.lease / 2;
         settings.poll = Duration::from_secs(3_600);
         // With events, a run that waits for a slot would count as late.
-        settings.concurrency = if stage.has_events { 256 } else { 4 };
+        settings.concurrency = if context.has_events { 256 } else { 4 };
         settings.missing_after = Duration::from_secs(86_400);
         let injector = |step: Arc<dyn AnyStep>| -> Arc<dyn AnyStep> {
             let declared = self.setup.declared.get(step.contract().name).cloned();
-            Arc::new(FaultInjector { step, stage: stage.clone(), worker, generation, declared })
+            Arc::new(FaultInjector { step, context: context.clone(), worker, generation, declared })
         };
-        let builder = stage.sagas.worker(worker, generation, store, &stage.world, &injector).settings(settings);
-        let builder = stage.encoding.blobs().cloned().into_iter().fold(builder, EngineBuilder::blobs);
-        let engine = builder.simulating_events(stage.has_events).start().await;
+        let builder = context.sagas.worker(worker, generation, store, &context.world, &injector).settings(settings);
+        let builder = context.encoding.blobs().cloned().into_iter().fold(builder, EngineBuilder::blobs);
+        let engine = builder.simulating_events(context.has_events).start().await;
         let engine = Arc::new(engine.map_err(|error| format!("the simulated worker cannot start: {error}"))?);
-        if stage.has_events {
+        if context.has_events {
             let described = self.setup.described[generation as usize].get_or_init(|| engine.described());
-            saga_engine::runtime::registry::describe(&*stage.store, described.clone())
+            saga_engine::runtime::registry::describe(&*context.store, described.clone())
                 .await
                 .map_err(|error| error.to_string())?;
         }
-        stage.add_worker(&engine);
+        context.add_worker(&engine);
         self.workers.push((engine, generation));
         Ok(())
     }

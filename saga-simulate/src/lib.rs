@@ -9,14 +9,15 @@
 //! points at which an execution takes another option, so it reproduces that execution exactly.
 //!
 //! `exploration` searches the schedules, cheapest first, and prunes those that reach an explored state (`state_hash`).
-//! `driver` executes one schedule. `store` and `fault_injector` intercept commits and attempts, and ask the `director`
+//! `driver` executes one schedule. `store` and `fault_injector` intercept commits and attempts, and ask the `chooser`
 //! which option to take. `invariants` compares the journals with the effects in the [`World`].
 
 mod builder;
 mod choice;
+mod chooser;
+mod context;
 mod coverage;
 mod declarations;
-mod director;
 mod driver;
 mod events;
 mod exploration;
@@ -34,7 +35,6 @@ mod sagas;
 mod scheduled_start;
 mod search;
 mod setup;
-mod stage;
 mod state_graph;
 mod state_hash;
 mod store;

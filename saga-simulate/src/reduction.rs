@@ -4,40 +4,40 @@
 
 use super::choice::Choice;
 use super::choice::event::{Event, Kind};
+use super::context::Context;
 use super::runs::Runs;
-use super::stage::Stage;
 use saga_model::decide::State;
 use saga_model::journal::StepStatus;
 use saga_store::{Append, LeaseAction};
 
-fn is_after_an_event(stage: &Stage) -> bool {
-    stage.has_events && stage.director.is_searching() && stage.director.has_had_event()
+fn is_after_an_event(context: &Context) -> bool {
+    context.has_events && context.chooser.is_searching() && context.chooser.has_had_event()
 }
 
 /// Whether a worker may hold a key or part of a limit, so that the exact way it is lost matters.
-fn is_contested(stage: &Stage) -> bool {
-    stage.sagas.declarations().iter().any(|saga| saga.alone.is_some() || !saga.limits.is_empty())
+fn is_contested(context: &Context) -> bool {
+    context.sagas.declarations().iter().any(|saga| saga.alone.is_some() || !saga.limits.is_empty())
 }
 
 /// Removes redundant attempt faults. A death around an attempt leaves the same journal and effects as one at the
 /// adjacent commit. A blob store failure differs from a lost reply only in the number of retries.
-pub(crate) fn filter_attempt_faults(stage: &Stage, options: &mut Vec<Choice>) {
-    if is_after_an_event(stage) {
+pub(crate) fn filter_attempt_faults(context: &Context, options: &mut Vec<Choice>) {
+    if is_after_an_event(context) {
         options.retain(|option| *option != Choice::BlobStoreFails);
     }
-    if is_after_an_event(stage) && !is_contested(stage) {
+    if is_after_an_event(context) && !is_contested(context) {
         options.retain(|option| !matches!(option, Choice::DieBefore | Choice::DieAfter));
     }
 }
 
 /// Whether to offer a disconnect. It differs from a death only in what the worker remembers, so the search injects it
 /// only during an attempt that must not be repeated.
-pub(crate) fn may_disconnect(stage: &Stage, must_not_repeat: bool) -> bool {
-    stage.has_events && (must_not_repeat || !stage.director.is_searching())
+pub(crate) fn may_disconnect(context: &Context, must_not_repeat: bool) -> bool {
+    context.has_events && (must_not_repeat || !context.chooser.is_searching())
 }
 
-pub(crate) fn faults_of_a_commit(stage: &Stage, append: &Append, options: &mut Vec<Choice>) {
-    if !is_after_an_event(stage) {
+pub(crate) fn filter_commit_faults(context: &Context, append: &Append, options: &mut Vec<Choice>) {
+    if !is_after_an_event(context) {
         return;
     }
     let is_undoing = matches!(append.head.state, State::Unwinding | State::Cancelled | State::Refused);
@@ -46,7 +46,7 @@ pub(crate) fn faults_of_a_commit(stage: &Stage, append: &Append, options: &mut V
         // The worker retries the same commit.
         Choice::StoreFails => false,
         // The next worker sees the same state as after a death.
-        Choice::Freeze => is_contested(stage),
+        Choice::Freeze => is_contested(context),
         // An unwind reads no signals. Otherwise one early signal is enough, because each wait tries them all.
         Choice::Post(_) => !is_undoing && Some(*option) == first_post,
         _ => true,
@@ -54,20 +54,20 @@ pub(crate) fn faults_of_a_commit(stage: &Stage, append: &Append, options: &mut V
 }
 
 /// Whether the search skips the events before this commit, because the workers are idle after it and get them then.
-pub(crate) fn skips_events_before(stage: &Stage, append: &Append) -> bool {
+pub(crate) fn skips_events_before(context: &Context, append: &Append) -> bool {
     let becomes_idle = append.then != LeaseAction::Keep && !append.head.state.is_terminal();
-    becomes_idle && append.relatives.is_empty() && stage.director.is_searching()
+    becomes_idle && append.relatives.is_empty() && context.chooser.is_searching()
 }
 
 /// Whether the search skips events while a lost worker's lease expires. They occur at the next worker's commits.
-pub(crate) fn skips_events_when_idle(stage: &Stage, runs: &Runs) -> bool {
-    stage.director.is_searching()
-        && runs.iter().any(|run| run.row.worker.is_some() && !stage.has_healthy_worker(&run.row))
+pub(crate) fn skips_events_when_idle(context: &Context, runs: &Runs) -> bool {
+    context.chooser.is_searching()
+        && runs.iter().any(|run| run.row.worker.is_some() && !context.has_healthy_worker(&run.row))
 }
 
 /// Keeps the events that can race with a commit. The others occur when the workers are next idle.
-pub(crate) fn filter_commit_events(stage: &Stage, runs: &Runs, events: &mut Vec<Event>) {
-    if !stage.director.is_searching() {
+pub(crate) fn filter_commit_events(context: &Context, runs: &Runs, events: &mut Vec<Event>) {
+    if !context.chooser.is_searching() {
         return;
     }
     events.retain(|event| {
@@ -79,7 +79,7 @@ pub(crate) fn filter_commit_events(stage: &Stage, runs: &Runs, events: &mut Vec<
             Kind::ReportApplied | Kind::ReportFailed | Kind::ReportFailedUntimed => is_unsettled,
             Kind::Rewind => run.is_some_and(|run| !run.past_pivot() && run.open_review().is_none()),
             // Without a limit, a saga pause does not affect a leased run.
-            Kind::PauseSaga => stage.limits().next().is_some(),
+            Kind::PauseSaga => context.limits().next().is_some(),
             _ => true,
         }
     });
@@ -87,11 +87,11 @@ pub(crate) fn filter_commit_events(stage: &Stage, runs: &Runs, events: &mut Vec<
 
 /// After a fault, removes the events that do not depend on the run's history. A report can still reveal a missing
 /// effect.
-pub(crate) fn filter_idle_events(stage: &Stage, events: &mut Vec<Event>) {
-    if stage.director.is_searching() && !stage.director.is_happy_path() && !stage.director.has_had_event() {
+pub(crate) fn filter_idle_events(context: &Context, events: &mut Vec<Event>) {
+    if context.chooser.is_searching() && !context.chooser.is_happy_path() && !context.chooser.has_had_event() {
         events.retain(|event| match event.kind {
             Kind::Dispute | Kind::DisputeAndReport | Kind::ReportOtherOutput => false,
-            Kind::PauseSaga => stage.limits().next().is_some(),
+            Kind::PauseSaga => context.limits().next().is_some(),
             _ => true,
         });
     }

@@ -1,8 +1,8 @@
 //! Starting runs from a cron schedule: the faults around its commits, and the invariants of its runs.
 
 use super::choice::Choice;
+use super::context::Context;
 use super::invariants::base::End;
-use super::stage::Stage;
 use super::store::SimulatedStore;
 use saga_engine::Client;
 use saga_model::run::Timestamp;
@@ -10,10 +10,10 @@ use saga_model::schedule::{Cron, Overlap, Repeated, Skipped};
 use saga_store::{ScheduleRow, ScheduleStore, ScheduleWrite, StoreError, StoreFuture};
 use std::time::Duration;
 
-pub(crate) async fn declare(stage: &Stage, overlap: Overlap) -> Result<(), String> {
+pub(crate) async fn declare(context: &Context, overlap: Overlap) -> Result<(), String> {
     let each_minute = Cron::checked("* * * * *", "UTC", Skipped::Skip, Repeated::First);
-    let schedule = stage.sagas.schedule(&Client::new(stage.store.clone()), each_minute).overlap(overlap);
-    let declared = schedule.not_after(stage.now().plus(Duration::from_secs(120))).await;
+    let schedule = context.sagas.schedule(&Client::new(context.store.clone()), each_minute).overlap(overlap);
+    let declared = schedule.not_after(context.now().plus(Duration::from_secs(120))).await;
     declared.map(drop).map_err(|error| error.to_string())
 }
 
@@ -36,7 +36,7 @@ pub(crate) fn check(first: &End, overlap: Overlap) -> Option<String> {
 
 impl SimulatedStore {
     fn schedule_store(&self) -> Result<&dyn ScheduleStore, StoreError> {
-        self.stage.store.schedules().ok_or_else(|| StoreError::Unavailable("the store keeps no schedules".to_owned()))
+        self.context.store.schedules().ok_or_else(|| StoreError::Unavailable("the store keeps no schedules".to_owned()))
     }
 }
 
@@ -57,8 +57,8 @@ impl ScheduleStore for SimulatedStore {
 
     fn write_schedule(&self, write: ScheduleWrite) -> StoreFuture<'_, bool> {
         Box::pin(async move {
-            let (Stage { director, lease, .. }, store) = (&*self.stage, self.schedule_store()?);
-            director.gate(self.worker).await;
+            let (Context { chooser, lease, .. }, store) = (&*self.context, self.schedule_store()?);
+            chooser.gate(self.worker).await;
             let label = format!("worker {} commits the schedule and {} runs", self.worker, write.starts.len());
             let options = vec![
                 Choice::Go,
@@ -68,24 +68,24 @@ impl ScheduleStore for SimulatedStore {
                 Choice::ReplyLost,
                 Choice::Freeze,
             ];
-            let Some(choice) = self.stage.choose(None, label, options).await else {
+            let Some(choice) = self.context.choose(None, label, options).await else {
                 return std::future::pending().await;
             };
             if matches!(choice, Choice::DieBefore | Choice::DieAfter | Choice::Freeze) {
-                self.stage.lose_a_worker();
+                self.context.excuse_lost_worker();
             }
             if choice == Choice::Freeze {
-                director.freeze(self.worker, *lease / 2, write.starts.len() as u64);
-                director.gate(self.worker).await;
+                chooser.freeze(self.worker, *lease / 2, write.starts.len() as u64);
+                chooser.gate(self.worker).await;
             }
             let is_written =
                 !matches!(choice, Choice::DieBefore | Choice::StoreFails) && store.write_schedule(write).await?;
             if is_written {
-                self.stage.change();
+                self.context.change();
             }
-            director.happened.notify_one();
+            chooser.wake_driver.notify_one();
             match choice {
-                Choice::DieBefore | Choice::DieAfter => director.die(self.worker).await,
+                Choice::DieBefore | Choice::DieAfter => chooser.die(self.worker).await,
                 Choice::StoreFails | Choice::ReplyLost => Err(StoreError::Unavailable("simulated".to_owned())),
                 _ => Ok(is_written),
             }

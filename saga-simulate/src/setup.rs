@@ -1,9 +1,9 @@
 //! The configuration of a simulation.
 
+use super::context::Message;
 use super::fault_injector::Declared;
 use super::invariants::base::End;
 use super::other_store::OtherStore;
-use super::stage::Message;
 use super::world::Form;
 use saga_store::DefinitionRow;
 use std::collections::HashMap;

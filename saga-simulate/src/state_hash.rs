@@ -3,7 +3,7 @@
 //! The hash covers only what can affect a run's future. It includes the progress of open attempts, and omits worker
 //! IDs, absolute times and the history of settled steps.
 
-use super::stage::Stage;
+use super::context::Context;
 use super::world::World;
 use saga_engine::authoring::{FailureReport, Found, StepErrorRecord};
 use saga_model::contract::StepContract;
@@ -18,14 +18,14 @@ use saga_store::{InboxItem, NewEntry, RunRow};
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::mem::discriminant;
 
-impl Stage {
+impl Context {
     /// Hashes the whole simulation as `run` reaches a choice point. `pending` holds the entries that its worker has not
     /// committed yet.
-    pub(crate) async fn state(&self, run: RunId, label: &str, pending: &[NewEntry]) -> u64 {
+    pub(crate) async fn state_hash(&self, run: RunId, label: &str, pending: &[NewEntry]) -> u64 {
         let rows = self.run_rows().await;
         let now = self.now();
         let run_ids: Vec<String> = rows.iter().map(|row| row.run.to_string()).collect();
-        let mut state = StateHasher { run_ids: &run_ids, now, stage: self, hasher: DefaultHasher::new() };
+        let mut state = StateHasher { run_ids: &run_ids, now, context: self, hasher: DefaultHasher::new() };
         label.hash(&mut state.hasher);
         rows.iter().position(|row| row.run == run).hash(&mut state.hasher);
         state.world(&self.world);
@@ -46,10 +46,10 @@ impl Stage {
             non_blocking.sort_unstable();
             state.add(non_blocking);
         }
-        self.director.frozen_work().hash(&mut state.hasher);
-        self.director.was_cancelled().hash(&mut state.hasher);
+        self.chooser.frozen_work().hash(&mut state.hasher);
+        self.chooser.was_cancelled().hash(&mut state.hasher);
         for (number, _) in self.messages.iter().enumerate().filter(|(_, message)| message.times.is_some()) {
-            self.director.arrivals(number).hash(&mut state.hasher);
+            self.chooser.arrivals(number).hash(&mut state.hasher);
         }
         for row in &rows {
             let uncommitted = if row.run == run { pending } else { &[] };
@@ -69,7 +69,7 @@ struct StateHasher<'a> {
     /// The run IDs, which differ between schedules and are hashed by position.
     run_ids: &'a [String],
     now: Timestamp,
-    stage: &'a Stage,
+    context: &'a Context,
     hasher: DefaultHasher,
 }
 
@@ -155,13 +155,13 @@ impl StateHasher<'_> {
         if let Some(review) = run.open_review() {
             self.add((review.call, review.reason.name(), review.actions.len()));
         }
-        let definition = self.stage.definitions.get(&*run.saga);
+        let definition = self.context.definitions.get(&*run.saga);
         for (call, step) in run.steps() {
             let contract = definition.and_then(|definition| definition.step(&step.step));
             self.step(run, call, step, contract);
         }
         // Outcomes that the worker has not committed yet.
-        for (call, outcome) in self.stage.director.ended(run.id) {
+        for (call, outcome) in self.context.chooser.ended(run.id) {
             if run.step(call).is_some_and(|step| step.running().is_some()) {
                 self.add((call, discriminant(&outcome)));
                 self.outcome(&outcome);
@@ -241,13 +241,13 @@ impl StateHasher<'_> {
                 if contract.is_some_and(|contract| contract.within.is_some()) {
                     self.since(Some(step.intended));
                 }
-                self.add(self.stage.director.has_disturbed((run.id, call, Phase::Forward)));
+                self.add(self.context.chooser.has_disturbed((run.id, call, Phase::Forward)));
             }
         }
         // The undo history of a fully settled step no longer matters.
         if !is_settled && !matches!(step.status, StepStatus::Failed { .. }) {
             self.attempts(&step.undo);
-            self.add(self.stage.director.has_disturbed((run.id, call, Phase::Undo)));
+            self.add(self.context.chooser.has_disturbed((run.id, call, Phase::Undo)));
         }
     }
 

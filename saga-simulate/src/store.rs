@@ -4,11 +4,11 @@
 //! requests then go to a real store.
 
 use super::choice::Choice;
+use super::context::Context;
 use super::events::{self, deploys};
 use super::invariants::{self, Commit};
 use super::record::{Generation, Rollout};
 use super::reduction;
-use super::stage::Stage;
 use saga_model::decide::State;
 use saga_model::definition::Definition;
 use saga_model::journal::Reason;
@@ -26,14 +26,14 @@ use std::time::Duration;
 type CommitResults = Result<Vec<Result<Written, Refused>>, StoreError>;
 
 pub(crate) struct SimulatedStore {
-    pub(crate) stage: Arc<Stage>,
+    pub(crate) context: Arc<Context>,
     pub(crate) worker: u32,
     pub(crate) generation: Generation,
 }
 
 impl SimulatedStore {
     async fn commit_each(&self, writes: Vec<Write>) -> CommitResults {
-        if !self.stage.has_events {
+        if !self.context.has_events {
             return self.commit_with_faults(writes, None, &|| ()).await;
         }
         // Commit one at a time, so that events can occur between the writes of different runs.
@@ -71,106 +71,109 @@ impl SimulatedStore {
             }
             Ok(results)
         };
-        let stage = &self.stage;
-        stage.director.gate(self.worker).await;
+        let context = &self.context;
+        context.chooser.gate(self.worker).await;
         let (run, entries) = match writes.first() {
             Some(Write::Create(new)) => (new.run, &new.entries),
-            Some(Write::Append(append)) if !stage.pace().is_poll(append) && events::is_explored(stage, append.run) => {
+            Some(Write::Append(append))
+                if !context.pace().is_poll(append) && events::is_explored(context, append.run) =>
+            {
                 (append.run, &append.entries)
             }
             _ => {
                 let written = commit(writes).await;
-                stage.director.happened.notify_one();
+                context.chooser.wake_driver.notify_one();
                 return written;
             }
         };
         let description = describe_entries(entries);
-        let definition = stage.definition(run).await;
+        let definition = context.definition(run).await;
         let mut options = self.options(&writes, definition);
-        if let Some(Write::Append(append)) = writes.first().filter(|_| stage.has_events) {
-            reduction::faults_of_a_commit(stage, append, &mut options);
-            options.extend(events::before_a_commit(stage, append).await);
+        if let Some(Write::Append(append)) = writes.first().filter(|_| context.has_events) {
+            reduction::filter_commit_faults(context, append, &mut options);
+            options.extend(events::before_commit(context, append).await);
         }
         // The pending entries are recorded nowhere else, so they must be part of the state hash.
-        let state = if stage.director.asks_for_the_state() { stage.state(run, &description, entries).await } else { 0 };
-        let choice = stage.director.at(format!("worker {} commits {description}", self.worker), options, state).await;
+        let state =
+            if context.chooser.needs_state_hash() { context.state_hash(run, &description, entries).await } else { 0 };
+        let choice = context.chooser.at(format!("worker {} commits {description}", self.worker), options, state).await;
         if matches!(choice, Choice::DieBefore | Choice::DieAfter | Choice::Freeze) {
-            stage.lose_a_worker();
+            context.excuse_lost_worker();
         }
         match choice {
-            Choice::DieBefore => return stage.director.die(self.worker).await,
+            Choice::DieBefore => return context.chooser.die(self.worker).await,
             Choice::DieAfter => {
                 commit(writes).await?;
-                return stage.director.die(self.worker).await;
+                return context.chooser.die(self.worker).await;
             }
             Choice::StoreFails => return Err(StoreError::Unavailable("simulated".to_owned())),
             Choice::Freeze => {
-                stage.director.freeze(self.worker, stage.lease * 3, state);
-                stage.director.gate(self.worker).await;
+                context.chooser.freeze(self.worker, context.lease * 3, state);
+                context.chooser.gate(self.worker).await;
             }
-            Choice::Disconnect => stage.disconnect(self.worker).await,
-            Choice::Cancel => stage.cancel(run).await,
+            Choice::Disconnect => context.disconnect(self.worker).await,
+            Choice::Cancel => context.cancel(run).await,
             Choice::Deadline => {
                 if let Some(deadline) = definition.and_then(|definition| definition.deadline) {
                     // A healthy worker would have renewed its leases during the skipped time.
-                    stage.clock.skip(deadline + Duration::from_secs(1));
-                    stage.record().jumped_to = Some(stage.now());
+                    context.clock.skip(deadline + Duration::from_secs(1));
+                    context.record().jumped_to = Some(context.now());
                     // The worker's timers do not see the jump, so excuse their delay.
-                    stage.lose_a_worker();
-                    if stage.has_events {
-                        stage.change();
+                    context.excuse_lost_worker();
+                    if context.has_events {
+                        context.change();
                     }
-                    if let Some(worker) = stage.store.run(run).await?.and_then(|row| row.worker) {
-                        stage.store.renew(&worker, stage.lease).await?;
+                    if let Some(worker) = context.store.run(run).await?.and_then(|row| row.worker) {
+                        context.store.renew(&worker, context.lease).await?;
                     }
                 }
             }
-            Choice::Post(message) => stage.send(run, message).await,
-            Choice::Event(event) => events::perform(stage, event).await,
+            Choice::Post(message) => context.send(run, message).await,
+            Choice::Event(event) => events::perform(context, event).await,
             _ => {}
         }
         let written = commit(writes).await;
-        stage.director.happened.notify_one();
+        context.chooser.wake_driver.notify_one();
         written
     }
 
     /// Forwards writes to the store, and checks the invariants if they are accepted.
     async fn write(&self, writes: Vec<Write>, next_turn: Option<NewRun>) -> CommitResults {
-        let stage = &self.stage;
-        let commit = if stage.has_events { self.describe_commit(&writes, next_turn.as_ref()).await } else { None };
+        let context = &self.context;
+        let commit = if context.has_events { self.describe_commit(&writes, next_turn.as_ref()).await } else { None };
         let results = match (&writes[..], next_turn) {
-            ([Write::Append(append)], Some(next)) => vec![stage.store.begin_again(append.clone(), next).await?],
-            _ => stage.store.commit(writes.clone()).await?,
+            ([Write::Append(append)], Some(next)) => vec![context.store.begin_again(append.clone(), next).await?],
+            _ => context.store.commit(writes.clone()).await?,
         };
         for (write, _) in writes.iter().zip(&results).filter(|(_, result)| result.is_ok()) {
             match write {
-                Write::Append(append) => stage.pace().appended(append, stage.now()),
-                _ => stage.change(),
+                Write::Append(append) => context.pace().appended(append, context.now()),
+                _ => context.change(),
             }
         }
-        stage.changed.notify_waiters();
+        context.changed.notify_waiters();
         if let (Some(commit), Some(Ok(Written::Created { .. } | Written::Appended { .. }))) = (commit, results.first())
-            && let Some(violation) = invariants::after_commit(stage, &commit).await
+            && let Some(violation) = invariants::after_commit(context, &commit).await
         {
-            stage.director.fault(violation);
+            context.chooser.report_violation(violation);
         }
         Ok(results)
     }
 
     /// Summarises a write for the invariants. Also records the runs that a competitor starts with it.
     async fn describe_commit(&self, writes: &[Write], next_turn: Option<&NewRun>) -> Option<Commit> {
-        let stage = &self.stage;
+        let context = &self.context;
         let (run, entries, previous) = match writes.first()? {
             Write::Create(new) => (new.run, &new.entries, None),
             Write::Append(append) => {
-                if !events::is_explored(stage, append.run) {
+                if !events::is_explored(context, append.run) {
                     let started = append.relatives.iter().filter_map(|relative| match relative {
                         RelatedWrite::Begin(new) => Some(&**new),
                         RelatedWrite::Tell(_) => None,
                     });
-                    stage.record().competitors.extend(started.chain(next_turn).map(|new| new.run));
+                    context.record().competitors.extend(started.chain(next_turn).map(|new| new.run));
                 }
-                (append.run, &append.entries, stage.store.run(append.run).await.ok()?.map(|row| row.updated))
+                (append.run, &append.entries, context.store.run(append.run).await.ok()?.map(|row| row.updated))
             }
             Write::Post(_) => return None,
         };
@@ -179,26 +182,26 @@ impl SimulatedStore {
     }
 
     fn register_store(&self) -> Result<&dyn RegisterStore, StoreError> {
-        self.stage.store.registers().ok_or_else(|| StoreError::Unavailable("the store has no registers".to_owned()))
+        self.context.store.registers().ok_or_else(|| StoreError::Unavailable("the store has no registers".to_owned()))
     }
 
     fn options(&self, writes: &[Write], definition: Option<&Definition>) -> Vec<Choice> {
         let mut options = vec![Choice::Go, Choice::DieBefore, Choice::DieAfter, Choice::StoreFails];
         if let (Some(Write::Append(_)), Some(definition)) = (writes.first(), definition) {
             options.push(Choice::Freeze);
-            options.extend(reduction::may_disconnect(&self.stage, false).then_some(Choice::Disconnect));
-            if !self.stage.director.was_cancelled() {
+            options.extend(reduction::may_disconnect(&self.context, false).then_some(Choice::Disconnect));
+            if !self.context.chooser.was_cancelled() {
                 options.push(Choice::Cancel);
             }
             // A jump of the clock would skip a settle window while a late request is still in flight.
             let is_congested = {
-                let record = self.stage.record();
+                let record = self.context.record();
                 !record.competitors.is_empty() && record.limited.iter().any(|attempt| attempt.ended.is_none())
             };
-            let can_jump = !(self.stage.has_events && (is_congested || self.stage.world.has_requests_under_way()));
+            let can_jump = !(self.context.has_events && (is_congested || self.context.world.has_requests_in_flight()));
             options.extend(definition.deadline.filter(|_| can_jump).map(|_| Choice::Deadline));
             let signals = definition.signals();
-            options.extend(self.stage.messages_for(|name| signals.contains(&name)).into_iter().map(Choice::Post));
+            options.extend(self.context.messages_for(|name| signals.contains(&name)).into_iter().map(Choice::Post));
         }
         options
     }
@@ -225,8 +228,8 @@ macro_rules! forward {
     ($($name:ident($($argument:ident: $type:ty),*) -> $result:ty;)*) => {$(
         fn $name(&self, $($argument: $type),*) -> StoreFuture<'_, $result> {
             Box::pin(async move {
-                self.stage.director.gate(self.worker).await;
-                self.stage.store.$name($($argument),*).await
+                self.context.chooser.gate(self.worker).await;
+                self.context.store.$name($($argument),*).await
             })
         }
     )*};
@@ -239,7 +242,7 @@ impl Store for SimulatedStore {
 
     fn begin_again(&self, append: Append, mut next: NewRun) -> StoreFuture<'_, Result<Written, Refused>> {
         Box::pin(async move {
-            if self.stage.with_run(append.run, |run| run.turn >= self.stage.turns).await.unwrap_or(true) {
+            if self.context.with_run(append.run, |run| run.turn >= self.context.turns).await.unwrap_or(true) {
                 (next.then, next.head.state) = (LeaseAction::Release(Due::Never), State::Waiting);
             }
             let mut results = self.commit_with_faults(vec![Write::Append(append)], Some(next), &|| ()).await?;
@@ -272,19 +275,19 @@ impl Store for SimulatedStore {
 
     fn claim(&self, mut claim: Claim) -> StoreFuture<'_, Vec<Claimed>> {
         Box::pin(async move {
-            let stage = &self.stage;
-            stage.director.gate(self.worker).await;
-            claim.definitions.retain(|definition| stage.record().is_served_by(self.generation, definition));
+            let context = &self.context;
+            context.chooser.gate(self.worker).await;
+            claim.definitions.retain(|definition| context.record().is_served_by(self.generation, definition));
             let (worker, lease) = (claim.worker.clone(), claim.lease);
-            let claimed = stage.store.claim(claim).await?;
+            let claimed = context.store.claim(claim).await?;
             if !claimed.is_empty() {
-                stage.pace().claim(stage.now());
-                deploys::claimed(stage, self.generation);
+                context.pace().claim(context.now());
+                deploys::claimed(context, self.generation);
                 // Idle simulated workers do not renew, so others would consider this one lost and take its share of a
                 // limit.
-                if stage.has_events && stage.limits().next().is_some() {
-                    stage.store.renew(&worker, lease).await?;
-                    stage.changed.notify_waiters();
+                if context.has_events && context.limits().next().is_some() {
+                    context.store.renew(&worker, lease).await?;
+                    context.changed.notify_waiters();
                 }
             }
             Ok(claimed)
@@ -297,17 +300,17 @@ impl Store for SimulatedStore {
 
     fn quarantine(&self, request: QuarantineRequest, retry_in: Duration) -> StoreFuture<'_, Result<(), Refused>> {
         Box::pin(async move {
-            self.stage.director.gate(self.worker).await;
+            self.context.chooser.gate(self.worker).await;
             // An old worker may have to quarantine a run that a new worker has advanced.
-            let is_outdated = self.generation == Generation::Old && self.stage.record().rollout != Rollout::Before;
+            let is_outdated = self.generation == Generation::Old && self.context.record().rollout != Rollout::Before;
             // A worker that was frozen may have lost the run, in which case the store refuses the quarantine.
-            let result = self.stage.store.quarantine(request.clone(), retry_in).await;
+            let result = self.context.store.quarantine(request.clone(), retry_in).await;
             if is_outdated {
-                self.stage.record().excuse_until(self.stage.now().plus(retry_in));
-                self.stage.director.happened.notify_one();
+                self.context.record().excuse_until(self.context.now().plus(retry_in));
+                self.context.chooser.wake_driver.notify_one();
             } else if request.reason != Reason::CrashLoop && matches!(result, Ok(Ok(()))) {
                 // Any other quarantine is a violation: every journal is readable and every definition is registered.
-                self.stage.director.fault(match request.cause.split_once(": run the code that fits") {
+                self.context.chooser.report_violation(match request.cause.split_once(": run the code that fits") {
                     // The code has not changed, so the body must be nondeterministic.
                     Some((difference, _)) => format!(
                         "the run was quarantined, because its body did something else when it ran again: {difference}. \
@@ -323,13 +326,13 @@ impl Store for SimulatedStore {
     fn renew(&self, worker: &WorkerId, lease: Duration) -> StoreFuture<'_, Vec<Lease>> {
         let worker = worker.clone();
         Box::pin(async move {
-            self.stage.director.gate(self.worker).await;
-            self.stage.store.renew(&worker, lease).await
+            self.context.chooser.gate(self.worker).await;
+            self.context.store.renew(&worker, lease).await
         })
     }
 
     fn find(&self, tenant: &str, key: &str) -> StoreFuture<'_, Option<RunRow>> {
-        self.stage.store.find(tenant, key)
+        self.context.store.find(tenant, key)
     }
 
     #[cfg(feature = "schedules")]
@@ -338,58 +341,58 @@ impl Store for SimulatedStore {
     }
 
     fn notified(&self, notice: &Notice) -> StoreFuture<'_, ()> {
-        self.stage.store.notified(notice)
+        self.context.store.notified(notice)
     }
 
     fn enroll(&self, worker: &WorkerId, definitions: Vec<DefinitionRow>, lease: Duration) -> StoreFuture<'_, Vec<u64>> {
         if self.generation == Generation::Old {
-            self.stage.record().old_definitions.clone_from(&definitions);
+            self.context.record().old_definitions.clone_from(&definitions);
         }
-        self.stage.store.enroll(worker, definitions, lease)
+        self.context.store.enroll(worker, definitions, lease)
     }
 
     fn remind(&self, notice: &Notice, at: Timestamp) -> StoreFuture<'_, ()> {
-        self.stage.store.remind(notice, at)
+        self.context.store.remind(notice, at)
     }
 
     fn report(&self, worker: &WorkerId, claims: ClaimFigures) -> StoreFuture<'_, ()> {
-        self.stage.store.report(worker, claims)
+        self.context.store.report(worker, claims)
     }
 
     fn described(&self, definition: &DefinitionRow) -> StoreFuture<'_, Option<String>> {
-        self.stage.store.described(definition)
+        self.context.store.described(definition)
     }
 
     fn changed(&self) -> Pin<Box<dyn Future<Output = ()> + Send + '_>> {
-        self.stage.store.changed()
+        self.context.store.changed()
     }
 
     fn news(&self) -> Option<RunUpdates> {
-        self.stage.store.news()
+        self.context.store.news()
     }
 
     fn has_one_writer(&self) -> bool {
-        self.stage.store.has_one_writer()
+        self.context.store.has_one_writer()
     }
 
     fn deduplication(&self) -> Option<&dyn DeduplicationStore> {
-        self.stage.store.deduplication()
+        self.context.store.deduplication()
     }
 
     fn leave(&self, worker: &WorkerId) -> StoreFuture<'_, ()> {
-        self.stage.store.leave(worker)
+        self.context.store.leave(worker)
     }
 }
 
 impl RegisterStore for SimulatedStore {
     fn registers_from(&self, from: &str, limit: u32) -> StoreFuture<'_, Vec<(String, String)>> {
-        let (stage, from) = (&self.stage, from.to_owned());
+        let (context, from) = (&self.context, from.to_owned());
         Box::pin(async move {
-            let delay = stage.pace().throttle(stage.now());
+            let delay = context.pace().throttle(context.now());
             if let Some(delay) = delay {
-                let _ = tokio::time::timeout(delay, stage.changed.notified()).await;
+                let _ = tokio::time::timeout(delay, context.changed.notified()).await;
             }
-            stage.director.gate(self.worker).await;
+            context.chooser.gate(self.worker).await;
             self.register_store()?.registers_from(&from, limit).await
         })
     }
@@ -397,7 +400,7 @@ impl RegisterStore for SimulatedStore {
     fn swap_register(&self, name: &str, expected: Option<String>, value: Option<String>) -> StoreFuture<'_, bool> {
         let name = name.to_owned();
         Box::pin(async move {
-            self.stage.director.gate(self.worker).await;
+            self.context.chooser.gate(self.worker).await;
             self.register_store()?.swap_register(&name, expected, value).await
         })
     }

@@ -1,23 +1,23 @@
 //! Starting a run inside the caller's transaction, optionally together with a signal or a cancel.
 
 use super::choice::Choice;
-use super::stage::Stage;
+use super::context::Context;
 use saga_store::{InboxPost, Write, Written};
 use std::time::Duration;
 
 /// Retries the transaction until the caller sees it commit.
-pub(crate) async fn start_in_a_transaction(stage: &Stage, delay: Option<Duration>) -> Result<(), String> {
-    let signals = stage.sagas.definition().signals();
-    let messages = stage.messages_for(|name| signals.contains(&name)).into_iter().map(Choice::Receive);
+pub(crate) async fn start_in_a_transaction(context: &Context, delay: Option<Duration>) -> Result<(), String> {
+    let signals = context.sagas.definition().signals();
+    let messages = context.messages_for(|name| signals.contains(&name)).into_iter().map(Choice::Receive);
     let options = [Choice::Nothing, Choice::Cancel].into_iter().chain(messages).collect();
-    let Some(extra) = stage.choose(None, "the caller adds to its transaction".to_owned(), options).await else {
+    let Some(extra) = context.choose(None, "the caller adds to its transaction".to_owned(), options).await else {
         return Ok(());
     };
     for attempt in 1.. {
         let label = format!("the caller commits the start and {extra}, attempt {attempt}");
-        let choice = stage.choose(None, label, vec![Choice::Go, Choice::DieBefore, Choice::ReplyLost]).await;
+        let choice = context.choose(None, label, vec![Choice::Go, Choice::DieBefore, Choice::ReplyLost]).await;
         if matches!(choice, Some(Choice::Go | Choice::ReplyLost)) {
-            commit(stage, delay, extra).await?;
+            commit(context, delay, extra).await?;
         }
         if matches!(choice, Some(Choice::Go) | None) {
             break;
@@ -27,21 +27,21 @@ pub(crate) async fn start_in_a_transaction(stage: &Stage, delay: Option<Duration
 }
 
 /// Commits the start and `extra`. The memory store never yields, so no worker runs between the two writes.
-async fn commit(stage: &Stage, delay: Option<Duration>, extra: Choice) -> Result<(), String> {
-    let generation = stage.record().rollout.generations()[0];
-    let new = stage
+async fn commit(context: &Context, delay: Option<Duration>, extra: Choice) -> Result<(), String> {
+    let generation = context.record().rollout.generations()[0];
+    let new = context
         .sagas
-        .prepare_run(generation, stage.now(), delay)
+        .prepare_run(generation, context.now(), delay)
         .map_err(|error| format!("the saga cannot be started: {error}"))?
         .new;
     let fresh = new.run;
-    let run = match stage.store.commit(vec![Write::Create(new)]).await.unwrap_or_default().pop() {
+    let run = match context.store.commit(vec![Write::Create(new)]).await.unwrap_or_default().pop() {
         Some(Ok(Written::Existing(row))) => row.run,
         Some(Err(refused)) => return Err(format!("the caller cannot repeat its start: {refused}")),
         _ => fresh,
     };
-    if let Some(item) = stage.item(run, extra) {
-        stage.post(InboxPost { once: Some("with the start".to_owned()), ..item }).await;
+    if let Some(item) = context.item(run, extra) {
+        context.post(InboxPost { once: Some("with the start".to_owned()), ..item }).await;
     }
     Ok(())
 }

@@ -246,7 +246,7 @@ impl World {
         self.0.locked().effects.get(key).is_some_and(|effect| effect.in_flight > 0)
     }
 
-    pub(crate) fn has_requests_under_way(&self) -> bool {
+    pub(crate) fn has_requests_in_flight(&self) -> bool {
         self.0.locked().effects.values().any(|effect| effect.in_flight > 0)
     }
 

@@ -1,7 +1,7 @@
 //! Adoption of a run that another system started, after any of its first steps or while the last one is in doubt.
 
 use crate::choice::event::{Event, Kind};
-use crate::stage::Stage;
+use crate::context::Context;
 use crate::world::KEY;
 use saga_model::contract::StepContract;
 use saga_model::definition::Definition;
@@ -37,20 +37,21 @@ impl Adoptable {
     }
 
     /// Adopts the run. If the engine refuses the evidence, the run starts as usual.
-    pub(crate) async fn adopt(&self, stage: &Stage, event: Event) {
+    pub(crate) async fn adopt(&self, context: &Context, event: Event) {
         let steps = || self.0.iter().filter(|(call, ..)| *call <= event.call());
         let key = |call: CallNumber| format!("adopted-{call}");
         let is_known = |call| event.kind == Kind::Adopt || call < event.call();
         let evidence =
             steps().map(|(call, step, output)| (step.name, key(*call), is_known(*call).then(|| output.clone())));
-        if !stage.sagas.adopt(&stage.world, evidence.collect(), &stage.person()).await.unwrap_or(false) {
+        if !context.sagas.adopt(&context.world, evidence.collect(), &context.person()).await.unwrap_or(false) {
             return;
         }
-        let Ok(Some(row)) = stage.store.find("", KEY).await else { return };
+        let Ok(Some(row)) = context.store.find("", KEY).await else { return };
         for (call, _, output) in steps().filter(|(_, step, _)| !step.is_read_only()) {
-            stage.world.apply(&stage.world.sent_as(&key(*call)));
-            stage.record().provider.entry((row.run, *call)).or_default().applied = Some((stage.now(), output.clone()));
+            context.world.apply(&context.world.sent_as(&key(*call)));
+            context.record().provider.entry((row.run, *call)).or_default().applied =
+                Some((context.now(), output.clone()));
         }
-        stage.change();
+        context.change();
     }
 }

@@ -1,17 +1,17 @@
 //! Extra runs of the explored saga, with the same input, that compete for its limits and `alone` keys.
 
 use crate::choice::event::{Event, Kind};
+use crate::context::Context;
 use crate::record::{Generation, Rollout};
-use crate::stage::Stage;
 use saga_engine::ClientError;
 use saga_model::contract::Limit;
 
 /// Each competitor multiplies the number of schedules, so wider limits are not filled.
 const MAX_COMPETITORS: u32 = 2;
 
-pub(super) fn options(stage: &Stage) -> Option<Event> {
-    let is_contested = stage.sagas.declarations().iter().any(|saga| saga.alone.is_some() || !saga.limits.is_empty());
-    let record = stage.record();
+pub(super) fn options(context: &Context) -> Option<Event> {
+    let is_contested = context.sagas.declarations().iter().any(|saga| saga.alone.is_some() || !saga.limits.is_empty());
+    let record = context.record();
     let is_new = record.rollout.generations() == [Generation::New] || record.rollout == Rollout::Overlap;
     (is_contested && is_new && record.competitors.is_empty()).then(|| Kind::Compete.event())
 }
@@ -31,10 +31,10 @@ pub(crate) fn has_spare_capacity(mut limits: impl Iterator<Item = Limit> + Clone
     limits.any(|limit| width(limit) > Some(competitors))
 }
 
-pub(super) async fn start(stage: &Stage) -> Result<(), ClientError> {
-    for number in 0..count(stage.limits()) {
-        let run = stage.sagas.start(&stage.operators.client, &format!("competitor {number}"), None).await?;
-        stage.record().competitors.insert(run);
+pub(super) async fn start(context: &Context) -> Result<(), ClientError> {
+    for number in 0..count(context.limits()) {
+        let run = context.sagas.start(&context.operators.client, &format!("competitor {number}"), None).await?;
+        context.record().competitors.insert(run);
     }
     Ok(())
 }

@@ -3,9 +3,9 @@
 use super::reviews::approve;
 use crate::choice::Choice;
 use crate::choice::event::{Event, Kind};
+use crate::context::Context;
 use crate::record::{Sent, Topic};
 use crate::runs::{RunSnapshot, Runs};
-use crate::stage::Stage;
 use saga_engine::ClientError;
 use saga_model::journal::{Reason, WaitKind, WaitName};
 use saga_model::run::{CallNumber, RunId, Timestamp};
@@ -28,13 +28,13 @@ fn first_timer(run: &RunSnapshot) -> Option<Timestamp> {
 }
 
 /// Returns the first signal wait without a response, and the possible responses.
-pub(super) fn prompt(stage: &Stage, runs: &Runs, reviews: &[ReviewRow]) -> Option<(RunId, String, Vec<Choice>)> {
+pub(super) fn prompt(context: &Context, runs: &Runs, reviews: &[ReviewRow]) -> Option<(RunId, String, Vec<Choice>)> {
     let (position, run, call, name) = runs.iter().enumerate().find_map(|(position, run)| {
-        let is_new = |(call, _): &(CallNumber, &str)| !stage.record().handled.contains(&(run.id, Topic::Wait(*call)));
+        let is_new = |(call, _): &(CallNumber, &str)| !context.record().handled.contains(&(run.id, Topic::Wait(*call)));
         awaited(run).find(is_new).map(|(call, name)| (position, run, call, name))
     })?;
-    stage.record().handled.insert((run.id, Topic::Wait(call)));
-    let messages = stage.messages_for(|signal| WaitName(name).is_for(signal));
+    context.record().handled.insert((run.id, Topic::Wait(call)));
+    let messages = context.messages_for(|signal| WaitName(name).is_for(signal));
     let mut options: Vec<Choice> = messages.iter().copied().map(Choice::Receive).collect();
     if answer_review(reviews, run.id, call).is_some() {
         options.extend(messages.iter().map(|message| Choice::Event(Kind::Answer.of(position).at(call).with(*message))));
@@ -44,21 +44,21 @@ pub(super) fn prompt(stage: &Stage, runs: &Runs, reviews: &[ReviewRow]) -> Optio
 }
 
 pub(super) fn options(
-    stage: &Stage,
+    context: &Context,
     runs: &Runs,
     position: usize,
     run: &RunSnapshot,
     reviews: &[ReviewRow],
 ) -> Vec<Event> {
     let mut events = Vec::new();
-    if run.is_open() && stage.record().messages.iter().any(|sent| sent.run == run.id && !sent.is_dropped) {
+    if run.is_open() && context.record().messages.iter().any(|sent| sent.run == run.id && !sent.is_dropped) {
         events.push(Kind::Resend.of(position));
     }
     // A late answer needs all workers to be down until the timer expires, so none may hold a run.
-    let can_be_down = !stage.is_scheduled && runs.iter().all(|run| run.row.worker.is_none());
-    if can_be_down && first_timer(run).is_some() && !stage.record().may_delay_runs() {
+    let can_be_down = !context.is_scheduled && runs.iter().all(|run| run.row.worker.is_none());
+    if can_be_down && first_timer(run).is_some() && !context.record().may_delay_runs() {
         for (call, name) in awaited(run).filter(|(call, _)| answer_review(reviews, run.id, *call).is_some()) {
-            let messages = stage.messages_for(|signal| WaitName(name).is_for(signal));
+            let messages = context.messages_for(|signal| WaitName(name).is_for(signal));
             events.extend(messages.into_iter().map(|message| Kind::AnswerLate.of(position).at(call).with(message)));
         }
     }
@@ -66,11 +66,11 @@ pub(super) fn options(
 }
 
 /// Sends a message with this deduplication ID. Returns whether it reached the inbox, or `None` if it was refused.
-async fn deliver(stage: &Stage, run: RunId, message: usize, id: &str) -> Result<Option<bool>, ClientError> {
-    let (before, known) = (stage.inbox_last(run).await, &stage.messages[message]);
-    let saga = stage.with_run(run, |run| stage.declarations(run).map(|saga| saga.definition)).await?;
+async fn deliver(context: &Context, run: RunId, message: usize, id: &str) -> Result<Option<bool>, ClientError> {
+    let (before, known) = (context.inbox_last(run).await, &context.messages[message]);
+    let saga = context.with_run(run, |run| context.declarations(run).map(|saga| saga.definition)).await?;
     let Some(saga) = saga else { return Ok(None) };
-    let client = &stage.operators.client;
+    let client = &context.operators.client;
     let sent = async { client.untyped_run(saga, run).await?.send_once(known.name, known.payload.clone(), id).await };
     match sent.await {
         Ok(()) => {}
@@ -78,74 +78,74 @@ async fn deliver(stage: &Stage, run: RunId, message: usize, id: &str) -> Result<
         Err(error) => return Err(error),
     }
     // Related runs may have written to the inbox in the meantime.
-    let stored = match stage.store.deduplication() {
+    let stored = match context.store.deduplication() {
         Some(ids) => ids.sent_once(run, id).await?.map(|(_, stored)| stored.number),
         None => None,
     };
-    let item = stored.unwrap_or(stage.inbox_last(run).await);
+    let item = stored.unwrap_or(context.inbox_last(run).await);
     if item > before {
-        stage.record().messages.push(Sent { run, item, message, id: id.to_owned(), is_dropped: false });
+        context.record().messages.push(Sent { run, item, message, id: id.to_owned(), is_dropped: false });
     }
     Ok(Some(item > before))
 }
 
 /// Sends the message that a run waits for. If a rewind has dropped it, it is resent with the same ID.
-pub(super) async fn send(stage: &Stage, run: RunId, message: usize) -> Result<(), ClientError> {
+pub(super) async fn send(context: &Context, run: RunId, message: usize) -> Result<(), ClientError> {
     let (fresh, repeated) = {
-        let record = stage.record();
+        let record = context.record();
         let last = record.messages.iter().rfind(|sent| (sent.run, sent.message) == (run, message));
         (format!("message {}", record.messages.len()), last.filter(|sent| sent.is_dropped).map(|sent| sent.id.clone()))
     };
     let mut delivered = None;
     if let Some(id) = repeated {
-        delivered = deliver(stage, run, message, &id).await?;
+        delivered = deliver(context, run, message, &id).await?;
     }
     if delivered.is_none() {
-        delivered = deliver(stage, run, message, &fresh).await?;
+        delivered = deliver(context, run, message, &fresh).await?;
     }
     if delivered == Some(false) {
-        let name = stage.messages[message].name;
-        stage
-            .director
-            .fault(format!("`{name}` was accepted and dropped as a duplicate, although the run does not have it"));
+        let name = context.messages[message].name;
+        context.chooser.report_violation(format!(
+            "`{name}` was accepted and dropped as a duplicate, although the run does not have it"
+        ));
     }
     Ok(())
 }
 
 /// Resends the last message, and then reuses its ID for a different one, as a buggy sender would.
-pub(super) async fn resend(stage: &Stage, run: &RunSnapshot) -> Result<(), ClientError> {
-    let last = stage.record().messages.iter().rfind(|sent| sent.run == run.id && !sent.is_dropped).cloned();
+pub(super) async fn resend(context: &Context, run: &RunSnapshot) -> Result<(), ClientError> {
+    let last = context.record().messages.iter().rfind(|sent| sent.run == run.id && !sent.is_dropped).cloned();
     let Some(Sent { message, id, .. }) = last else { return Ok(()) };
-    let name = stage.messages[message].name;
-    if deliver(stage, run.id, message, &id).await? == Some(true) {
-        stage.director.fault(format!("`{name}` was delivered twice under one deduplication ID"));
+    let name = context.messages[message].name;
+    if deliver(context, run.id, message, &id).await? == Some(true) {
+        context.chooser.report_violation(format!("`{name}` was delivered twice under one deduplication ID"));
     }
-    let signals = stage.declarations(run).map(|declared| declared.definition.signals()).unwrap_or_default();
-    let other = stage
+    let signals = context.declarations(run).map(|declared| declared.definition.signals()).unwrap_or_default();
+    let other = context
         .messages
         .iter()
-        .position(|other| signals.contains(&other.name) && other.body != stage.messages[message].body);
+        .position(|other| signals.contains(&other.name) && other.body != context.messages[message].body);
     if let Some(other) = other
-        && deliver(stage, run.id, other, &id).await? == Some(false)
+        && deliver(context, run.id, other, &id).await? == Some(false)
     {
-        stage
-            .director
-            .fault(format!("another message under the deduplication ID of `{name}` was accepted and dropped"));
+        context.chooser.report_violation(format!(
+            "another message under the deduplication ID of `{name}` was accepted and dropped"
+        ));
     }
     Ok(())
 }
 
-pub(super) async fn answer(stage: &Stage, run: &RunSnapshot, event: Event) -> Result<(), ClientError> {
+pub(super) async fn answer(context: &Context, run: &RunSnapshot, event: Event) -> Result<(), ClientError> {
     if let Some(timer) = first_timer(run).filter(|_| event.kind == Kind::AnswerLate) {
         // No worker claims the run meanwhile, because only the driver triggers claims and it is blocked here.
-        tokio::time::sleep(timer.since(stage.now()) + Duration::from_secs(1)).await;
-        let mut record = stage.record();
-        record.excuse_until(stage.now());
+        tokio::time::sleep(timer.since(context.now()) + Duration::from_secs(1)).await;
+        let mut record = context.record();
+        record.excuse_until(context.now());
         record.late_answers.push((run.id, run.length));
     }
-    let reviews = stage.open_reviews().await;
+    let reviews = context.open_reviews().await;
     let Some(review) = answer_review(&reviews, run.id, event.call()) else { return Ok(()) };
-    let value = stage.messages[event.number()].payload.text();
-    let answer = stage.person().answer(run.id, review.review, &value, "simulated").await?;
-    approve(stage, review, answer).await
+    let value = context.messages[event.number()].payload.text();
+    let answer = context.person().answer(run.id, review.review, &value, "simulated").await?;
+    approve(context, review, answer).await
 }

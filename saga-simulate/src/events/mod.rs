@@ -15,89 +15,89 @@ mod rewinds;
 
 use super::choice::Choice;
 use super::choice::event::{Event, Kind};
+use super::context::Context;
 use super::record::Topic;
 use super::reduction;
 use super::runs::Runs;
-use super::stage::Stage;
 use saga_engine::ClientError;
 use saga_model::run::RunId;
 use saga_store::Append;
 
 /// Whether faults and events apply to the run. Competing runs are exempt, because their schedules would multiply.
-pub(super) fn is_explored(stage: &Stage, run: RunId) -> bool {
-    !stage.record().competitors.contains(&run)
+pub(super) fn is_explored(context: &Context, run: RunId) -> bool {
+    !context.record().competitors.contains(&run)
 }
 
-pub(super) fn before_start(stage: &Stage, adoptable: &adoption::Adoptable) -> Vec<Choice> {
-    let mut events = Vec::from_iter(deploys::before_start(stage));
-    if stage.director.allows_event() {
-        events.extend(competitors::options(stage).into_iter().chain(adoptable.options()));
+pub(super) fn before_start(context: &Context, adoptable: &adoption::Adoptable) -> Vec<Choice> {
+    let mut events = Vec::from_iter(deploys::before_start(context));
+    if context.chooser.allows_event() {
+        events.extend(competitors::options(context).into_iter().chain(adoptable.options()));
     }
     events.into_iter().map(Choice::Event).collect()
 }
 
-pub(super) async fn before_a_commit(stage: &Stage, append: &Append) -> Vec<Choice> {
-    if !stage.director.allows_event() || reduction::skips_events_before(stage, append) {
+pub(super) async fn before_commit(context: &Context, append: &Append) -> Vec<Choice> {
+    if !context.chooser.allows_event() || reduction::skips_events_before(context, append) {
         return Vec::new();
     }
-    let runs = stage.runs().await;
-    let mut events = at_any_time(stage, &runs);
-    reduction::filter_commit_events(stage, &runs, &mut events);
+    let runs = context.runs().await;
+    let mut events = at_any_time(context, &runs);
+    reduction::filter_commit_events(context, &runs, &mut events);
     events.into_iter().map(Choice::Event).collect()
 }
 
-fn at_any_time(stage: &Stage, runs: &Runs) -> Vec<Event> {
-    let mut events = Vec::from_iter(competitors::options(stage));
+fn at_any_time(context: &Context, runs: &Runs) -> Vec<Event> {
+    let mut events = Vec::from_iter(competitors::options(context));
     for (position, run) in runs.iter().enumerate() {
-        if is_explored(stage, run.id) && !stage.is_past_last_turn(run) {
-            events.extend(reports::options(stage, runs, position, run));
-            events.extend(pauses::options(stage, runs, position, run));
+        if is_explored(context, run.id) && !context.is_past_last_turn(run) {
+            events.extend(reports::options(context, runs, position, run));
+            events.extend(pauses::options(context, runs, position, run));
             events.extend(rewinds::options(position, run));
         }
     }
     events
 }
 
-pub(super) async fn when_idle(stage: &Stage, runs: &Runs) -> Vec<Choice> {
-    let mut events = Vec::from_iter(deploys::next_step(stage, runs));
-    if stage.director.allows_event() && !reduction::skips_events_when_idle(stage, runs) {
-        events.extend(at_any_time(stage, runs));
-        events.extend(deploys::options(stage, runs));
-        events.extend(archive::options(stage, runs));
-        let reviews = stage.open_reviews().await;
-        for (position, run) in runs.iter().enumerate().filter(|(_, run)| is_explored(stage, run.id)) {
-            events.extend(reports::discrepancies(stage, runs, position, run));
-            events.extend(messages::options(stage, runs, position, run, &reviews));
+pub(super) async fn when_idle(context: &Context, runs: &Runs) -> Vec<Choice> {
+    let mut events = Vec::from_iter(deploys::next_step(context, runs));
+    if context.chooser.allows_event() && !reduction::skips_events_when_idle(context, runs) {
+        events.extend(at_any_time(context, runs));
+        events.extend(deploys::options(context, runs));
+        events.extend(archive::options(context, runs));
+        let reviews = context.open_reviews().await;
+        for (position, run) in runs.iter().enumerate().filter(|(_, run)| is_explored(context, run.id)) {
+            events.extend(reports::discrepancies(context, runs, position, run));
+            events.extend(messages::options(context, runs, position, run, &reviews));
         }
-        reduction::filter_idle_events(stage, &mut events);
+        reduction::filter_idle_events(context, &mut events);
     }
     events.into_iter().map(Choice::Event).collect()
 }
 
 /// Chooses a response to the first wait, review or pause that has none. Returns whether there was one.
-pub(super) async fn respond(stage: &Stage, runs: &Runs) -> bool {
-    let reviews = stage.open_reviews().await;
-    let prompt = messages::prompt(stage, runs, &reviews)
-        .or_else(|| reviews::prompt(stage, runs, &reviews))
-        .or_else(|| pauses::prompt(stage, runs));
+pub(super) async fn respond(context: &Context, runs: &Runs) -> bool {
+    let reviews = context.open_reviews().await;
+    let prompt = messages::prompt(context, runs, &reviews)
+        .or_else(|| reviews::prompt(context, runs, &reviews))
+        .or_else(|| pauses::prompt(context, runs));
     let Some((run, label, options)) = prompt else { return false };
-    match stage.choose(Some(run), label, options).await {
+    match context.choose(Some(run), label, options).await {
         Some(Choice::Receive(message)) => {
-            report_failure(stage, "a signal", messages::send(stage, run, message).await);
+            report_failure(context, "a signal", messages::send(context, run, message).await);
         }
-        Some(Choice::Event(event)) => perform(stage, event).await,
+        Some(Choice::Event(event)) => perform(context, event).await,
         _ => {}
     }
     true
 }
 
 /// Forgets the responses to closed waits and reviews, so that they do not affect the state hash.
-pub(super) async fn forget_closed_topics(stage: &Stage, runs: &Runs) {
-    if stage.record().handled.is_empty() {
+pub(super) async fn forget_closed_topics(context: &Context, runs: &Runs) {
+    if context.record().handled.is_empty() {
         return;
     }
-    let reviews = stage.open_reviews().await;
-    stage.record().handled.retain(|(id, topic)| match topic {
+    let reviews = context.open_reviews().await;
+    context.record().handled.retain(|(id, topic)| match topic {
         Topic::Wait(call) => {
             runs.by_id(*id).is_some_and(|run| run.is_forward() && run.open_waits().any(|(open, _)| open == *call))
         }
@@ -106,53 +106,53 @@ pub(super) async fn forget_closed_topics(stage: &Stage, runs: &Runs) {
 }
 
 /// Finishes a deploy or ends the pauses, once nothing else can happen. Returns whether that changed anything.
-pub(super) async fn release(stage: &Stage, runs: &Runs) -> bool {
-    let released = match deploys::finish(stage, runs) {
+pub(super) async fn release(context: &Context, runs: &Runs) -> bool {
+    let released = match deploys::finish(context, runs) {
         true => Ok(true),
-        false => pauses::resume_all(stage, runs).await,
+        false => pauses::resume_all(context, runs).await,
     };
-    report_failure(stage, "a resume", released).unwrap_or(false)
+    report_failure(context, "a resume", released).unwrap_or(false)
 }
 
-pub(super) async fn perform(stage: &Stage, event: Event) {
-    let runs = stage.runs().await;
+pub(super) async fn perform(context: &Context, event: Event) {
+    let runs = context.runs().await;
     let before = match runs.get(usize::from(event.run)) {
         Some(run) => (run.id, run.row.inbox_last),
         None => (RunId(uuid::Uuid::nil()), 0),
     };
-    report_failure(stage, event.name(), Box::pin(dispatch(stage, &runs, event)).await);
-    let (run, last) = (before.0, stage.inbox_last(before.0).await);
+    report_failure(context, event.name(), Box::pin(dispatch(context, &runs, event)).await);
+    let (run, last) = (before.0, context.inbox_last(before.0).await);
     if event.kind != Kind::Resend {
-        stage.record().accepted.extend((before.1 + 1..=last).map(|item| (run, item, event.name())));
+        context.record().accepted.extend((before.1 + 1..=last).map(|item| (run, item, event.name())));
     }
-    stage.change();
-    stage.director.happened.notify_one();
+    context.change();
+    context.chooser.wake_driver.notify_one();
 }
 
-async fn dispatch(stage: &Stage, runs: &Runs, event: Event) -> Result<(), ClientError> {
+async fn dispatch(context: &Context, runs: &Runs, event: Event) -> Result<(), ClientError> {
     match event.kind {
-        Kind::Compete => return competitors::start(stage).await,
+        Kind::Compete => return competitors::start(context).await,
         Kind::StartOld | Kind::Deploy | Kind::Overlap | Kind::Rollback | Kind::Restart => {
-            return deploys::perform(stage, runs, event.kind).await;
+            return deploys::perform(context, runs, event.kind).await;
         }
         _ => {}
     }
     let Some(run) = runs.get(usize::from(event.run)) else { return Ok(()) };
     match event.kind {
-        Kind::Pause | Kind::Resume | Kind::Cancel | Kind::PauseSaga => pauses::perform(stage, run, event.kind).await,
-        Kind::Rewind => rewinds::perform(stage, runs, run, event.call()).await,
+        Kind::Pause | Kind::Resume | Kind::Cancel | Kind::PauseSaga => pauses::perform(context, run, event.kind).await,
+        Kind::Rewind => rewinds::perform(context, runs, run, event.call()).await,
         Kind::Mark | Kind::Retry | Kind::Verify | Kind::Compensate | Kind::Abandon => {
-            reviews::decide(stage, runs, run, event.kind).await
+            reviews::decide(context, runs, run, event.kind).await
         }
-        Kind::Correct => reviews::correct(stage, runs, run, event.call()).await,
-        Kind::Answer | Kind::AnswerLate => messages::answer(stage, run, event).await,
-        Kind::Resend => messages::resend(stage, run).await,
-        Kind::Archive => archive::perform(stage, runs).await,
-        _ => reports::perform(stage, run, event).await,
+        Kind::Correct => reviews::correct(context, runs, run, event.call()).await,
+        Kind::Answer | Kind::AnswerLate => messages::answer(context, run, event).await,
+        Kind::Resend => messages::resend(context, run).await,
+        Kind::Archive => archive::perform(context, runs).await,
+        _ => reports::perform(context, run, event).await,
     }
 }
 
 /// Reports an error as a violation. No store fault is injected into events, so the engine cannot read its own data.
-fn report_failure<T>(stage: &Stage, action: &str, result: Result<T, ClientError>) -> Option<T> {
-    result.map_err(|error| stage.director.fault(format!("`{action}` fails: {error}"))).ok()
+fn report_failure<T>(context: &Context, action: &str, result: Result<T, ClientError>) -> Option<T> {
+    result.map_err(|error| context.chooser.report_violation(format!("`{action}` fails: {error}"))).ok()
 }

@@ -2,9 +2,9 @@
 
 use crate::choice::Choice;
 use crate::choice::event::{Event, Kind};
+use crate::context::Context;
 use crate::record::{Pause, SagaPause};
 use crate::runs::{RunSnapshot, Runs};
-use crate::stage::Stage;
 use saga_engine::ClientError;
 use saga_model::run::RunId;
 use std::time::Duration;
@@ -12,97 +12,98 @@ use std::time::Duration;
 /// Long enough for retries to become due and for most rate limits to reset.
 const SAGA_PAUSE: Duration = Duration::from_secs(2 * 3_600);
 
-pub(super) fn options(stage: &Stage, runs: &Runs, position: usize, run: &RunSnapshot) -> Vec<Event> {
-    let record = stage.record();
+pub(super) fn options(context: &Context, runs: &Runs, position: usize, run: &RunSnapshot) -> Vec<Event> {
+    let record = context.record();
     let mut events = Vec::new();
     if run.is_open() && record.pauses.iter().all(|pause| pause.run != run.id) {
         events.push(Kind::Pause.of(position));
     }
     let first_of_its_saga = runs.iter().find(|other| other.is_open() && other.row.definition == run.row.definition);
     // A cron schedule skips the times that it misses, which its invariant would report as lost runs.
-    if record.saga_pause.is_none() && !stage.is_scheduled && first_of_its_saga.is_some_and(|first| first.id == run.id) {
+    if record.saga_pause.is_none() && !context.is_scheduled && first_of_its_saga.is_some_and(|first| first.id == run.id)
+    {
         events.push(Kind::PauseSaga.of(position));
     }
     events
 }
 
 /// Returns the first pause whose end has not been chosen, and the possible ends.
-pub(super) fn prompt(stage: &Stage, runs: &Runs) -> Option<(RunId, String, Vec<Choice>)> {
-    let mut record = stage.record();
+pub(super) fn prompt(context: &Context, runs: &Runs) -> Option<(RunId, String, Vec<Choice>)> {
+    let mut record = context.record();
     let pause = record.pauses.iter_mut().find(|pause| !pause.is_handled)?;
     pause.is_handled = true;
     let [resume, cancel] = [Kind::Resume, Kind::Cancel].map(|kind| Choice::Event(kind.of(runs.position(pause.run))));
     Some((pause.run, "the run is paused".to_owned(), vec![resume, cancel, Choice::Nothing]))
 }
 
-pub(super) async fn perform(stage: &Stage, run: &RunSnapshot, kind: Kind) -> Result<(), ClientError> {
-    let (person, now) = (stage.person(), stage.now());
+pub(super) async fn perform(context: &Context, run: &RunSnapshot, kind: Kind) -> Result<(), ClientError> {
+    let (person, now) = (context.person(), context.now());
     match kind {
         Kind::Pause => {
             if person.pause_run(run.id, "simulated").await?.is_accepted() {
                 let pause =
                     Pause { run: run.id, since: now, is_effective: false, is_handled: false, is_cancelled: false };
-                stage.record().pauses.push(pause);
+                context.record().pauses.push(pause);
             }
         }
-        Kind::Resume => drop(resume(stage, run.id).await?),
+        Kind::Resume => drop(resume(context, run.id).await?),
         Kind::Cancel => {
             // If the run is already unwinding, the cancel only ends its pause.
             let ends_the_pause = person.cancel(run.id, "simulated").await?.is_accepted() || run.cause.is_some();
-            let mut record = stage.record();
+            let mut record = context.record();
             let pauses = record.pauses.iter_mut().filter(|pause| pause.run == run.id);
             pauses.for_each(|pause| pause.is_cancelled |= ends_the_pause);
         }
         _ => {
             let definition = run.row.definition.clone();
             if person.pause(&definition.saga, definition.version, "simulated").await?.is_accepted() {
-                stage.record().saga_pause = Some(SagaPause { definition, since: now, until: now.plus(SAGA_PAUSE) });
-                notify_workers(stage).await;
+                context.record().saga_pause = Some(SagaPause { definition, since: now, until: now.plus(SAGA_PAUSE) });
+                notify_workers(context).await;
             }
         }
     }
     Ok(())
 }
 
-async fn resume(stage: &Stage, run: RunId) -> Result<bool, ClientError> {
-    let is_accepted = stage.person().resume_run(run, "simulated").await?.is_accepted();
-    let mut record = stage.record();
+async fn resume(context: &Context, run: RunId) -> Result<bool, ClientError> {
+    let is_accepted = context.person().resume_run(run, "simulated").await?.is_accepted();
+    let mut record = context.record();
     record.pauses.retain(|pause| pause.run != run);
-    record.excuse_until(stage.now());
+    record.excuse_until(context.now());
     Ok(is_accepted)
 }
 
 /// Requests a resume of every paused run, regardless of the cause. Returns whether any request was accepted.
-pub(super) async fn resume_all(stage: &Stage, runs: &Runs) -> Result<bool, ClientError> {
+pub(super) async fn resume_all(context: &Context, runs: &Runs) -> Result<bool, ClientError> {
     let mut is_accepted = false;
     for run in runs.iter().filter(|run| run.is_open()) {
-        if run.paused().is_some() && resume(stage, run.id).await? {
+        if run.paused().is_some() && resume(context, run.id).await? {
             is_accepted = true;
-            stage.change();
+            context.change();
         }
     }
     Ok(is_accepted)
 }
 
-pub(crate) async fn resume_saga_when_due(stage: &Stage) {
-    let now = stage.now();
-    let Some(SagaPause { definition, .. }) = stage.record().saga_pause.take_if(|pause| pause.until <= now) else {
+pub(crate) async fn resume_saga_when_due(context: &Context) {
+    let now = context.now();
+    let Some(SagaPause { definition, .. }) = context.record().saga_pause.take_if(|pause| pause.until <= now) else {
         return;
     };
     // A worker may claim a run as soon as the store has the change.
-    stage.record().excuse_until(now);
-    let answer = stage.person().resume(&definition.saga, definition.version, "simulated").await;
+    context.record().excuse_until(now);
+    let answer = context.person().resume(&definition.saga, definition.version, "simulated").await;
     if !answer.as_ref().is_ok_and(|answer| answer.is_accepted()) {
-        stage.director.fault(format!("the paused saga cannot be resumed: {answer:?}"));
+        context.chooser.report_violation(format!("the paused saga cannot be resumed: {answer:?}"));
     }
-    notify_workers(stage).await;
-    stage.change();
+    notify_workers(context).await;
+    context.change();
 }
 
 /// Makes the workers reload the paused sagas. They would do so at their next renewal, but that is 30 minutes away here.
-async fn notify_workers(stage: &Stage) {
+async fn notify_workers(context: &Context) {
     // The call would hang for a dead or frozen worker.
-    for (_, worker) in (1..).zip(stage.workers()).filter(|(number, _)| stage.director.is_healthy(*number)) {
+    for (_, worker) in (1..).zip(context.workers()).filter(|(number, _)| context.chooser.is_healthy(*number)) {
         worker.read_paused_sagas().await;
     }
 }

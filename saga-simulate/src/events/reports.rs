@@ -2,9 +2,9 @@
 //! can also lose a confirmed effect, which a report or a reconciliation then reveals.
 
 use crate::choice::event::{Event, Kind};
+use crate::context::Context;
 use crate::record::Call;
 use crate::runs::{RunSnapshot, Runs, effect_key};
-use crate::stage::Stage;
 use saga_engine::ClientError;
 use saga_model::contract::StepContract;
 use saga_model::decide::Outcome;
@@ -24,10 +24,10 @@ pub(crate) const LATENCY: Duration = Duration::from_millis(1);
 const REPORTED_FAILURES: usize = 2;
 
 /// Records a request that has just arrived or was lost. `outcome` is the provider's response.
-pub(crate) fn note_request(stage: &Stage, call: Call, key: &str, outcome: Option<&Outcome>) {
-    let at = stage.now().minus(LATENCY / 2);
-    let (exists, is_in_flight) = (stage.world.has_effect(key), stage.world.is_in_flight(key));
-    let mut record = stage.record();
+pub(crate) fn note_request(context: &Context, call: Call, key: &str, outcome: Option<&Outcome>) {
+    let at = context.now().minus(LATENCY / 2);
+    let (exists, is_in_flight) = (context.world.has_effect(key), context.world.is_in_flight(key));
+    let mut record = context.record();
     let requests = record.provider.entry(call).or_default();
     match outcome {
         _ if requests.applied.is_some() => {}
@@ -39,15 +39,21 @@ pub(crate) fn note_request(stage: &Stage, call: Call, key: &str, outcome: Option
 }
 
 /// Returns the calls that a provider can report on. This excludes adopted calls, whose keys the engine did not make.
-fn calls<'a>(stage: &'a Stage, run: &'a RunSnapshot) -> impl Iterator<Item = (CallNumber, &'a StepState)> {
+fn calls<'a>(context: &'a Context, run: &'a RunSnapshot) -> impl Iterator<Item = (CallNumber, &'a StepState)> {
     let is_remote = |contract: &StepContract| !contract.is_read_only() && !contract.is_transactional();
     run.steps().filter(move |(call, step)| {
-        step.key.is_none() && !stage.is_archived(run.id) && stage.contract(run, *call).is_some_and(is_remote)
+        step.key.is_none() && !context.is_archived(run.id) && context.contract(run, *call).is_some_and(is_remote)
     })
 }
 
-pub(super) fn truthful_reports(stage: &Stage, position: usize, call: Call, applied: Kind, failed: Kind) -> Vec<Event> {
-    let record = stage.record();
+pub(super) fn truthful_reports(
+    context: &Context,
+    position: usize,
+    call: Call,
+    applied: Kind,
+    failed: Kind,
+) -> Vec<Event> {
+    let record = context.record();
     let Some(requests) = record.provider.get(&call).filter(|_| !record.missing.contains(&call)) else {
         return Vec::new();
     };
@@ -57,22 +63,22 @@ pub(super) fn truthful_reports(stage: &Stage, position: usize, call: Call, appli
 }
 
 /// Whether the effect is confirmed, exists, and is relied on by its family.
-fn can_go_missing(stage: &Stage, runs: &Runs, run: &RunSnapshot, call: CallNumber, step: &StepState) -> bool {
+fn can_go_missing(context: &Context, runs: &Runs, run: &RunSnapshot, call: CallNumber, step: &StepState) -> bool {
     step.output().is_some()
         && runs.relies_on(run.id, call)
-        && stage.has_effect(run, call)
-        && !stage.world.is_in_flight(&stage.world_key(run, call))
+        && context.has_effect(run, call)
+        && !context.world.is_in_flight(&context.world_key(run, call))
 }
 
-pub(super) fn options(stage: &Stage, runs: &Runs, position: usize, run: &RunSnapshot) -> Vec<Event> {
+pub(super) fn options(context: &Context, runs: &Runs, position: usize, run: &RunSnapshot) -> Vec<Event> {
     let mut events = Vec::new();
-    for (call, step) in calls(stage, run) {
-        let reports = truthful_reports(stage, position, (run.id, call), Kind::ReportApplied, Kind::ReportFailed);
+    for (call, step) in calls(context, run) {
+        let reports = truthful_reports(context, position, (run.id, call), Kind::ReportApplied, Kind::ReportFailed);
         if reports.iter().any(|report| report.kind == Kind::ReportFailed) {
             events.push(Kind::ReportFailedUntimed.of(position).at(call));
         }
         events.extend(reports);
-        if can_go_missing(stage, runs, run, call, step) {
+        if can_go_missing(context, runs, run, call, step) {
             events.push(Kind::ReportMissing.of(position).at(call));
         }
     }
@@ -80,12 +86,12 @@ pub(super) fn options(stage: &Stage, runs: &Runs, position: usize, run: &RunSnap
 }
 
 /// Returns the events that involve no worker, and therefore need not race with commits.
-pub(super) fn discrepancies(stage: &Stage, runs: &Runs, position: usize, run: &RunSnapshot) -> Vec<Event> {
+pub(super) fn discrepancies(context: &Context, runs: &Runs, position: usize, run: &RunSnapshot) -> Vec<Event> {
     let mut events = Vec::new();
-    for (call, step) in calls(stage, run).filter(|(call, step)| can_go_missing(stage, runs, run, *call, step)) {
+    for (call, step) in calls(context, run).filter(|(call, step)| can_go_missing(context, runs, run, *call, step)) {
         let other = step.output().and_then(altered_output).map(|_| Kind::ReportOtherOutput);
         // A second dispute counts as a duplicate of the first, so only a report can reveal a second loss.
-        let was_lost = stage.record().provider.get(&(run.id, call)).is_some_and(|requests| requests.losses > 0);
+        let was_lost = context.record().provider.get(&(run.id, call)).is_some_and(|requests| requests.losses > 0);
         let kinds = (!was_lost).then_some(Kind::Dispute).into_iter().chain([Kind::DisputeAndReport]).chain(other);
         events.extend(kinds.map(|kind| kind.of(position).at(call)));
     }
@@ -112,62 +118,63 @@ fn altered_output(output: &Payload) -> Option<Payload> {
     change(&mut value).then(|| Payload::written(&value).ok())?
 }
 
-pub(super) async fn perform(stage: &Stage, run: &RunSnapshot, event: Event) -> Result<(), ClientError> {
+pub(super) async fn perform(context: &Context, run: &RunSnapshot, event: Event) -> Result<(), ClientError> {
     let call = (run.id, event.call());
     let confirmed = run.step(call.1).and_then(StepState::output);
     match event.kind {
         Kind::ReportApplied | Kind::SettleApplied => {
-            let applied = stage.record().provider.get(&call).and_then(|requests| requests.applied.clone());
+            let applied = context.record().provider.get(&call).and_then(|requests| requests.applied.clone());
             let Some((at, output)) = applied else { return Ok(()) };
             // The step's code may return a different output each time, whereas a provider repeats the first.
             let output = confirmed.cloned().unwrap_or(output);
-            report_and_check(stage, run, call.1, None, Some(output), at).await
+            report_and_check(context, run, call.1, None, Some(output), at).await
         }
         Kind::ReportFailed | Kind::SettleFailed => {
-            let failed = stage.record().provider.get(&call).and_then(|known| known.failed.get(event.number()).copied());
+            let failed =
+                context.record().provider.get(&call).and_then(|known| known.failed.get(event.number()).copied());
             let Some(at) = failed else { return Ok(()) };
-            report_and_check(stage, run, call.1, Some(event.number()), None, at).await
+            report_and_check(context, run, call.1, Some(event.number()), None, at).await
         }
         Kind::ReportFailedUntimed => {
-            stage.record().ambiguous.insert(call);
-            report(stage, run, call.1, None, None).await.map(drop)
+            context.record().ambiguous.insert(call);
+            report(context, run, call.1, None, None).await.map(drop)
         }
         Kind::ReportOtherOutput => {
-            report(stage, run, call.1, confirmed.and_then(altered_output), Some(stage.now())).await?;
-            let mut record = stage.record();
+            report(context, run, call.1, confirmed.and_then(altered_output), Some(context.now())).await?;
+            let mut record = context.record();
             record.ambiguous.insert(call);
             record.needs_review.push((call, "the provider reported an output that differs from the journal's"));
             Ok(())
         }
-        _ => lose(stage, run, call.1, event.kind).await,
+        _ => lose(context, run, call.1, event.kind).await,
     }
 }
 
 /// Returns the key in the form that the step sent, the only form that the provider knows.
-fn key_as_sent(stage: &Stage, run: &RunSnapshot, call: CallNumber) -> String {
-    let form = stage.world.form_of(&stage.world_key(run, call));
+fn key_as_sent(context: &Context, run: &RunSnapshot, call: CallNumber) -> String {
+    let form = context.world.form_of(&context.world_key(run, call));
     KeyTarget::effect(run.id, call).key_in(&effect_key(run, call), form)
 }
 
-async fn lose(stage: &Stage, run: &RunSnapshot, call: CallNumber, kind: Kind) -> Result<(), ClientError> {
-    stage.world.lose(&stage.world_key(run, call));
+async fn lose(context: &Context, run: &RunSnapshot, call: CallNumber, kind: Kind) -> Result<(), ClientError> {
+    context.world.lose(&context.world_key(run, call));
     let at = {
-        let mut record = stage.record();
+        let mut record = context.record();
         let losses = &mut record.provider.entry((run.id, call)).or_default().losses;
         *losses += 1;
         // A later loss must be dated after the last review was settled, even if virtual time has not advanced.
-        stage.now().plus(Duration::from_micros(*losses - 1))
+        context.now().plus(Duration::from_micros(*losses - 1))
     };
-    let person = stage.person();
+    let person = context.person();
     if kind != Kind::ReportMissing
-        && let Some(effect) = person.effect(&key_as_sent(stage, run, call)).await?
+        && let Some(effect) = person.effect(&key_as_sent(context, run, call)).await?
     {
         person.dispute(&effect, Discrepancy::OnlyHere, "the statement has no such line", "simulated").await?;
     }
     if kind != Kind::Dispute {
-        report(stage, run, call, None, Some(at)).await?;
+        report(context, run, call, None, Some(at)).await?;
     }
-    let mut record = stage.record();
+    let mut record = context.record();
     record.missing.insert((run.id, call));
     if kind == Kind::Dispute {
         record.only_disputed.insert((run.id, call));
@@ -180,41 +187,43 @@ async fn lose(stage: &Stage, run: &RunSnapshot, call: CallNumber, kind: Kind) ->
 
 /// Sends a truthful report. Checks that it reaches the inbox if it is new and the engine says that it settles the call.
 async fn report_and_check(
-    stage: &Stage,
+    context: &Context,
     run: &RunSnapshot,
     call: CallNumber,
     failure: Option<usize>,
     output: Option<Payload>,
     at: Timestamp,
 ) -> Result<(), ClientError> {
-    let is_new = stage.record().provider.entry((run.id, call)).or_default().reported.insert(failure);
-    let is_ambiguous = stage.record().ambiguous.contains(&(run.id, call));
-    let reported = report(stage, run, call, output, Some(at)).await?;
-    let is_dropped = stage.inbox_last(run.id).await == run.row.inbox_last;
-    stage.record().provider.entry((run.id, call)).or_default().has_settled |= !is_dropped;
+    let is_new = context.record().provider.entry((run.id, call)).or_default().reported.insert(failure);
+    let is_ambiguous = context.record().ambiguous.contains(&(run.id, call));
+    let reported = report(context, run, call, output, Some(at)).await?;
+    let is_dropped = context.inbox_last(run.id).await == run.row.inbox_last;
+    context.record().provider.entry((run.id, call)).or_default().has_settled |= !is_dropped;
     if is_new && !is_ambiguous && is_dropped && matches!(reported, Reported::Settles { .. }) {
         let step = run.step(call).map_or("", |step| &step.step);
-        stage.director.fault(format!("a new report about `{step}` ({call}) was accepted, and dropped as a duplicate"));
+        context
+            .chooser
+            .report_violation(format!("a new report about `{step}` ({call}) was accepted, and dropped as a duplicate"));
     }
     Ok(())
 }
 
 async fn report(
-    stage: &Stage,
+    context: &Context,
     run: &RunSnapshot,
     call: CallNumber,
     output: Option<Payload>,
     at: Option<Timestamp>,
 ) -> Result<Reported, ClientError> {
-    let step = stage.contract(run, call).map_or("", |contract| contract.name);
+    let step = context.contract(run, call).map_or("", |contract| contract.name);
     // Each provider event has its own ID, which a redelivery repeats.
     let id = format!("event {}", at.map_or(0, |at| at.0));
-    let report = Report::of(step, key_as_sent(stage, run, call), output).evidence(id);
+    let report = Report::of(step, key_as_sent(context, run, call), output).evidence(id);
     let report = match at {
         Some(at) => report.at(at),
         None => report,
     };
-    stage.operator("provider", ActorKind::Key).report(report).await
+    context.operator("provider", ActorKind::Key).report(report).await
 }
 
 #[cfg(test)]

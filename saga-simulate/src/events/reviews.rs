@@ -3,10 +3,10 @@
 use super::{pauses, reports};
 use crate::choice::Choice;
 use crate::choice::event::Kind;
+use crate::context::Context;
 use crate::invariants::approvals;
 use crate::record::Topic;
 use crate::runs::{RunSnapshot, Runs};
-use crate::stage::Stage;
 use saga_engine::ClientError;
 use saga_model::journal::{Action, Decision, Discrepancy, QUARANTINE_REVIEW, Reason};
 use saga_model::run::{CallNumber, RunId};
@@ -14,18 +14,19 @@ use saga_operator::Answer;
 use saga_store::ReviewRow;
 
 /// Returns the first review without a response, and the possible responses.
-pub(super) fn prompt(stage: &Stage, runs: &Runs, reviews: &[ReviewRow]) -> Option<(RunId, String, Vec<Choice>)> {
+pub(super) fn prompt(context: &Context, runs: &Runs, reviews: &[ReviewRow]) -> Option<(RunId, String, Vec<Choice>)> {
     let (position, run, review) = runs.iter().enumerate().find_map(|(position, run)| {
         let is_ready = |review: &&ReviewRow| {
             // No truthful decision is possible while a request is in flight.
-            let is_in_flight = review.call.is_some_and(|call| stage.world.is_in_flight(&stage.world_key(run, call)));
+            let is_in_flight =
+                review.call.is_some_and(|call| context.world.is_in_flight(&context.world_key(run, call)));
             (review.run == run.id && review.reason != Reason::AnswerWanted && review.review != QUARANTINE_REVIEW)
                 && (review.requested.is_none() && !is_in_flight)
-                && !stage.record().handled.contains(&(run.id, Topic::Review(review.review)))
+                && !context.record().handled.contains(&(run.id, Topic::Review(review.review)))
         };
         Some((position, run, reviews.iter().filter(is_ready).min_by_key(|review| review.review)?))
     })?;
-    stage.record().handled.insert((run.id, Topic::Review(review.review)));
+    context.record().handled.insert((run.id, Topic::Review(review.review)));
     let mut events = Vec::new();
     if review.reason == Reason::Discrepancy {
         events.extend(review.call.map(|call| Kind::Correct.of(position).at(call)));
@@ -33,24 +34,24 @@ pub(super) fn prompt(stage: &Stage, runs: &Runs, reviews: &[ReviewRow]) -> Optio
         events.extend(runs.by_id(root).filter(|root| root.is_open()).map(|_| Kind::Cancel.of(runs.position(root))));
     } else {
         let kinds = [Kind::Mark, Kind::Retry, Kind::Verify, Kind::Compensate, Kind::Abandon];
-        let is_possible = |kind: &Kind| decision(stage, run, review, *kind).is_some();
+        let is_possible = |kind: &Kind| decision(context, run, review, *kind).is_some();
         events.extend(kinds.into_iter().filter(is_possible).map(|kind| kind.of(position)));
         if let Some(call) = review.call.filter(|call| run.step(*call).is_some_and(|step| step.key.is_none())) {
             let call = (run.id, call);
-            events.extend(reports::truthful_reports(stage, position, call, Kind::SettleApplied, Kind::SettleFailed));
+            events.extend(reports::truthful_reports(context, position, call, Kind::SettleApplied, Kind::SettleFailed));
         }
     }
     let mut options: Vec<Choice> = [Choice::Nothing].into_iter().chain(events.into_iter().map(Choice::Event)).collect();
     // This review blocks nothing, so leaving it open would only double the number of later states.
     if review.last.code.as_deref() == Some(Discrepancy::AmountDiffers.name()) {
         options.rotate_left(1);
-        options.truncate(if stage.director.is_searching() { 1 } else { options.len() });
+        options.truncate(if context.chooser.is_searching() { 1 } else { options.len() });
     }
     let about = review.step.as_ref().map(|step| format!(" of {step}")).unwrap_or_default();
     Some((run.id, format!("a review is open: {}{about}", review.reason.name()), options))
 }
 
-fn decision(stage: &Stage, run: &RunSnapshot, review: &ReviewRow, kind: Kind) -> Option<Decision> {
+fn decision(context: &Context, run: &RunSnapshot, review: &ReviewRow, kind: Kind) -> Option<Decision> {
     let decision = match kind {
         Kind::Retry => Decision::Retry,
         Kind::Verify => Decision::Verify,
@@ -58,11 +59,11 @@ fn decision(stage: &Stage, run: &RunSnapshot, review: &ReviewRow, kind: Kind) ->
         Kind::Abandon => Decision::Abandon,
         _ => {
             // No single mark is true for an abandoned child.
-            let call = review.call.filter(|call| stage.contract(run, *call).is_some())?;
+            let call = review.call.filter(|call| context.contract(run, *call).is_some())?;
             if review.actions.contains(&Action::MarkUndone) {
                 Decision::MarkUndone
-            } else if stage.has_effect(run, call) {
-                let (_, output) = stage.record().provider.get(&(run.id, call))?.applied.clone()?;
+            } else if context.has_effect(run, call) {
+                let (_, output) = context.record().provider.get(&(run.id, call))?.applied.clone()?;
                 Decision::MarkApplied { output }
             } else {
                 Decision::MarkNotApplied
@@ -73,46 +74,47 @@ fn decision(stage: &Stage, run: &RunSnapshot, review: &ReviewRow, kind: Kind) ->
 }
 
 /// Decides the review that blocks the run.
-pub(super) async fn decide(stage: &Stage, runs: &Runs, run: &RunSnapshot, kind: Kind) -> Result<(), ClientError> {
+pub(super) async fn decide(context: &Context, runs: &Runs, run: &RunSnapshot, kind: Kind) -> Result<(), ClientError> {
     let number = run.open_review().map(|review| review.number);
-    let reviews = stage.open_reviews().await;
+    let reviews = context.open_reviews().await;
     let Some(review) = reviews.iter().find(|review| review.run == run.id && Some(review.review) == number) else {
         return Ok(());
     };
-    let Some(decision) = decision(stage, run, review, kind) else { return Ok(()) };
+    let Some(decision) = decision(context, run, review, kind) else { return Ok(()) };
     if let (Decision::MarkUndone, Some(call)) = (&decision, review.call) {
-        stage.world.revert_any_form(&stage.world_key(run, call));
+        context.world.revert_any_form(&context.world_key(run, call));
     }
-    let answer = stage.person().decide(run.id, review.review, decision, "simulated", None).await?;
+    let answer = context.person().decide(run.id, review.review, decision, "simulated", None).await?;
     if kind == Kind::Abandon && matches!(answer, Answer::Done { .. }) {
-        approvals::check_single_actor(stage, runs, run, &|_| true, "abandoned");
+        approvals::check_single_actor(context, runs, run, &|_| true, "abandoned");
     }
-    approve(stage, review, answer).await
+    approve(context, review, answer).await
 }
 
-pub(super) async fn approve(stage: &Stage, review: &ReviewRow, answer: Answer) -> Result<(), ClientError> {
+pub(super) async fn approve(context: &Context, review: &ReviewRow, answer: Answer) -> Result<(), ClientError> {
     if let Answer::Proposed { at } = answer {
-        stage.second_person().approve(review.run, review.review, at, "simulated", None).await?;
+        context.second_person().approve(review.run, review.review, at, "simulated", None).await?;
     }
     Ok(())
 }
 
 /// Restores a missing effect, settles the call's discrepancies, and resumes the runs that they paused.
 pub(super) async fn correct(
-    stage: &Stage,
+    context: &Context,
     runs: &Runs,
     run: &RunSnapshot,
     call: CallNumber,
 ) -> Result<(), ClientError> {
-    if stage.record().missing.remove(&(run.id, call)) {
-        stage.world.restore(&stage.world_key(run, call));
+    if context.record().missing.remove(&(run.id, call)) {
+        context.world.restore(&context.world_key(run, call));
     }
-    for review in stage.open_reviews().await {
+    for review in context.open_reviews().await {
         if (review.run, review.call, review.reason) == (run.id, Some(call), Reason::Discrepancy) {
-            let answer = stage.person().decide(run.id, review.review, Decision::MarkUndone, "simulated", None).await?;
-            approve(stage, &review, answer).await?;
+            let answer =
+                context.person().decide(run.id, review.review, Decision::MarkUndone, "simulated", None).await?;
+            approve(context, &review, answer).await?;
         }
     }
-    stage.record().excuse_until(stage.now());
-    pauses::resume_all(stage, runs).await.map(drop)
+    context.record().excuse_until(context.now());
+    pauses::resume_all(context, runs).await.map(drop)
 }

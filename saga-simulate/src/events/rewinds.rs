@@ -1,9 +1,9 @@
 //! Rewinds of a run to one of its steps, with a second person's approval if required.
 
 use crate::choice::event::{Event, Kind};
+use crate::context::Context;
 use crate::invariants::approvals;
 use crate::runs::{RunSnapshot, Runs};
-use crate::stage::Stage;
 use saga_engine::ClientError;
 use saga_model::run::CallNumber;
 use saga_operator::Answer;
@@ -14,23 +14,28 @@ pub(super) fn options(position: usize, run: &RunSnapshot) -> impl Iterator<Item 
     steps.map(move |(call, _)| Kind::Rewind.of(position).at(call))
 }
 
-pub(super) async fn perform(stage: &Stage, runs: &Runs, run: &RunSnapshot, to: CallNumber) -> Result<(), ClientError> {
-    let person = stage.person();
+pub(super) async fn perform(
+    context: &Context,
+    runs: &Runs,
+    run: &RunSnapshot,
+    to: CallNumber,
+) -> Result<(), ClientError> {
+    let person = context.person();
     let preview = person.preview_rewind(run.id, to).await?;
     if preview.refused.is_some() {
         return Ok(());
     }
     let answer = match person.rewind(&preview, "simulated").await? {
-        Answer::Proposed { .. } => stage.second_person().rewind(&preview, "simulated").await?,
+        Answer::Proposed { .. } => context.second_person().rewind(&preview, "simulated").await?,
         answer => {
             if answer.is_accepted() {
-                approvals::check_single_actor(stage, runs, run, &|call| call >= to, "rewound");
+                approvals::check_single_actor(context, runs, run, &|call| call >= to, "rewound");
             }
             answer
         }
     };
     if answer.is_accepted() {
-        stage.record().rewinds.push(preview);
+        context.record().rewinds.push(preview);
     }
     Ok(())
 }

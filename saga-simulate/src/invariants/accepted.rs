@@ -1,7 +1,7 @@
 //! Accepted input is never dropped silently: each action is consumed, and each request gets its answer or `Unanswered`.
 
+use crate::context::Context;
 use crate::runs::{RunSnapshot, Runs};
-use crate::stage::Stage;
 use saga_engine::storage::codec;
 use saga_model::decide::{Command, State};
 use saga_model::definition::{ANSWERS, NodeKind};
@@ -10,30 +10,30 @@ use saga_model::run::CallNumber;
 use std::time::Duration;
 
 /// Returns the inbox items that the run has received, each with its wait.
-async fn received(stage: &Stage, run: &RunSnapshot) -> Vec<(u64, CallNumber)> {
+async fn received(context: &Context, run: &RunSnapshot) -> Vec<(u64, CallNumber)> {
     let received = |entry| match entry {
         Entry::SignalReceived { call, signal, .. } => Some((signal, call)),
         _ => None,
     };
-    stage.entries(run.id, 0).await.into_iter().filter_map(received).collect()
+    context.entries(run.id, 0).await.into_iter().filter_map(received).collect()
 }
 
-pub(super) async fn note_dropped_messages(stage: &Stage, run: &RunSnapshot) {
-    let received = received(stage, run).await;
-    for sent in stage.record().messages.iter_mut().filter(|sent| sent.run == run.id) {
+pub(super) async fn note_dropped_messages(context: &Context, run: &RunSnapshot) {
+    let received = received(context, run).await;
+    for sent in context.record().messages.iter_mut().filter(|sent| sent.run == run.id) {
         sent.is_dropped |= received.iter().any(|(item, call)| *item == sent.item && run.is_rewound(*call));
     }
 }
 
-pub(super) async fn check_requests(stage: &Stage, runs: &Runs) -> Option<String> {
+pub(super) async fn check_requests(context: &Context, runs: &Runs) -> Option<String> {
     let answers = |run: &&RunSnapshot| {
-        let nodes = stage.declarations(run).map_or(&[][..], |declared| declared.definition.nodes);
-        !stage.is_archived(run.id) && nodes.iter().any(|node| node.kind == NodeKind::Value(ANSWERS))
+        let nodes = context.declarations(run).map_or(&[][..], |declared| declared.definition.nodes);
+        !context.is_archived(run.id) && nodes.iter().any(|node| node.kind == NodeKind::Value(ANSWERS))
     };
     for run in runs.iter().filter(answers) {
-        for (item, call) in received(stage, run).await {
+        for (item, call) in received(context, run).await {
             let can_be_answered = run.is_forward() && run.held.is_none() && !run.has_lost(call);
-            let handle = stage.operators.client.untyped_run(stage.declarations(run)?.definition, run.id);
+            let handle = context.operators.client.untyped_run(context.declarations(run)?.definition, run.id);
             let answer = async { handle.await?.answer_of("a request", run.id, item, false).await };
             let asking = tokio::time::timeout(Duration::ZERO, answer);
             if !can_be_answered && asking.await.is_err() {
@@ -47,17 +47,17 @@ pub(super) async fn check_requests(stage: &Stage, runs: &Runs) -> Option<String>
     None
 }
 
-pub(super) async fn check_inboxes(stage: &Stage, runs: &Runs) -> Option<String> {
-    let accepted = stage.record().accepted.clone();
+pub(super) async fn check_inboxes(context: &Context, runs: &Runs) -> Option<String> {
+    let accepted = context.record().accepted.clone();
     for (id, item, event) in accepted {
         let run = runs.by_id(id)?;
         let may_wait = run.open_review().is_some() || run.row.state == State::Abandoned;
         // A message that arrived during the action is not part of it, and may never be consumed.
         let is_action = |stored| {
-            codec::decode_item(stored, &stage.encoding)
+            codec::decode_item(stored, &context.encoding)
                 .is_ok_and(|item| item.signal().is_none() && !matches!(item.command, Command::ChildReported { .. }))
         };
-        let unread = stage.store.inbox(id, item - 1, 1).await.ok()?;
+        let unread = context.store.inbox(id, item - 1, 1).await.ok()?;
         let is_unread = unread.first().is_some_and(|first| first.number == item && is_action(first));
         if is_unread && !may_wait {
             return Some(format!("`{event}` was accepted, but `{}` never processed it", run.saga));

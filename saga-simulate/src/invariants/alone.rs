@@ -1,13 +1,13 @@
 //! An `alone` key has one holder, even among siblings and across turns, and the oldest run gets it first.
 
 use super::commit::Commit;
+use crate::context::Context;
 use crate::record::Generation;
 use crate::runs::{RunSnapshot, Runs};
-use crate::stage::Stage;
 
 /// Returns the other open runs with the same key. Ancestors and descendants share the key, or they would deadlock.
-fn rivals<'a>(stage: &'a Stage, runs: &'a Runs, run: &'a RunSnapshot) -> impl Iterator<Item = &'a RunSnapshot> {
-    let key = |run: &RunSnapshot| stage.declarations(run)?.key_of(run);
+fn rivals<'a>(context: &'a Context, runs: &'a Runs, run: &'a RunSnapshot) -> impl Iterator<Item = &'a RunSnapshot> {
+    let key = |run: &RunSnapshot| context.declarations(run)?.key_of(run);
     let own = key(run);
     runs.iter().filter(move |other| {
         let is_related = runs.is_within(run.id, other.id) || runs.is_within(other.id, run.id);
@@ -18,7 +18,7 @@ fn rivals<'a>(stage: &'a Stage, runs: &'a Runs, run: &'a RunSnapshot) -> impl It
 
 /// Whether `holder` blocks `run` from taking the key, given which runs have made calls.
 fn excludes(
-    stage: &Stage,
+    context: &Context,
     runs: &Runs,
     holder: &RunSnapshot,
     run: &RunSnapshot,
@@ -29,31 +29,31 @@ fn excludes(
         // A completed child can be undone until its family ends. Until then, only that family may use the key.
         return root != runs.root(run.id) && runs.lineage(holder.id).all(RunSnapshot::is_open);
     }
-    let key = |run: &RunSnapshot| stage.declarations(run)?.key_of(run);
+    let key = |run: &RunSnapshot| context.declarations(run)?.key_of(run);
     runs.turns_back_from(holder.id).take_while(|turn| key(turn) == key(holder)).any(has_calls)
 }
 
 /// Whether another run holds this run's key.
-pub(crate) fn waits_for_key(stage: &Stage, runs: &Runs, run: &RunSnapshot) -> bool {
+pub(crate) fn waits_for_key(context: &Context, runs: &Runs, run: &RunSnapshot) -> bool {
     // A paused run keeps the key or its queue position, even before its first call.
     let is_ahead = |run: &RunSnapshot| !run.calls.is_empty() || run.paused().is_some();
-    rivals(stage, runs, run).any(|other| excludes(stage, runs, other, run, &is_ahead))
+    rivals(context, runs, run).any(|other| excludes(context, runs, other, run, &is_ahead))
 }
 
-pub(super) fn check(stage: &Stage, runs: &Runs, run: &RunSnapshot, commit: &Commit) -> Option<String> {
+pub(super) fn check(context: &Context, runs: &Runs, run: &RunSnapshot, commit: &Commit) -> Option<String> {
     // Old workers may not know the key, so they cannot be expected to respect it.
-    if !commit.makes_a_call() || commit.generation == Generation::Old || stage.record().has_rolled_back {
+    if !commit.makes_a_call() || commit.generation == Generation::Old || context.record().has_rolled_back {
         return None;
     }
     // A run that is cancelled in the queue starts its `after_undo` saga without the key.
     if run.cause.is_some() {
         return None;
     }
-    let (name, value) = stage.declarations(run)?.key_of(run)?;
-    let is_active = |run: &RunSnapshot| stage.record().active.contains_key(&run.id);
-    let began_on_old = |run: &RunSnapshot| stage.record().active.get(&run.id) == Some(&Generation::Old);
+    let (name, value) = context.declarations(run)?.key_of(run)?;
+    let is_active = |run: &RunSnapshot| context.record().active.contains_key(&run.id);
+    let began_on_old = |run: &RunSnapshot| context.record().active.get(&run.id) == Some(&Generation::Old);
     let knew_the_key = |run: &RunSnapshot| {
-        stage.sagas.old_declarations().iter().all(|old| old.definition.name != run.saga || old.alone.is_some())
+        context.sagas.old_declarations().iter().all(|old| old.definition.name != run.saga || old.alone.is_some())
     };
     // Runs that were already concurrent when the key was introduced must be allowed to continue. So must a run that may
     // have taken the key before the other's saga had one.
@@ -62,16 +62,18 @@ pub(super) fn check(stage: &Stage, runs: &Runs, run: &RunSnapshot, commit: &Comm
         let last_active = runs.turns_back_from(other.id).find(|turn| is_active(turn));
         (began_on_old(run) || knew_the_key(run) && !knew_the_key(other)) && last_active.is_some_and(began_on_old)
     };
-    if rivals(stage, runs, run).any(|other| excludes(stage, runs, other, run, &is_active) && !is_older_than_key(other))
+    if rivals(context, runs, run)
+        .any(|other| excludes(context, runs, other, run, &is_active) && !is_older_than_key(other))
     {
         return Some(format!("`{}` makes a call while another run holds its key `{name}` = {value}", run.saga));
     }
     let is_excused = {
-        let record = stage.record();
+        let record = context.record();
         record.may_delay_runs() || record.excused_until.is_some()
     };
     let is_held_by_family = runs.iter().any(|other| {
-        let has_the_key = stage.declarations(other).and_then(|saga| saga.key_of(other)) == Some((name, value.clone()));
+        let has_the_key =
+            context.declarations(other).and_then(|saga| saga.key_of(other)) == Some((name, value.clone()));
         other.id != run.id && runs.root(other.id) == runs.root(run.id) && has_the_key && is_active(other)
     });
     if is_excused || is_active(run) || run.turn > 1 || is_held_by_family || !commit.creates_the_first_call() {
@@ -80,8 +82,8 @@ pub(super) fn check(stage: &Stage, runs: &Runs, run: &RunSnapshot, commit: &Comm
     let waits = |other: &&RunSnapshot| {
         other.calls.is_empty() && other.is_forward() && !other.row.cancel_requested && other.delayed_until.is_none()
     };
-    rivals(stage, runs, run)
+    rivals(context, runs, run)
         .filter(waits)
-        .any(|other| other.row.created < run.row.created && !stage.is_past_last_turn(other))
+        .any(|other| other.row.created < run.row.created && !context.is_past_last_turn(other))
         .then(|| format!("`{}` gets the key `{name}` = {value} before an older run that waits for it", run.saga))
 }

@@ -1,8 +1,8 @@
 //! The basic invariants, which compare the journals with the world before each attempt and at the end of a schedule.
 
 use super::liveness;
+use crate::context::Context;
 use crate::runs::{RunSnapshot, Runs, detached_by, effect_key};
-use crate::stage::Stage;
 use crate::world::World;
 use saga_engine::authoring::AttemptCx;
 use saga_engine::authoring::step_table::UNRECORDABLE;
@@ -32,18 +32,18 @@ pub struct End {
 }
 
 pub(crate) async fn check_attempt(
-    stage: &Stage,
+    context: &Context,
     contract: &StepContract,
     phase: Phase,
     cx: &AttemptCx,
 ) -> Option<String> {
-    let row = stage.store.run(cx.run).await.ok().flatten()?;
-    let violation = stage.with_run(cx.run, |run| attempt_violation(stage, run, &row, contract, phase, cx)).await;
+    let row = context.store.run(cx.run).await.ok().flatten()?;
+    let violation = context.with_run(cx.run, |run| attempt_violation(context, run, &row, contract, phase, cx)).await;
     violation.unwrap_or_else(|error| Some(format!("the journal cannot be read: {error}")))
 }
 
 fn attempt_violation(
-    stage: &Stage,
+    context: &Context,
     run: &Run,
     row: &RunRow,
     contract: &StepContract,
@@ -76,7 +76,7 @@ fn attempt_violation(
         }
         Phase::Undo if matches!(run.phase, RunPhase::Unwinding(_)) => {
             let owed = |name: &str| {
-                let contract = stage.definitions.get(&*run.saga).and_then(|definition| definition.step(name));
+                let contract = context.definitions.get(&*run.saga).and_then(|definition| definition.step(name));
                 contract.is_some_and(|contract| matches!(contract.reversibility, Reversibility::Compensable { .. }))
             };
             let mut later_steps = run.unsettled_steps().skip_while(|(call, _)| *call != cx.call).skip(1);
@@ -95,7 +95,7 @@ fn keys_of(world: &World, run: &Run) -> impl Iterator<Item = String> {
 }
 
 /// Checks the final state of all runs against the world.
-pub(crate) fn check_end(stage: &Stage, end: &End, runs: &Runs, reviews: &[ReviewRow]) -> Option<String> {
+pub(crate) fn check_end(context: &Context, end: &End, runs: &Runs, reviews: &[ReviewRow]) -> Option<String> {
     let all = || std::iter::once(end).chain(&end.children);
     let known: Vec<String> = all().flat_map(|end| keys_of(&end.world, &end.run)).collect();
     if end.world.has_form() {
@@ -116,20 +116,20 @@ pub(crate) fn check_end(stage: &Stage, end: &End, runs: &Runs, reviews: &[Review
         ));
     }
     all().find_map(|run| {
-        let definition = stage.definitions.get(&*run.run.saga)?;
+        let definition = context.definitions.get(&*run.run.saga)?;
         let is_held = |end: &End| {
-            runs.by_id(end.run.id).is_some_and(|run| liveness::is_held_by_others(stage, runs, run, reviews))
+            runs.by_id(end.run.id).is_some_and(|run| liveness::is_held_by_others(context, runs, run, reviews))
         };
-        check_final_state(stage, run, is_held(run))
-            .or_else(|| check_effects(stage, run, definition))
+        check_final_state(context, run, is_held(run))
+            .or_else(|| check_effects(context, run, definition))
             .or_else(|| check_children(run, &end.children, &is_held))
             .or_else(|| check_detached(run, &end.children))
     })
 }
 
 /// Finds a review that was caused by the saga's own code, not by an injected fault.
-pub(crate) fn check_unprovoked_reviews(stage: &Stage, end: &End) -> Option<String> {
-    let (definitions, director) = (&stage.definitions, &stage.director);
+pub(crate) fn check_unprovoked_reviews(context: &Context, end: &End) -> Option<String> {
+    let (definitions, chooser) = (&context.definitions, &context.chooser);
     std::iter::once(end).chain(&end.children).find_map(|end| {
         let unrecordable = end.run.steps().find_map(|(call, step)| {
             let unknown = step.first_unknown.as_ref().filter(|seen| seen.code.as_deref() == Some(UNRECORDABLE))?;
@@ -149,9 +149,9 @@ pub(crate) fn check_unprovoked_reviews(stage: &Stage, end: &End) -> Option<Strin
         if let Some((call, step)) = review.call.zip(review.step.as_deref())
             && (undoing || review.reason == Reason::ForwardExhausted)
             && !EXTERNAL_CODES.contains(&code)
-            && !director.has_disturbed((end.run.id, call, phase))
+            && !chooser.has_disturbed((end.run.id, call, phase))
             // An event such as a pause can make a step's time limit expire.
-            && !director.has_had_event()
+            && !chooser.has_had_event()
         {
             let prefix = if undoing { "the undo of " } else { "" };
             let contract = definitions.get(&*end.run.saga).and_then(|definition| definition.step(step));
@@ -164,7 +164,7 @@ pub(crate) fn check_unprovoked_reviews(stage: &Stage, end: &End) -> Option<Strin
                 "{prefix}{step} ({call}) fails each time, although nothing disturbs it: {message}{hint}"
             ));
         }
-        director
+        chooser
             .is_happy_path()
             .then(|| format!("a review is opened although no fault was injected: {}: {message}", review.reason.name()))
     })
@@ -215,7 +215,7 @@ fn check_detached(end: &End, others: &[End]) -> Option<String> {
     })
 }
 
-fn check_effects(stage: &Stage, end: &End, definition: &Definition) -> Option<String> {
+fn check_effects(context: &Context, end: &End, definition: &Definition) -> Option<String> {
     for (call, step) in end.run.steps().filter(|(_, step)| step.child.is_none()) {
         let Some(contract) = definition.step(&step.step) else { continue };
         let undone = end.world.count(&end.world.sent_as(&key_of(end.run.id, call, &step.step, Phase::Undo)));
@@ -226,9 +226,9 @@ fn check_effects(stage: &Stage, end: &End, definition: &Definition) -> Option<St
                 step.step
             ));
         }
-        let count = end.world.count(&stage.world_key(&end.run, call));
+        let count = end.world.count(&context.world_key(&end.run, call));
         // The provider has lost the effect, and a review has reported that.
-        if count == 0 && stage.record().missing.contains(&(end.run.id, call)) {
+        if count == 0 && context.record().missing.contains(&(end.run.id, call)) {
             continue;
         }
         if let Some(violation) = check_call(end, contract, call, count) {
@@ -242,12 +242,12 @@ fn check_effects(stage: &Stage, end: &End, definition: &Definition) -> Option<St
 }
 
 /// Checks that the run consumed no message twice, honoured an accepted cancel, and is not stuck.
-fn check_final_state(stage: &Stage, end: &End, is_held: bool) -> Option<String> {
+fn check_final_state(context: &Context, end: &End, is_held: bool) -> Option<String> {
     let run = &end.run;
     let mut taken = run.inbox_taken.clone();
     // Several entries of one commit may refer to an operator's or provider's item. A signal has only one entry.
-    let is_a_signal = |item: u64| stage.record().messages.iter().any(|sent| (sent.run, sent.item) == (run.id, item));
-    taken.dedup_by(|item, before| stage.has_events && item == before && !is_a_signal(*item));
+    let is_a_signal = |item: u64| context.record().messages.iter().any(|sent| (sent.run, sent.item) == (run.id, item));
+    taken.dedup_by(|item, before| context.has_events && item == before && !is_a_signal(*item));
     taken.sort_unstable();
     if taken.windows(2).any(|pair| pair[0] == pair[1]) {
         return Some("a message was consumed twice".to_owned());
@@ -342,25 +342,25 @@ fn check_call(end: &End, contract: &StepContract, call: CallNumber, count: u32) 
 }
 
 /// Builds the end of the first run, with all others as its children.
-pub(crate) fn build_end(stage: &Stage, runs: &Runs, reviews: &[ReviewRow]) -> Result<End, String> {
-    let mut ends = runs.iter().map(|run| end_of_run(stage, runs, run, reviews));
+pub(crate) fn build_end(context: &Context, runs: &Runs, reviews: &[ReviewRow]) -> Result<End, String> {
+    let mut ends = runs.iter().map(|run| end_of_run(context, runs, run, reviews));
     let first = ends.next().ok_or("the run is not in the store")??;
     Ok(End { children: ends.collect::<Result<_, _>>()?, ..first })
 }
 
 /// Removes the competing runs and their effects, which the user's checks do not expect.
-pub(crate) fn without_competitors(stage: &Stage, mut end: End) -> End {
-    let competitors = stage.record().competitors.clone();
+pub(crate) fn without_competitors(context: &Context, mut end: End) -> End {
+    let competitors = context.record().competitors.clone();
     let theirs = end.children.extract_if(.., |child| competitors.contains(&child.run.id));
-    let keys: Vec<String> = theirs.flat_map(|child| keys_of(&stage.world, &child.run).collect::<Vec<_>>()).collect();
+    let keys: Vec<String> = theirs.flat_map(|child| keys_of(&context.world, &child.run).collect::<Vec<_>>()).collect();
     if !keys.is_empty() {
-        end.world = stage.world.without(&keys);
+        end.world = context.world.without(&keys);
         end.children.iter_mut().for_each(|child| child.world = end.world.clone());
     }
     end
 }
 
-fn end_of_run(stage: &Stage, runs: &Runs, stored: &RunSnapshot, reviews: &[ReviewRow]) -> Result<End, String> {
+fn end_of_run(context: &Context, runs: &Runs, stored: &RunSnapshot, reviews: &[ReviewRow]) -> Result<End, String> {
     let row = &stored.row;
     if let Some(cause) = &row.quarantined {
         return Err(format!("the run was quarantined: {cause}"));
@@ -374,7 +374,7 @@ fn end_of_run(stage: &Stage, runs: &Runs, stored: &RunSnapshot, reviews: &[Revie
         state: row.state,
         cancelled: row.cancel_requested,
         run: Run::clone(stored),
-        world: stage.world.clone(),
+        world: context.world.clone(),
         review,
         children: Vec::new(),
     })

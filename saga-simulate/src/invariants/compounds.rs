@@ -1,20 +1,21 @@
 //! A completed run keeps no compensable effect of a failed part or of failed branches. Every exploration checks this,
 //! even without events.
 
+use crate::context::Context;
 use crate::runs::Runs;
-use crate::stage::Stage;
 use saga_model::decide::{BodyState, Next, recorded_answer};
 use saga_model::journal::{End, Run};
 use saga_model::run::CallNumber;
 
-pub(crate) fn check(stage: &Stage, runs: &Runs) -> Option<String> {
+pub(crate) fn check(context: &Context, runs: &Runs) -> Option<String> {
     runs.iter().filter(|run| matches!(run.ended(), Some(End::Completed { .. }))).find_map(|run| {
-        let definition = stage.declarations(run)?.definition;
+        let definition = context.declarations(run)?.definition;
         let remaining_step = |call: CallNumber| {
             let step = run.step(call).filter(|step| step.output().is_some())?;
             (step.undone.is_none() && step.consumed_by.is_none() && !run.has_lost(call)).then_some(step)
         };
-        let mut left = take_failed_calls(stage, run).into_iter().filter_map(|call| Some((call, remaining_step(call)?)));
+        let mut left =
+            take_failed_calls(context, run).into_iter().filter_map(|call| Some((call, remaining_step(call)?)));
         let (call, step) =
             left.find(|(_, step)| definition.step(&step.step).is_some_and(|step| step.is_compensable()))?;
         let mut later = run.steps().filter(|(other, _)| *other > call && remaining_step(*other).is_some());
@@ -33,8 +34,8 @@ pub(crate) fn check(stage: &Stage, runs: &Runs) -> Option<String> {
 }
 
 /// Replays the body to find the calls of failed parts and branches, because the journal does not delimit them.
-fn take_failed_calls(stage: &Stage, run: &Run) -> Vec<CallNumber> {
-    let Some(build) = stage.declarations(run).and_then(|saga| saga.body_with_compounds) else { return Vec::new() };
+fn take_failed_calls(context: &Context, run: &Run) -> Vec<CallNumber> {
+    let Some(build) = context.declarations(run).and_then(|saga| saga.body_with_compounds) else { return Vec::new() };
     let mut body = build(run.id, run.inputs.clone());
     body.set_history(run);
     while let BodyState::Pending(requests) = body.poll()

@@ -1,56 +1,59 @@
 //! A limit is never exceeded and never leaks: no step waits while its limit has capacity.
 
 use super::commit::{Commit, TOLERANCE};
+use crate::context::Context;
 use crate::record::{LimitedAttempt, Rollout};
 use crate::runs::RunSnapshot;
-use crate::stage::Stage;
 use saga_model::contract::Limit;
 use saga_model::run::Timestamp;
 use std::sync::Arc;
 
 /// A guard that counts an attempt against its limit until it is dropped.
 pub(crate) struct InFlight {
-    stage: Arc<Stage>,
+    context: Arc<Context>,
     index: usize,
 }
 
 impl Drop for InFlight {
     fn drop(&mut self) {
-        if let Some(attempt) = self.stage.record().limited.get_mut(self.index) {
-            attempt.ended = Some(self.stage.now());
+        if let Some(attempt) = self.context.record().limited.get_mut(self.index) {
+            attempt.ended = Some(self.context.now());
         }
     }
 }
 
 /// Records the start of an attempt, and checks that its limit has capacity.
-pub(crate) fn begin(stage: &Arc<Stage>, limit: Limit, worker: u32) -> InFlight {
-    let (mut record, now) = (stage.record(), stage.now());
+pub(crate) fn begin(context: &Arc<Context>, limit: Limit, worker: u32) -> InFlight {
+    let (mut record, now) = (context.record(), context.now());
     let others = || record.limited.iter().filter(|attempt| attempt.limit == limit);
-    let in_flight = others().filter(|other| other.ended.is_none() && stage.director.is_healthy(other.worker)).count();
+    let in_flight = others().filter(|other| other.ended.is_none() && context.chooser.is_healthy(other.worker)).count();
     if let Some(max) = limit.at_once.filter(|max| in_flight >= *max as usize) {
-        stage.director.fault(format!("the limit `{}` is exceeded: more than {max} attempts at once", limit.name));
+        context
+            .chooser
+            .report_violation(format!("the limit `{}` is exceeded: more than {max} attempts at once", limit.name));
     }
     if let Some((max, period)) = limit.rate {
         if others().filter(|other| now.since(other.began) < period).count() >= max as usize {
-            stage
-                .director
-                .fault(format!("the limit `{}` is exceeded: more than {max} attempts in {period:?}", limit.name));
+            context.chooser.report_violation(format!(
+                "the limit `{}` is exceeded: more than {max} attempts in {period:?}",
+                limit.name
+            ));
         }
-        stage.pace().add_rate_expiry(now.plus(period));
+        context.pace().add_rate_expiry(now.plus(period));
     }
     record.limited.push(LimitedAttempt { limit, worker, began: now, ended: None });
-    InFlight { stage: stage.clone(), index: record.limited.len() - 1 }
+    InFlight { context: context.clone(), index: record.limited.len() - 1 }
 }
 
-pub(super) fn check_delay(stage: &Stage, run: &RunSnapshot, commit: &Commit) -> Option<String> {
+pub(super) fn check_delay(context: &Context, run: &RunSnapshot, commit: &Commit) -> Option<String> {
     let (call, step) =
         commit.sends(run).find(|(call, step)| step.forward.started == 1 && commit.was_ready_to_send(*call))?;
-    let (limit, record, now) = (stage.limit_of(run, &step.step)?, stage.record(), stage.now());
+    let (limit, record, now) = (context.limit_of(run, &step.step)?, context.record(), context.now());
     // Attempts of old workers use capacity too, but are not recorded.
     if record.rollout != Rollout::None {
         return None;
     }
-    if record.may_delay_runs() || stage.declarations(run)?.alone.is_some() && !record.active.contains_key(&run.id) {
+    if record.may_delay_runs() || context.declarations(run)?.alone.is_some() && !record.active.contains_key(&run.id) {
         return None;
     }
     // The last time at which an earlier attempt may have used the capacity.

@@ -1,25 +1,25 @@
 //! Every open run can make progress: it has a due time, an awaited signal or a review, or waits for a run that does.
 
 use super::alone::waits_for_key;
+use crate::context::Context;
 use crate::runs::{RunSnapshot, Runs};
-use crate::stage::Stage;
 use saga_model::journal::{Reason, WaitKind};
 use saga_store::ReviewRow;
 
 /// Whether the run is blocked for a reason outside its journal: another run holds its key, or its family has an open
 /// discrepancy.
-pub(crate) fn is_held_by_others(stage: &Stage, runs: &Runs, run: &RunSnapshot, reviews: &[ReviewRow]) -> bool {
+pub(crate) fn is_held_by_others(context: &Context, runs: &Runs, run: &RunSnapshot, reviews: &[ReviewRow]) -> bool {
     let is_of_family = |review: &ReviewRow| runs.family(review.run) == runs.family(run.id);
     let has_a_discrepancy = reviews.iter().any(|review| review.reason == Reason::Discrepancy && is_of_family(review));
-    waits_for_key(stage, runs, run) || has_a_discrepancy && stage.has_events
+    waits_for_key(context, runs, run) || has_a_discrepancy && context.has_events
 }
 
 /// Finds a stuck run. Must be called only when no run is due.
-pub(super) fn check(stage: &Stage, runs: &Runs, reviews: &[ReviewRow]) -> Option<String> {
+pub(super) fn check(context: &Context, runs: &Runs, reviews: &[ReviewRow]) -> Option<String> {
     let can_progress = |run: &RunSnapshot| {
         let awaits_a_signal = run.open_waits().any(|(_, wait)| matches!(wait.kind, WaitKind::Signal { .. }));
         let has_a_review = reviews.iter().any(|review| review.run == run.id && review.reason != Reason::Discrepancy);
-        run.is_forward() && run.paused().is_none() && awaits_a_signal || has_a_review || stage.is_past_last_turn(run)
+        run.is_forward() && run.paused().is_none() && awaits_a_signal || has_a_review || context.is_past_last_turn(run)
     };
     let open = || runs.iter().filter(|run| run.is_open());
     let mut alive: Vec<&RunSnapshot> = open().filter(|run| can_progress(run)).collect();
@@ -31,7 +31,7 @@ pub(super) fn check(stage: &Stage, runs: &Runs, reviews: &[ReviewRow]) -> Option
             let for_child = children.into_iter().any(|child| {
                 is_alive(child.run) && runs.by_id(child.run).is_some_and(|child| child.waits_for_parent().is_none())
             });
-            for_parent || for_child || is_held_by_others(stage, runs, run, reviews)
+            for_parent || for_child || is_held_by_others(context, runs, run, reviews)
         };
         match open().filter(|run| !is_alive(run.id)).find(waits_for_live_run) {
             Some(run) => alive.push(run),

@@ -22,69 +22,69 @@ mod versions;
 
 pub(super) use commit::Commit;
 
+use super::context::Context;
 use super::runs::Runs;
-use super::stage::Stage;
 
 /// Checks a commit that the store has accepted, and updates the record.
-pub(super) async fn after_commit(stage: &Stage, commit: &Commit) -> Option<String> {
+pub(super) async fn after_commit(context: &Context, commit: &Commit) -> Option<String> {
     // An earlier schedule has checked the commits up to the last choice.
     let violation =
-        if stage.director.is_past_schedule() { check_commit(stage, &stage.runs().await, commit) } else { None };
+        if context.chooser.is_past_schedule() { check_commit(context, &context.runs().await, commit) } else { None };
     if commit.makes_a_call() {
-        stage.record().active.insert(commit.run, commit.generation);
+        context.record().active.insert(commit.run, commit.generation);
     }
     if commit.has("went_back") {
-        accepted::note_dropped_messages(stage, stage.runs().await.by_id(commit.run)?).await;
+        accepted::note_dropped_messages(context, context.runs().await.by_id(commit.run)?).await;
     }
     violation
 }
 
-fn check_commit(stage: &Stage, runs: &Runs, commit: &Commit) -> Option<String> {
+fn check_commit(context: &Context, runs: &Runs, commit: &Commit) -> Option<String> {
     let run = runs.by_id(commit.run)?;
-    pivots::check(stage, runs, run, commit)
-        .or_else(|| pauses::check(stage, runs, run, commit))
-        .or_else(|| alone::check(stage, runs, run, commit))
-        .or_else(|| limits::check_delay(stage, run, commit))
-        .or_else(|| timers::check(stage, run, commit))
+    pivots::check(context, runs, run, commit)
+        .or_else(|| pauses::check(context, runs, run, commit))
+        .or_else(|| alone::check(context, runs, run, commit))
+        .or_else(|| limits::check_delay(context, run, commit))
+        .or_else(|| timers::check(context, run, commit))
         .or_else(|| rewinds::check_starts(runs, run, commit))
-        .or_else(|| versions::check(stage, run, commit))
+        .or_else(|| versions::check(context, run, commit))
         .or_else(|| turns::check(runs, run, commit))
 }
 
 /// Checks the invariants that hold once the workers have consumed all input.
-pub(super) async fn when_settled(stage: &Stage, runs: &Runs) -> Option<String> {
-    pauses::note_settled(stage, runs);
-    if !stage.director.is_past_schedule() {
+pub(super) async fn when_settled(context: &Context, runs: &Runs) -> Option<String> {
+    pauses::note_settled(context, runs);
+    if !context.chooser.is_past_schedule() {
         // An earlier schedule has checked all this.
-        let mut record = stage.record();
+        let mut record = context.record();
         record.needs_review.clear();
         record.late_answers.clear();
         return None;
     }
-    if let Some(violation) = reviews::check(stage, runs).await {
+    if let Some(violation) = reviews::check(context, runs).await {
         return Some(violation);
     }
-    if let Some(violation) = timers::check_late_answers(stage, runs).await {
+    if let Some(violation) = timers::check_late_answers(context, runs).await {
         return Some(violation);
     }
-    if let Some(violation) = rewinds::check(stage, runs).await {
+    if let Some(violation) = rewinds::check(context, runs).await {
         return Some(violation);
     }
-    accepted::check_requests(stage, runs).await
+    accepted::check_requests(context, runs).await
 }
 
 /// Checks the invariants that hold when no timer is left, before an operator ends the remaining pauses.
-pub(super) fn before_release(stage: &Stage, runs: &Runs) -> Option<String> {
-    pauses::check_ends(stage, runs)
+pub(super) fn before_release(context: &Context, runs: &Runs) -> Option<String> {
+    pauses::check_ends(context, runs)
 }
 
-pub(super) async fn at_end(stage: &Stage, runs: &Runs) -> Option<String> {
-    let reviews = stage.open_reviews().await;
-    let violation = liveness::check(stage, runs, &reviews)
+pub(super) async fn at_end(context: &Context, runs: &Runs) -> Option<String> {
+    let reviews = context.open_reviews().await;
+    let violation = liveness::check(context, runs, &reviews)
         .or_else(|| rewinds::check_races(runs))
-        .or_else(|| versions::check_deadlines(stage, runs));
+        .or_else(|| versions::check_deadlines(context, runs));
     match violation {
-        None => accepted::check_inboxes(stage, runs).await,
+        None => accepted::check_inboxes(context, runs).await,
         violation => violation,
     }
 }

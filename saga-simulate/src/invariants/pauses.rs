@@ -2,14 +2,14 @@
 //! ends a pause.
 
 use super::commit::{Commit, TOLERANCE};
+use crate::context::Context;
 use crate::record::Pause;
 use crate::runs::{RunSnapshot, Runs};
-use crate::stage::Stage;
 use saga_model::journal::PauseCause;
 
-pub(super) fn check(stage: &Stage, runs: &Runs, run: &RunSnapshot, commit: &Commit) -> Option<String> {
+pub(super) fn check(context: &Context, runs: &Runs, run: &RunSnapshot, commit: &Commit) -> Option<String> {
     let (call, step) = commit.sends(run).next()?;
-    let (record, now) = (stage.record(), stage.now());
+    let (record, now) = (context.record(), context.now());
     let is_ending = |run: &RunSnapshot| {
         run.row.cancel_requested || run.cause.is_some() || run.deadline.is_some_and(|deadline| deadline <= now)
     };
@@ -23,7 +23,7 @@ pub(super) fn check(stage: &Stage, runs: &Runs, run: &RunSnapshot, commit: &Comm
     }
     let pause = record.saga_pause.as_ref().filter(|pause| pause.definition == run.row.definition)?;
     // A worker that was frozen when the pause started does not know about it.
-    if record.excused_until > Some(pause.since) && stage.director.has_frozen_a_worker() {
+    if record.excused_until > Some(pause.since) && context.chooser.has_frozen_a_worker() {
         return None;
     }
     // A run that is already leased continues until its next wait.
@@ -33,20 +33,20 @@ pub(super) fn check(stage: &Stage, runs: &Runs, run: &RunSnapshot, commit: &Comm
 }
 
 /// Marks all pauses as effective, and removes those that have ended.
-pub(super) fn note_settled(stage: &Stage, runs: &Runs) {
-    let mut record = stage.record();
+pub(super) fn note_settled(context: &Context, runs: &Runs) {
+    let mut record = context.record();
     let before = record.pauses.len();
     // The start of an unwind ends the pause, whether a cancel, the parent or the deadline caused it.
     let is_over = |run: &RunSnapshot| !run.is_open() || run.cause.is_some() && run.paused().is_none();
     record.pauses.retain(|pause| !runs.by_id(pause.run).is_some_and(is_over));
     record.pauses.iter_mut().for_each(|pause| pause.is_effective = true);
     if record.pauses.len() < before {
-        record.excuse_until(stage.now());
+        record.excuse_until(context.now());
     }
 }
 
-pub(super) fn check_ends(stage: &Stage, runs: &Runs) -> Option<String> {
-    stage.record().pauses.iter().find_map(|pause| {
+pub(super) fn check_ends(context: &Context, runs: &Runs) -> Option<String> {
+    context.record().pauses.iter().find_map(|pause| {
         // A run that is still due is waiting for a worker with its version.
         let run = runs.by_id(pause.run).filter(|run| run.open_review().is_none() && run.row.due.is_none())?;
         // This pause may have ended while a later pause of a related run still applies.

@@ -1,11 +1,11 @@
 //! No step is sent on undone evidence, and no pivot while its family relies on an effect that is reported missing.
 
 use super::commit::Commit;
+use crate::context::Context;
 use crate::record::Call;
 use crate::runs::{RunSnapshot, Runs};
-use crate::stage::Stage;
 
-pub(super) fn check(stage: &Stage, runs: &Runs, run: &RunSnapshot, commit: &Commit) -> Option<String> {
+pub(super) fn check(context: &Context, runs: &Runs, run: &RunSnapshot, commit: &Commit) -> Option<String> {
     commit.sends(run).find_map(|(call, step)| {
         let mut evidence = step.needs.iter().chain(&step.consumes).filter_map(|call| run.step(*call));
         if let Some(undone) = evidence.find(|evidence| evidence.undone.is_some()) {
@@ -14,7 +14,7 @@ pub(super) fn check(stage: &Stage, runs: &Runs, run: &RunSnapshot, commit: &Comm
                 step.step, undone.step
             ));
         }
-        let record = stage.record();
+        let record = context.record();
         let is_relied_on =
             |(owner, call): &&Call| runs.family(*owner) == runs.family(run.id) && runs.relies_on(*owner, *call);
         let &(owner, missing) =

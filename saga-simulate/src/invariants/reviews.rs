@@ -1,48 +1,49 @@
 //! Every discrepancy and every awaited answer has a review, and no such review is spurious.
 
+use crate::context::Context;
 use crate::record::Rollout;
 use crate::runs::{RunSnapshot, Runs};
-use crate::stage::Stage;
 use saga_model::journal::{Discrepancy, Reason, WaitKind, WaitName};
 use saga_store::limits::LONGEST_BATCH;
 use saga_store::{Page, ReviewRow};
 
-pub(super) async fn check(stage: &Stage, runs: &Runs) -> Option<String> {
-    let all = stage.store.reviews(false, Page::first(LONGEST_BATCH)).await.ok()?;
+pub(super) async fn check(context: &Context, runs: &Runs) -> Option<String> {
+    let all = context.store.reviews(false, Page::first(LONGEST_BATCH)).await.ok()?;
     let open = || all.iter().filter(|review| review.settled.is_none());
-    let needed = std::mem::take(&mut stage.record().needs_review);
+    let needed = std::mem::take(&mut context.record().needs_review);
     for ((id, call), reason) in needed {
         let has_review =
             all.iter().any(|review| (review.run, review.call, review.reason) == (id, Some(call), Reason::Discrepancy));
-        if !has_review && runs.relies_on(id, call) && !stage.is_archived(id) {
+        if !has_review && runs.relies_on(id, call) && !context.is_archived(id) {
             return Some(format!(
                 "no review asks about `{}` ({call}), although {reason}",
                 runs.by_id(id)?.step(call)?.step
             ));
         }
     }
-    open().find_map(|review| check_spurious(stage, runs.by_id(review.run)?, review)).or_else(|| {
+    open().find_map(|review| check_spurious(context, runs.by_id(review.run)?, review)).or_else(|| {
         let reviews: Vec<&ReviewRow> = open().collect();
-        runs.iter().find_map(|run| check_missing(stage, run, &reviews))
+        runs.iter().find_map(|run| check_missing(context, run, &reviews))
     })
 }
 
-fn check_spurious(stage: &Stage, run: &RunSnapshot, review: &ReviewRow) -> Option<String> {
+fn check_spurious(context: &Context, run: &RunSnapshot, review: &ReviewRow) -> Option<String> {
     let (call, step) = (review.call?, review.step.as_deref()?);
     if review.reason == Reason::AnswerWanted {
         let is_awaited = run.is_forward() && run.open_waits().any(|(open, _)| open == call);
         return (!is_awaited).then(|| format!("a review asks for `{step}`, which `{}` no longer waits for", run.saga));
     }
-    let record = stage.record();
+    let record = context.record();
     let is_explained = record.missing.contains(&(run.id, call)) || record.ambiguous.contains(&(run.id, call));
     let says_missing = review.last.code.as_deref() == Some(Discrepancy::OnlyHere.name());
-    (says_missing && !is_explained && stage.has_effect(run, call))
+    (says_missing && !is_explained && context.has_effect(run, call))
         .then(|| format!("`{step}` ({call}) is marked as missing because of a true report about an earlier attempt"))
 }
 
-fn check_missing(stage: &Stage, run: &RunSnapshot, open: &[&ReviewRow]) -> Option<String> {
+fn check_missing(context: &Context, run: &RunSnapshot, open: &[&ReviewRow]) -> Option<String> {
     // A wait that started under another version gets its review only when a new worker loads the run.
-    let declared = stage.declarations(run).filter(|_| run.is_forward() && stage.record().rollout == Rollout::None)?;
+    let declared =
+        context.declarations(run).filter(|_| run.is_forward() && context.record().rollout == Rollout::None)?;
     run.open_waits().find_map(|(call, wait)| {
         let WaitKind::Signal { name, .. } = &wait.kind else { return None };
         let has_review = open.iter().any(|review| (review.run, review.call) == (run.id, Some(call)));

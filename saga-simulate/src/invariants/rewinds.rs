@@ -2,8 +2,8 @@
 //! detached run.
 
 use super::commit::Commit;
+use crate::context::Context;
 use crate::runs::{RunSnapshot, Runs, detached_by};
-use crate::stage::Stage;
 use saga_model::journal::Entry;
 use saga_model::run::CallNumber;
 use saga_operator::RewindPreview;
@@ -29,14 +29,14 @@ fn announces(preview: &RewindPreview, step: &str) -> bool {
     preview.plan.iter().any(|planned| planned.step == step)
 }
 
-pub(super) async fn check(stage: &Stage, runs: &Runs) -> Option<String> {
+pub(super) async fn check(context: &Context, runs: &Runs) -> Option<String> {
     let has_rewound = |run: &&RunSnapshot| !run.withdrawn().is_empty() && !run.is_rewinding() && run.cause.is_none();
-    for run in runs.iter().filter(has_rewound).filter(|run| !stage.is_archived(run.id)) {
+    for run in runs.iter().filter(has_rewound).filter(|run| !context.is_archived(run.id)) {
         for (owner, call) in runs.calls_below(run.id, &|call| run.is_rewound(call)) {
-            let Some(contract) = stage.contract(owner, call).filter(|_| stage.has_effect(owner, call)) else {
+            let Some(contract) = context.contract(owner, call).filter(|_| context.has_effect(owner, call)) else {
                 continue;
             };
-            let is_announced = stage.record().rewinds.iter().any(|preview| announces(preview, contract.name));
+            let is_announced = context.record().rewinds.iter().any(|preview| announces(preview, contract.name));
             let is_consumed = owner.step(call).is_some_and(|step| step.consumed_by.is_some());
             // The preview cannot list an effect that was sent after it, or whose outcome is unknown.
             let is_confirmed = owner.step(call).is_some_and(|step| step.output().is_some());
@@ -48,7 +48,7 @@ pub(super) async fn check(stage: &Stage, runs: &Runs) -> Option<String> {
                 ));
             }
         }
-        let shown = stage.entries(run.id, 0).await.into_iter().rev().find_map(|entry| match entry {
+        let shown = context.entries(run.id, 0).await.into_iter().rev().find_map(|entry| match entry {
             Entry::StateShown { call, state } if !run.is_rewound(call) => Some(state),
             _ => None,
         });

@@ -2,15 +2,15 @@
 //! answer never overtakes an expired timer.
 
 use super::commit::{Commit, TOLERANCE};
+use crate::context::Context;
 use crate::record::Generation;
 use crate::runs::{RunSnapshot, Runs};
-use crate::stage::Stage;
 use saga_model::journal::{CallState, Entry};
 
-pub(super) fn check(stage: &Stage, run: &RunSnapshot, commit: &Commit) -> Option<String> {
-    let (record, now) = (stage.record(), stage.now());
+pub(super) fn check(context: &Context, run: &RunSnapshot, commit: &Commit) -> Option<String> {
+    let (record, now) = (context.record(), context.now());
     let may_wait_for_key =
-        stage.declarations(run)?.alone.is_some() && record.active.get(&run.id) != Some(&Generation::New);
+        context.declarations(run)?.alone.is_some() && record.active.get(&run.id) != Some(&Generation::New);
     if record.may_delay_runs() || may_wait_for_key {
         return None;
     }
@@ -20,7 +20,7 @@ pub(super) fn check(stage: &Stage, run: &RunSnapshot, commit: &Commit) -> Option
         let (action, due) = match (kind, run.calls.get(call.0 as usize)?) {
             ("wait_started" | "wait_started_until", _) => ("the wait begins".to_owned(), ready),
             ("wait_elapsed", CallState::Wait(wait)) => ("the timer fires".to_owned(), ready.max(wait.until?)),
-            ("step_intended", CallState::Step(step)) if stage.limit_of(run, &step.step).is_none() => {
+            ("step_intended", CallState::Step(step)) if context.limit_of(run, &step.step).is_none() => {
                 (format!("`{}` begins", step.step), ready)
             }
             _ => return None,
@@ -30,10 +30,10 @@ pub(super) fn check(stage: &Stage, run: &RunSnapshot, commit: &Commit) -> Option
     })
 }
 
-pub(super) async fn check_late_answers(stage: &Stage, runs: &Runs) -> Option<String> {
-    let late = std::mem::take(&mut stage.record().late_answers);
+pub(super) async fn check_late_answers(context: &Context, runs: &Runs) -> Option<String> {
+    let late = std::mem::take(&mut context.record().late_answers);
     for (id, length) in late {
-        let entries = stage.entries(id, length).await;
+        let entries = context.entries(id, length).await;
         let first = entries.iter().find(|entry| {
             matches!(entry, Entry::WaitElapsed { .. } | Entry::BranchesLost { .. } | Entry::WentBack { .. })
         });

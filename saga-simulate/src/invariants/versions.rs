@@ -2,32 +2,32 @@
 //! version that continues them.
 
 use super::commit::Commit;
+use crate::context::Context;
 use crate::record::{Generation, Rollout};
 use crate::runs::{RunSnapshot, Runs};
-use crate::stage::Stage;
 use saga_model::decide::State;
 
-pub(super) fn check(stage: &Stage, run: &RunSnapshot, commit: &Commit) -> Option<String> {
+pub(super) fn check(context: &Context, run: &RunSnapshot, commit: &Commit) -> Option<String> {
     let has_returned = commit.has("held") || run.row.state == State::Completed && !commit.has("released");
     if commit.generation != Generation::Old || !has_returned {
         return None;
     }
-    let old = stage.sagas.old_declarations().iter().find(|old| old.runs(&run.saga, run.version))?.definition;
+    let old = context.sagas.old_declarations().iter().find(|old| old.runs(&run.saga, run.version))?.definition;
     let unknown = run.steps().find(|(call, step)| !run.has_lost(*call) && old.step(&step.step).is_none());
     let call = unknown.map(|(call, _)| call).or(run.open_waits().next().map(|(call, _)| call))?;
     Some(format!("an old worker completes `{}`, whose call {call} only the new version makes", run.saga))
 }
 
-pub(super) fn check_deadlines(stage: &Stage, runs: &Runs) -> Option<String> {
+pub(super) fn check_deadlines(context: &Context, runs: &Runs) -> Option<String> {
     let can_be_undone =
         |run: &&RunSnapshot| run.is_forward() && !run.past_pivot() && run.held.is_none() && run.open_review().is_none();
     // A suspended run adopts the new version only when a new worker first commits for it.
     let is_continued = |run: &&RunSnapshot| {
-        let record = stage.record();
+        let record = context.record();
         record.rollout != Rollout::None && record.active.get(&run.id) == Some(&Generation::New)
     };
     let has_a_deadline =
-        |run: &&RunSnapshot| stage.declarations(run).is_some_and(|new| new.definition.deadline.is_some());
+        |run: &&RunSnapshot| context.declarations(run).is_some_and(|new| new.definition.deadline.is_some());
     // A run that has a deadline may still be waiting for the undo of a child.
     let run = runs
         .iter()
