@@ -8,7 +8,7 @@ use crate::runtime::crash_throttle::CrashThrottle;
 use crate::runtime::leases::StoreClock;
 use crate::runtime::limit_queue::Queue;
 use crate::runtime::random::Random;
-use crate::runtime::registry::Registry;
+use crate::runtime::registry::{RegisteredSaga, Registry};
 use crate::runtime::settings::Settings;
 use crate::runtime::shared::{PausedSagas, Shared};
 use crate::runtime::slots::Slots;
@@ -20,7 +20,7 @@ use crate::worker::{
     Worker, amounts_loop, claim_loop, clean_loop, limit_loop, open_reviews_loop, renew_loop, sweep_loop, wake_continued,
 };
 use saga_store::blobs::Blobs;
-use saga_store::{Store, StoreError, WorkerId, limits, rules};
+use saga_store::{Capability, Store, StoreError, WorkerId, limits, rules};
 use std::fmt;
 use std::pin::Pin;
 use std::sync::atomic::AtomicBool;
@@ -84,6 +84,17 @@ pub enum BuildError {
         version: u32,
         /// The difference that is incompatible with the parent.
         why: &'static str,
+    },
+    /// A registered saga needs an optional part of the store that this store lacks.
+    #[error("`{saga}` v{version} needs a store with the capability `{capability:?}`: implement `{}`", capability.method())]
+    #[non_exhaustive]
+    CapabilityMissing {
+        /// The name of the saga.
+        saga: &'static str,
+        /// The version of the saga.
+        version: u32,
+        /// The capability that the store lacks.
+        capability: Capability,
     },
     /// A setting is out of range.
     #[error("{setting} must be {range}")]
@@ -188,8 +199,8 @@ impl<P: Send + Sync + 'static> EngineBuilder<P> {
     /// Checks the registered sagas against the store, and starts the worker. Call it within a tokio runtime.
     ///
     /// # Errors
-    /// Fails if a setting is out of range, the store is unavailable, a saga's body changed without a new version, or a
-    /// saga starts a child that is not registered.
+    /// Fails if a setting is out of range, the store is unavailable or lacks a [`Capability`] that a saga needs, a
+    /// saga's body changed without a new version, or a saga starts a child that is not registered.
     pub async fn start(self) -> Result<Engine<P>, BuildError> {
         let environment = self.environment.clone();
         let (worker, client, loops) = self.without_environment().start_worker().await?;
@@ -206,6 +217,25 @@ impl EngineBuilder<()> {
         Box::pin(self.check_and_spawn())
     }
 
+    /// Fails if a registered saga needs `capability` and the store lacks it. This covers children and detached runs,
+    /// because their sagas must be registered too.
+    async fn require(&self, capability: Capability, needs: fn(&RegisteredSaga) -> bool) -> Result<(), BuildError> {
+        let Some(definition) = self.registry.find(needs) else { return Ok(()) };
+        // An error is no evidence: a store that implements the method may fail on the probe. If the store is down, the
+        // next request reports that.
+        let is_missing = matches!(self.store.supports(capability).await, Ok(false))
+            // A wrapper may forward `supports` but not `registers`. Its limits and keys would be ignored.
+            || (capability == Capability::Registers && self.store.registers().is_none());
+        if is_missing {
+            return Err(BuildError::CapabilityMissing {
+                saga: definition.name,
+                version: definition.version,
+                capability,
+            });
+        }
+        Ok(())
+    }
+
     async fn check_and_spawn(self) -> Result<Started, BuildError> {
         validate_settings(&self.settings)?;
         if let Some((saga, version)) = self.duplicate {
@@ -220,14 +250,12 @@ impl EngineBuilder<()> {
         let invalid = |setting, range| BuildError::Setting { setting, range };
         let mut limits =
             self.registry.limits().ok_or(invalid("all limits with one name", "the same: share one constant"))?;
+        self.require(Capability::EndlessSagas, |saga| saga.definition.is_endless()).await?;
         if self.random.is_simulated() && !self.simulates_events {
             // The simulation's summary lists limits as skipped.
             limits.clear();
-        } else if self.store.registers().is_none() && (!limits.is_empty() || self.registry.has_alone()) {
-            return Err(invalid(
-                "the store of sagas with `limit` or `alone`",
-                "one that implements `Store::registers`",
-            ));
+        } else {
+            self.require(Capability::Registers, RegisteredSaga::needs_registers).await?;
         }
         if !self.random.is_simulated() {
             crate::worker::register_metrics(&self.registry);

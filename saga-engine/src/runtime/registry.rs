@@ -89,6 +89,12 @@ impl RegisteredSaga {
         body
     }
 
+    /// Returns whether the saga declares `alone`, or has a step with a limit.
+    pub(crate) fn needs_registers(&self) -> bool {
+        (self.alone.is_some() && !self.inherits_alone)
+            || self.steps.extras.values().any(|extras| extras.limit.is_some())
+    }
+
     /// Returns whether this entry serves an earlier version that the saga continues.
     fn is_continued(&self) -> bool {
         self.row.version != self.definition.version
@@ -215,6 +221,12 @@ impl Registry {
 
     pub(crate) fn get(&self, row: &DefinitionRow) -> Option<&Arc<RegisteredSaga>> {
         self.sagas.get(row)
+    }
+
+    /// Returns the definition of the first matching saga, by name and version.
+    pub(crate) fn find(&self, matches: fn(&RegisteredSaga) -> bool) -> Option<&'static Definition> {
+        let matching = self.sagas.values().filter(|saga| matches(saga));
+        matching.map(|saga| saga.definition).min_by_key(|definition| (definition.name, definition.version))
     }
 
     /// Returns the highest version of a saga, `min_version` or later, that can deserialize these inputs.
