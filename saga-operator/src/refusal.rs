@@ -73,6 +73,7 @@ impl From<Refused> for Refusal {
     fn from(refused: Refused) -> Refusal {
         match refused {
             Refused::AlreadyRequested { by, at, .. } => Refusal::AlreadyDone { by, at, what: "a decision".to_owned() },
+            Refused::StateChanged => Refusal::Stale(refused.to_string()),
             refused => Refusal::Store(refused),
         }
     }

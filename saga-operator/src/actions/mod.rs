@@ -14,6 +14,7 @@ mod plan;
 mod reports;
 mod reviews;
 mod rewind;
+mod rewind_proposals;
 mod runs;
 mod shorthands;
 mod start;

@@ -12,7 +12,7 @@ use saga_model::decide::effect_reports::missing_effect;
 use saga_model::journal::{Discrepancy, End, PauseCause, Reason, Run, RunPhase, StepState, StepStatus};
 use saga_model::run::{CallNumber, RunId};
 use saga_store::audit::AuditRecord;
-use saga_store::{Change, Page, Refused, ReviewFilter, limits};
+use saga_store::{Change, InboxPost, Page, Refused, ReviewFilter, limits};
 
 impl Operator {
     pub(super) async fn pause_family(&self, attempt: &Attempt<'_>, run: RunId) -> Step {
@@ -179,9 +179,16 @@ impl Operator {
 
     /// Posts a directive to the inbox of a run, together with its audit record.
     pub(super) async fn post_directive(&self, run: RunId, directive: &Directive, record: AuditRecord) -> Written {
-        let mut post = self.engine().directive_item(run, directive, &self.id())?;
-        post.note.clone_from(&record.why);
-        self.write(Change::Post(post), record).await
+        self.write(Change::Post(self.directive_post(run, directive, &record)?), record).await
+    }
+
+    pub(super) fn directive_post(
+        &self,
+        run: RunId,
+        directive: &Directive,
+        record: &AuditRecord,
+    ) -> Result<InboxPost, ClientError> {
+        Ok(InboxPost { note: record.why.clone(), ..self.engine().directive_item(run, directive, &self.id())? })
     }
 }
 

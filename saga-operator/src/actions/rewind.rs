@@ -1,20 +1,14 @@
 //! Rewinding a run to a step. The run's worker carries out the rewind between two attempts.
 
-use super::attempt::{Attempt, Step, Stop, refuse};
+use super::attempt::{Attempt, Step, refuse};
 use super::plan::ActionOutcome;
+use super::rewind_proposals::ProposalState;
 use crate::legacy::audit_details::{self, PROPOSE_REWIND, WITHDRAW_REWIND};
-use crate::views::{PendingRewind, RewindTarget};
 use crate::{Operator, Refusal, RewindPreview, RewindProposal, Right};
-use saga_engine::ClientError;
 use saga_model::decide::directive::Directive;
-use saga_model::run::{CallNumber, RunId, Timestamp};
+use saga_model::run::{CallNumber, RunId};
 use saga_store::Change;
 use saga_store::audit::AuditRecord;
-
-enum ProposalChange {
-    Propose,
-    Withdraw,
-}
 
 impl Operator {
     pub(super) async fn rewind_run(
@@ -24,7 +18,7 @@ impl Operator {
         to: CallNumber,
         seen_calls: Option<u32>,
     ) -> Step {
-        let preview = self.inspect_rewind(attempt, run, to).await?;
+        let (preview, state) = self.inspect_rewind(attempt, run, to).await?;
         if let Some(message) = &preview.refused {
             return refuse(Refusal::InvalidState(message.clone()));
         }
@@ -34,12 +28,7 @@ impl Operator {
             ));
         }
         let (by, why) = match &preview.proposed {
-            None if preview.two_people => {
-                attempt.details.proposes = true;
-                let at =
-                    self.store_rewind_proposal(ProposalChange::Propose, &preview.target(), attempt.proceed()?).await?;
-                return Ok(ActionOutcome::Proposed { at });
-            }
+            None if preview.two_people => return self.propose_rewind(attempt, &preview, &state).await,
             None => (self.id(), attempt.reason().to_owned()),
             Some(proposal) if self.is_self(&proposal.by) => return refuse(Refusal::OwnProposal),
             Some(RewindProposal { by, why, .. }) => {
@@ -48,16 +37,31 @@ impl Operator {
             }
         };
         let directive = Directive::Rewind { to, calls: preview.calls, by, why };
-        Ok(ActionOutcome::Done {
-            at: self.post_directive(run, &directive, attempt.proceed()?).await?.map_err(Stop::by_store)?,
-        })
+        let record = attempt.proceed()?;
+        let post = Change::Post(self.directive_post(run, &directive, &record)?);
+        let state = state.set(&preview.target(), None).or_else(refuse)?;
+        Ok(ActionOutcome::Done { at: self.commit_with_state(post, state, record).await? })
+    }
+
+    async fn propose_rewind(&self, attempt: &mut Attempt<'_>, preview: &RewindPreview, state: &ProposalState) -> Step {
+        attempt.details.proposes = true;
+        let record = AuditRecord { action: PROPOSE_REWIND.to_owned(), ..attempt.proceed()? };
+        self.expire_rewind_proposals().await;
+        let now = self.client.now().await?;
+        let proposal = RewindProposal { by: self.id(), at: now, why: record.why.clone() };
+        let state = state.set(&preview.target(), Some(proposal)).or_else(refuse)?;
+        // Return the time that previews will show.
+        let stored_at = state.is_some().then_some(now);
+        let audited_at = self.commit_with_state(Change::Record, state, record).await?;
+        Ok(ActionOutcome::Proposed { at: stored_at.unwrap_or(audited_at) })
     }
 
     pub(super) async fn withdraw_rewind_proposal(&self, attempt: &mut Attempt<'_>, run: RunId, to: CallNumber) -> Step {
-        let preview = self.inspect_rewind(attempt, run, to).await?;
+        let (preview, state) = self.inspect_rewind(attempt, run, to).await?;
         self.check_rewind_withdrawal(&preview)?;
-        let at = self.store_rewind_proposal(ProposalChange::Withdraw, &preview.target(), attempt.proceed()?).await?;
-        Ok(ActionOutcome::Done { at })
+        let record = AuditRecord { action: WITHDRAW_REWIND.to_owned(), ..attempt.proceed()? };
+        let state = state.set(&preview.target(), None).or_else(refuse)?;
+        Ok(ActionOutcome::Done { at: self.commit_with_state(Change::Record, state, record).await? })
     }
 
     pub(super) fn check_rewind_withdrawal(&self, preview: &RewindPreview) -> Result<(), Refusal> {
@@ -66,31 +70,17 @@ impl Operator {
         self.authorize_withdrawal(&preview.proposed.as_ref().ok_or_else(missing)?.by)
     }
 
-    async fn inspect_rewind(&self, attempt: &mut Attempt<'_>, run: RunId, to: CallNumber) -> Step<RewindPreview> {
-        let preview = self.preview_rewind(run, to).await?;
+    async fn inspect_rewind(
+        &self,
+        attempt: &mut Attempt<'_>,
+        run: RunId,
+        to: CallNumber,
+    ) -> Step<(RewindPreview, ProposalState)> {
+        let mut preview = self.describe_rewind(run, to).await?;
+        let state = self.load_rewind_proposal(&mut preview).await?;
         attempt.record.detail = audit_details::encode_rewind(&preview.target());
         attempt.details.calls = Some(preview.calls);
         attempt.details.proposal = preview.proposed.as_ref().map(|proposal| proposal.at);
-        Ok(preview)
-    }
-
-    /// Reads the proposals of one run or of all runs, newest first. Only this function and the next know where
-    /// proposals are stored.
-    pub(crate) async fn load_rewind_proposals(&self, run: Option<RunId>) -> Result<Vec<PendingRewind>, ClientError> {
-        Ok(audit_details::pending_rewinds(&*self.client.store, run).await?)
-    }
-
-    async fn store_rewind_proposal(
-        &self,
-        change: ProposalChange,
-        target: &RewindTarget,
-        record: AuditRecord,
-    ) -> Step<Timestamp> {
-        let action = match change {
-            ProposalChange::Propose => PROPOSE_REWIND.to_owned(),
-            ProposalChange::Withdraw => WITHDRAW_REWIND.to_owned(),
-        };
-        self.commit(Change::Record, AuditRecord { action, detail: audit_details::encode_rewind(target), ..record })
-            .await
+        Ok((preview, state))
     }
 }

@@ -1,11 +1,13 @@
-//! Rewind proposals and restart links, which are stored as text in the `detail` of audit records. Only this module
-//! writes and parses that text.
+//! Rewind proposals and restart links as text in the `detail` of audit records. Only this module writes and parses that
+//! text. Earlier releases store a proposal in no other form, and neither does a store without operator state.
 
 use crate::RewindProposal;
 use crate::views::{PendingRewind, RewindTarget};
 use saga_model::run::{CallNumber, RunId};
 use saga_store::audit::{AuditFilter, AuditRecord, Recorded};
 use saga_store::{OperatorStore, StoreError};
+use std::cmp::Reverse;
+use std::collections::HashSet;
 
 /// The audit action that stores a rewind proposal.
 pub(crate) const PROPOSE_REWIND: &str = "propose_going_back";
@@ -13,7 +15,10 @@ pub(crate) const PROPOSE_REWIND: &str = "propose_going_back";
 /// The audit action that withdraws one.
 pub(crate) const WITHDRAW_REWIND: &str = "withdraw_going_back";
 
-/// The number of newest proposals, and of newest withdrawals, that are read.
+/// The audit action that starts a rewind, and so approves its proposal.
+pub(crate) const REWIND: &str = "go_back";
+
+/// The number of newest records of each of these actions that are read.
 const SCAN_LIMIT: u32 = 100;
 
 pub(crate) fn encode_rewind(RewindTarget { to, step, calls, .. }: &RewindTarget) -> String {
@@ -26,28 +31,45 @@ fn decode_rewind(run: RunId, detail: &str) -> Option<RewindTarget> {
     Some(RewindTarget { run, to: CallNumber(to.parse().ok()?), step: step.to_owned(), calls: calls.parse().ok()? })
 }
 
-/// Returns the proposals of one run or of all runs that have not been withdrawn, newest first.
-pub(crate) async fn pending_rewinds(
-    store: &dyn OperatorStore,
-    run: Option<RunId>,
-) -> Result<Vec<PendingRewind>, StoreError> {
-    let newest = |action: &str| {
-        let filter = AuditFilter { run, action: Some(action.to_owned()), newest_first: true, ..AuditFilter::default() };
-        store.audit(filter, 0, SCAN_LIMIT)
-    };
-    let proposals = newest(PROPOSE_REWIND).await?;
-    let withdrawals = if proposals.is_empty() { Vec::new() } else { newest(WITHDRAW_REWIND).await? };
-    let target = |recorded: &Recorded| {
-        decode_rewind(recorded.deed.run?, &recorded.deed.detail).filter(|_| recorded.refused.is_none())
-    };
-    let pending = |proposal: Recorded| {
-        let proposed = target(&proposal)?;
-        let mut later = withdrawals.iter().filter(|entry| entry.recorded.number > proposal.number);
-        let is_withdrawn = later.any(|entry| target(&entry.recorded).as_ref() == Some(&proposed));
-        let proposal = RewindProposal { by: proposal.deed.actor.id, at: proposal.at, why: proposal.deed.why };
-        (!is_withdrawn).then_some(PendingRewind { target: proposed, proposal })
-    };
-    Ok(proposals.into_iter().filter_map(|entry| pending(entry.recorded)).collect())
+/// The latest accepted audit record about each rewind, newest first.
+pub(crate) struct RewindLog(Vec<(RewindTarget, Recorded)>);
+
+impl RewindLog {
+    /// Reads the records of one run, or of all runs.
+    pub(crate) async fn read(store: &dyn OperatorStore, run: Option<RunId>) -> Result<RewindLog, StoreError> {
+        let mut records: Vec<Recorded> = Vec::new();
+        for action in [PROPOSE_REWIND, WITHDRAW_REWIND, REWIND] {
+            let action = Some(action.to_owned());
+            let filter = AuditFilter { run, action, newest_first: true, ..AuditFilter::default() };
+            records.extend(store.audit(filter, 0, SCAN_LIMIT).await?.into_iter().map(|entry| entry.recorded));
+            if records.is_empty() {
+                break;
+            }
+        }
+        records.retain(|recorded| recorded.refused.is_none());
+        records.sort_by_key(|recorded| Reverse(recorded.number));
+        let decode = |recorded: Recorded| Some((decode_rewind(recorded.deed.run?, &recorded.deed.detail)?, recorded));
+        let mut seen = HashSet::new();
+        Ok(RewindLog(
+            records.into_iter().filter_map(decode).filter(|(target, _)| seen.insert(target.clone())).collect(),
+        ))
+    }
+
+    /// Returns the proposals that have been neither withdrawn nor approved.
+    pub(crate) fn pending(&self) -> impl Iterator<Item = PendingRewind> {
+        let proposals = self.0.iter().filter(|(_, recorded)| recorded.deed.action == PROPOSE_REWIND).cloned();
+        proposals.map(|(target, Recorded { at, deed: record, .. })| PendingRewind {
+            target,
+            proposal: RewindProposal { by: record.actor.id, at, why: record.why },
+        })
+    }
+
+    /// Returns whether a client that wrote only audit records has withdrawn, approved or replaced a stored proposal.
+    pub(crate) fn overrides(&self, PendingRewind { target, proposal }: &PendingRewind) -> bool {
+        self.0.iter().find(|(logged, _)| logged == target).is_some_and(|(_, Recorded { deed: record, .. })| {
+            record.action != PROPOSE_REWIND || record.actor.id != proposal.by || record.why != proposal.why
+        })
+    }
 }
 
 /// The link between a run and its restart. Each of the two has an audit record that names the other.

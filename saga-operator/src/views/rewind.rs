@@ -50,7 +50,7 @@ pub struct RewindProposal {
 }
 
 /// The identity of a rewind. It includes the number of calls, so a proposal lapses when the run makes another call.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub(crate) struct RewindTarget {
     pub(crate) run: RunId,
     pub(crate) to: CallNumber,
@@ -58,7 +58,7 @@ pub(crate) struct RewindTarget {
     pub(crate) calls: u32,
 }
 
-/// A stored proposal that has not been withdrawn. It may have lapsed.
+/// A stored proposal that has been neither withdrawn nor approved. It may have lapsed.
 #[derive(Debug)]
 pub(crate) struct PendingRewind {
     pub(crate) target: RewindTarget,
@@ -116,6 +116,13 @@ impl Operator {
     /// # Errors
     /// Fails if the run does not exist, its journal cannot be read, or the store is unavailable.
     pub async fn preview_rewind(&self, run: RunId, to: CallNumber) -> Result<RewindPreview, ClientError> {
+        let mut preview = self.describe_rewind(run, to).await?;
+        self.load_rewind_proposal(&mut preview).await?;
+        Ok(preview)
+    }
+
+    /// Returns the preview of a rewind without its proposal.
+    pub(crate) async fn describe_rewind(&self, run: RunId, to: CallNumber) -> Result<RewindPreview, ClientError> {
         let member = self.client.member(run).await?;
         let folded = &member.run;
         let descendants = self.client.descendants(folded, |call| call >= to).await?;
@@ -132,7 +139,7 @@ impl Operator {
         let may_grow = folded
             .open_steps()
             .any(|(call, step)| call >= to && step.child.is_some() && may_need_approval(&member, call));
-        let mut preview = RewindPreview {
+        Ok(RewindPreview {
             run,
             to,
             step: folded.step(to).map(|step| step.step.clone()).unwrap_or_default(),
@@ -142,16 +149,11 @@ impl Operator {
             two_people: may_grow || needs_two_for(&member, &affected, &descendants),
             proposed: None,
             refused: refused.map(|reason| format!("the run cannot go back there: {reason}")),
-        };
-        if preview.two_people && preview.refused.is_none() {
-            let (target, pending) = (preview.target(), self.load_rewind_proposals(Some(run)).await?);
-            preview.proposed = pending.into_iter().find(|pending| pending.target == target).map(|found| found.proposal);
-        }
-        Ok(preview)
+        })
     }
 
-    /// Lists the rewinds that other people have proposed, each with its run. Only the newest 100 proposals are
-    /// considered.
+    /// Lists the rewinds that other people have proposed, each with its run, newest first. Of the proposals that exist
+    /// only as audit records, from earlier releases or in a store without operator state, the newest 100 are considered.
     ///
     /// The filter's `owner` is compared with the owner of the run. A filter by review reason or assignee matches no
     /// rewind.
@@ -166,14 +168,13 @@ impl Operator {
         if filter.reason.is_some() || filter.assignee.is_some() {
             return Ok(found);
         }
-        for PendingRewind { target, proposal } in self.load_rewind_proposals(filter.run).await? {
-            if !self.is_self(&proposal.by)
-                && let Some(row) = self.client.store.run(target.run).await?
+        for target in self.proposed_rewinds(filter.run).await? {
+            if let Some(row) = self.client.store.run(target.run).await?
                 && !row.state.is_terminal()
                 && filter.saga.as_ref().is_none_or(|saga| *saga == row.definition.saga)
                 && filter.owner.as_ref().is_none_or(|owner| *owner == row.owner)
                 && let Ok(preview) = self.preview_rewind(target.run, target.to).await
-                && preview.proposed.is_some()
+                && preview.proposed.as_ref().is_some_and(|proposal| !self.is_self(&proposal.by))
                 && preview.target() == target
             {
                 found.push((row, preview));
