@@ -29,6 +29,6 @@ pub use saga_operator::{
     ActionOutcome, ActionPlan, Amounts, Answer, AttemptView, BatchAction, CarriedOut, Consequences, Effect,
     EffectDetails, EffectState, Effects, Expected, Export, Field, FieldError, FieldKind, Form, HistoryEntry, NewStart,
     Offer, Operator, OperatorAction, OperatorClient, Overview, PlanDetails, Principal, Progress, Proposed, Refusal,
-    Report, Reported, Restart, ReviewView, RewindPreview, RewindProposal, Right, Role, RunDetails, RunPage,
+    Relation, Report, Reported, Restart, ReviewView, RewindPreview, RewindProposal, Right, Role, RunDetails, RunPage,
     SearchResult, StepFacts, StepPage, Sums, UndeliveredPlace, is_sensitive, open_states,
 };

@@ -31,6 +31,6 @@ pub use saga_engine::client::amounts::{Amounts, Sums};
 pub use saga_model::shape::form::{Field, FieldError, FieldKind, Form};
 pub use views::{
     AttemptView, Consequences, Effect, EffectDetails, EffectState, Effects, Expected, Export, HistoryEntry, Offer,
-    Overview, Proposed, ReviewView, RewindPreview, RewindProposal, RunDetails, RunPage, SearchResult, StepFacts,
-    StepPage, UndeliveredPlace,
+    Overview, Proposed, Relation, ReviewView, RewindPreview, RewindProposal, RunDetails, RunPage, SearchResult,
+    StepFacts, StepPage, UndeliveredPlace,
 };

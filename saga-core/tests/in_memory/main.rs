@@ -5,6 +5,7 @@
 mod capabilities;
 mod custom_store;
 mod rewind_proposals;
+mod run_views;
 
 use saga_core::Signal;
 use saga_core::operator::{Operator, OperatorClient, Principal, Role};

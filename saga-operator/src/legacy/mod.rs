@@ -2,3 +2,4 @@
 
 pub(crate) mod audit_details;
 mod names;
+mod run_page;

@@ -6,12 +6,13 @@ use crate::{Amounts, Operator, ReviewView};
 use saga_engine::{ClientError, Status, client::amounts, storage::codec};
 use saga_model::decide::State;
 use saga_model::definition::Values;
-use saga_model::journal::{Amount, Run};
+use saga_model::journal::{Amount, Entry, Run};
 use saga_model::key::KeyForm;
 use saga_model::run::{CallNumber, RunId};
 use saga_store::RunFilter;
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
 
 /// The amount and the link of a step, which supplement its [`StepPage`].
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
@@ -26,7 +27,7 @@ pub struct StepFacts {
     pub two_people_above: Option<Amount>,
 }
 
-/// A [`RunPage`] together with the amounts of the run and its steps. See [`Operator::run_details`].
+/// A [`RunPage`] together with the run's amounts, trace and related runs. See [`Operator::run_details`].
 #[derive(Debug, Clone, Serialize)]
 #[non_exhaustive]
 pub struct RunDetails {
@@ -39,6 +40,34 @@ pub struct RunDetails {
     /// The amounts and links of the steps that have any.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub step_facts: BTreeMap<CallNumber, StepFacts>,
+    /// The ID of the run's trace, if it has one.
+    #[serde(skip)]
+    pub trace_id: Option<String>,
+    /// The related runs other than the parent and the children, in journal order.
+    #[serde(skip)]
+    pub related: Vec<(Relation, RunId)>,
+}
+
+/// The relation of another run to this one. `Display` describes it for people.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Relation {
+    /// The turn before this one, in an endless saga.
+    PreviousTurn,
+    /// The turn after this one.
+    NextTurn,
+    /// A detached run that this run started.
+    Detached,
+}
+
+impl fmt::Display for Relation {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Relation::PreviousTurn => "previous turn",
+            Relation::NextTurn => "next turn",
+            Relation::Detached => "started by this run",
+        })
+    }
 }
 
 impl Operator {
@@ -135,11 +164,22 @@ impl Operator {
     /// # Errors
     /// Fails if the run does not exist or the store is unavailable.
     pub async fn run_details(&self, run: RunId, whole: bool) -> Result<RunDetails, ClientError> {
-        let (page, folded) = self.load_run(run, whole).await?;
+        let (page, folded, entries) = self.load_run(run, whole).await?;
         let mut amounts = Amounts::default();
         folded.iter().for_each(|run| amounts.add(run));
         let step_facts = step_facts(&self.client.values_of(run).await?, run, folded.as_ref(), &page.steps);
-        Ok(RunDetails { page, amounts, step_facts })
+        // Decode each entry by itself, so that a damaged journal still shows its links.
+        let (mut trace_id, mut related) = (None, Vec::new());
+        for entry in entries.iter().filter_map(|stored| codec::decode(stored, self.encoding()).ok()) {
+            match entry {
+                Entry::Traced { context } if trace_id.is_none() => trace_id = Some(context.trace_id().to_owned()),
+                Entry::TurnBegan { previous, .. } => related.push((Relation::PreviousTurn, previous)),
+                Entry::BeganAgain { next, .. } => related.push((Relation::NextTurn, next)),
+                Entry::Detached { run, .. } => related.push((Relation::Detached, run)),
+                _ => {}
+            }
+        }
+        Ok(RunDetails { page, amounts, step_facts, trace_id, related })
     }
 }
 

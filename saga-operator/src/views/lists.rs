@@ -5,10 +5,10 @@ use saga_engine::{ClientError, Status, client::status::StatusContext};
 use saga_model::run::{RunId, Timestamp};
 use saga_store::limits::LONGEST_BATCH;
 use saga_store::{
-    BatchRow, ListedReview, Page, Quarantined, Refused, ReviewFilter, RunFilter, RunRow, UndeliveredRow, after, rules,
+    BatchRow, ListedReview, Page, Quarantined, Refused, ReviewFilter, RunFilter, RunQuery, RunRow, UndeliveredRow,
+    after, rules,
 };
 use std::cmp::Reverse;
-use std::time::Duration;
 use uuid::Uuid;
 
 /// The position of a message in the list of undelivered messages. It stays valid after the message has left the list.
@@ -48,13 +48,18 @@ impl Operator {
     /// # Errors
     /// Fails if the run does not exist or the store is unavailable.
     pub async fn runs_after(&self, filter: RunFilter, run: RunId, limit: u32) -> Result<Vec<Status>, ClientError> {
-        let store = &self.client.store;
-        let last = store.run(run).await?.ok_or(Refused::NoSuchRun(run))?;
-        let before =
-            last.created.plus(Duration::from_micros(1)).min(filter.created_before.unwrap_or(Timestamp::LATEST));
-        let filter = RunFilter { created_before: Some(before), ..filter };
-        let key = |row: &RunRow| Reverse((row.created, row.run));
-        self.statuses(after(|page| store.list(filter.clone(), page), key, &key(&last), limit).await?).await
+        let last = self.client.store.run(run).await?.ok_or(Refused::NoSuchRun(run))?;
+        let mut query = RunQuery::from(filter);
+        query.after = Some((last.created, last.run));
+        self.query_runs(query, limit).await
+    }
+
+    /// Lists up to `limit` runs that match a query with label conditions or a position, newest first.
+    ///
+    /// # Errors
+    /// Fails if the store is unavailable.
+    pub async fn query_runs(&self, query: RunQuery, limit: u32) -> Result<Vec<Status>, ClientError> {
+        self.statuses(self.client.store.query_runs(query, limit).await?).await
     }
 
     async fn statuses(&self, rows: Vec<RunRow>) -> Result<Vec<Status>, ClientError> {

@@ -14,7 +14,7 @@ mod run;
 mod schedules;
 mod search;
 
-pub use amounts::{RunDetails, StepFacts};
+pub use amounts::{Relation, RunDetails, StepFacts};
 pub use effects::{Effect, EffectDetails, EffectState, Effects};
 pub use export::Export;
 pub use forms::Expected;

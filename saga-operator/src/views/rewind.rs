@@ -153,7 +153,8 @@ impl Operator {
     }
 
     /// Lists the rewinds that other people have proposed, each with its run, newest first. Of the proposals that exist
-    /// only as audit records, from earlier releases or in a store without operator state, the newest 100 are considered.
+    /// only as audit records, from earlier releases or in a store without operator state, the newest 100 are
+    /// considered.
     ///
     /// The filter's `owner` is compared with the owner of the run. A filter by review reason or assignee matches no
     /// rewind.

@@ -53,31 +53,10 @@ impl RunPage {
         self.moments.iter().filter(|entry| entry.kind == "labelled").map(|entry| entry.words.as_str())
     }
 
-    /// Returns the trace ID of the run, if it has one.
-    pub fn trace_id(&self) -> Option<&str> {
-        self.moments.iter().find(|entry| entry.kind == "traced")?.words.rsplit(' ').next()
-    }
-
     /// Returns the latest state that the saga published with `show_state`, as JSON text, masked and truncated as
     /// needed.
     pub fn shown_state(&self) -> Option<&str> {
         self.moments.iter().rfind(|entry| sets_state(entry))?.payload.as_deref()
-    }
-
-    /// Returns the related runs other than the parent and the children, each with its relation: `previous turn`,
-    /// `next turn` or `started by this run`.
-    pub fn related(&self) -> Vec<(&'static str, RunId)> {
-        let related = |entry: &HistoryEntry| {
-            let relation = match entry.kind.as_str() {
-                "turn_began" => "previous turn",
-                "began_again" => "next turn",
-                "detached" => "started by this run",
-                _ => return None,
-            };
-            // The descriptions of these entries end with the run ID.
-            Some((relation, entry.words.rsplit(' ').next()?.parse().ok()?))
-        };
-        self.moments.iter().filter_map(related).collect()
     }
 }
 
@@ -116,8 +95,12 @@ impl Operator {
         Ok(self.load_run(run, whole).await?.0)
     }
 
-    /// Also returns the folded journal, if it can be read.
-    pub(crate) async fn load_run(&self, run: RunId, whole: bool) -> Result<(RunPage, Option<Run>), ClientError> {
+    /// Also returns the folded journal, if it can be read, and the stored entries.
+    pub(crate) async fn load_run(
+        &self,
+        run: RunId,
+        whole: bool,
+    ) -> Result<(RunPage, Option<Run>, Vec<StoredEntry>), ClientError> {
         let store = &*self.client.store;
         let row = store.run(run).await?.ok_or(Refused::NoSuchRun(run))?;
         let definition = self.client.definition(&row.definition).await?;
@@ -165,7 +148,7 @@ impl Operator {
             deeds: records.into_iter().map(|entry| entry.recorded).collect(),
             blueprint: definition,
         };
-        Ok((page, folded))
+        Ok((page, folded, entries))
     }
 
     /// Returns the latest entry of `page` in which a worker rejected a decision about this review.

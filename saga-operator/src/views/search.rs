@@ -4,7 +4,7 @@
 use crate::{Operator, open_states};
 use saga_engine::{ClientError, Status, client::status::StatusContext};
 use saga_model::run::{RunId, Timestamp};
-use saga_store::{Page, RunFilter, RunRow};
+use saga_store::{Page, RunFilter, RunQuery, RunRow};
 use serde::Serialize;
 use std::collections::BTreeSet;
 
@@ -45,7 +45,9 @@ impl Operator {
                 self.all_values().await?.into_iter().flat_map(|(_, values)| values.labels).collect();
             let conditions = labels.iter().map(|label| format!("{label}={text}")).chain([text.to_owned()]);
             for condition in conditions.filter_map(|condition| condition.parse().ok()) {
-                found.extend(store.list(RunFilter::default().label(condition), Page::first(MAX_RESULTS)).await?);
+                let mut query = RunQuery::default();
+                query.labels.push(condition);
+                found.extend(store.query_runs(query, MAX_RESULTS).await?);
             }
             since = store
                 .list(RunFilter::default(), Page { skip: SCAN_LIMIT, limit: 1 })
