@@ -17,6 +17,9 @@
 //! | [`telemetry`] | metrics, spans, trace propagation |
 //! | [`authoring`] | the types that steps and saga bodies use, and the support code of the macros |
 
+#[macro_use]
+mod logging;
+
 pub mod authoring;
 pub mod client;
 mod driver;

@@ -4,6 +4,7 @@
 
 mod capabilities;
 mod custom_store;
+mod log_targets;
 mod rewind_proposals;
 mod run_views;
 

@@ -122,7 +122,7 @@ fn adapt_transactional_undo<'a, T: Send + 'static, E: Failure>(
 async fn failed<T>(Open { transaction, roll_back, .. }: Open<T>, reply: StepReply) -> OperationResult {
     OperationResult::of(match (roll_back(transaction).await, reply) {
         (Err(error), StepReply::Failed(report, own, _)) => {
-            tracing::debug!(%error, "the store failed in the middle of a step");
+            tracing::debug!(target: "saga_core::saga::transaction", %error, "the store failed in the middle of a step");
             StepReply::StoreFailed(StoreFailure::Within, report, own)
         }
         (_, reply) => reply,

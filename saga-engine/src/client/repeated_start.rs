@@ -57,7 +57,7 @@ impl StartRequest {
         if !is_same_time {
             return taken("start time");
         }
-        tracing::warn!(%run, key, "the key of this start belongs to a cancelled run, so nothing starts: use a new key");
+        warn!(%run, key, "the key of this start belongs to a cancelled run, so nothing starts: use a new key");
         Ok(())
     }
 }

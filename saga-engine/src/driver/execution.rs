@@ -80,7 +80,7 @@ async fn run_with_timeout(
 fn attribute_to_blob_store(outcome: &mut Outcome, blobs: &BlobAccess) {
     let (Outcome::Failed(report, _), Some(error)) = (&*outcome, blobs.failure()) else { return };
     metrics::counter!("saga_blob_store_failures_total").increment(1);
-    tracing::warn!(%error, "the attempt failed because of the blob store");
+    warn!(%error, "the attempt failed because of the blob store");
     let class = if report.class == Class::Unknown { Class::Unknown } else { Class::Transient };
     let attributed = FailureReport::internal(class, BLOB_STORE_FAILED, error.to_string());
     *outcome = Outcome::Failed(FailureReport { reference: report.reference.clone(), ..attributed }, None);

@@ -43,7 +43,7 @@ impl Inbox {
                 Command::Signal { name: signal, payload } if signal == name => reads.0(payload).map_or_else(
                     |error| {
                         metrics::counter!("saga_signals_skipped_total", "signal" => *name).increment(1);
-                        tracing::warn!(%run, signal = name, number = item.number, %error, "skipped a signal that the saga cannot read: send it again in the right form");
+                        warn!(%run, signal = name, number = item.number, %error, "skipped a signal that the saga cannot read: send it again in the right form");
                         false
                     },
                     |_| true,

@@ -234,7 +234,7 @@ impl RunDriver {
             tokio::spawn(async move {
                 // By then the run has been due for a while, so another worker has it or nobody can claim it.
                 if let Ok(Err(error)) = tokio::time::timeout(2 * RECHECK, reservation.serve(&*store, waker)).await {
-                    tracing::warn!(run = %reservation.run, %error, "could not wake a run that waits at a limit");
+                    warn!(run = %reservation.run, %error, "could not wake a run that waits at a limit");
                 }
             });
         }

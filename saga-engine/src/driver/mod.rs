@@ -198,7 +198,7 @@ impl RunDriver {
                     return false;
                 }
                 Stop::Store(error) => {
-                    tracing::warn!(run = %self.id(), %error, "the store does not answer: the worker leaves the run, and gives its lease back or lets it end");
+                    warn!(run = %self.id(), %error, "the store does not answer: the worker leaves the run, and gives its lease back or lets it end");
                     return false;
                 }
             };
@@ -404,7 +404,7 @@ impl RunDriver {
     fn log_entry(&self, entry: &Entry) {
         if let Entry::ReviewOpened { reason, owner, last, .. } = entry {
             count_reviews(*reason, 1);
-            tracing::warn!(run = %self.id(), saga = self.run.saga, reason = reason.name(), owner, "a review was opened: a person must decide");
+            warn!(run = %self.id(), saga = self.run.saga, reason = reason.name(), owner, "a review was opened: a person must decide");
             crate::telemetry::terminal::print_review(
                 owner,
                 self.id(),
@@ -412,11 +412,11 @@ impl RunDriver {
             );
         }
         if self.run.length == JOURNAL_NOTICE {
-            tracing::warn!(run = %self.id(), saga = self.run.saga, limit = JOURNAL_LIMIT, "a quarter of the journal is used: a saga without an end has to call `again`");
+            warn!(run = %self.id(), saga = self.run.saga, limit = JOURNAL_LIMIT, "a quarter of the journal is used: a saga without an end has to call `again`");
         }
         if self.run.length == JOURNAL_WARNING {
             metrics::counter!("saga_journals_nearly_full_total", "saga" => self.run.saga.clone()).increment(1);
-            tracing::warn!(run = %self.id(), saga = self.run.saga, entries = JOURNAL_WARNING, limit = JOURNAL_LIMIT, "the journal is nearly full");
+            warn!(run = %self.id(), saga = self.run.saga, entries = JOURNAL_WARNING, limit = JOURNAL_LIMIT, "the journal is nearly full");
         }
     }
 

@@ -78,7 +78,7 @@ impl RunDriver {
         let evidence = self.evidence(step.needs.iter().chain(&step.consumes));
         let amount = catch_panic(|| worth(&InputReader::new(self.id(), &step.inputs, &evidence)?)).and_then(Result::ok);
         if amount.is_none() {
-            tracing::warn!(run = %self.id(), step = step.step, "an expression in `worth(..)` panicked: the call has no amount");
+            warn!(run = %self.id(), step = step.step, "an expression in `worth(..)` panicked: the call has no amount");
         }
         let Amount { units, currency, .. } = amount?;
         let currency = currency[..currency.floor_char_boundary(MAX_CURRENCY_LEN)].trim();

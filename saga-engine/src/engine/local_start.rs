@@ -118,10 +118,7 @@ impl<'a> UntypedEngine<'a> {
         let slot = if must_enqueue { None } else { shared.slots.acquire_for_start() };
         let registered = shared.registry.get(definition).cloned();
         if registered.is_none() {
-            tracing::info!(
-                saga = definition.saga,
-                "this engine does not run the saga: the run waits for a worker that does"
-            );
+            info!(saga = definition.saga, "this engine does not run the saga: the run waits for a worker that does");
             crate::telemetry::terminal::print_unregistered_saga(&definition.saga);
         }
         let (Some(slot), Some(registered)) = (slot, registered) else {

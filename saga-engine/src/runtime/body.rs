@@ -146,7 +146,7 @@ impl Drop for Body {
         let dropped = catch_unwind(AssertUnwindSafe(|| drop(future)));
         if let Err(panic) = dropped {
             let message = panic_message(panic.as_ref());
-            tracing::warn!(run = %self.exchange.run(), message, "a value in the saga's body panicked in its `Drop`");
+            warn!(run = %self.exchange.run(), message, "a value in the saga's body panicked in its `Drop`");
         }
     }
 }

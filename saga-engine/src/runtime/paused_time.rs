@@ -68,7 +68,7 @@ impl ClockMonitor {
             return;
         }
         if !std::mem::replace(&mut self.has_warned, true) {
-            tracing::warn!(
+            warn!(
                 "the time of this tokio runtime is paused, and the store's clock is not, so that waits end no sooner: give a memory store a `VirtualClock`"
             );
         }

@@ -121,7 +121,7 @@ impl Shared {
         if run.next_turn.is_some() {
             metrics::counter!("saga_runs_started_total", "saga" => run.saga.clone()).increment(1);
         }
-        tracing::info!(run = %run.id, saga = run.saga, state = state.name(), "run ended");
+        info!(run = %run.id, saga = run.saga, state = state.name(), "run ended");
         // Remove the lease first, so that a later waiter reads the store instead of waiting for a past announcement.
         self.leases.remove(run.id, lease);
         self.completions.ended(
@@ -133,20 +133,20 @@ impl Shared {
     /// Counts and logs a quarantine, and triggers the notification of the run's owner.
     pub(crate) fn report_quarantine(&self, run: RunId, reason: Reason) {
         metrics::counter!("saga_quarantined_total", "reason" => reason.name()).increment(1);
-        tracing::warn!(%run, reason = reason.name(), "the run is quarantined: a person must decide");
+        warn!(%run, reason = reason.name(), "the run is quarantined: a person must decide");
         crate::telemetry::terminal::print_review("a person", run, reason.name());
         self.review_opened.notify_one();
     }
 
     pub(crate) async fn quarantine(&self, run: RunId, fence: Option<u64>, reason: Reason, cause: String) {
         // Users' alerts match this message, so it must not change.
-        tracing::error!(%run, reason = reason.name(), cause, "run set aside");
+        error!(%run, reason = reason.name(), cause, "run set aside");
         let retry_in = if reason == Reason::CrashLoop { QUARANTINE_RETRY * 120 } else { QUARANTINE_RETRY };
         let request = QuarantineRequest { run, fence, reason, cause: cut(&cause) };
         match self.store.quarantine(request, retry_in).await {
             Ok(Ok(())) => self.report_quarantine(run, reason),
-            Ok(Err(refused)) => tracing::warn!(%run, %refused, "could not quarantine the run"),
-            Err(error) => tracing::warn!(%run, %error, "could not quarantine the run"),
+            Ok(Err(refused)) => warn!(%run, %refused, "could not quarantine the run"),
+            Err(error) => warn!(%run, %error, "could not quarantine the run"),
         }
     }
 }

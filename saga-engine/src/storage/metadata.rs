@@ -42,7 +42,7 @@ fn foreign_blobs<'a>(run: &Run, values: impl IntoIterator<Item = &'a Payload>) -
 
 fn label_entries(run: &Run, labels: Labels) -> Vec<Entry> {
     let Some(Ok(labels)) = catch_panic(|| labels(&InputReader::new(run.id, &run.inputs, &[])?)) else {
-        tracing::warn!(run = %run.id, saga = run.saga, "an expression in `labels(..)` panicked, or cannot read the input: the run gets no labels");
+        warn!(run = %run.id, saga = run.saga, "an expression in `labels(..)` panicked, or cannot read the input: the run gets no labels");
         return Vec::new();
     };
     labels

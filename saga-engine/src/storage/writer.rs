@@ -100,7 +100,7 @@ async fn commit(store: &dyn Store, writes: Vec<Write>, replies: Vec<oneshot::Sen
     metrics::histogram!("saga_commit_writes").record(writes.len() as f64);
     let mut results = store.commit(writes).await.map(Vec::into_iter);
     if let Err(error) = &results {
-        tracing::warn!(%error, writes = replies.len(), "a commit failed");
+        warn!(%error, writes = replies.len(), "a commit failed");
     }
     let missing_result = || StoreError::Unavailable("it failed before this write".to_owned());
     for reply in replies {

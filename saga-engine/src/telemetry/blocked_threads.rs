@@ -58,7 +58,7 @@ impl StepPolls {
             for poll in running.polls.values_mut().filter(|poll| !poll.is_reported && poll.since.elapsed() >= BLOCKED) {
                 poll.is_reported = true;
                 metrics::counter!("saga_threads_blocked_total", "step" => poll.step).increment(1);
-                tracing::warn!(run = %poll.run, step = poll.step, "{}", message(poll));
+                warn!(run = %poll.run, step = poll.step, "{}", message(poll));
             }
         });
     }
@@ -75,7 +75,7 @@ impl StepPolls {
         };
         let watching = std::thread::Builder::new().name("saga-watch".to_owned()).spawn(watch);
         if let Err(error) = watching {
-            tracing::warn!(%error, "could not begin to watch for steps that block their thread");
+            warn!(%error, "could not begin to watch for steps that block their thread");
         }
     }
 }

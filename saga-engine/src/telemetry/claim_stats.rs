@@ -37,7 +37,7 @@ impl ClaimStats {
         counters.waited = counters.waited.max(waited);
         if let Some(worker) = &claimed.lost_by {
             metrics::counter!("saga_runs_taken_over_total").increment(1);
-            tracing::warn!(run = %claimed.row.run, lost_by = %worker, "took over a run from a worker that did not renew its lease");
+            warn!(run = %claimed.row.run, lost_by = %worker, "took over a run from a worker that did not renew its lease");
             counters.taken_over += 1;
         }
     }

@@ -5,8 +5,8 @@
 
 use saga_model::decide::{AttemptStart, Outcome};
 use saga_model::journal::{Phase, Run};
+use tracing::Span;
 use tracing::field::Empty;
-use tracing::{Span, info_span};
 
 /// Returns the span that covers a run while one worker drives it. `key` is the run's idempotency key.
 pub(crate) fn of_run(run: &Run, key: &str) -> Span {

@@ -111,7 +111,7 @@ pub(crate) async fn due(store: &dyn Store, cursor: &mut Option<String>) -> Resul
         match serde_json::from_str::<State>(&text) {
             Ok(state) if state.not_before <= now => alerts.push(Alert { name, text, state }),
             Ok(_) => {}
-            Err(error) => tracing::warn!(name, %error, "cannot read the register of an alert: it is not resolved"),
+            Err(error) => warn!(name, %error, "cannot read the register of an alert: it is not resolved"),
         }
     }
     let review_of = |alert: &Alert| (alert.state.run, alert.state.review, alert.state.opened);

@@ -25,7 +25,7 @@ pub(crate) async fn amounts_loop(shared: Arc<Shared>, saga: &'static str) {
                 gauges.values_mut().for_each(|sums| *sums = Sums::default());
                 gauges.extend(amounts.by_currency().map(|(currency, sums)| (currency.to_owned(), sums)));
             }
-            Err(error) => tracing::warn!(saga, %error, "could not add up the amounts; the worker tries again"),
+            Err(error) => warn!(saga, %error, "could not add up the amounts; the worker tries again"),
         }
         for (currency, sums) in &gauges {
             for (state, units) in [("held", sums.held), ("in_doubt", sums.in_doubt), ("left_behind", sums.left_behind)]

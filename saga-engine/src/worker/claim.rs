@@ -70,7 +70,7 @@ pub(crate) async fn claim_loop(worker: Worker) {
             limits: shared.settings.tenants.clone(),
         };
         let claimed = with_lease_timeout(shared, shared.store.claim(claim)).await.unwrap_or_else(|error| {
-            tracing::warn!(%error, "could not claim runs; the worker tries again");
+            warn!(%error, "could not claim runs; the worker tries again");
             Vec::new()
         });
         let full = claimed.len() == limit;
@@ -217,7 +217,7 @@ async fn load(shared: &Shared, run: ClaimedRun) -> Option<(Box<RunDriver>, Lease
                 None => RunDriver::load(shared, registered, &row, lease, prefix).await.map(Box::new),
             };
             if let Err(LoadError::Store(error)) = &loaded {
-                tracing::warn!(run = %row.run, %error, "could not read the run; the worker gives its lease back");
+                warn!(run = %row.run, %error, "could not read the run; the worker gives its lease back");
                 return None;
             }
             loaded.map_err(|error| (Reason::JournalBroken, error.to_string()))

@@ -14,7 +14,7 @@ const RETRY: Duration = Duration::from_secs(10);
 /// Wakes the waiting runs of `old`, which `version` continues.
 pub(crate) async fn wake_continued(client: Client, old: DefinitionRow, version: u32) {
     while let Err(error) = wake_all(&client, &old, version).await {
-        tracing::warn!(saga = old.saga, %error, "could not wake the runs of an earlier version; the worker tries again");
+        warn!(saga = old.saga, %error, "could not wake the runs of an earlier version; the worker tries again");
         tokio::time::sleep(RETRY).await;
     }
 }

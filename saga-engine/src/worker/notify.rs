@@ -99,7 +99,7 @@ const MAX_POLL_INTERVAL: Duration = Duration::from_secs(5);
 pub(crate) async fn notify_loop(shared: Arc<Shared>, notifier: Arc<dyn AnyNotifier>) {
     let resolves = notifier.resolves() && shared.store.registers().is_some();
     if notifier.resolves() && !resolves {
-        tracing::warn!("the store has no registers, so the notifier's alerts are not resolved");
+        warn!("the store has no registers, so the notifier's alerts are not resolved");
     }
     tokio::select! {
         biased;
@@ -116,7 +116,7 @@ async fn resolve_loop(shared: Arc<Shared>, notifier: Arc<dyn AnyNotifier>) {
     let mut cursor = None;
     loop {
         let due = alerts::due(&*shared.store, &mut cursor).await.unwrap_or_else(|error| {
-            tracing::warn!(%error, "could not read which alerts to resolve");
+            warn!(%error, "could not read which alerts to resolve");
             Vec::new()
         });
         let mut tasks = JoinSet::new();
@@ -136,11 +136,11 @@ async fn resolve(shared: Arc<Shared>, notifier: Arc<dyn AnyNotifier>, alert: Ale
     let send = |resolution: Resolution| async move {
         let Some(error) = failure_of(notifier.resolve(&resolution), timeout).await else { return true };
         let Resolution { run, review, owner, attempt, .. } = resolution;
-        tracing::warn!(%run, review, owner, attempt, error, "could not resolve an alert; the engine tries again");
+        warn!(%run, review, owner, attempt, error, "could not resolve an alert; the engine tries again");
         false
     };
     if let Err(error) = alert.resolve(&*shared.store, timeout, send).await {
-        tracing::warn!(%error, "could not store the state of an alert; the engine resolves it again");
+        warn!(%error, "could not store the state of an alert; the engine resolves it again");
     }
 }
 
@@ -157,7 +157,7 @@ async fn failure_of(call: Notifying<'_>, timeout: Duration) -> Option<String> {
 /// Returns whether the alert of this notice was recorded.
 async fn record_alert(shared: &Shared, notice: &Notice, hold: Duration) -> bool {
     let recorded = alerts::record(&*shared.store, notice, hold).await;
-    recorded.inspect_err(|error| tracing::warn!(run = %notice.run, %error, "could not record an alert")).is_ok()
+    recorded.inspect_err(|error| warn!(run = %notice.run, %error, "could not record an alert")).is_ok()
 }
 
 async fn send_loop(shared: Arc<Shared>, notifier: Arc<dyn AnyNotifier>, resolves: bool) {
@@ -176,7 +176,7 @@ async fn send_loop(shared: Arc<Shared>, notifier: Arc<dyn AnyNotifier>, resolves
         }
         let limit = permits.len();
         let notices = shared.store.notices(timeout, u32::try_from(limit).unwrap_or(1)).await.unwrap_or_else(|error| {
-            tracing::warn!(%error, "could not read which owners to notify");
+            warn!(%error, "could not read which owners to notify");
             Vec::new()
         });
         let full = notices.len() == limit;
@@ -210,7 +210,7 @@ async fn reminder_interval(store: &dyn Store, notice: &Notice) -> Result<Option<
 
 async fn send_notice(shared: &Shared, notifier: &dyn AnyNotifier, mut notice: Notice, resolves: bool) {
     let Ok(period) = reminder_interval(&*shared.store, &notice).await else {
-        return tracing::warn!(run = %notice.run, "could not read when to remind; the engine tries again");
+        return warn!(run = %notice.run, "could not read when to remind; the engine tries again");
     };
     let periods = |period: Duration| shared.clock.now().since(notice.opened).as_micros() / period.as_micros().max(1);
     notice.reminder = period.map_or(0, |period| u32::try_from(periods(period)).unwrap_or(u32::MAX - 1));
@@ -230,7 +230,7 @@ async fn send_notice(shared: &Shared, notifier: &dyn AnyNotifier, mut notice: No
     let (run, review, owner, attempt) = (notice.run, notice.review, &notice.owner, notice.attempt);
     match failure {
         Some(error) => {
-            tracing::warn!(%run, review, owner, attempt, error, "could not notify the owner; the engine tries again");
+            warn!(%run, review, owner, attempt, error, "could not notify the owner; the engine tries again");
         }
         None => {
             let stored = match period {
@@ -240,7 +240,7 @@ async fn send_notice(shared: &Shared, notifier: &dyn AnyNotifier, mut notice: No
                 None => shared.store.notified(notice),
             };
             if let Err(error) = stored.await {
-                tracing::warn!(%run, review, owner, %error, "could not store that the owner was notified: the owner gets the notice again");
+                warn!(%run, review, owner, %error, "could not store that the owner was notified: the owner gets the notice again");
             }
         }
     }

@@ -53,7 +53,7 @@ pub(crate) async fn open_reviews_loop(shared: Arc<Shared>) {
                 (started.elapsed() * PAUSE_FACTOR).clamp(PAUSE, MAX_PAUSE)
             }
             Err(error) => {
-                tracing::warn!(%error, "could not count the open reviews; the worker tries again");
+                warn!(%error, "could not count the open reviews; the worker tries again");
                 PAUSE
             }
         };

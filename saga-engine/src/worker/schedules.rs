@@ -34,7 +34,7 @@ pub(crate) async fn schedule_loop(shared: Arc<Shared>) {
         if let Err(error) = &result
             && !is_failing
         {
-            tracing::warn!(%error, "could not start the runs of schedules; the worker goes on trying");
+            warn!(%error, "could not start the runs of schedules; the worker goes on trying");
         }
         is_failing = result.is_err();
         // Check again soon after a start, because the next occurrence in a backlog may be waiting for a short run.
@@ -110,7 +110,7 @@ async fn advance(
         if starts.is_empty() && is_recent && others_may_start(shared, &loaded.plan.declared).await? {
             return Ok(Advanced::LeftToOthers);
         }
-        tracing::warn!(schedule = name, why, "the worker cannot start the run of a schedule");
+        warn!(schedule = name, why, "the worker cannot start the run of a schedule");
     }
     loaded.plan.awaits_rollout &= starts.is_empty();
     let row = loaded.row(name, now)?;

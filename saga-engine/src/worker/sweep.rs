@@ -24,12 +24,12 @@ pub(crate) async fn sweep_loop(shared: Arc<Shared>) {
         }
         match shared.store.sweep(grace, limits::LONGEST_BATCH).await {
             Ok(missing) => missing.into_iter().for_each(|run| shared.report_quarantine(run, Reason::DefinitionMissing)),
-            Err(error) => tracing::warn!(%error, "could not look for runs without a worker"),
+            Err(error) => warn!(%error, "could not look for runs without a worker"),
         }
         if shared.registry.has_alone() {
             match sweep_keys(&shared, next_key.as_deref()).await {
                 Ok(next) => next_key = next,
-                Err(error) => tracing::warn!(%error, "could not remove the `alone` registers of runs that have ended"),
+                Err(error) => warn!(%error, "could not remove the `alone` registers of runs that have ended"),
             }
         }
     }
@@ -43,7 +43,7 @@ pub(crate) async fn clean_loop(shared: Arc<Shared>, blobs: Blobs) {
         let mut cleaner = blobs.cleaner(&*shared.store);
         loop {
             if let Err(error) = cleaner.clean(CLEAN_INTERVAL).await {
-                tracing::warn!(%error, "could not remove the blobs of purged runs");
+                warn!(%error, "could not remove the blobs of purged runs");
             }
             tokio::time::sleep(CLEAN_INTERVAL).await;
         }

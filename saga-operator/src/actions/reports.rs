@@ -124,7 +124,7 @@ impl Operator {
             let known = folded.as_ref().zip(target).and_then(|(run, (_, call))| Some((run, call, run.step(call)?)));
             let Some((run, call, state)) = known.filter(|(.., state)| state.step == step && state.child.is_none())
             else {
-                tracing::warn!(step, key = cut(&key), "a reported effect belongs to no run");
+                tracing::warn!(target: "saga_core::operator::report", step, key = cut(&key), "a reported effect belongs to no run");
                 self.record_refusal(record, Refusal::NotFound("no run has sent this step under this key".to_owned()))
                     .await?;
                 return Ok(Reported::UnknownKey);

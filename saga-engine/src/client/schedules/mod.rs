@@ -177,7 +177,7 @@ impl NewSchedule {
             let running = running_versions(store, &declared.saga).await?.into_iter().max();
             if !self.is_rollback && loaded.plan.outranks(declared.version, running) {
                 let (kept, ignored) = (loaded.plan.declared.version, declared.version);
-                tracing::warn!(schedule = name, kept, ignored, "the schedule keeps the declaration of a newer version");
+                warn!(schedule = name, kept, ignored, "the schedule keeps the declaration of a newer version");
                 return Ok(self.schedule);
             }
             loaded.plan.declare(declared.clone(), running);

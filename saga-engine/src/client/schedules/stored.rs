@@ -91,7 +91,7 @@ impl LoadedSchedule {
     pub(crate) fn report(&self, name: &str) {
         if self.has_skipped {
             metrics::counter!("saga_schedule_skips_total", "saga" => self.plan.declared.saga.clone()).increment(1);
-            tracing::warn!(schedule = name, times = self.plan.skipped, "times of a schedule get no run");
+            warn!(schedule = name, times = self.plan.skipped, "times of a schedule get no run");
         }
     }
 }

@@ -60,7 +60,7 @@ impl RunDriver {
         let (me, (name, _)) = match self.applicant(shared).await?.zip(self.registered.alone) {
             Some(found) => found,
             None if self.registered.inherits_alone => {
-                tracing::warn!(run = %self.id(), "the `alone(..)` of a later version cannot read this run's input: the run has no key");
+                warn!(run = %self.id(), "the `alone(..)` of a later version cannot read this run's input: the run has no key");
                 self.key.hold = Some(Hold::Active);
                 return Ok(());
             }
@@ -177,7 +177,7 @@ impl RunDriver {
             key.release(&me).await
         };
         if let Err(error) = released.await {
-            tracing::warn!(run = %self.id(), %error, "could not wake the next run with the same key; it checks by itself");
+            warn!(run = %self.id(), %error, "could not wake the next run with the same key; it checks by itself");
         }
         Ok(())
     }

@@ -38,7 +38,7 @@ pub(crate) async fn limit_loop(shared: Arc<Shared>, queue: Arc<Queue>) {
             // Another worker changed the register first.
             Ok(None) => continue,
             Err(error) => {
-                tracing::warn!(limit = name, %error, "could not read or write a limit: its steps wait");
+                warn!(limit = name, %error, "could not read or write a limit: its steps wait");
                 idle_pause = Some(shared.settings.lease);
                 tokio::time::sleep(REPEAT).await;
                 continue;
