@@ -8,9 +8,9 @@ const WINDOW: usize = 2 * saga_core::store::limits::LARGEST_ENTRY;
 /// The first keys of a journal entry, a review and an inbox item.
 const KEYS: [&str; 3] = ["\"sequence\":", "\"review\":", "\"number\":"];
 
-/// Reads the next line. An error of the kind `FileTooLarge` states a limit.
+/// Reads the next line. Fails with `FileTooLarge`, and a message that names the limit, if the line exceeds a limit.
 pub(crate) fn next(text: &mut impl BufRead) -> io::Result<Option<String>> {
-    let too_large = |why: String| io::Error::new(io::ErrorKind::FileTooLarge, why);
+    let too_large = |message: String| io::Error::new(io::ErrorKind::FileTooLarge, message);
     let mut line = Vec::new();
     loop {
         let start = line.len();
@@ -19,14 +19,14 @@ pub(crate) fn next(text: &mut impl BufRead) -> io::Result<Option<String>> {
         }
         let window = String::from_utf8_lossy(&line[start..]);
         if !KEYS.iter().any(|key| window.contains(key)) {
-            return Err(too_large("it is no exported run: the limit is 16 MiB between two entries".to_owned()));
+            return Err(too_large("not an exported run: the limit is 16 MiB between two entries".to_owned()));
         }
         // Parsing and storing copy the line, and a failed allocation there would abort the process.
         let mut probe = Vec::<u8>::new();
         if probe.try_reserve_exact(4 * (line.len() + WINDOW)).is_err() {
             let size = line.len() >> 20;
             return Err(too_large(format!(
-                "the run has more than {size} MiB, and the limit is a quarter of the free memory"
+                "the run is larger than {size} MiB, and the limit is a quarter of the free memory"
             )));
         }
         std::hint::black_box(probe);
@@ -35,7 +35,7 @@ pub(crate) fn next(text: &mut impl BufRead) -> io::Result<Option<String>> {
     Ok(Some(line).filter(|line| !line.is_empty()))
 }
 
-/// Converts a stream of UTF-16 to UTF-8, and fails where it is invalid.
+/// A reader that converts UTF-16 to UTF-8, and fails on invalid input.
 pub(crate) struct Utf16<R> {
     bytes: R,
     unit: fn([u8; 2]) -> u16,
@@ -58,7 +58,8 @@ impl<R: Read> Read for Utf16<R> {
                 self.bytes.by_ref().take(2).read_to_end(&mut bytes)?;
             }
             let text = crate::files::utf16(&bytes, self.unit);
-            self.decoded = io::Cursor::new(text.map_err(|why| io::Error::new(io::ErrorKind::InvalidData, why))?);
+            self.decoded =
+                io::Cursor::new(text.map_err(|message| io::Error::new(io::ErrorKind::InvalidData, message))?);
         }
         self.decoded.read(buffer)
     }

@@ -1,4 +1,4 @@
-//! The arguments of the command. People learn the command from the help texts here.
+//! Command-line arguments. The doc comments in this module and its children are the `--help` texts.
 
 mod dates;
 mod outbox;
@@ -11,18 +11,18 @@ mod selectors;
 pub(crate) use outbox::OutboxCommand;
 pub(crate) use reconcile::Reconcile;
 pub(crate) use retention::{Archive, Import, Journal};
-pub(crate) use run_control::{Given, SendCommand, Start, SteerCommand};
-pub(crate) use schedule::{OfSchedule, ScheduleCommand};
-pub(crate) use selectors::{Asked, Deeds, Filter, Named, Wanted, Why};
+pub(crate) use run_control::{ControlCommand, InputCommand, Start, ValueArgs};
+pub(crate) use schedule::{ScheduleArgs, ScheduleCommand};
+pub(crate) use selectors::{AuditFilterArgs, ReasonArg, ReviewSelector, RunFilterArgs, RunSelector, StateArg};
 
-use crate::screen::Form;
+use crate::screen::Format;
 use clap::{Parser, Subcommand, ValueEnum};
 use clap_complete::Shell;
 use saga_console::Proxy;
 use saga_core::RunId;
 use saga_core::journal::Reason;
 use saga_core::operator::{OperatorClient, Role};
-use selectors::{ending_with_to, place, reason, role, version};
+use selectors::{reason, rename_until_flag, review_cursor, role, version};
 use std::fmt;
 use std::net::SocketAddr;
 use std::path::PathBuf;
@@ -32,44 +32,48 @@ use uuid::Uuid;
 
 /// Inspects and repairs the runs of typed sagas.
 ///
-/// Name a run by its ID or by its key. What you do to runs, reviews and sagas goes into the audit records, refusals too: see `saga audit list`.
+/// Identify a run by its ID or its key. Every action on a run, review or saga is written to the audit log, even if it
+/// is refused: see `saga audit list`.
 ///
-/// Exit codes: 0 done; 1 the store failed; 2 the command line is wrong or incomplete; 3 refused; 4 some runs were not done, or `store check` or `reconcile` found something.
+/// Exit codes: 0 success; 1 the store failed; 2 invalid or incomplete arguments; 3 refused; 4 partial success, or
+/// `store check` or `reconcile` found a problem.
 #[derive(Debug, Parser)]
 #[command(name = "saga", version, max_term_width = 110)]
 pub(crate) struct Arguments {
-    /// The store: the path of a SQLite file, or postgres://user@host/database, also with several hosts. Everybody on the machine can read a command line: put a password into
-    /// SAGA_STORE or PGPASSWORD
+    /// The path of a SQLite file, or postgres://user@host/database (several hosts are allowed). Other users of the
+    /// machine can see command lines, so put passwords in SAGA_STORE or PGPASSWORD
     #[arg(long, global = true, env = "SAGA_STORE", hide_env_values = true)]
     pub(crate) store: Option<String>,
-    /// A JSON file with the table from tenant to shard, in place of --store. The command shows all shards as one store
+    /// A JSON file that maps tenants to shards, instead of --store. All shards are shown as one store
     #[arg(long, global = true, env = "SAGA_SHARDS", value_name = "FILE")]
     pub(crate) shards: Option<PathBuf>,
-    /// Works on this shard of the table alone, for example while another one does not answer
+    /// Uses only this shard, for example while another one is unreachable
     #[arg(long, global = true, value_name = "NAME")]
     pub(crate) shard: Option<String>,
-    /// Refuses a PostgreSQL primary without a synchronous standby. Behind one address, `store check` needs it to look at the standbys
+    /// Rejects a PostgreSQL primary without a synchronous standby. If the cluster has a single address, `store check`
+    /// needs this flag to check the standbys
     #[arg(long, global = true)]
     pub(crate) replicated: bool,
-    /// Declares that the storage below PostgreSQL makes commits durable and replicates them, as with Neon and Aurora. Accepts fsync = off and no standby
+    /// Declares that PostgreSQL's storage layer makes commits durable and replicates them, as on Neon and Aurora.
+    /// Accepts fsync = off and a missing standby
     #[arg(long, global = true)]
     pub(crate) durable_storage: bool,
     /// The PostgreSQL schema that holds the tables
     #[arg(long, global = true, env = "SAGA_SCHEMA", default_value = "saga")]
     pub(crate) schema: String,
-    /// The output format. Standard output has the data alone; messages go to standard error
-    #[arg(long, short, global = true, value_enum, default_value_t = Form::Text)]
-    pub(crate) output: Form,
-    /// Your name in the audit records; the default is your login name
+    /// The output format. Data goes to standard output, and messages go to standard error
+    #[arg(long, short, global = true, value_enum, default_value_t = Format::Text)]
+    pub(crate) output: Format,
+    /// Your name in the audit log; defaults to your login name
     #[arg(long = "as", global = true, env = "SAGA_ACTOR", value_name = "NAME")]
     pub(crate) actor: Option<String>,
-    /// The role in which you act. Whoever can open the store can choose any role, so this prevents slips, not abuse
+    /// The role to act in. Anyone who can open the store can choose any role, so this prevents mistakes, not abuse
     #[arg(long, global = true, env = "SAGA_ROLE", default_value = "admin", value_parser = role)]
     pub(crate) role: Role,
-    /// Skips the confirmation. Without a terminal, commands that ask for one need this flag
+    /// Skips the confirmation prompt. Commands that prompt need this flag when there is no terminal
     #[arg(long, short, global = true)]
     pub(crate) yes: bool,
-    /// Shows what the command would do, and changes nothing
+    /// Shows what the command would do, without changing anything
     #[arg(long, global = true)]
     pub(crate) dry_run: bool,
     #[arg(skip)]
@@ -78,23 +82,23 @@ pub(crate) struct Arguments {
     pub(crate) command: Command,
 }
 
-/// Prepares the operator client before its first use.
+/// A hook that configures the operator client before its first use.
 #[derive(Clone)]
 pub(crate) struct Prepare(Arc<dyn Fn(OperatorClient) -> OperatorClient + Send + Sync>);
 
 impl Prepare {
-    pub(crate) fn by(prepare: impl Fn(OperatorClient) -> OperatorClient + Send + Sync + 'static) -> Prepare {
+    pub(crate) fn new(prepare: impl Fn(OperatorClient) -> OperatorClient + Send + Sync + 'static) -> Prepare {
         Prepare(Arc::new(prepare))
     }
 
-    pub(crate) fn client(&self, client: OperatorClient) -> OperatorClient {
+    pub(crate) fn apply(&self, client: OperatorClient) -> OperatorClient {
         (self.0)(client)
     }
 }
 
 impl Default for Prepare {
     fn default() -> Self {
-        Prepare::by(|client| client)
+        Prepare::new(|client| client)
     }
 }
 
@@ -109,24 +113,24 @@ pub(crate) enum Command {
     /// Lists, shows, starts, answers, cancels and repairs runs
     #[command(subcommand)]
     Run(RunCommand),
-    /// Lists and decides reviews: decisions that wait for a person
+    /// Lists and resolves reviews, in which a run waits for a person's decision
     #[command(subcommand)]
     Review(ReviewCommand),
-    /// Does the same to many runs
+    /// Applies one action to many runs
     #[command(subcommand)]
     Batch(BatchCommand),
-    /// Lists, exports and verifies the audit records: what people did
+    /// Lists, exports and verifies the audit log of operator actions
     #[command(subcommand)]
     Audit(AuditCommand),
-    /// Lists, shows as graphs, pauses and resumes the definitions of sagas
+    /// Lists, graphs, pauses and resumes saga definitions
     #[command(subcommand)]
     Definition(DefinitionCommand),
     /// Lists, retries and skips messages that could not be delivered
     #[command(subcommand)]
     Outbox(OutboxCommand),
-    /// Compares a statement of the other side with the journals
+    /// Compares a statement from a bank or another remote service with the journals
     Reconcile(Box<Reconcile>),
-    /// Lists schedules with their next times; pauses, runs and backfills them
+    /// Lists, pauses, runs and backfills schedules
     #[command(subcommand)]
     Schedule(ScheduleCommand),
     /// Checks, migrates, archives and purges the store
@@ -134,19 +138,21 @@ pub(crate) enum Command {
     Store(StoreCommand),
     /// Serves the web console until you stop it
     Console {
-        /// The address to listen on. If other machines can reach it, put a proxy with TLS in front of it
+        /// The address to listen on. If other machines can reach it, put a TLS proxy in front of it
         #[arg(long, default_value = "127.0.0.1:8787")]
         listen: SocketAddr,
-        /// The people who may log in: a file with a JSON array of what `saga token` prints. Without it, only you may log in, with a token that this command makes and that ends with it
+        /// A file of the people who may log in, as a JSON array of the objects that `saga token` prints. Without it,
+        /// only you can log in, with a token that is valid until this command exits
         #[arg(long, value_name = "FILE")]
         people: Option<PathBuf>,
-        /// The address or network of a proxy that adds TLS, for example 127.0.0.1 or 10.0.0.0/8; can be repeated. The console believes its X-Forwarded-For
+        /// The address or network of a TLS proxy whose X-Forwarded-For header is trusted, for example 127.0.0.1 or
+        /// 10.0.0.0/8; can be repeated
         #[arg(long, value_name = "ADDRESS")]
         proxy: Vec<Proxy>,
     },
-    /// Makes a console token for the person in `--as` with the role in `--role`
+    /// Creates a console token for the person in `--as` with the role in `--role`
     Token {
-        /// The name that the console shows; the default is the name in `--as`
+        /// The display name in the console; defaults to the name in `--as`
         #[arg(long)]
         name: Option<String>,
         /// Allows the person to read the inputs and results of runs
@@ -155,50 +161,50 @@ pub(crate) enum Command {
     },
     /// Prints the completion script for a shell
     Completions {
-        /// The shell
+        /// The shell to generate the script for
         shell: Shell,
     },
 }
 
 #[derive(Debug, Subcommand)]
-#[allow(clippy::large_enum_variant, reason = "it is made once")]
+#[allow(clippy::large_enum_variant, reason = "only one value exists per process")]
 pub(crate) enum RunCommand {
-    /// Lists open runs, newest first; with `--all` or `--state`, ended runs too
-    #[command(visible_alias = "ls", mut_arg("until", ending_with_to))]
+    /// Lists open runs, newest first. `--all` and `--state` can include ended runs
+    #[command(visible_alias = "ls", mut_arg("until", rename_until_flag))]
     List {
         #[command(flatten)]
-        filter: Filter,
-        /// The largest number of lines
+        filter: RunFilterArgs,
+        /// The maximum number of rows
         #[arg(long, default_value_t = 50, value_parser = clap::value_parser!(u32).range(1..))]
         limit: u32,
-        /// Only runs behind this one: its ID or its key. For the next page, name the last run of this one
+        /// Only runs after the one with this ID or key. Pass the last run of a page to get the next page
         #[arg(long, value_name = "RUN", conflicts_with = "skip")]
         after: Option<String>,
-        /// The number of lines to skip. Runs that begin meanwhile shift the pages: better use `--after`
+        /// The number of rows to skip. Prefer `--after`, because new runs shift the pages
         #[arg(long, default_value_t = 0)]
         skip: u64,
     },
-    /// Finds runs, ended ones too, by ID, key, label, step key, the other side's reference, or a text in the key or the error
+    /// Finds open and ended runs by ID, key, label, step key or remote reference, or by text in the key or the error
     Find {
-        /// What you have in hand
+        /// The text to search for
         text: String,
     },
-    /// Adds up what runs hold, have in doubt and have left behind, by saga and currency
-    #[command(mut_arg("until", ending_with_to))]
+    /// Sums the amounts that runs hold, have in doubt or have left behind, by saga and currency
+    #[command(mut_arg("until", rename_until_flag))]
     Amounts {
         #[command(flatten)]
-        filter: Filter,
+        filter: RunFilterArgs,
     },
     /// Counts runs by state
-    #[command(mut_arg("until", ending_with_to))]
+    #[command(mut_arg("until", rename_until_flag))]
     Count {
         #[command(flatten)]
-        filter: Filter,
+        filter: RunFilterArgs,
     },
-    /// Shows a run: its state, its steps, its reviews and what people did about it
+    /// Shows a run with its state, steps, reviews and audit records
     Show {
         #[command(flatten)]
-        run: Named,
+        run: RunSelector,
         /// Shows inputs and results. Values that are declared secret stay masked
         #[arg(long)]
         payloads: bool,
@@ -206,60 +212,62 @@ pub(crate) enum RunCommand {
         #[arg(long)]
         whole: bool,
     },
-    /// Lists the journal of a run: what happened, entry by entry. With `--open`, exports all open runs
+    /// Lists the journal entries of a run. With `--open`, exports all open runs instead
     Journal(Journal),
-    /// Reads archives and exports into a SQLite file, for viewing. No worker can use that file
+    /// Imports archives and exports into a SQLite file for viewing. Workers cannot use that file
     Import(Import),
     #[command(flatten)]
-    Send(SendCommand),
+    Input(InputCommand),
     #[command(flatten)]
-    Steer(SteerCommand),
-    /// Cancels a run: it stops and undoes its effects. First shows which
+    Control(ControlCommand),
+    /// Cancels a run, which then stops and undoes its effects. Shows those effects first
     Cancel {
         #[command(flatten)]
-        run: Named,
+        run: RunSelector,
         #[command(flatten)]
-        reason: Why,
+        reason: ReasonArg,
     },
-    /// Tries again what the run's open review is about: a step, or its undo
+    /// Retries the step or undo that the run's open review is about
     Retry {
         #[command(flatten)]
-        run: Named,
+        run: RunSelector,
         #[command(flatten)]
-        reason: Why,
+        reason: ReasonArg,
     },
-    /// Asks the other side whether the effect in the run's open review is there
+    /// Checks with the remote service whether the effect under review exists
     Verify {
         #[command(flatten)]
-        run: Named,
+        run: RunSelector,
         #[command(flatten)]
-        reason: Why,
+        reason: ReasonArg,
     },
-    /// Undoes what the run's open review is about. First shows what it would undo, and what it cannot undo
+    /// Undoes the effect under review. First shows what would be undone and what cannot be
     Compensate {
         #[command(flatten)]
-        run: Named,
+        run: RunSelector,
         #[command(flatten)]
-        reason: Why,
+        reason: ReasonArg,
     },
-    /// Starts a new run of the same saga with another input. The audit records link it to the old run
+    /// Starts a new run of the same saga with a different input. The audit log links it to the old run
     StartAgain {
         #[command(flatten)]
-        run: Named,
-        /// The input: a JSON object with the parameters by name, or @ and the name of a file that holds it. What the saga cannot read is refused, with an example
+        run: RunSelector,
+        /// The input as a JSON object of named parameters, or @FILE to read it from a file. Invalid input is rejected
+        /// with an example
         #[arg(long)]
         input: String,
-        /// The key of the new run; the default is its ID. Without a key, an input starts only one new run. A key is good for one run, too
+        /// The key of the new run; defaults to its ID. Each key starts only one run. Without a key, each input starts
+        /// only one
         #[arg(long = "new-key")]
         new_key: Option<String>,
         #[command(flatten)]
-        reason: Why,
+        reason: ReasonArg,
     },
     /// Adds a note to a run
     Note {
         #[command(flatten)]
-        run: Named,
-        /// The note
+        run: RunSelector,
+        /// The text of the note
         text: String,
     },
 }
@@ -272,7 +280,7 @@ pub(crate) enum ReviewCommand {
         /// Lists settled reviews too
         #[arg(long)]
         all: bool,
-        /// Only what others have proposed and a second person has to agree to, ways back to a step too
+        /// Only decisions and rewinds that others have proposed and that need a second person's approval
         #[arg(long, conflicts_with_all = ["all", "after", "skip"])]
         to_approve: bool,
         /// Only reviews of this owner
@@ -285,110 +293,111 @@ pub(crate) enum ReviewCommand {
         #[arg(long)]
         saga: Option<String>,
         /// Only reviews that were opened for this reason
-        #[arg(long = "review-reason", alias = "question", value_parser = reason)]
-        question: Option<Reason>,
-        /// The largest number of lines
+        #[arg(long, alias = "question", value_parser = reason)]
+        review_reason: Option<Reason>,
+        /// The maximum number of rows
         #[arg(long, default_value_t = 50, value_parser = clap::value_parser!(u32).range(1..))]
         limit: u32,
-        /// Only reviews behind this one: the ID of its run, a colon, and its number. For the next page, name the last review of this one
-        #[arg(long, value_name = "RUN:NUMBER", value_parser = place, conflicts_with = "skip")]
+        /// Only reviews after this one, given as run ID and review number. Pass the last review of a page to get the
+        /// next page
+        #[arg(long, value_name = "RUN:NUMBER", value_parser = review_cursor, conflicts_with = "skip")]
         after: Option<(RunId, u32)>,
-        /// The number of lines to skip. Reviews that are settled meanwhile shift the pages: better use `--after`
+        /// The number of rows to skip. Prefer `--after`, because settling reviews shifts the pages
         #[arg(long, default_value_t = 0)]
         skip: u64,
     },
     /// Shows a review, its notes, and the decisions that it offers
     Show {
         #[command(flatten)]
-        question: Asked,
+        selector: ReviewSelector,
     },
-    /// Assigns a review to a person. Its owner stays the same
+    /// Assigns a review to a person, without changing its owner
     Assign {
         #[command(flatten)]
-        question: Asked,
-        /// The person; without it, nobody is assigned
+        selector: ReviewSelector,
+        /// The assignee; omit it to unassign the review
         #[arg(long)]
         to: Option<String>,
     },
-    /// Passes a review to another owner. It stays open
+    /// Escalates a review to another owner. The review stays open
     Escalate {
         #[command(flatten)]
-        question: Asked,
+        selector: ReviewSelector,
         /// The new owner
         #[arg(long)]
         to: String,
         #[command(flatten)]
-        reason: Why,
+        reason: ReasonArg,
     },
     /// Adds a note to a review
     Note {
         #[command(flatten)]
-        question: Asked,
-        /// The note
+        selector: ReviewSelector,
+        /// The text of the note
         #[arg(long)]
         text: String,
     },
     /// Decides a review. `saga review show` lists the decisions that it offers
     Resolve {
         #[command(flatten)]
-        question: Asked,
-        /// The decision
+        selector: ReviewSelector,
+        /// The decision to make
         #[arg(long = "with", value_enum)]
         decision: Resolution,
-        /// What the step returned, as JSON, or @ and the name of a file that holds it; only with `applied`. Text needs quotes: '"text"'
+        /// With `applied`: the step's result as JSON, or @FILE to read it from a file. Strings need quotes: '"text"'
         #[arg(long, value_name = "JSON")]
         result: Option<String>,
         #[command(flatten)]
-        reason: Why,
+        reason: ReasonArg,
     },
-    /// Approves the decision that another person proposed, and has it carried out
+    /// Approves the decision that another person proposed, so that a worker carries it out
     Approve {
         #[command(flatten)]
-        question: Asked,
+        selector: ReviewSelector,
         #[command(flatten)]
-        reason: Why,
+        reason: ReasonArg,
     },
-    /// Withdraws a proposed decision that waits for a second person
+    /// Withdraws a proposed decision that awaits approval
     Withdraw {
         #[command(flatten)]
-        question: Asked,
+        selector: ReviewSelector,
         #[command(flatten)]
-        reason: Why,
+        reason: ReasonArg,
     },
 }
 
-/// The decisions about a review.
+/// The decisions that resolve a review.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub(crate) enum Resolution {
-    /// Try the step, or its undo, again under the same key
+    /// Retry the step or its undo under the same key
     Retry,
-    /// Ask the other side whether the effect is there
+    /// Check with the remote service whether the effect exists
     Verify,
-    /// Undo the effect, if it is there
+    /// Undo the effect if it exists
     Compensate,
-    /// The effect is there: give the step's result in `--result`, and the evidence in `--reason`
+    /// The effect exists: give the step's result in `--result` and the evidence in `--reason`
     Applied,
-    /// The effect is not there: give the evidence in `--reason`
+    /// The effect does not exist: give the evidence in `--reason`
     NotApplied,
-    /// Somebody undid the effect by hand: give the evidence in `--reason`
+    /// The effect was undone manually: give the evidence in `--reason`
     Undone,
-    /// Somebody put a discrepancy right: give the evidence in `--reason`
+    /// The discrepancy was corrected: give the evidence in `--reason`
     Corrected,
-    /// End the run and leave its effects
+    /// End the run and leave its effects in place
     Abandon,
 }
 
 #[derive(Debug, Subcommand)]
-#[allow(clippy::large_enum_variant, reason = "it is made once")]
+#[allow(clippy::large_enum_variant, reason = "only one value exists per process")]
 pub(crate) enum BatchCommand {
-    /// Does the same to many runs: fixes the list of runs, asks you to confirm it, and goes through it
+    /// Takes a snapshot of the matching runs, asks for confirmation, and applies an action to each of them
     Start {
-        /// What to do to each run
+        /// The action to apply to each run
         #[arg(value_enum)]
-        action: Each,
+        action: BatchActionArg,
         #[command(flatten)]
-        filter: Filter,
-        /// A run that you choose by hand, in place of filters: its ID or its key; can be repeated
+        filter: RunFilterArgs,
+        /// The ID or key of a run to include, instead of filters; can be repeated
         #[arg(long = "run", value_name = "RUN", conflicts_with_all = selectors::FILTERS)]
         runs: Vec<String>,
         /// The new owner; only with `escalate`
@@ -398,15 +407,15 @@ pub(crate) enum BatchCommand {
         #[arg(long, value_parser = humantime::parse_duration, default_value = "0s")]
         pause: Duration,
         #[command(flatten)]
-        reason: Why,
+        reason: ReasonArg,
     },
     /// Lists batches, newest first
     #[command(visible_alias = "ls")]
     List {
-        /// The largest number of lines
+        /// The maximum number of rows
         #[arg(long, default_value_t = 50, value_parser = clap::value_parser!(u32).range(1..))]
         limit: u32,
-        /// Only batches behind this one. For the next page, name the last batch of this one
+        /// Only batches after this one. Pass the last batch of a page to get the next page
         #[arg(long, value_name = "BATCH")]
         after: Option<Uuid>,
     },
@@ -415,7 +424,7 @@ pub(crate) enum BatchCommand {
         /// The ID of the batch
         batch: Uuid,
     },
-    /// Continues a batch that was interrupted. No run is done twice
+    /// Resumes an interrupted batch. No run is processed twice
     Resume {
         /// The ID of the batch
         batch: Uuid,
@@ -423,52 +432,52 @@ pub(crate) enum BatchCommand {
         #[arg(long, value_parser = humantime::parse_duration, default_value = "0s")]
         pause: Duration,
     },
-    /// Stops a batch. The runs that are left stay as they are
+    /// Stops a batch, leaving its remaining runs unchanged
     Stop {
         /// The ID of the batch
         batch: Uuid,
         #[command(flatten)]
-        reason: Why,
+        reason: ReasonArg,
     },
 }
 
-/// What can be done to many runs.
+/// The actions that a batch can apply.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
-pub(crate) enum Each {
+pub(crate) enum BatchActionArg {
     /// Cancel each run
     Cancel,
-    /// Try again what each run's review is about: a step, or its undo
+    /// Retry the step or undo that each run's review is about
     Retry,
-    /// Ask the other side whether the effect in each run's review is there
+    /// Check with the remote service whether each effect under review exists
     Verify,
-    /// Undo what each run's review is about
+    /// Undo each effect under review
     Compensate,
-    /// Pass each run's review to another owner
+    /// Escalate each run's review to another owner
     Escalate,
-    /// End each run and leave its effects
+    /// End each run and leave its effects in place
     Abandon,
 }
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum AuditCommand {
-    /// Lists what people did, refusals included, oldest first
+    /// Lists operator actions, including refused ones, oldest first
     #[command(visible_alias = "ls")]
     List {
         #[command(flatten)]
-        filter: Deeds,
+        filter: AuditFilterArgs,
         /// Lists the newest first
         #[arg(long)]
         newest_first: bool,
-        /// Only records behind the one with this number. For the next page, name the last record of this one
+        /// Only records after the one with this number. Pass the last record of a page to get the next page
         #[arg(long, default_value_t = 0)]
         after: u64,
-        /// The largest number of lines
+        /// The maximum number of rows
         #[arg(long, default_value_t = 100, value_parser = clap::value_parser!(u32).range(1..))]
         limit: u32,
     },
-    /// Prints all audit records, one line of JSON each: the exact stored text, and its hash
+    /// Prints all audit records as JSON lines, each with the exact stored text and its hash
     Export,
-    /// Verifies that nobody changed or removed an audit record
+    /// Verifies that no audit record was changed or removed
     Verify,
 }
 
@@ -479,63 +488,64 @@ pub(crate) enum DefinitionCommand {
     List,
     /// Prints the definition of a saga as a Mermaid diagram
     Graph {
-        /// The saga
+        /// The name of the saga
         saga: String,
-        /// The version; the default is the newest
+        /// The version of the saga; defaults to the newest
         #[arg(long, value_parser = version)]
         version: Option<u32>,
     },
-    /// Pauses a saga: workers take up none of its runs
+    /// Pauses a saga, so that workers claim none of its runs
     Pause {
-        /// The saga
+        /// The name of the saga
         saga: String,
-        /// The version
+        /// The version to pause
         #[arg(long, value_parser = version)]
         version: u32,
         #[command(flatten)]
-        reason: Why,
+        reason: ReasonArg,
     },
-    /// Resumes a saga: workers take up its runs again
+    /// Resumes a paused saga, so that workers claim its runs again
     Resume {
-        /// The saga
+        /// The name of the saga
         saga: String,
-        /// The version
+        /// The version to resume
         #[arg(long, value_parser = version)]
         version: u32,
         #[command(flatten)]
-        reason: Why,
+        reason: ReasonArg,
     },
 }
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum StoreCommand {
-    /// Shows the health of the store: runs by state, open reviews, workers, quarantined runs. Exits with 4 if a person must do something
+    /// Shows the health of the store: runs by state, open reviews, workers and quarantined runs. Exits with 4 if
+    /// anything needs attention
     Check,
     /// Creates the store, or upgrades it to the newest schema
     Migrate {
-        /// Prints the SQL for PostgreSQL, and does not run it
+        /// Prints the SQL for PostgreSQL instead of running it
         #[arg(long)]
         print: bool,
     },
-    /// Copies a SQLite store into a new file, while workers use it
+    /// Copies a SQLite store to a new file. Workers can keep running
     Backup {
-        /// The new file
+        /// The file to create
         file: PathBuf,
     },
-    /// Puts a backup in the place of a SQLite store. Stop all workers first
+    /// Replaces a SQLite store with a backup. Stop all workers first
     Restore {
-        /// The file that `saga store backup` made
+        /// A file that `saga store backup` created
         file: PathBuf,
     },
-    /// Writes ended runs to compressed files, and then removes them in small batches. The audit records stay
+    /// Writes ended runs to compressed files, then deletes them in small batches. Their audit records are kept
     Archive(Archive),
-    /// Deletes ended runs that nothing needs any more, with their journals and keys. The audit records stay
+    /// Deletes ended runs that are no longer needed, with their journals and keys. Their audit records are kept
     Purge {
         /// Only runs that ended at least this long ago, for example 90d
         #[arg(long, value_parser = humantime::parse_duration)]
         ended_for: Duration,
         #[command(flatten)]
-        reason: Why,
+        reason: ReasonArg,
     },
 }
 
@@ -551,7 +561,7 @@ mod tests {
         while let Some((line, command)) = commands.pop() {
             let help = Arguments::command().try_get_matches_from(line.split(' ').chain(["--help"])).unwrap_err();
             assert!(help.exit_code() == 0 && help.to_string().contains(&format!("Usage: {line}")), "{line}: {help}");
-            assert!(command.get_about().is_some(), "`{line}` does not say what it does");
+            assert!(command.get_about().is_some(), "`{line}` has no description");
             commands.extend(command.get_subcommands().map(|sub| (format!("{line} {}", sub.get_name()), sub.clone())));
         }
     }

@@ -1,43 +1,40 @@
-//! Makes texts from a store safe and readable on a terminal: escape codes are shown, and not obeyed.
+//! Escapes untrusted text from the store, so that it cannot control the terminal.
 
-/// Letters that a terminal would obey, or that would turn a line around, as `\u{..}`.
-pub(crate) fn inert(text: &str) -> String {
-    let is_harmless = |letter: char| letter == '\n' || !obeyed(letter);
+/// Replaces control characters other than newline, and bidirectional overrides, with `\u{..}`.
+pub(crate) fn escape_controls(text: &str) -> String {
+    let is_harmless = |c: char| c == '\n' || !needs_escape(c);
     if text.chars().all(is_harmless) {
         return text.to_owned();
     }
-    text.chars()
-        .map(|letter| if is_harmless(letter) { letter.to_string() } else { letter.escape_unicode().to_string() })
-        .collect()
+    text.chars().map(|c| if is_harmless(c) { c.to_string() } else { c.escape_unicode().to_string() }).collect()
 }
 
-fn obeyed(letter: char) -> bool {
-    letter.is_control() || matches!(letter, '\u{200e}' | '\u{200f}' | '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}')
+fn needs_escape(c: char) -> bool {
+    c.is_control() || matches!(c, '\u{200e}' | '\u{200f}' | '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}')
 }
 
-/// A text from outside within a page of ours: what follows its first line is marked, so that it cannot pass for a line
-/// of the page.
+/// Prefixes each line after the first with `|`, so that untrusted text cannot pass for the command's own output.
 pub(crate) fn quoted(text: &str) -> String {
     text.replace('\n', "\n    | ")
 }
 
-/// The same in JSON text: an escape means the same letter there.
-pub(crate) fn inert_json(text: &str) -> String {
-    let escaped = |letter: char| {
-        if letter != '\n' && obeyed(letter) { format!("\\u{:04x}", u32::from(letter)) } else { letter.to_string() }
+/// Like [`escape_controls`], but uses JSON escapes, so the text still parses to the same value.
+pub(crate) fn escape_json(text: &str) -> String {
+    let escaped = |c: char| {
+        if c != '\n' && needs_escape(c) { format!("\\u{:04x}", u32::from(c)) } else { c.to_string() }
     };
     text.chars().map(escaped).collect()
 }
 
-/// The key of a run, as lists show it.
+/// Formats a run's key as lists show it: `tenant/key`, or `key` without a tenant.
 pub(crate) fn key(tenant: &str, key: &str) -> String {
     if tenant.is_empty() { key.to_owned() } else { format!("{tenant}/{key}") }
 }
 
-/// On one line, and not longer than that.
-pub(crate) fn line(text: &str, most: usize) -> String {
-    let text = inert(text).replace('\n', " ");
-    match text.char_indices().nth(most) {
+/// Escapes the text, joins its lines, and truncates it after `max_chars` characters.
+pub(crate) fn one_line(text: &str, max_chars: usize) -> String {
+    let text = escape_controls(text).replace('\n', " ");
+    match text.char_indices().nth(max_chars) {
         Some((end, _)) => format!("{}\u{2026}", &text[..end]),
         None => text,
     }
@@ -48,16 +45,16 @@ mod tests {
     use super::*;
 
     #[test]
-    fn nothing_in_a_text_moves_the_cursor_or_turns_the_line() {
+    fn control_and_bidirectional_characters_are_escaped() {
         let text = "\u{1b}[2Jred \u{9b}31m \u{202e}txt\nnext \u{e9}\u{1f980}";
-        assert_eq!(inert(text), "\\u{1b}[2Jred \\u{9b}31m \\u{202e}txt\nnext \u{e9}\u{1f980}");
-        let json = inert_json(&serde_json::to_string(text).unwrap_or_default());
-        assert!(!json.chars().any(obeyed));
+        assert_eq!(escape_controls(text), "\\u{1b}[2Jred \\u{9b}31m \\u{202e}txt\nnext \u{e9}\u{1f980}");
+        let json = escape_json(&serde_json::to_string(text).unwrap_or_default());
+        assert!(!json.chars().any(needs_escape));
         assert_eq!(serde_json::from_str::<String>(&json).unwrap_or_default(), text);
     }
 
     #[test]
     fn a_line_is_joined_and_truncated() {
-        assert_eq!(line("a\nb\nc", 3), "a b\u{2026}");
+        assert_eq!(one_line("a\nb\nc", 3), "a b\u{2026}");
     }
 }

@@ -1,46 +1,48 @@
-//! How a command ends, and the exit code that scripts see.
+//! The command's error type and its exit codes.
 
 use saga_core::ClientError;
 use saga_core::operator::Answer;
 use saga_core::store::StoreError;
 use std::process::ExitCode;
 
-/// Everything but success.
+/// The reason why a command ends early or unsuccessfully.
 #[derive(Debug)]
 pub(crate) enum Exit {
-    /// The store, or something around it, failed.
+    /// A store or I/O error.
     Failed(String),
-    /// The command line is wrong or incomplete.
+    /// Invalid or incomplete arguments.
     Usage(String),
-    /// The command is not possible now, or not allowed.
+    /// The action is not permitted, or not possible in the current state.
     Refused(String),
-    /// Of several, some were done and some were not.
-    Partly(String),
-    /// Nobody reads what is printed any more.
-    Unread,
+    /// Only some runs were processed, or a check found a problem.
+    Partial(String),
+    /// The reader of standard output has closed the pipe.
+    BrokenPipe,
 }
 
 impl Exit {
-    /// Prints the reason, and gives the exit code.
-    pub(crate) fn code(self) -> ExitCode {
-        let (code, words) = match self {
-            Exit::Failed(words) => (1, words),
-            Exit::Usage(words) => (2, words),
-            Exit::Refused(words) => (3, words),
-            Exit::Partly(words) => (4, words),
-            Exit::Unread => return ExitCode::SUCCESS,
+    /// Prints the message to standard error, and returns the exit code.
+    pub(crate) fn report(self) -> ExitCode {
+        let (code, message) = match self {
+            Exit::Failed(message) => (1, message),
+            Exit::Usage(message) => (2, message),
+            Exit::Refused(message) => (3, message),
+            Exit::Partial(message) => (4, message),
+            Exit::BrokenPipe => return ExitCode::SUCCESS,
         };
-        eprintln!("saga: {}", crate::escape::inert(&words));
+        eprintln!("saga: {}", crate::escape::escape_controls(&message));
         ExitCode::from(code)
     }
 
-    /// Nothing, or why the store did not do it.
-    pub(crate) fn of(answer: &Answer) -> Result<(), Exit> {
+    /// Converts an answer that was not accepted into an error.
+    pub(crate) fn check_answer(answer: &Answer) -> Result<(), Exit> {
         match answer {
             Answer::Done { .. } | Answer::Proposed { .. } => Ok(()),
             Answer::Already { by, at, what } => {
                 let what = what.replace('_', " ");
-                Err(Exit::Refused(format!("nothing was done, this was decided already: {what} by {by} at {at}")))
+                Err(Exit::Refused(format!(
+                    "nothing was done, because this was decided already: {what} by {by} at {at}"
+                )))
             }
             Answer::Refused { why } => Err(Exit::Refused(format!("refused: {why}"))),
         }
@@ -70,6 +72,6 @@ impl From<StoreError> for Exit {
 
 impl From<std::io::Error> for Exit {
     fn from(error: std::io::Error) -> Exit {
-        if error.kind() == std::io::ErrorKind::BrokenPipe { Exit::Unread } else { Exit::Failed(error.to_string()) }
+        if error.kind() == std::io::ErrorKind::BrokenPipe { Exit::BrokenPipe } else { Exit::Failed(error.to_string()) }
     }
 }

@@ -1,67 +1,68 @@
-//! Fills a [`Form`] in: from flags, or by asking at the terminal. Decides that a text which no field reads is an error.
+//! Fills in a [`Form`] from flags or from prompts. A flag that matches no field is an error.
 
-use crate::arguments::Given;
+use crate::arguments::ValueArgs;
 use crate::exit::Exit;
-use crate::screen::{has_terminal, prompt, tell};
+use crate::screen::{has_terminal, print_message, prompt};
 use saga_core::operator::{Field, FieldKind, Form};
 use std::collections::BTreeMap;
 
-/// What was typed, by the path of its field.
+/// The entered text of each field, by path.
 type Texts = BTreeMap<String, String>;
 
-/// Whether a person will be asked for the value.
-pub(crate) fn is_interactive(given: &Given) -> bool {
-    given.json.is_none() && given.whole.is_none() && given.fields.is_empty() && has_terminal()
+/// Returns whether the value will be read from prompts.
+pub(crate) fn is_interactive(args: &ValueArgs) -> bool {
+    args.json.is_none() && args.whole.is_none() && args.fields.is_empty() && has_terminal()
 }
 
-/// The value, as JSON text.
-pub(crate) fn value(form: &Form, given: &Given) -> Result<String, Exit> {
-    if let Some(json) = &given.json {
-        return crate::files::typed(json);
+/// Returns the value as JSON text.
+pub(crate) fn value(form: &Form, args: &ValueArgs) -> Result<String, Exit> {
+    if let Some(json) = &args.json {
+        return crate::files::inline_or_file(json);
     }
-    let wrong = |why: String| Exit::Usage(format!("{why}. `{}` takes:\n{}", form.title, flags(form).trim_end()));
+    let usage_error =
+        |message: String| Exit::Usage(format!("{message}. `{}` takes:\n{}", form.title, flags(form).trim_end()));
     let mut texts = Texts::new();
-    if is_interactive(given) {
-        tell(format!("{}\n{}", form.title, form.about).trim_end());
-        ask(&form.field, &mut texts)?;
+    if is_interactive(args) {
+        print_message(format!("{}\n{}", form.title, form.about).trim_end());
+        prompt_field(&form.field, &mut texts)?;
     } else {
-        let whole = given.whole.clone().map(|text| (String::new(), text));
-        let mut unread = Texts::new();
-        for (path, text) in given.fields.iter().cloned().chain(whole) {
-            if unread.insert(path.clone(), text).is_some() {
+        let whole = args.whole.clone().map(|text| (String::new(), text));
+        let mut unused = Texts::new();
+        for (path, text) in args.fields.iter().cloned().chain(whole) {
+            if unused.insert(path.clone(), text).is_some() {
                 return Err(Exit::Usage(format!("the field `{path}` is given twice")));
             }
         }
-        take(&form.field, &mut unread, &mut texts);
-        // A wrong choice leaves its fields unread: the choice is the mistake.
+        take(&form.field, &mut unused, &mut texts);
+        // An invalid choice leaves its fields unused. Report the choice, not the fields.
         let is_choice_wrong = || has_wrong_choice(&form.field, &texts);
-        if let Some(path) = unread.keys().next().filter(|_| !is_choice_wrong()) {
+        if let Some(path) = unused.keys().next().filter(|_| !is_choice_wrong()) {
             let flag = if path.is_empty() { "`--value`".to_owned() } else { format!("the field `{path}`") };
-            return Err(wrong(format!("{flag} is not part of this value")));
+            return Err(usage_error(format!("{flag} is not part of this value")));
         }
     }
     form.fill(|path| texts.get(path).cloned())
-        .map_err(|errors| wrong(errors.iter().map(ToString::to_string).collect::<Vec<_>>().join("; ")))
+        .map_err(|errors| usage_error(errors.iter().map(ToString::to_string).collect::<Vec<_>>().join("; ")))
 }
 
-/// Moves the texts that this field reads. A field within a choice makes that choice.
-fn take(field: &Field, unread: &mut Texts, texts: &mut Texts) {
+/// Moves the texts of this field from `unused` to `texts`. Setting a field of a variant selects that variant.
+fn take(field: &Field, unused: &mut Texts, texts: &mut Texts) {
     match &field.kind {
         FieldKind::Nothing => {}
-        FieldKind::Group(fields) => fields.iter().for_each(|field| take(field, unread, texts)),
+        FieldKind::Group(fields) => fields.iter().for_each(|field| take(field, unused, texts)),
         FieldKind::Choice(choices) => {
-            let is_meant = |choice: &&Field| {
-                let mut rests = unread.keys().filter_map(|path| path.strip_prefix(&choice.path));
-                rests.any(|rest| rest.is_empty() || rest.starts_with('.'))
+            let is_implied = |choice: &&Field| {
+                let mut suffixes = unused.keys().filter_map(|path| path.strip_prefix(&choice.path));
+                suffixes.any(|suffix| suffix.is_empty() || suffix.starts_with('.'))
             };
-            let implied = choices.iter().find(is_meant).map(|choice| choice.name.clone());
-            let Some(text) = unread.remove(&field.path).or(implied) else { return };
+            let implied = choices.iter().find(is_implied).map(|choice| choice.name.clone());
+            let Some(text) = unused.remove(&field.path).or(implied) else { return };
             if let Some(choice) = field.chosen(text.trim()) {
-                take(choice, unread, texts);
+                take(choice, unused, texts);
             }
             texts.insert(field.path.clone(), text);
         }
-        _ => texts.extend(unread.remove_entry(&field.path)),
+        _ => texts.extend(unused.remove_entry(&field.path)),
     }
 }
 
@@ -75,26 +76,26 @@ fn has_wrong_choice(field: &Field, texts: &Texts) -> bool {
     }
 }
 
-fn ask(field: &Field, texts: &mut Texts) -> Result<(), Exit> {
+fn prompt_field(field: &Field, texts: &mut Texts) -> Result<(), Exit> {
     let label = if field.path.is_empty() { "Your answer".to_owned() } else { field.label() };
     match &field.kind {
         FieldKind::Nothing => Ok(()),
         FieldKind::Group(fields) => {
             if !field.path.is_empty() {
-                tell(format!("\n{label}\n{}", field.help).trim_end());
+                print_message(format!("\n{label}\n{}", field.help).trim_end());
             }
-            if field.optional && !is_wanted(&label)? {
+            if field.optional && !confirm_optional(&label)? {
                 return Ok(());
             }
-            fields.iter().try_for_each(|field| ask(field, texts))
+            fields.iter().try_for_each(|field| prompt_field(field, texts))
         }
         kind => {
-            tell(format!("\n{}", field.help).trim_end());
+            print_message(format!("\n{}", field.help).trim_end());
             let choices = if let FieldKind::Choice(choices) = kind { &choices[..] } else { &[] };
             for (number, choice) in (1..).zip(choices) {
-                tell(format!("  {number}  {}  {}", choice.name, choice.help).trim_end());
+                print_message(format!("  {number}  {}  {}", choice.name, choice.help).trim_end());
             }
-            let optional = if field.optional { "; may stay empty" } else { "" };
+            let optional = if field.optional { "; optional" } else { "" };
             let text = loop {
                 let text = prompt(&format!("{label} ({}{optional}): ", field.expected()))?;
                 let numbered = text.parse().ok().and_then(|number: usize| choices.get(number.checked_sub(1)?));
@@ -102,19 +103,19 @@ fn ask(field: &Field, texts: &mut Texts) -> Result<(), Exit> {
                     _ if text.is_empty() && field.optional => return Ok(()),
                     _ if !text.is_empty() && field.takes(&text) => break text,
                     Some(choice) => break choice.name.clone(),
-                    None => tell(&format!("This has to be {}.", field.expected())),
+                    None => print_message(&format!("This has to be {}.", field.expected())),
                 }
             };
             let chosen = field.chosen(&text);
             texts.insert(field.path.clone(), text);
-            chosen.map_or(Ok(()), |choice| ask(choice, texts))
+            chosen.map_or(Ok(()), |choice| prompt_field(choice, texts))
         }
     }
 }
 
-fn is_wanted(label: &str) -> Result<bool, Exit> {
+fn confirm_optional(label: &str) -> Result<bool, Exit> {
     loop {
-        match prompt(&format!("{label} may stay empty. Fill it in? (yes or no): "))?.to_lowercase().as_str() {
+        match prompt(&format!("{label} is optional. Fill it in? (yes or no): "))?.to_lowercase().as_str() {
             "yes" | "y" => return Ok(true),
             "no" | "n" | "" => return Ok(false),
             _ => {}
@@ -122,7 +123,7 @@ fn is_wanted(label: &str) -> Result<bool, Exit> {
     }
 }
 
-/// The flags that fill the form in, one on each line.
+/// Lists the flags that fill in the form, one per line.
 pub(crate) fn flags(form: &Form) -> String {
     let mut text = String::new();
     describe(&form.field, &mut text);
@@ -132,9 +133,9 @@ pub(crate) fn flags(form: &Form) -> String {
 fn describe(field: &Field, text: &mut String) {
     if !matches!(field.kind, FieldKind::Nothing | FieldKind::Group(_)) {
         let flag = if field.path.is_empty() { "--value ..".to_owned() } else { format!("--field {}=..", field.path) };
-        let optional = if field.optional { "; may be left out" } else { "" };
+        let optional = if field.optional { "; optional" } else { "" };
         let line = format!("{flag}  {}{optional}. {}", field.expected(), field.help);
-        text.push_str(&format!("    {}\n", crate::escape::line(line.trim_end(), 400)));
+        text.push_str(&format!("    {}\n", crate::escape::one_line(line.trim_end(), 400)));
     }
     if let FieldKind::Group(fields) | FieldKind::Choice(fields) = &field.kind {
         fields.iter().for_each(|field| describe(field, text));

@@ -1,9 +1,9 @@
 //! The `saga` command: [`saga_core::operator`] for terminals and scripts.
 //!
-//! Exit codes: 0 done, 1 the store failed, 2 wrong or incomplete arguments, 3 refused, 4 some runs were not done, or `store check` or `reconcile` found something.
-//! Standard output has the data and nothing else.
+//! Exit codes: 0 success; 1 the store failed; 2 invalid or incomplete arguments; 3 refused; 4 partial success, or
+//! `store check` or `reconcile` found a problem. Data goes to standard output, and messages go to standard error.
 //!
-//! If your engines encode payloads with a codec, build your own command with the same codec. It can then read them:
+//! If your engines encode payloads with a codec, build your own command with the same codec so that it can read them:
 //!
 //! ```no_run
 //! # struct Vault;
@@ -16,7 +16,7 @@
 //! }
 //! ```
 
-#![allow(clippy::print_stdout, clippy::print_stderr, reason = "this is what a command speaks through")]
+#![allow(clippy::print_stdout, clippy::print_stderr, reason = "this crate is a command-line program")]
 
 mod archive_files;
 mod archive_lines;
@@ -35,21 +35,22 @@ use saga_core::operator::OperatorClient;
 use std::ffi::OsString;
 use std::process::ExitCode;
 
-/// Runs the command with these arguments; the first one is the name of the program. `prepare` can change the operator client before
-/// its first use, for example add a codec.
+/// Runs the command and returns its exit code. The first argument is the program name.
+///
+/// `prepare` configures the operator client before its first use, for example to add a codec.
 pub fn run(
     arguments: impl IntoIterator<Item = OsString>,
     prepare: impl Fn(OperatorClient) -> OperatorClient + Send + Sync + 'static,
 ) -> ExitCode {
-    run_with(arguments.into_iter().collect(), Prepare::by(prepare))
+    run_with(arguments.into_iter().collect(), Prepare::new(prepare))
 }
 
-/// Not generic, so that the futures of all commands are compiled here once, and not in every program that calls [`run`].
+/// Kept non-generic so that the commands' futures are compiled once, not in every program that calls [`run`].
 fn run_with(arguments: Vec<OsString>, prepare: Prepare) -> ExitCode {
     let mut arguments = match Arguments::try_parse_from(arguments) {
         Ok(arguments) => arguments,
         Err(error) => {
-            // An error here means that nobody reads the output.
+            // Printing fails only if the output is closed.
             drop(error.print());
             return ExitCode::from(u8::try_from(error.exit_code()).unwrap_or(2));
         }
@@ -57,7 +58,7 @@ fn run_with(arguments: Vec<OsString>, prepare: Prepare) -> ExitCode {
     arguments.prepare = prepare;
     let runtime = match tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build() {
         Ok(runtime) => runtime,
-        Err(error) => return exit::Exit::Failed(format!("the async runtime cannot start: {error}")).code(),
+        Err(error) => return exit::Exit::Failed(format!("cannot start the async runtime: {error}")).report(),
     };
-    runtime.block_on(commands::perform(arguments)).map_or_else(|end| end.code(), |()| ExitCode::SUCCESS)
+    runtime.block_on(commands::perform(arguments)).map_or_else(exit::Exit::report, |()| ExitCode::SUCCESS)
 }

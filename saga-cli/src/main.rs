@@ -1,4 +1,4 @@
-//! The `saga` command as it is installed.
+//! The `saga` binary.
 
 use std::process::ExitCode;
 use tracing::Level;
@@ -6,9 +6,9 @@ use tracing_subscriber::filter::Targets;
 use tracing_subscriber::prelude::*;
 
 fn main() -> ExitCode {
-    let lines = tracing_subscriber::fmt::layer().with_writer(std::io::stderr).without_time().with_target(false);
+    let layer = tracing_subscriber::fmt::layer().with_writer(std::io::stderr).without_time().with_target(false);
     // The command reports all other failures itself.
-    let about_connecting = ["saga_postgres::options", "saga_postgres::connect"].map(|target| (target, Level::WARN));
-    tracing_subscriber::registry().with(lines).with(Targets::from_iter(about_connecting)).init();
+    let connection_warnings = ["saga_postgres::options", "saga_postgres::connect"].map(|target| (target, Level::WARN));
+    tracing_subscriber::registry().with(layer).with(Targets::from_iter(connection_warnings)).init();
     saga_cli::run(std::env::args_os(), |client| client)
 }

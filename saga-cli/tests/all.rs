@@ -1,4 +1,4 @@
-//! The tests of the `saga` command, in one binary: each further binary would compile and link the shared code again.
+//! All tests of the `saga` command in one binary, so that the shared code is compiled and linked only once.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, missing_docs, unreachable_pub, reason = "test code")]
 
 mod command;

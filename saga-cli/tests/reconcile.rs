@@ -1,8 +1,8 @@
-//! `saga reconcile` as a process, on a SQLite file with the runs of a real worker.
+//! Runs `saga reconcile` against a SQLite store that a real worker has filled.
 
 mod accounts;
-mod changes;
-mod meanings;
+mod line_types;
+mod mutations;
 
 use saga_core::store::Page;
 use saga_core::{Engine, Saga, StepCx, StepError, Timestamp, UndoCx, saga, step};
@@ -38,13 +38,13 @@ pub async fn order(cx: &mut Saga, cents: u64) -> Result<u64, StepError<RemoteErr
     Ok(reserve(cx).await?.into_inner())
 }
 
-/// A store with orders, and the key of each order's charge.
+/// A store with orders, and the effect key of each order's charge.
 struct Shop {
     folder: tempfile::TempDir,
     engine: Engine<FakeRemote>,
     remote: FakeRemote,
     keys: BTreeMap<String, String>,
-    began: Timestamp,
+    started: Timestamp,
 }
 
 impl Shop {
@@ -52,11 +52,11 @@ impl Shop {
         let (folder, remote) = (tempfile::tempdir().unwrap(), FakeRemote::default());
         let store = Arc::new(SqliteStore::open(folder.path().join("shop.db")).unwrap());
         let engine = Engine::builder(store, remote.clone()).saga::<order>().start().await.unwrap();
-        let began = engine.store().now().await.unwrap();
-        Shop { folder, engine, remote, keys: BTreeMap::new(), began }
+        let started = engine.store().now().await.unwrap();
+        Shop { folder, engine, remote, keys: BTreeMap::new(), started }
     }
 
-    /// Plays an order to its end, or to its review.
+    /// Runs an order until it ends or opens a review.
     async fn order(&mut self, name: &str, tenant: &str, cents: u64, fault: Option<(&'static str, Act)>) {
         let doubt = matches!(fault, Some((_, Act::LoseReply)));
         if let Some((step, act)) = fault {
@@ -71,12 +71,12 @@ impl Shop {
         self.keys.insert(name.to_owned(), self.remote.keys("charge").pop().unwrap());
     }
 
-    /// The day so many days after the first order. Statements reach to the next day, so that midnight may pass during a test.
+    /// Returns the date `days` after the first order. Statements cover the next day too, in case a test spans midnight.
     fn day(&self, days: i64) -> String {
-        Timestamp(self.began.0 + days * 86_400_000_000).to_string()[..10].to_owned()
+        Timestamp(self.started.0 + days * 86_400_000_000).to_string()[..10].to_owned()
     }
 
-    /// Writes a statement, in which `{name}` is the key of an order, and `{0}` the day of the orders.
+    /// Writes a statement, replacing `{name}` with an order's effect key and `{0}` with the date of the orders.
     fn statement(&self, text: &str) {
         let days = (-3..=3).map(|days| (days.to_string(), self.day(days)));
         let named = self.keys.clone().into_iter().chain(days);
@@ -101,8 +101,8 @@ impl Shop {
     }
 
     fn json(&self, more: &[&str]) -> (i32, Value) {
-        let (code, printed, why) = self.reconcile(&[more, &["--output", "json"]].concat());
-        (code, serde_json::from_str(&printed).unwrap_or_else(|error| panic!("{error}: {printed} {why}")))
+        let (code, printed, stderr) = self.reconcile(&[more, &["--output", "json"]].concat());
+        (code, serde_json::from_str(&printed).unwrap_or_else(|error| panic!("{error}: {printed} {stderr}")))
     }
 
     async fn open_reviews(&self) -> usize {
@@ -110,16 +110,16 @@ impl Shop {
     }
 }
 
-/// The kind of each finding, with its run or else its key.
+/// Returns the kind of each finding, with its run's key, or with the line's key if there is no run.
 fn findings(found: &Value) -> Vec<String> {
     let about = |one: &Value| one["effect"]["run_key"].as_str().or(one["key"].as_str()).unwrap().to_owned();
     let findings = found["findings"].as_array().unwrap().iter();
     findings.map(|one| format!("{} {}", one["kind"].as_str().unwrap(), about(one))).collect()
 }
 
-const STRANGER: &str = "0199aaaa-0000-7000-8000-000000000001:0:charge";
+const UNKNOWN_KEY: &str = "0199aaaa-0000-7000-8000-000000000001:0:charge";
 
-async fn a_day_with_every_difference() -> Shop {
+async fn shop_with_every_difference() -> Shop {
     let mut shop = Shop::new().await;
     for (name, cents) in [("good", 125_050), ("missing", 2_000), ("short", 3_000), ("double", 4_000)] {
         shop.order(name, "north", cents, None).await;
@@ -131,18 +131,18 @@ async fn a_day_with_every_difference() -> Shop {
     shop.statement(&format!(
         "date,key,amount,currency\n{{0}},{{good}},1250.50,EUR\n{{0}},{{short}},29.99,EUR\n{{0}},{{double}},40,EUR\n\
          {{0}},{{refunded}},50,EUR\n{{0}},{{kept}},60,EUR\n{{0}},{{doubt}},80,EUR\n{{1}},{{double}},40,EUR\n\
-         {{1}},{{refunded}}:undo,-50,EUR\n{{1}},{STRANGER},9,USD\n{{1}},rent \u{1b}[2J,-0.30,EUR\n"
+         {{1}},{{refunded}}:undo,-50,EUR\n{{1}},{UNKNOWN_KEY},9,USD\n{{1}},rent \u{1b}[2J,-0.30,EUR\n"
     ));
     shop
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn every_kind_of_difference_is_found_and_the_totals_are_exact() {
-    let shop = a_day_with_every_difference().await;
+    let shop = shop_with_every_difference().await;
     let (code, found) = shop.json(&[]);
-    let stranger = format!("of_no_run {STRANGER}");
+    let unknown = format!("of_no_run {UNKNOWN_KEY}");
     let expected = ["only_there kept", "only_here missing", "amount_differs short", "twice double", "in_doubt doubt"];
-    assert_eq!(findings(&found), [&expected[..], &[&stranger, "of_no_run rent \u{1b}[2J"]].concat());
+    assert_eq!(findings(&found), [&expected[..], &[&unknown, "of_no_run rent \u{1b}[2J"]].concat());
     assert_eq!(
         (code, &found["agrees"], &found["lines"], &found["agreeing"]),
         (4, &json!(false), &json!(10), &json!(2))
@@ -151,8 +151,8 @@ async fn every_kind_of_difference_is_found_and_the_totals_are_exact() {
     let euros = json!({"statement": 150_019, "journals": 134_050, "difference": 15_969, "in_doubt": 8_000});
     assert_eq!((&found["totals"]["EUR"], &found["totals"]["USD"]["difference"]), (&euros, &json!(900)));
 
-    let (code, text, why) = shop.reconcile(&["--limit", "1"]);
-    assert!(code == 4 && why.contains("journals: 7") && why.contains("opens reviews for 4"), "{why}");
+    let (code, text, stderr) = shop.reconcile(&["--limit", "1"]);
+    assert!(code == 4 && stderr.contains("journals: 7") && stderr.contains("opens reviews for 4"), "{stderr}");
     assert!(text.contains("the statement has 29.99 EUR; the journal has 30.00 EUR"), "{text}");
     assert!(text.contains("of no run (2, the first 1") && !text.contains("rent") && text.contains("159.69"), "{text}");
     let (_, text, _) = shop.reconcile(&[]);
@@ -168,26 +168,26 @@ async fn every_kind_of_difference_is_found_and_the_totals_are_exact() {
         table.contains(&format!(r#""{}",29.99,"EUR",30.00,"EUR""#, shop.day(0))) && table.contains(",-0.30,"),
         "{table}"
     );
-    assert_eq!(shop.open_reviews().await, 1, "only that of the doubt");
+    assert_eq!(shop.open_reviews().await, 1, "only the unknown outcome has a review");
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn reviews_are_opened_once_by_somebody_who_may_and_has_confirmed() {
-    let shop = a_day_with_every_difference().await;
+async fn opening_reviews_needs_permission_and_confirmation_and_is_idempotent() {
+    let shop = shop_with_every_difference().await;
     let open = |more: &[&str]| shop.reconcile(&[&["--open-reviews", "--reason", "March"], more].concat());
     let (code, text, _) = open(&["--dry-run"]);
     assert!(code == 4 && text.contains("would open reviews for 4"), "{text}");
     assert_eq!(open(&["--dry-run", "--role", "viewer"]).0, 3);
-    let (code, _, why) = open(&[]);
-    assert!(code == 2 && why.contains("--yes"), "{why}");
+    let (code, _, stderr) = open(&[]);
+    assert!(code == 2 && stderr.contains("--yes"), "{stderr}");
     assert_eq!(shop.saga(&["audit", "list", "--action", "dispute", "--output", "jsonl"]).1, "");
 
-    let (code, _, why) = open(&["--role", "viewer", "--as", "vera"]);
-    assert!(code == 3 && why.contains("as viewer you may not"), "{why}");
+    let (code, _, stderr) = open(&["--role", "viewer", "--as", "vera"]);
+    assert!(code == 3 && stderr.contains("as viewer you may not"), "{stderr}");
     let (_, record, _) = shop.saga(&["audit", "list", "--action", "dispute", "--output", "jsonl"]);
     assert!(record.lines().count() == 1 && record.contains("vera") && record.contains("you may not"), "{record}");
-    let (code, _, why) = shop.reconcile(&["--open-reviews", "--yes"]);
-    assert!(code == 3 && why.contains("--reason"), "{why}");
+    let (code, _, stderr) = shop.reconcile(&["--open-reviews", "--yes"]);
+    assert!(code == 3 && stderr.contains("--reason"), "{stderr}");
     assert_eq!(shop.open_reviews().await, 1);
 
     let (code, text, _) = open(&["--yes", "--role", "operator"]);
@@ -195,18 +195,18 @@ async fn reviews_are_opened_once_by_somebody_who_may_and_has_confirmed() {
     let again = || shop.json(&["--open-reviews", "--reason", "March", "--yes"]).1["reviews"].take();
     assert_eq!(again(), json!({"opened": 0, "already": 4, "refused": null}));
     assert_eq!(shop.open_reviews().await, 5);
-    let (_, review, why) = shop.saga(&["review", "show", "short", "--tenant", "north"]);
-    assert!(review.contains("29.99 EUR") && review.contains("statement.csv, line 3"), "{review} {why}");
+    let (_, review, stderr) = shop.saga(&["review", "show", "short", "--tenant", "north"]);
+    assert!(review.contains("29.99 EUR") && review.contains("statement.csv, line 3"), "{review} {stderr}");
 
-    let (code, _, why) = shop
+    let (code, _, stderr) = shop
         .saga(&["review", "resolve", "short", "--tenant", "north", "--with", "undone", "--reason", "paid", "--yes"]);
-    assert_eq!(code, 0, "{why}");
+    assert_eq!(code, 0, "{stderr}");
     wait_until!(shop.open_reviews().await == 4);
     assert_eq!(again()["opened"], 0, "a decided review stays decided");
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn the_export_of_a_bank_agrees_to_the_cent_and_names_each_line_that_took_no_part() {
+async fn a_bank_export_agrees_and_lists_each_skipped_line() {
     let mut shop = Shop::new().await;
     shop.order("a", "north", 125_050, None).await;
     shop.order("b", "north", 1_000, Some(("reserve", Act::Refuse))).await;
@@ -217,8 +217,8 @@ async fn the_export_of_a_bank_agrees_to_the_cent_and_names_each_line_that_took_n
         "Kontoauszug\r\n\r\nBuchungstag;Verwendungszweck;Betrag (EUR)\r\n{{0}};Auftrag {{a}} danke;1.250,50\r\n{{0}};{{b}};10,00\r\n\
          {{1}};Erstattung {{b}};-10,00\r\n{{1}};{{c}};7,00\r\n{{1}};{reserved};1,00\r\n;Summe;1.258,50\r\n"
     ));
-    let (code, text, why) = shop.reconcile(&["--tenant", "north"]);
-    assert!(code == 0 && text.ends_with("agrees with the journals to the cent.\n"), "{text} {why}");
+    let (code, text, stderr) = shop.reconcile(&["--tenant", "north"]);
+    assert!(code == 0 && text.ends_with("agrees with the journals to the cent.\n"), "{text} {stderr}");
     for line in ["line 1, above the header", "line 7, of another tenant", "line 8, of another step", "line 9, a total"]
     {
         assert!(text.contains(line), "{line}: {text}");
@@ -228,7 +228,7 @@ async fn the_export_of_a_bank_agrees_to_the_cent_and_names_each_line_that_took_n
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn the_period_says_which_effects_need_a_line() {
+async fn the_period_determines_which_effects_need_a_line() {
     let mut shop = Shop::new().await;
     shop.order("late", "north", 100, None).await;
     shop.order("missing", "north", 200, None).await;
@@ -244,13 +244,13 @@ async fn the_period_says_which_effects_need_a_line() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn more_lines_than_a_page_are_all_counted() {
+async fn lines_beyond_one_page_are_all_counted() {
     let mut shop = Shop::new().await;
     shop.order("a", "north", 1, None).await;
-    let strangers: String =
-        (0..1_500).map(|call| format!("{{0}},{},0.10\n", STRANGER.replace(":0:", &format!(":{call}:")))).collect();
+    let unknown_lines: String =
+        (0..1_500).map(|call| format!("{{0}},{},0.10\n", UNKNOWN_KEY.replace(":0:", &format!(":{call}:")))).collect();
     shop.statement(&format!(
-        "date,key,amount\n{}{strangers}{}",
+        "date,key,amount\n{}{unknown_lines}{}",
         "{0},{a},0.01\n".repeat(1_200),
         "{1},,0.10\n".repeat(1_100)
     ));
@@ -260,31 +260,34 @@ async fn more_lines_than_a_page_are_all_counted() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn without_a_terminal_what_is_ambiguous_is_refused_with_its_flag() {
+async fn without_a_terminal_an_ambiguity_fails_and_names_its_flag() {
     let mut shop = Shop::new().await;
     shop.order("a", "north", 125_000, None).await;
     shop.statement("date;key;amount\n03/04/2020;{a};1.250\n");
     let mut flags = Vec::new();
     for (flag, value) in [("--date-order", "dmy"), ("--currency", "EUR"), ("--decimal", "comma")] {
-        let (code, printed, why) = shop.reconcile(&flags);
-        assert!(code == 2 && printed.is_empty() && why.contains(flag) && why.contains("line 2"), "{flag}: {why}");
+        let (code, printed, stderr) = shop.reconcile(&flags);
+        assert!(
+            code == 2 && printed.is_empty() && stderr.contains(flag) && stderr.contains("line 2"),
+            "{flag}: {stderr}"
+        );
         flags.extend([flag, value]);
     }
     assert_eq!(shop.reconcile(&[&flags[..], &["--save-profile", "bank.json"]].concat()).0, 0);
     assert_eq!(shop.reconcile(&["--profile", "bank.json"]).0, 0);
     assert_eq!(shop.reconcile(&["--profile", "bank.json", "--currency", "USD"]).0, 4, "a flag overrides the profile");
-    let (code, _, why) = shop.reconcile(&["--profile", "statement.csv"]);
-    assert!(code == 2 && why.contains("expected a JSON object"), "{why}");
-    let (code, _, why) = shop.saga(&["reconcile", "--step", "chrage", "statement.csv"]);
-    assert!(code == 2 && why.contains("there are: charge, reserve"), "{why}");
-    let (code, _, why) = shop.saga(&["reconcile", "--step", "charge", "nothing.csv"]);
-    assert!(code == 2 && why.contains("nothing.csv"), "{why}");
+    let (code, _, stderr) = shop.reconcile(&["--profile", "statement.csv"]);
+    assert!(code == 2 && stderr.contains("expected a JSON object"), "{stderr}");
+    let (code, _, stderr) = shop.saga(&["reconcile", "--step", "chrage", "statement.csv"]);
+    assert!(code == 2 && stderr.contains("there are: charge, reserve"), "{stderr}");
+    let (code, _, stderr) = shop.saga(&["reconcile", "--step", "charge", "nothing.csv"]);
+    assert!(code == 2 && stderr.contains("nothing.csv"), "{stderr}");
 }
 
-/// `script` of util-linux gives the command a terminal.
+/// Uses util-linux's `script` to give the command a terminal.
 #[cfg(target_os = "linux")]
 #[tokio::test(flavor = "multi_thread")]
-async fn at_a_terminal_what_is_ambiguous_is_asked() {
+async fn in_a_terminal_an_ambiguity_is_prompted_for() {
     let mut shop = Shop::new().await;
     shop.order("a", "north", 125_000, None).await;
     shop.statement("date;key;amount\n03/04/2020;{a};1.250\n");

@@ -1,13 +1,13 @@
-//! Parsers for the ends of a period. The default zone is UTC, in which the command also prints times.
+//! Parsers for the bounds of a period. The default time zone is UTC, which the command also uses for output.
 
 use jiff::tz::TimeZone;
 use saga_core::Timestamp;
 use saga_operator::text::{period_end, period_start};
 
 const EXPECTED: &str =
-    "write 2026-03-01 or '2026-03-01 14:30' for UTC, 2026-03-01T14:30+01:00, or '2026-03-01[Europe/Berlin]'";
+    "expected 2026-03-01 or '2026-03-01 14:30' in UTC, 2026-03-01T14:30+01:00, or '2026-03-01[Europe/Berlin]'";
 
-pub(super) fn beginning(text: &str) -> Result<Timestamp, &'static str> {
+pub(super) fn start(text: &str) -> Result<Timestamp, &'static str> {
     period_start(text, &TimeZone::UTC).ok_or(EXPECTED)
 }
 

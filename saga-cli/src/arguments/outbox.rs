@@ -1,39 +1,39 @@
 //! The arguments of `saga outbox`.
 
-use super::Why;
+use super::ReasonArg;
 use clap::Subcommand;
 use uuid::Uuid;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum OutboxCommand {
-    /// Lists the messages that could not be delivered: first the dead letters, which wait for you, then those that a relay tries again
+    /// Lists undelivered messages: first dead letters, which need your decision, then messages that a relay is retrying
     #[command(visible_alias = "ls")]
     List {
-        /// The largest number of lines
+        /// The maximum number of rows
         #[arg(long, default_value_t = 50, value_parser = clap::value_parser!(u32).range(1..))]
         limit: u32,
-        /// The number of lines to skip
+        /// The number of rows to skip
         #[arg(long, default_value_t = 0)]
         skip: u64,
     },
-    /// Has a relay send a message again. Remove the cause first
+    /// Queues a message for another delivery attempt. Fix the cause of the failure first
     Retry {
         /// The ID of the message
-        #[arg(value_parser = identity)]
+        #[arg(value_parser = message_id)]
         message: Uuid,
         #[command(flatten)]
-        reason: Why,
+        reason: ReasonArg,
     },
-    /// Removes a message, so that nobody gets it, and lets the next one with its key go
+    /// Deletes a message without delivering it, which unblocks the next message with the same key
     Skip {
         /// The ID of the message
-        #[arg(value_parser = identity)]
+        #[arg(value_parser = message_id)]
         message: Uuid,
         #[command(flatten)]
-        reason: Why,
+        reason: ReasonArg,
     },
 }
 
-fn identity(text: &str) -> Result<Uuid, String> {
-    text.parse().map_err(|_| "name a message by its ID, which `saga outbox list` shows".to_owned())
+fn message_id(text: &str) -> Result<Uuid, String> {
+    text.parse().map_err(|_| "expected a message ID, as shown by `saga outbox list`".to_owned())
 }

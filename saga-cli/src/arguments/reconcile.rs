@@ -1,12 +1,12 @@
 //! The arguments of `saga reconcile`.
 
-use super::Why;
+use super::ReasonArg;
 use clap::Args;
-use clap::builder::NonEmptyStringValueParser as Filled;
+use clap::builder::NonEmptyStringValueParser as NonEmpty;
 use saga_reconcile::{Error, Options, Setting};
 use std::path::PathBuf;
 
-const READING: &str = "Reading the statement (detected or asked where not given)";
+const FORMAT_HEADING: &str = "Statement format (detected or prompted for if not given)";
 
 #[derive(Debug, Args)]
 pub(crate) struct Reconcile {
@@ -14,27 +14,29 @@ pub(crate) struct Reconcile {
     #[arg(required = true, value_name = "FILE")]
     pub(crate) files: Vec<PathBuf>,
     /// The step whose effects the statement lists
-    #[arg(long, value_parser = Filled::new())]
+    #[arg(long, value_parser = NonEmpty::new())]
     pub(crate) step: String,
     /// Only the effects of this tenant
     #[arg(long)]
     pub(crate) tenant: Option<String>,
-    /// The first day whose effects must be in the statement, for example 2026-03-01; the default is its earliest date
+    /// The first day whose effects must be in the statement, for example 2026-03-01; defaults to the statement's
+    /// earliest date
     #[arg(long, value_name = "DAY")]
     from: Option<String>,
-    /// The last such day; the default is the statement's latest date
+    /// The last day whose effects must be in the statement; defaults to the statement's latest date
     #[arg(long, value_name = "DAY")]
     to: Option<String>,
-    /// The time zone of these days, for example Europe/Berlin; the default is UTC
+    /// The time zone of `--from` and `--to`, for example Europe/Berlin; defaults to UTC
     #[arg(long, value_name = "ZONE")]
     time_zone: Option<String>,
-    /// What identifies the effect of a line without an effect key: `run-key` (the default), `label:NAME`, `output` or `output:FIELD`
+    /// How to match lines that have no effect key: `run-key` (the default), `label:NAME`, `output` or `output:FIELD`
     #[arg(long = "match", value_name = "WHAT")]
     match_by: Option<String>,
-    /// The days within which the other side books an effect or an undo; the default is 7
+    /// The number of days that the remote service may take to book an effect or an undo; defaults to 7
     #[arg(long, value_name = "DAYS")]
     booked_within: Option<String>,
-    /// Lines that refer to no effect: `report` them (the default), or `ignore` them on an account with other business
+    /// How to treat lines that refer to no effect: `report` (the default), or `ignore` if the account has unrelated
+    /// transactions
     #[arg(long, value_name = "ACTION")]
     other_lines: Option<String>,
     /// Also lists the lines that agree
@@ -44,78 +46,82 @@ pub(crate) struct Reconcile {
     #[arg(long)]
     pub(crate) open_reviews: bool,
     #[command(flatten)]
-    pub(crate) reason: Why,
-    /// The largest number of findings of each kind in the text. JSON has all of them
+    pub(crate) reason: ReasonArg,
+    /// The maximum number of findings of each kind in text output. JSON includes all of them
     #[arg(long, default_value_t = 20, value_parser = clap::value_parser!(u32).range(1..))]
     pub(crate) limit: u32,
-    /// Reads settings from a file that `--save-profile` has written. Flags override them
-    #[arg(long, value_name = "FILE", help_heading = READING)]
+    /// Reads settings from a file written by `--save-profile`. Flags override them
+    #[arg(long, value_name = "FILE", help_heading = FORMAT_HEADING)]
     profile: Option<PathBuf>,
-    /// Writes the flags and answers of this call, except the period, to a file
-    #[arg(long, value_name = "FILE", help_heading = READING)]
+    /// Saves the flags and prompt answers of this invocation, except the period, to a file
+    #[arg(long, value_name = "FILE", help_heading = FORMAT_HEADING)]
     pub(crate) save_profile: Option<PathBuf>,
-    /// Requires a built-in profile, `stripe`, `paypal`, `adyen` or `wise`; or turns them off with `none`
-    #[arg(long, value_name = "NAME", help_heading = READING)]
+    /// Requires a built-in profile (`stripe`, `paypal`, `adyen` or `wise`), or disables them with `none`
+    #[arg(long, value_name = "NAME", help_heading = FORMAT_HEADING)]
     provider: Option<String>,
-    /// The column with the effect keys or other references: its name, or its number from 1
-    #[arg(long, value_name = "COLUMN", help_heading = READING)]
+    /// The column with the effect keys or other references, by name or by 1-based number
+    #[arg(long, value_name = "COLUMN", help_heading = FORMAT_HEADING)]
     key_column: Option<String>,
     /// The column with the amounts; `none` compares keys only
-    #[arg(long, value_name = "COLUMN", help_heading = READING)]
+    #[arg(long, value_name = "COLUMN", help_heading = FORMAT_HEADING)]
     amount_column: Option<String>,
-    /// The column with the amounts of refunds, if they have their own
-    #[arg(long, value_name = "COLUMN", help_heading = READING)]
+    /// The column with the refund amounts, if they are in a separate column
+    #[arg(long, value_name = "COLUMN", help_heading = FORMAT_HEADING)]
     refund_column: Option<String>,
     /// The column with the dates, or `none`
-    #[arg(long, value_name = "COLUMN", help_heading = READING)]
+    #[arg(long, value_name = "COLUMN", help_heading = FORMAT_HEADING)]
     date_column: Option<String>,
     /// The column with the currencies, or `none`
-    #[arg(long, value_name = "COLUMN", help_heading = READING)]
+    #[arg(long, value_name = "COLUMN", help_heading = FORMAT_HEADING)]
     currency_column: Option<String>,
-    /// The column that says debit or credit, or `none`
-    #[arg(long, value_name = "COLUMN", help_heading = READING)]
+    /// The column with the direction (debit or credit), or `none`
+    #[arg(long, value_name = "COLUMN", help_heading = FORMAT_HEADING)]
     direction_column: Option<String>,
-    /// The column that says booked, failed or pending; or `none`
-    #[arg(long, value_name = "COLUMN", help_heading = READING)]
+    /// The column with the status (booked, failed or pending), or `none`
+    #[arg(long, value_name = "COLUMN", help_heading = FORMAT_HEADING)]
     status_column: Option<String>,
-    /// The column that says payment, refund, fee or payout; or `none`
-    #[arg(long, value_name = "COLUMN", help_heading = READING)]
+    /// The column with the type (payment, refund, fee or payout), or `none`
+    #[arg(long, value_name = "COLUMN", help_heading = FORMAT_HEADING)]
     type_column: Option<String>,
-    /// Gives a column a role: ignore, key, amount, refund, currency, original-amount, original-currency, direction, status, type, date, time or time-zone
-    #[arg(long, value_name = "COLUMN=ROLE", help_heading = READING)]
+    /// Assigns a role to a column: ignore, key, amount, refund, currency, original-amount, original-currency,
+    /// direction, status, type, date, time or time-zone
+    #[arg(long, value_name = "COLUMN=ROLE", help_heading = FORMAT_HEADING)]
     column: Vec<String>,
-    /// Says what a status, type or direction means: booked, failed, pending, refunded, refund, refund-returned, fee, payout, internal, credit or debit
-    #[arg(long, value_name = "VALUE=MEANING", help_heading = READING)]
+    /// Maps a status, type or direction to its meaning: booked, failed, pending, refunded, refund, refund-returned,
+    /// fee, payout, internal, credit or debit
+    #[arg(long, value_name = "VALUE=MEANING", help_heading = FORMAT_HEADING)]
     meaning: Vec<String>,
-    /// `signed` if a refund with the sign of an effect is one that came back, `unsigned` if it is a refund
-    #[arg(long, value_name = "FORM", help_heading = READING)]
+    /// How to read a refund that has the same sign as an effect: as a returned refund (`signed`) or as an ordinary
+    /// refund (`unsigned`)
+    #[arg(long, value_name = "FORM", help_heading = FORMAT_HEADING)]
     refund_amounts: Option<String>,
-    /// The time zone of times in the file that name none, for example America/Chicago or +02:00
-    #[arg(long, value_name = "ZONE", help_heading = READING, allow_hyphen_values = true)]
+    /// The time zone of timestamps in the file that have none, for example America/Chicago or +02:00
+    #[arg(long, value_name = "ZONE", help_heading = FORMAT_HEADING, allow_hyphen_values = true)]
     date_zone: Option<String>,
-    /// The currency of the statement, for example EUR. Effects in a currency that no line has need no line
-    #[arg(long, value_name = "CODE", help_heading = READING)]
+    /// The currency of the statement, for example EUR. Effects in a currency that appears on no line are not reported
+    /// as missing
+    #[arg(long, value_name = "CODE", help_heading = FORMAT_HEADING)]
     currency: Option<String>,
     /// The decimal mark: `point` or `comma`
-    #[arg(long, value_name = "MARK", help_heading = READING)]
+    #[arg(long, value_name = "MARK", help_heading = FORMAT_HEADING)]
     decimal: Option<String>,
-    /// The order in dates such as 03/04/2026: `dmy`, `mdy` or `ymd`
-    #[arg(long, value_name = "ORDER", help_heading = READING)]
+    /// The field order of dates such as 03/04/2026: `dmy`, `mdy` or `ymd`
+    #[arg(long, value_name = "ORDER", help_heading = FORMAT_HEADING)]
     date_order: Option<String>,
-    /// The sign of an effect: `positive`, or `negative` as for payouts. A refund has the other one
-    #[arg(long, help_heading = READING)]
+    /// The sign of an effect's amount: `positive`, or `negative` as for payouts. Refunds have the opposite sign
+    #[arg(long, help_heading = FORMAT_HEADING)]
     sign: Option<String>,
     /// The unit of the amounts: `major`, such as euros, or `minor`, such as cents
-    #[arg(long, help_heading = READING)]
+    #[arg(long, help_heading = FORMAT_HEADING)]
     unit: Option<String>,
-    /// The sheet of an xlsx workbook, or `all`; the default is every sheet with effect keys
-    #[arg(long, value_name = "NAME", help_heading = READING)]
+    /// The sheet of an xlsx workbook, or `all`; defaults to every sheet with effect keys
+    #[arg(long, value_name = "NAME", help_heading = FORMAT_HEADING)]
     sheet: Option<String>,
-    /// The character between cells, or `tab`
-    #[arg(long, value_name = "CHARACTER", help_heading = READING)]
+    /// The field separator: one character, or `tab`
+    #[arg(long, value_name = "CHARACTER", help_heading = FORMAT_HEADING)]
     separator: Option<String>,
-    /// The line with the names of the columns; 0 if there is none
-    #[arg(long, value_name = "LINE", help_heading = READING)]
+    /// The line number of the header row, or 0 if there is none
+    #[arg(long, value_name = "LINE", help_heading = FORMAT_HEADING)]
     header_line: Option<String>,
 }
 

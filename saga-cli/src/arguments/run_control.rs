@@ -1,101 +1,101 @@
-//! The arguments of the commands that give a run a value, or change its way.
+//! The arguments of the commands that answer, signal, start, pause, resume and rewind runs.
 
 use super::selectors::version;
-use super::{Asked, Named, Why};
-use clap::builder::NonEmptyStringValueParser as Filled;
+use super::{ReasonArg, ReviewSelector, RunSelector};
+use clap::builder::NonEmptyStringValueParser as NonEmpty;
 use clap::{Args, Subcommand};
 
 #[derive(Debug, Subcommand)]
-pub(crate) enum SendCommand {
-    /// Answers a run that asks a person. At a terminal, asks you field by field
+pub(crate) enum InputCommand {
+    /// Answers a run that waits for a person. In a terminal, prompts for each field
     Answer {
         #[command(flatten)]
-        question: Asked,
+        selector: ReviewSelector,
         #[command(flatten)]
-        value: Given,
+        value: ValueArgs,
         #[command(flatten)]
-        reason: Why,
+        reason: ReasonArg,
     },
-    /// Sends a signal to a run, also before the run waits for it. At a terminal, asks you field by field
+    /// Sends a signal to a run, even if the run is not waiting for it yet. In a terminal, prompts for each field
     Send {
         #[command(flatten)]
-        run: Named,
+        run: RunSelector,
         /// The name of the signal; not needed if the saga has only one
         signal: Option<String>,
         #[command(flatten)]
-        value: Given,
+        value: ValueArgs,
         #[command(flatten)]
-        reason: Why,
+        reason: ReasonArg,
     },
-    /// Starts a run of any saga that a worker has registered. At a terminal, asks you for its input field by field
+    /// Starts a run of any saga that a worker has registered. In a terminal, prompts for each field of the input
     Start(Start),
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct Start {
-    /// The saga
+    /// The name of the saga
     pub(crate) saga: String,
-    /// Its version; the default is the newest that a running worker has
+    /// The version of the saga; defaults to the newest that a running worker has
     #[arg(long = "saga-version", value_name = "VERSION", value_parser = version)]
     pub(crate) version: Option<u32>,
     /// The tenant of the run
     #[arg(long, default_value = "", hide_default_value = true)]
     pub(crate) tenant: String,
-    /// The key of the run; the default is its ID. A key starts one run, so a script with a key can be repeated
-    #[arg(long, value_parser = Filled::new())]
+    /// The key of the run; defaults to its ID. A key starts only one run, which makes a script safe to repeat
+    #[arg(long, value_parser = NonEmpty::new())]
     pub(crate) key: Option<String>,
     #[command(flatten)]
-    pub(crate) value: Given,
+    pub(crate) value: ValueArgs,
     #[command(flatten)]
-    pub(crate) reason: Why,
+    pub(crate) reason: ReasonArg,
 }
 
-/// A signal or an input, as a script gives it.
+/// The flags that supply a signal or an input without prompts.
 #[derive(Debug, Args)]
-pub(crate) struct Given {
+pub(crate) struct ValueArgs {
     /// One field, as plain text, for example cents=1250 or address.city=Bonn; can be repeated
     #[arg(long = "field", value_name = "NAME=TEXT", value_parser = field)]
     pub(crate) fields: Vec<(String, String)>,
-    /// The whole value as plain text, where it is one choice, text or number, for example Approve
+    /// The whole value as plain text, if it is a single choice, string or number, for example Approve
     #[arg(long = "value", value_name = "TEXT", allow_negative_numbers = true)]
     pub(crate) whole: Option<String>,
-    /// The whole value as JSON, or @ and the name of a file that holds it
+    /// The whole value as JSON, or @FILE to read it from a file
     #[arg(long, alias = "input", conflicts_with_all = ["fields", "whole"], allow_negative_numbers = true)]
     pub(crate) json: Option<String>,
 }
 
 fn field(text: &str) -> Result<(String, String), String> {
-    let (name, text) = text.split_once('=').ok_or("write the name of the field, `=`, and its text")?;
+    let (name, text) = text.split_once('=').ok_or("expected NAME=TEXT")?;
     Ok((name.trim().to_owned(), text.to_owned()))
 }
 
 #[derive(Debug, Subcommand)]
-pub(crate) enum SteerCommand {
-    /// Pauses a run: attempts that are under way end, and no other begins
+pub(crate) enum ControlCommand {
+    /// Pauses a run. Attempts in flight finish, and no new attempt starts
     Pause {
         #[command(flatten)]
-        run: Named,
+        run: RunSelector,
         #[command(flatten)]
-        reason: Why,
+        reason: ReasonArg,
     },
-    /// Resumes a run that is paused
+    /// Resumes a paused run
     Resume {
         #[command(flatten)]
-        run: Named,
+        run: RunSelector,
         #[command(flatten)]
-        reason: Why,
+        reason: ReasonArg,
     },
-    /// Takes a run back to a step: it undoes that step and all later ones, and makes them again under new keys. First shows which
+    /// Rewinds a run: undoes a step and all later ones, then runs them again under new keys. Shows those steps first
     Back {
         #[command(flatten)]
-        run: Named,
+        run: RunSelector,
         /// The name of the step, or the number that `saga run show` prints before it
         #[arg(long, value_name = "STEP")]
         to: String,
-        /// Withdraws your proposal to go back there, or turns down that of another
+        /// Withdraws your proposal for this rewind, or rejects another person's
         #[arg(long)]
         withdraw: bool,
         #[command(flatten)]
-        reason: Why,
+        reason: ReasonArg,
     },
 }

@@ -1,6 +1,6 @@
 //! The arguments of `saga schedule`.
 
-use super::Why;
+use super::ReasonArg;
 use clap::{Args, Subcommand};
 
 #[derive(Debug, Subcommand)]
@@ -8,44 +8,44 @@ pub(crate) enum ScheduleCommand {
     /// Lists the schedules by name, each with its next five times
     #[command(visible_alias = "ls")]
     List {
-        /// The largest number of schedules
+        /// The maximum number of schedules
         #[arg(long, default_value_t = 50, value_parser = clap::value_parser!(u32).range(1..))]
         limit: u32,
-        /// Goes on after the schedule with this name
+        /// Only schedules after the one with this name
         #[arg(long, default_value = "", hide_default_value = true, value_name = "NAME")]
         after: String,
     },
-    /// Shows one schedule: its policies, its open run, what it skipped, and its next five times
+    /// Shows a schedule with its policies, open run, skipped times and next five times
     Show {
         /// The name of the schedule
         name: String,
     },
-    /// Starts no runs until you resume it. Runs that have started go on
-    Pause(OfSchedule),
-    /// Starts runs again. The times of the pause get none, unless you backfill them
-    Resume(OfSchedule),
-    /// Starts one run for the present time, also during a pause
+    /// Pauses a schedule. Runs that have already started continue
+    Pause(ScheduleArgs),
+    /// Resumes a schedule. Times that fell within the pause get no run unless you backfill them
+    Resume(ScheduleArgs),
+    /// Starts one run immediately, even if the schedule is paused
     #[command(visible_alias = "run")]
-    RunNow(OfSchedule),
-    /// Starts a run for each past time in a period that has none
+    RunNow(ScheduleArgs),
+    /// Starts a run for each past scheduled time in a period, unless that time already has a run
     Backfill {
         #[command(flatten)]
-        schedule: OfSchedule,
-        /// The beginning: 2026-03-01 or "2026-03-01 14:30" in the zone of the schedule, or RFC 3339
+        schedule: ScheduleArgs,
+        /// The start of the period: 2026-03-01 or "2026-03-01 14:30" in the schedule's time zone, or RFC 3339
         #[arg(long)]
         from: String,
-        /// The end, which belongs to the period; a date stands for its whole day
+        /// The end of the period, inclusive; a date covers the whole day
         #[arg(long)]
         to: String,
     },
-    /// Removes a schedule. A program that declares it brings it back when it starts
-    Delete(OfSchedule),
+    /// Deletes a schedule. A program that declares it recreates it at startup
+    Delete(ScheduleArgs),
 }
 
 #[derive(Debug, Args)]
-pub(crate) struct OfSchedule {
+pub(crate) struct ScheduleArgs {
     /// The name of the schedule
     pub(crate) name: String,
     #[command(flatten)]
-    pub(crate) reason: Why,
+    pub(crate) reason: ReasonArg,
 }

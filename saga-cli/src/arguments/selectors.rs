@@ -1,7 +1,7 @@
-//! How runs, reviews and audit records are named on the command line.
+//! Shared arguments that select runs, reviews and audit records, and their value parsers.
 
 use super::dates;
-use clap::builder::NonEmptyStringValueParser as Filled;
+use clap::builder::NonEmptyStringValueParser as NonEmpty;
 use clap::{Arg, Args};
 use saga_core::decide::State;
 use saga_core::journal::Reason;
@@ -12,15 +12,15 @@ use uuid::Uuid;
 
 /// The reason for an action.
 #[derive(Debug, Args)]
-pub(crate) struct Why {
-    /// The reason, for the audit records. Most changes are refused without one
-    #[arg(long = "reason", default_value = "", hide_default_value = true)]
-    pub(crate) why: String,
+pub(crate) struct ReasonArg {
+    /// The reason, for the audit log. Most changes are refused without one
+    #[arg(id = "reason", long = "reason", value_name = "REASON", default_value = "", hide_default_value = true)]
+    pub(crate) text: String,
 }
 
-/// A run.
+/// Selects one run.
 #[derive(Debug, Args)]
-pub(crate) struct Named {
+pub(crate) struct RunSelector {
     /// The ID or the key of the run
     pub(crate) run: String,
     /// The tenant that the run's key belongs to
@@ -28,26 +28,26 @@ pub(crate) struct Named {
     pub(crate) tenant: String,
 }
 
-/// A review.
+/// Selects one review of a run.
 #[derive(Debug, Args)]
-pub(crate) struct Asked {
+pub(crate) struct ReviewSelector {
     #[command(flatten)]
-    pub(crate) run: Named,
-    /// The number of the review; the default is the open one
+    pub(crate) run: RunSelector,
+    /// The number of the review; defaults to the open one
     pub(crate) number: Option<u32>,
 }
 
-/// Which runs.
+/// Filters for lists of runs.
 #[derive(Debug, Args)]
-pub(crate) struct Filter {
-    /// Ended runs too
+pub(crate) struct RunFilterArgs {
+    /// Includes ended runs
     #[arg(long)]
     pub(crate) all: bool,
     /// Only runs in this state, or `all`; can be repeated
     #[arg(long, value_parser = state)]
-    pub(crate) state: Vec<Wanted>,
+    pub(crate) state: Vec<StateArg>,
     /// Only runs of this saga
-    #[arg(long, value_parser = Filled::new())]
+    #[arg(long, value_parser = NonEmpty::new())]
     pub(crate) saga: Option<String>,
     /// Only runs of this version of the saga
     #[arg(long = "saga-version", value_name = "VERSION", value_parser = version)]
@@ -56,38 +56,39 @@ pub(crate) struct Filter {
     #[arg(long)]
     pub(crate) tenant: Option<String>,
     /// Only runs with this key
-    #[arg(long, value_parser = Filled::new())]
+    #[arg(long, value_parser = NonEmpty::new())]
     pub(crate) key: Option<String>,
     /// Only runs that are at this step
-    #[arg(long, value_parser = Filled::new())]
+    #[arg(long, value_parser = NonEmpty::new())]
     pub(crate) step: Option<String>,
-    /// Only runs with this text in the key, the last error, or the reason why they do not move
-    #[arg(long, value_parser = Filled::new())]
+    /// Only runs with this text in the key, the last error, or the reason why they are stalled
+    #[arg(long, value_parser = NonEmpty::new())]
     pub(crate) text: Option<String>,
     /// Only runs with an open review for this reason
-    #[arg(long = "review-reason", alias = "question", value_parser = reason)]
-    pub(crate) question: Option<Reason>,
-    /// Only runs with a review about this reference of the other side
-    #[arg(long, value_parser = Filled::new())]
+    #[arg(long, alias = "question", value_parser = reason)]
+    pub(crate) review_reason: Option<Reason>,
+    /// Only runs with a review that has this reference from the remote service
+    #[arg(long, value_parser = NonEmpty::new())]
     pub(crate) reference: Option<String>,
     /// Only runs with this label, for example customer=C-17 or 'cents>=1000'; can be repeated
     #[arg(long, value_name = "CONDITION")]
     pub(crate) label: Vec<saga_core::store::LabelFilter>,
-    /// Only runs that began at least this long ago, for example 2d
+    /// Only runs that started at least this long ago, for example 2d
     #[arg(long, value_parser = humantime::parse_duration)]
     pub(crate) older_than: Option<Duration>,
-    /// Only runs that have not moved for this long, for example 1h
+    /// Only runs that have made no progress for this long, for example 1h
     #[arg(long, value_parser = humantime::parse_duration)]
     pub(crate) still_for: Option<Duration>,
-    /// Only runs that began then or later: 2026-03-01 or '2026-03-01 14:30' in UTC, RFC 3339, or '2026-03-01[Europe/Berlin]'
-    #[arg(long, value_name = "TIME", value_parser = dates::beginning)]
+    /// Only runs that started at or after this time: 2026-03-01 or '2026-03-01 14:30' in UTC, RFC 3339, or
+    /// '2026-03-01[Europe/Berlin]'
+    #[arg(long, value_name = "TIME", value_parser = dates::start)]
     pub(crate) from: Option<Timestamp>,
-    /// Only runs that began then or earlier; a date stands for its whole day
+    /// Only runs that started at or before this time; a date covers the whole day
     #[arg(long, value_name = "TIME", value_parser = dates::end)]
     pub(crate) until: Option<Timestamp>,
 }
 
-/// The arguments of [`Filter`], except the tenant, which also says whose a key is.
+/// The IDs of the arguments of [`RunFilterArgs`]. `tenant` is omitted because it also qualifies the keys in `--run`.
 pub(super) const FILTERS: [&str; 14] = [
     "all",
     "state",
@@ -96,7 +97,7 @@ pub(super) const FILTERS: [&str; 14] = [
     "key",
     "step",
     "text",
-    "question",
+    "review_reason",
     "reference",
     "label",
     "older_than",
@@ -105,59 +106,59 @@ pub(super) const FILTERS: [&str; 14] = [
     "until",
 ];
 
-/// Names the end of a period `--to`, in commands where that is not the new owner.
-pub(super) fn ending_with_to(until: Arg) -> Arg {
+/// Renames `--until` to `--to`, for commands in which `--to` does not mean the new owner.
+pub(super) fn rename_until_flag(until: Arg) -> Arg {
     until.long("to").alias("until")
 }
 
-fn known<T: Copy>(all: impl IntoIterator<Item = (T, &'static str)>, name: &str) -> Result<T, String> {
+fn parse_choice<T: Copy>(all: impl IntoIterator<Item = (T, &'static str)>, name: &str) -> Result<T, String> {
     let all: Vec<(T, &str)> = all.into_iter().collect();
     let found = all.iter().find(|(_, known)| *known == name || known.replace('_', "-") == name);
     found.map(|(value, _)| *value).ok_or_else(|| {
         let names: Vec<&str> = all.iter().map(|(_, known)| *known).collect();
-        format!("choose one of {}", names.join(", "))
+        format!("expected one of {}", names.join(", "))
     })
 }
 
-/// `2`, or as lists show it: `v2`.
+/// Parses `2`, or `v2` as lists print it.
 pub(super) fn version(text: &str) -> Result<u32, String> {
-    text.strip_prefix(['v', 'V']).unwrap_or(text).parse().map_err(|_| "give a number such as 2".to_owned())
+    text.strip_prefix(['v', 'V']).unwrap_or(text).parse().map_err(|_| "expected a number such as 2".to_owned())
 }
 
 pub(super) fn role(name: &str) -> Result<Role, String> {
-    known(Role::ALL.map(|role| (role, role.name())), name)
+    parse_choice(Role::ALL.map(|role| (role, role.name())), name)
 }
 
-/// Which states somebody asks for.
+/// A value of `--state`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Wanted {
+pub(crate) enum StateArg {
     All,
     One(State),
 }
 
-fn state(name: &str) -> Result<Wanted, String> {
-    let states = State::ALL.into_iter().map(|state| (Wanted::One(state), state.name()));
-    known(states.chain([(Wanted::All, "all")]), name)
+fn state(name: &str) -> Result<StateArg, String> {
+    let states = State::ALL.into_iter().map(|state| (StateArg::One(state), state.name()));
+    parse_choice(states.chain([(StateArg::All, "all")]), name)
 }
 
-pub(super) fn place(text: &str) -> Result<(RunId, u32), String> {
+pub(super) fn review_cursor(text: &str) -> Result<(RunId, u32), String> {
     let parsed = text.rsplit_once(':').and_then(|(run, number)| Some((run.parse().ok()?, number.parse().ok()?)));
-    parsed.ok_or_else(|| "write the ID of a run, a colon, and the number of its review".to_owned())
+    parsed.ok_or_else(|| "expected a run ID, a colon and a review number".to_owned())
 }
 
 pub(super) fn reason(name: &str) -> Result<Reason, String> {
-    known(Reason::every().map(|reason| (reason, reason.name())), name)
+    parse_choice(Reason::every().map(|reason| (reason, reason.name())), name)
 }
 
 #[derive(Debug, Args)]
-pub(crate) struct Deeds {
-    /// Only records about this run: its ID or its key. Of a run that was purged only the ID is known
+pub(crate) struct AuditFilterArgs {
+    /// Only records about the run with this ID or key. A purged run can be found only by its ID
     #[arg(long)]
     pub(crate) run: Option<String>,
     /// Only records of this batch
     #[arg(long)]
     pub(crate) batch: Option<Uuid>,
-    /// Only what this person did
+    /// Only actions of this person
     #[arg(long)]
     pub(crate) by: Option<String>,
     /// Only this action, for example `cancel`

@@ -1,4 +1,4 @@
-//! `saga review list --to-approve`: what others have proposed, and what a second person types to agree.
+//! `saga review list --to-approve`: the proposals of other people, each with the command that approves it.
 
 use crate::escape::key;
 use crate::exit::Exit;
@@ -10,7 +10,7 @@ use serde::Serialize;
 
 #[derive(Serialize)]
 #[serde(tag = "kind", rename_all = "snake_case")]
-enum Waiting {
+enum Proposal {
     Review(Box<ReviewView>),
     #[serde(rename = "way_back")]
     Rewind {
@@ -18,43 +18,48 @@ enum Waiting {
         key: String,
         saga: String,
         #[serde(flatten)]
-        way: Box<RewindPreview>,
+        preview: Box<RewindPreview>,
     },
 }
 
 pub(super) async fn list(operator: &Operator, filter: ReviewFilter, limit: u32, screen: Screen) -> Result<(), Exit> {
     let reviews = operator.reviews_awaiting_approval(filter.clone(), limit.saturating_add(1)).await?;
-    let mut rows: Vec<Waiting> = reviews.into_iter().map(|review| Waiting::Review(Box::new(review))).collect();
-    for (run, way) in operator.rewinds_awaiting_approval(&filter).await? {
-        rows.push(Waiting::Rewind { tenant: run.tenant, key: run.key, saga: run.definition.saga, way: Box::new(way) });
+    let mut rows: Vec<Proposal> = reviews.into_iter().map(|review| Proposal::Review(Box::new(review))).collect();
+    for (run, preview) in operator.rewinds_awaiting_approval(&filter).await? {
+        rows.push(Proposal::Rewind {
+            tenant: run.tenant,
+            key: run.key,
+            saga: run.definition.saga,
+            preview: Box::new(preview),
+        });
     }
     let has_more = rows.len() > limit as usize;
     rows.truncate(limit as usize);
     let names = ["KEY", "PROPOSED", "BY", "AT", "REASON", "TO AGREE"];
-    screen.list(&rows, &names, "nothing waits for your agreement", |row| {
-        let (key, what, proposed, command) = match row {
-            Waiting::Review(review) => {
+    screen.list(&rows, &names, "nothing awaits your approval", |row| {
+        let (key, summary, proposed, command) = match row {
+            Proposal::Review(review) => {
                 let proposed = review.proposed.as_ref();
-                let what = proposed
+                let summary = proposed
                     .map(|proposed| decision_name(review, proposed.action).replace('_', " "))
                     .unwrap_or_default();
                 (
                     key(&review.tenant, &review.key),
-                    format!("{}: {what}", review.step.as_deref().unwrap_or("the run")),
+                    format!("{}: {summary}", review.step.as_deref().unwrap_or("the run")),
                     proposed.map(|proposed| (&proposed.by, proposed.at, &proposed.why)),
                     format!("saga review approve {} {}", review.run, review.review),
                 )
             }
-            Waiting::Rewind { tenant, key: name, way, .. } => (
+            Proposal::Rewind { tenant, key: name, preview, .. } => (
                 key(tenant, name),
-                format!("back to {}", way.step),
-                way.proposed.as_ref().map(|proposed| (&proposed.by, proposed.at, &proposed.why)),
-                format!("saga run back {} --to {}", way.run, way.to),
+                format!("back to {}", preview.step),
+                preview.proposed.as_ref().map(|proposed| (&proposed.by, proposed.at, &proposed.why)),
+                format!("saga run back {} --to {}", preview.run, preview.to),
             ),
         };
-        let (by, at, why) =
-            proposed.map(|(by, at, why)| (by.clone(), at.to_string(), screen.cell(why, 120))).unwrap_or_default();
-        vec![key, what, by, at, why, command]
+        let (by, at, reason) =
+            proposed.map(|(by, at, reason)| (by.clone(), at.to_string(), screen.cell(reason, 120))).unwrap_or_default();
+        vec![key, summary, by, at, reason, command]
     })?;
     if has_more {
         eprintln!("there are more: raise `--limit`");

@@ -1,12 +1,11 @@
-//! `saga store archive`. Decides that a run is removed only after a file with all of it is durable, and which runs
-//! stay.
+//! `saga store archive`. A run is deleted only after a file that contains all of it is durable.
 
 use super::request::{Confirm, Request};
-use super::{Count, answered};
+use super::{Count, print_answer};
 use crate::archive_files::{self, NewFile};
 use crate::arguments::Archive;
 use crate::exit::Exit;
-use crate::screen::{Screen, tell};
+use crate::screen::{Screen, print_message};
 use indicatif::ProgressBar;
 use saga_core::decide::State;
 use saga_core::journal::Reason;
@@ -17,17 +16,17 @@ use serde::Serialize;
 use std::collections::HashMap;
 use std::path::PathBuf;
 
-/// A file ends with the batch that brings it to so many runs.
-const RUNS_IN_A_FILE: usize = 1_000;
+/// A file is closed after the batch that brings it to this many runs.
+const RUNS_PER_FILE: usize = 1_000;
 
-/// What one pass did.
+/// The result of one pass.
 #[derive(Default, Serialize)]
 struct Archived {
     archived: u64,
     kept_for_blobs: u64,
     kept_for_reviews: u64,
     kept_for_codec: u64,
-    /// Left out if there are none: scripts may compare the whole object.
+    /// Omitted if zero, because scripts may compare the whole object.
     #[serde(skip_serializing_if = "is_zero")]
     kept_for_open_runs: u64,
     files: Vec<PathBuf>,
@@ -37,116 +36,116 @@ fn is_zero(count: &u64) -> bool {
     *count == 0
 }
 
-pub(super) async fn perform(operator: &Operator, asked: &Archive, screen: Screen) -> Result<(), Exit> {
-    let before = operator.client().now().await?.minus(asked.ended_for);
-    let count: u64 = operator.count(ended(asked, before)).await?.iter().map(|(_, count)| count).sum();
-    let what =
-        format!("archive up to {count} runs that ended before {before} to {}, and remove them", asked.to.display());
-    let mut text = "Their keys can then start new runs. Runs with blobs or with an open review stay.".to_owned();
-    text.push_str(" So do runs that an open run needs.");
-    if let Some(every) = asked.every {
+pub(super) async fn perform(operator: &Operator, args: &Archive, screen: Screen) -> Result<(), Exit> {
+    let before = operator.client().now().await?.minus(args.ended_for);
+    let count: u64 = operator.count(ended_runs(args, before)).await?.iter().map(|(_, count)| count).sum();
+    let description =
+        format!("archive up to {count} runs that ended before {before} to {}, and remove them", args.to.display());
+    let mut text = "Their keys can then start new runs. Runs with blobs or an open review are kept".to_owned();
+    text.push_str(", as are runs that an open run needs.");
+    if let Some(every) = args.every {
         text.push_str(&format!(" The command repeats this every {}.", humantime::format_duration(every)));
     }
-    let action = OperatorAction::Archive { runs: Vec::new(), file: asked.to.to_string_lossy().into_owned() };
-    let request = Request::new(operator, action, &asked.reason.why, what)
+    let action = OperatorAction::Archive { runs: Vec::new(), file: args.to.to_string_lossy().into_owned() };
+    let request = Request::new(operator, action, &args.reason.text, description)
         .await?
         .confirmed(Confirm::Typed(count.to_string()), text);
-    if !request.review(screen, Count { count })? {
+    if !request.confirm_or_dry_run(screen, Count { count })? {
         return Ok(());
     }
     if request.refusal().is_some() {
         // Audits the refusal and ends the command, before any file is written.
         request.apply(screen).await?;
     }
-    let first = pass(operator, asked, before, screen).await;
-    let Some(every) = asked.every else { return first };
-    // A mistake in the command shows in the first pass. Later, a store or a disk that fails may come back.
+    let first = pass(operator, args, before, screen).await;
+    let Some(every) = args.every else { return first };
+    // Fail on the first pass, which reveals mistakes in the arguments. Later store or disk errors may be transient.
     first?;
     loop {
         tokio::time::sleep(every).await;
-        let next = async { pass(operator, asked, operator.client().now().await?.minus(asked.ended_for), screen).await };
+        let next = async { pass(operator, args, operator.client().now().await?.minus(args.ended_for), screen).await };
         match next.await {
-            Err(Exit::Failed(why)) => tell(&format!("saga: {why}; the next pass tries again")),
-            ended => ended?,
+            Err(Exit::Failed(message)) => print_message(&format!("saga: {message}; retrying in the next pass")),
+            result => result?,
         }
     }
 }
 
-fn ended(asked: &Archive, before: Timestamp) -> RunFilter {
+fn ended_runs(args: &Archive, before: Timestamp) -> RunFilter {
     RunFilter {
         states: State::ALL.into_iter().filter(|state| state.is_terminal()).collect(),
-        saga: asked.saga.clone(),
-        tenant: asked.tenant.clone(),
-        // It follows from the next one, and lets the store skip younger runs by an index.
+        saga: args.saga.clone(),
+        tenant: args.tenant.clone(),
+        // Implied by `still_since`, but lets the store skip newer runs with an index.
         created_before: Some(before),
         still_since: Some(before),
         ..RunFilter::default()
     }
 }
 
-async fn pass(operator: &Operator, asked: &Archive, before: Timestamp, screen: Screen) -> Result<(), Exit> {
-    let why = &asked.reason.why;
-    let mut export = match operator.export(ended(asked, before), why).await? {
+async fn pass(operator: &Operator, args: &Archive, before: Timestamp, screen: Screen) -> Result<(), Exit> {
+    let reason = &args.reason.text;
+    let mut export = match operator.export(ended_runs(args, before), reason).await? {
         Ok(export) => export,
-        Err(answer) => return answered(screen, &answer),
+        Err(answer) => return print_answer(screen, &answer),
     };
-    archive_files::prepare(&asked.to)?;
-    let (mut done, progress) = (Archived::default(), ProgressBar::new_spinner());
-    while let Some((file, runs)) = write(&mut export, asked, operator.client().now().await?, &mut done).await? {
-        for batch in runs.chunks(asked.batch.into()) {
-            match operator.remove(batch.to_vec(), &file.to_string_lossy(), why).await? {
-                Ok(removed) => done.archived += removed.len() as u64,
-                Err(answer) => return answered(screen, &answer),
+    archive_files::prepare(&args.to)?;
+    let (mut totals, progress) = (Archived::default(), ProgressBar::new_spinner());
+    while let Some((file, runs)) = write(&mut export, args, operator.client().now().await?, &mut totals).await? {
+        for batch in runs.chunks(args.batch.into()) {
+            match operator.remove(batch.to_vec(), &file.to_string_lossy(), reason).await? {
+                Ok(removed) => totals.archived += removed.len() as u64,
+                Err(answer) => return print_answer(screen, &answer),
             }
-            progress.set_message(format!("{} runs archived", done.archived));
-            tokio::time::sleep(asked.pause).await;
+            progress.set_message(format!("{} runs archived", totals.archived));
+            tokio::time::sleep(args.pause).await;
         }
-        done.files.push(file);
+        totals.files.push(file);
     }
     progress.finish_and_clear();
-    screen.one(&done, || {
+    screen.one(&totals, || {
         let mut text =
-            format!("runs archived: {}; files in {}: {}", done.archived, asked.to.display(), done.files.len());
+            format!("runs archived: {}; files in {}: {}", totals.archived, args.to.display(), totals.files.len());
         let codec = "may have blobs in payloads that this command cannot decode: see `--also-encoded`";
-        for (count, what) in [
-            (done.kept_for_blobs, "have blobs"),
-            (done.kept_for_reviews, "have an open review"),
-            (done.kept_for_codec, codec),
-            (done.kept_for_open_runs, "an open run needs"),
+        for (count, description) in [
+            (totals.kept_for_blobs, "have blobs"),
+            (totals.kept_for_reviews, "have an open review"),
+            (totals.kept_for_codec, codec),
+            (totals.kept_for_open_runs, "an open run needs"),
         ] {
             if count > 0 {
-                text.push_str(&format!("; kept {count} runs that {what}"));
+                text.push_str(&format!("; kept {count} runs that {description}"));
             }
         }
         text
     })
 }
 
-/// Writes the next file, and returns it with its runs when it is durable. There is none when no run is left.
+/// Writes the next file, and returns its path and its runs once it is durable. Returns `None` if no runs are left.
 async fn write(
     export: &mut Export<'_>,
-    asked: &Archive,
+    args: &Archive,
     now: Timestamp,
-    done: &mut Archived,
+    totals: &mut Archived,
 ) -> Result<Option<(PathBuf, Vec<RunId>)>, Exit> {
-    // Each file can be read alone. A run that stays hands its definition on to the next one.
+    // Each file must be self-contained. If the run that carries a definition is kept, the next archived run carries it.
     export.describe_again();
     let (mut file, mut runs, mut definitions) = (None, Vec::new(), HashMap::new());
-    while runs.len() < RUNS_IN_A_FILE
-        && let batch = export.next(asked.batch.into()).await?
+    while runs.len() < RUNS_PER_FILE
+        && let batch = export.next(args.batch.into()).await?
         && !batch.is_empty()
     {
         let removable = export.removable(&batch).await?;
         for mut run in batch {
-            definitions.extend(run.machine.take().map(|machine| (run.row.definition.clone(), machine)));
-            let has_blobs = export.has_blobs(&run).or(asked.also_encoded.then_some(false));
-            if stays(&run, has_blobs, removable.contains(&run.row.run), done) {
+            definitions.extend(run.machine.take().map(|definition| (run.row.definition.clone(), definition)));
+            let has_blobs = export.has_blobs(&run).or(args.also_encoded.then_some(false));
+            if keep_and_count(&run, has_blobs, removable.contains(&run.row.run), totals) {
                 continue;
             }
             run.machine = definitions.remove(&run.row.definition);
             let file = match &mut file {
                 Some(file) => file,
-                none => none.insert(NewFile::create(&asked.to, now)?),
+                none => none.insert(NewFile::create(&args.to, now)?),
             };
             file.add(&run)?;
             runs.push(run.row.run);
@@ -155,14 +154,15 @@ async fn write(
     file.map(|file| Ok((file.finish()?, runs))).transpose()
 }
 
-fn stays(run: &ExportedRun, has_blobs: Option<bool>, is_removable: bool, done: &mut Archived) -> bool {
+/// Returns whether the run must stay in the store, and if so counts it in `totals`.
+fn keep_and_count(run: &ExportedRun, has_blobs: Option<bool>, is_removable: bool, totals: &mut Archived) -> bool {
     let is_disputed = run.reviews.iter().any(|review| review.reason == Reason::Discrepancy && review.settled.is_none());
     match has_blobs {
-        _ if is_disputed => done.kept_for_reviews += 1,
-        Some(true) => done.kept_for_blobs += 1,
-        None => done.kept_for_codec += 1,
+        _ if is_disputed => totals.kept_for_reviews += 1,
+        Some(true) => totals.kept_for_blobs += 1,
+        None => totals.kept_for_codec += 1,
         Some(false) if is_removable => return false,
-        Some(false) => done.kept_for_open_runs += 1,
+        Some(false) => totals.kept_for_open_runs += 1,
     }
     true
 }

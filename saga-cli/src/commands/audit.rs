@@ -1,6 +1,6 @@
-//! `saga audit ..`
+//! `saga audit`: lists, exports and verifies audit records.
 
-use super::{answered, more};
+use super::{print_answer, print_next_page_hint};
 use crate::arguments::{Arguments, AuditCommand};
 use crate::connection::{no_such_run, reader};
 use crate::exit::Exit;
@@ -16,12 +16,12 @@ pub(super) async fn perform(arguments: &Arguments, command: &AuditCommand, scree
     let operator = reader(arguments, false).await?;
     match command {
         AuditCommand::List { filter, newest_first, after, limit } => {
-            let about = match &filter.run {
+            let run_id = match &filter.run {
                 None => None,
                 Some(name) => Some(operator.resolve_run(name).await?.ok_or_else(|| no_such_run(name, ""))?),
             };
             let filter = AuditFilter {
-                run: about,
+                run: run_id,
                 batch: filter.batch,
                 actor: filter.by.clone(),
                 action: filter.action.clone(),
@@ -29,42 +29,44 @@ pub(super) async fn perform(arguments: &Arguments, command: &AuditCommand, scree
             };
             let entries = match operator.audit(filter, *after, *limit).await? {
                 Ok(entries) => entries,
-                Err(answer) => return answered(screen, &answer),
+                Err(answer) => return print_answer(screen, &answer),
             };
             let rows: Vec<Recorded> = entries.into_iter().map(|entry| entry.recorded).collect();
             let names = ["#", "AT", "WHO", "WHAT", "RUN", "REASON", "REFUSED BECAUSE"];
-            screen.list(&rows, &names, "no audit records match", |row| listed(row, screen))?;
-            more(rows.len(), *limit, rows.last().map(|last| last.number.to_string()));
+            screen.list(&rows, &names, "no audit records match", |row| cells(row, screen))?;
+            print_next_page_hint(rows.len(), *limit, rows.last().map(|last| last.number.to_string()));
             Ok(())
         }
         AuditCommand::Export => {
-            // Byte for byte what the console gives for download: both have one checksum.
-            walk(&operator, |entry| screen.print(&format!("{{\"hash\":\"{}\",\"entry\":{}}}", entry.hash, entry.text)))
-                .await
-                .map(drop)
+            // Byte-identical to the console's download, so that both have the same checksum.
+            for_each_record(&operator, |entry| {
+                screen.print(&format!("{{\"hash\":\"{}\",\"entry\":{}}}", entry.hash, entry.text))
+            })
+            .await
+            .map(drop)
         }
         AuditCommand::Verify => {
-            let (mut before, mut expected, mut hashes) = (String::new(), 1, Vec::new());
-            let entries = walk(&operator, |entry| {
+            let (mut previous_hash, mut expected, mut hashes) = (String::new(), 1, Vec::new());
+            let entries = for_each_record(&operator, |entry| {
                 let number = entry.recorded.number;
-                // The records of the next shard begin a chain of their own.
+                // Each shard has its own hash chain.
                 let first = number - number % ShardedStore::AUDIT_NUMBERS + 1;
                 if first > expected && arguments.shards.is_some() {
-                    hashes.push(std::mem::take(&mut before));
+                    hashes.push(std::mem::take(&mut previous_hash));
                     expected = first;
                 }
-                if number != expected || !entry.follows(&before) {
+                if number != expected || !entry.follows(&previous_hash) {
                     return Err(Exit::Refused(format!(
-                        "somebody changed or removed an audit record: record {number} does not follow record {}",
+                        "an audit record was changed or removed: record {number} does not follow record {}",
                         expected - 1
                     )));
                 }
                 expected += 1;
-                before.clone_from(&entry.hash);
+                previous_hash.clone_from(&entry.hash);
                 Ok(())
             })
             .await?;
-            hashes.push(before);
+            hashes.push(previous_hash);
             let hash = hashes.join(" ").trim_start().to_owned();
             screen.one(&Verified { entries, hash: hash.clone() }, || {
                 format!("No audit record was changed or removed. Records: {entries}. Last hash: {hash}")
@@ -79,8 +81,11 @@ struct Verified {
     hash: String,
 }
 
-/// Calls `each` with every audit record, in order. Returns how many there are.
-async fn walk(operator: &Operator, mut each: impl FnMut(&AuditEntry) -> Result<(), Exit>) -> Result<u64, Exit> {
+/// Calls `each` with every audit record in order, and returns the number of records.
+async fn for_each_record(
+    operator: &Operator,
+    mut each: impl FnMut(&AuditEntry) -> Result<(), Exit>,
+) -> Result<u64, Exit> {
     let (mut after, mut count) = (0, 0);
     loop {
         let page = match operator.audit(AuditFilter::default(), after, LONGEST_BATCH).await? {
@@ -96,20 +101,20 @@ async fn walk(operator: &Operator, mut each: impl FnMut(&AuditEntry) -> Result<(
     }
 }
 
-fn listed(recorded: &Recorded, screen: Screen) -> Vec<String> {
-    let deed = &recorded.deed;
-    let what = if deed.detail.is_empty() || deed.detail == deed.action.replace('_', " ") {
-        deed.action.clone()
+fn cells(recorded: &Recorded, screen: Screen) -> Vec<String> {
+    let record = &recorded.deed;
+    let action = if record.detail.is_empty() || record.detail == record.action.replace('_', " ") {
+        record.action.clone()
     } else {
-        format!("{} ({})", deed.action, screen.cell(&deed.detail, 80))
+        format!("{} ({})", record.action, screen.cell(&record.detail, 80))
     };
     vec![
         recorded.number.to_string(),
         recorded.at.to_string(),
-        deed.actor.name.clone(),
-        what,
-        deed.run.map(|run| run.to_string()).unwrap_or_default(),
-        screen.cell(&deed.why, 80),
+        record.actor.name.clone(),
+        action,
+        record.run.map(|run| run.to_string()).unwrap_or_default(),
+        screen.cell(&record.why, 80),
         screen.cell(recorded.refused.as_deref().unwrap_or_default(), 80),
     ]
 }

@@ -1,11 +1,11 @@
-//! `saga batch ..`
+//! `saga batch`: applies one action to many runs.
 
 use super::request::{Confirm, Request};
-use super::{Intent, dry_run, more};
-use crate::arguments::{Arguments, BatchCommand, Each, Named};
-use crate::connection::{operator, reader, run};
+use super::{Intent, dry_run, print_next_page_hint};
+use crate::arguments::{Arguments, BatchActionArg, BatchCommand, RunSelector};
+use crate::connection::{find_run, operator, reader};
 use crate::exit::Exit;
-use crate::screen::{Screen, tell};
+use crate::screen::{Screen, print_message};
 use indicatif::{ProgressBar, ProgressStyle};
 use saga_core::RunId;
 use saga_core::operator::{ActionOutcome, Answer, BatchAction, Operator, OperatorAction};
@@ -22,40 +22,40 @@ pub(super) async fn perform(arguments: &Arguments, command: &BatchCommand, scree
         BatchCommand::Start { action, filter, runs, to, pause, reason } => {
             let action = action_of(*action, to.clone())?;
             let now = operator.client().store().now().await?;
-            let (items, left_out) = if runs.is_empty() {
+            let (items, skipped) = if runs.is_empty() {
                 (operator.matching(filter.runs(now)?, &action).await?, 0)
             } else {
-                chosen(&operator, runs, filter.tenant.as_deref().unwrap_or_default(), &action).await?
+                select_runs(&operator, runs, filter.tenant.as_deref().unwrap_or_default(), &action).await?
             };
-            let partly = |()| match left_out {
+            let report_skipped = |()| match skipped {
                 0 => Ok(()),
-                _ => Err(Exit::Partly(format!("{left_out} of the chosen runs do not allow {}", action.name()))),
+                _ => Err(Exit::Partial(format!("{skipped} of the selected runs do not allow {}", action.name()))),
             };
-            let what = format!("{} {} runs", action.name(), items.len());
+            let intent = format!("{} {} runs", action.name(), items.len());
             let sample: Vec<RunId> = items.iter().take(5).map(|(run, _)| *run).collect();
-            let named = sample.iter().map(RunId::to_string).collect::<Vec<_>>().join("\n  ");
-            let text = if sample.is_empty() { String::new() } else { format!("For example:\n  {named}") };
-            let (name, would) = (action.name(), Would { count: items.len(), sample });
+            let ids = sample.iter().map(RunId::to_string).collect::<Vec<_>>().join("\n  ");
+            let text = if sample.is_empty() { String::new() } else { format!("For example:\n  {ids}") };
+            let (name, details) = (action.name(), DryRunDetails { count: items.len(), sample });
             let request = Request::new(
                 &operator,
                 OperatorAction::CreateBatch { action: action.clone(), items },
-                &reason.why,
-                what,
+                &reason.text,
+                intent,
             )
             .await?;
-            if would.count == 0 && (left_out > 0 || !screen.dry_run) {
+            if details.count == 0 && (skipped > 0 || !screen.dry_run) {
                 let which = if runs.is_empty() { "no run matches these filters and" } else { "no chosen run" };
                 let empty = format!("{which} allows {name}");
                 return match screen.dry_run {
-                    true => dry_run(screen, request.refusal().or(Some(empty)), &request.intent, would, &text),
+                    true => dry_run(screen, request.refusal().or(Some(empty)), &request.intent, details, &text),
                     false => Err(Exit::Refused(empty)),
                 };
             }
-            match request.confirmed(Confirm::Typed(would.count.to_string()), text).submit(screen, would).await? {
+            match request.confirmed(Confirm::Typed(details.count.to_string()), text).submit(screen, details).await? {
                 Some(ActionOutcome::BatchCreated { batch, .. }) => {
-                    work_off(&operator, batch, *pause, screen).await.and_then(partly)
+                    run_batch(&operator, batch, *pause, screen).await.and_then(report_skipped)
                 }
-                _ => partly(()),
+                _ => report_skipped(()),
             }
         }
         BatchCommand::List { limit, after } => {
@@ -63,7 +63,7 @@ pub(super) async fn perform(arguments: &Arguments, command: &BatchCommand, scree
                 Some(last) => operator.batches_after(*last, *limit).await?,
                 None => operator.batches(Page::first(*limit)).await?,
             };
-            let rows: Vec<Shown> = batches.iter().map(Shown::of).collect();
+            let rows: Vec<BatchSummary> = batches.iter().map(BatchSummary::of).collect();
             let names = ["BATCH", "AT", "BY", "ACTION", "ACCEPTED", "REFUSED", "LEFT", "REASON"];
             screen.list(&rows, &names, "no batches", |row| {
                 let numbers = [row.done, row.refused, row.left].map(|number| number.to_string());
@@ -73,8 +73,8 @@ pub(super) async fn perform(arguments: &Arguments, command: &BatchCommand, scree
                     row.at.clone(),
                     row.by.clone(),
                     match &row.stopped_by {
-                        Some(by) => format!("{}, stopped by {by}", in_words(&row.what)),
-                        None => in_words(&row.what),
+                        Some(by) => format!("{}, stopped by {by}", describe_action(&row.what)),
+                        None => describe_action(&row.what),
                     },
                     done,
                     refused,
@@ -82,36 +82,36 @@ pub(super) async fn perform(arguments: &Arguments, command: &BatchCommand, scree
                     row.why.clone(),
                 ]
             })?;
-            more(rows.len(), *limit, rows.last().map(|last| last.batch.to_string()));
+            print_next_page_hint(rows.len(), *limit, rows.last().map(|last| last.batch.to_string()));
             Ok(())
         }
         BatchCommand::Show { batch } => {
             let row = operator.batch(*batch).await?;
             let row = row.ok_or_else(|| Exit::Refused(format!("there is no batch {batch}: see `saga batch list`")))?;
-            shown(&operator, screen, &row).await
+            print_batch(&operator, screen, &row).await
         }
         BatchCommand::Resume { batch, pause } => {
             let row = operator.batch(*batch).await?;
             let row = row.ok_or_else(|| Exit::Refused(format!("there is no batch {batch}: see `saga batch list`")))?;
             if screen.dry_run {
                 let left = row.left();
-                let what = Intent::new(format!("go on with {left} runs"), format!("work off {left} runs"));
+                let intent = Intent::new(format!("resume the batch for {left} runs"), format!("work off {left} runs"));
                 let refused = operator.authorize_batch(&row).err().map(|refusal| refusal.to_string());
-                return dry_run(screen, refused, &what, Left { left }, "");
+                return dry_run(screen, refused, &intent, Remaining { left }, "");
             }
-            let action = in_words(&Shown::of(&row).what);
-            screen.confirm(&format!("This will go on with {} runs: {action}.", row.left()))?;
-            work_off(&operator, *batch, *pause, screen).await
+            let action = describe_action(&BatchSummary::of(&row).what);
+            screen.confirm(&format!("This will resume the batch for {} runs: {action}.", row.left()))?;
+            run_batch(&operator, *batch, *pause, screen).await
         }
         BatchCommand::Stop { batch, reason } => {
             let action = OperatorAction::StopBatch { batch: *batch };
-            Request::new(&operator, action, &reason.why, format!("stop batch {batch}")).await?.run(screen).await
+            Request::new(&operator, action, &reason.text, format!("stop batch {batch}")).await?.run(screen).await
         }
     }
 }
 
-/// Those of the named runs that allow the action, and how many do not.
-async fn chosen(
+/// Returns the named runs that allow the action, and the number of those that do not.
+async fn select_runs(
     operator: &Operator,
     names: &[String],
     tenant: &str,
@@ -119,32 +119,32 @@ async fn chosen(
 ) -> Result<(Vec<(RunId, Option<u32>)>, usize), Exit> {
     let mut runs = BTreeMap::new();
     for name in names {
-        runs.insert(run(operator, &Named { run: name.clone(), tenant: tenant.to_owned() }).await?, name);
+        runs.insert(find_run(operator, &RunSelector { run: name.clone(), tenant: tenant.to_owned() }).await?, name);
     }
     let items = operator.chosen(&runs.keys().copied().collect::<Vec<RunId>>(), action).await?;
     for (run, _) in &items {
         runs.remove(run);
     }
     for name in runs.values() {
-        tell(&format!("left out: `{name}` does not allow {}", action.name()));
+        print_message(&format!("skipped: `{name}` does not allow {}", action.name()));
     }
     Ok((items, runs.len()))
 }
 
 #[derive(Serialize)]
-struct Would {
+struct DryRunDetails {
     count: usize,
     sample: Vec<RunId>,
 }
 
 #[derive(Serialize)]
-struct Left {
+struct Remaining {
     left: u64,
 }
 
-/// A batch without its items: there may be many.
+/// A batch without its items, of which there may be many.
 #[derive(Serialize)]
-struct Shown {
+struct BatchSummary {
     batch: Uuid,
     at: String,
     by: String,
@@ -157,9 +157,9 @@ struct Shown {
     stopped_by: Option<String>,
 }
 
-impl Shown {
-    fn of(row: &BatchRow) -> Shown {
-        Shown {
+impl BatchSummary {
+    fn of(row: &BatchRow) -> BatchSummary {
+        BatchSummary {
             batch: row.frozen.batch,
             at: row.at.to_string(),
             by: row.by.clone(),
@@ -174,20 +174,20 @@ impl Shown {
     }
 }
 
-/// What a batch does, for people: the store has an action with an owner as JSON.
-fn in_words(what: &str) -> String {
-    match serde_json::from_str::<BatchAction>(what) {
+/// Formats a batch's stored action for display. An escalation is stored as JSON.
+fn describe_action(stored: &str) -> String {
+    match serde_json::from_str::<BatchAction>(stored) {
         Ok(BatchAction::Escalate { owner }) => format!("escalate to {owner}"),
-        _ => what.to_owned(),
+        _ => stored.to_owned(),
     }
 }
 
-async fn shown(operator: &Operator, screen: Screen, row: &BatchRow) -> Result<(), Exit> {
-    // Accepted is not done.
+async fn print_batch(operator: &Operator, screen: Screen, row: &BatchRow) -> Result<(), Exit> {
+    // An accepted action may not have taken effect yet, so show the current states of the runs too.
     let states = operator.batch_states(row).await?.unwrap_or_default();
     let states: Vec<String> = states.iter().map(|(state, count)| format!("{count} {state}")).collect();
-    let now = if states.is_empty() { String::new() } else { format!("\nits runs now: {}", states.join(", ")) };
-    let row = Shown::of(row);
+    let now = if states.is_empty() { String::new() } else { format!("\ncurrent run states: {}", states.join(", ")) };
+    let row = BatchSummary::of(row);
     screen.one(&row, || {
         let stopped = row.stopped_by.as_ref().map_or_else(String::new, |by| format!("; {by} stopped it"));
         format!(
@@ -197,7 +197,7 @@ async fn shown(operator: &Operator, screen: Screen, row: &BatchRow) -> Result<()
     })
 }
 
-async fn work_off(operator: &Operator, batch: Uuid, pause: Duration, screen: Screen) -> Result<(), Exit> {
+async fn run_batch(operator: &Operator, batch: Uuid, pause: Duration, screen: Screen) -> Result<(), Exit> {
     let bar = ProgressBar::new(0);
     if let Ok(style) = ProgressStyle::with_template("{wide_bar} {pos}/{len} {msg}") {
         bar.set_style(style);
@@ -208,40 +208,43 @@ async fn work_off(operator: &Operator, batch: Uuid, pause: Duration, screen: Scr
         bar.set_length(progress.of as u64);
         bar.set_position(progress.done as u64);
         if let Answer::Refused { .. } | Answer::Already { .. } = &progress.answer {
-            let words = crate::escape::line(&format!("{}: {}", progress.run, progress.answer), 300);
-            if !screen.form.is_json() {
-                bar.suspend(|| eprintln!("{words}"))
+            let message = crate::escape::one_line(&format!("{}: {}", progress.run, progress.answer), 300);
+            if !screen.format.is_json() {
+                bar.suspend(|| eprintln!("{message}"))
             }
         }
     });
-    let row =
-        row.await.inspect_err(|_| eprintln!("the batch stopped here: `saga batch resume {batch}` continues it"))?;
+    let row = row
+        .await
+        .inspect_err(|_| eprintln!("the batch was interrupted: continue it with `saga batch resume {batch}`"))?;
     bar.finish_and_clear();
-    shown(operator, screen, &row).await?;
+    print_batch(operator, screen, &row).await?;
     if proposed > 0 {
-        return Err(Exit::Partly(format!("{proposed} runs wait for a second person: see `saga review list`")));
+        return Err(Exit::Partial(format!("{proposed} runs await a second person's approval: see `saga review list`")));
     }
-    let words = format!(
+    let message = format!(
         "{} runs were refused and {} are left: see `saga audit list --batch {batch}`",
         row.refused,
         row.untouched()
     );
     match (row.done, row.refused + row.untouched()) {
         (_, 0) => Ok(()),
-        (0, _) => Err(Exit::Refused(words)),
-        _ => Err(Exit::Partly(words)),
+        (0, _) => Err(Exit::Refused(message)),
+        _ => Err(Exit::Partial(message)),
     }
 }
 
-fn action_of(each: Each, to: Option<String>) -> Result<BatchAction, Exit> {
-    match (each, to) {
-        (Each::Escalate, Some(owner)) => Ok(BatchAction::Escalate { owner }),
-        (Each::Escalate, None) => Err(Exit::Usage("`escalate` needs the new owner: add `--to OWNER`".to_owned())),
+fn action_of(action: BatchActionArg, to: Option<String>) -> Result<BatchAction, Exit> {
+    match (action, to) {
+        (BatchActionArg::Escalate, Some(owner)) => Ok(BatchAction::Escalate { owner }),
+        (BatchActionArg::Escalate, None) => {
+            Err(Exit::Usage("`escalate` needs the new owner: add `--to OWNER`".to_owned()))
+        }
         (_, Some(_)) => Err(Exit::Usage("`--to` works only with `escalate`".to_owned())),
-        (Each::Cancel, None) => Ok(BatchAction::Cancel),
-        (Each::Retry, None) => Ok(BatchAction::Retry),
-        (Each::Verify, None) => Ok(BatchAction::Verify),
-        (Each::Compensate, None) => Ok(BatchAction::Compensate),
-        (Each::Abandon, None) => Ok(BatchAction::Abandon),
+        (BatchActionArg::Cancel, None) => Ok(BatchAction::Cancel),
+        (BatchActionArg::Retry, None) => Ok(BatchAction::Retry),
+        (BatchActionArg::Verify, None) => Ok(BatchAction::Verify),
+        (BatchActionArg::Compensate, None) => Ok(BatchAction::Compensate),
+        (BatchActionArg::Abandon, None) => Ok(BatchAction::Abandon),
     }
 }

@@ -2,7 +2,7 @@
 //! out.
 
 use super::request::{Confirm, Request};
-use super::{Intent, answered};
+use super::{Intent, print_answer};
 use crate::exit::Exit;
 use crate::screen::Screen;
 use saga_core::RunId;
@@ -15,13 +15,13 @@ use saga_operator::text::{self, stall_reason};
 use serde::Serialize;
 use std::time::Duration;
 
-/// How long to wait for a worker to carry a decision out.
-const PATIENCE: Duration = Duration::from_secs(10);
+/// How long to wait for a worker to carry out a decision.
+const WORKER_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// What an unwind would do.
+/// The undos that unwinding the run would perform.
 #[derive(Serialize)]
 pub(super) struct Preview {
-    /// Why the run cannot be read, if it cannot.
+    /// The error, if the run's journal cannot be read.
     unknown: Option<String>,
     plan: Vec<Planned>,
 }
@@ -36,53 +36,52 @@ pub(super) async fn preview(operator: &Operator, run: RunId) -> Result<Preview, 
     })
 }
 
-/// The effects that stay when somebody abandons a run.
-fn text_of_left(preview: &Preview) -> String {
+/// Describes the effects that remain if the run is abandoned.
+fn describe_remaining(preview: &Preview) -> String {
     if let Some(unknown) = &preview.unknown {
-        return format!("The journal cannot be read, so this cannot list the effects that stay: {unknown}");
+        return format!("The journal cannot be read, so the remaining effects are unknown: {unknown}");
     }
-    let named = preview.plan.iter().map(|Planned { call, step, .. }| format!("\n  {call} {step}"));
-    match named.collect::<String>() {
-        none if none.is_empty() => "No effects stay.".to_owned(),
-        named => format!("These effects, certain or possible, stay for good:{named}"),
+    let lines = preview.plan.iter().map(|Planned { call, step, .. }| format!("\n  {call} {step}"));
+    match lines.collect::<String>() {
+        none if none.is_empty() => "No effects remain.".to_owned(),
+        lines => format!("These certain or possible effects remain permanently:{lines}"),
     }
 }
 
-pub(super) fn text_of_plan(preview: &Preview) -> String {
+pub(super) fn describe_plan(preview: &Preview) -> String {
     if let Some(unknown) = &preview.unknown {
-        return format!("The journal cannot be read, so this cannot list what would be undone: {unknown}");
+        return format!("The journal cannot be read, so the effects to undo are unknown: {unknown}");
     }
     if preview.plan.is_empty() {
         return "There is nothing to undo.".to_owned();
     }
-    format!("To undo the whole run, in this order:{}", text_of_undos(&preview.plan))
+    format!("To undo the whole run, in this order:{}", describe_undos(&preview.plan))
 }
 
-/// A line for each effect.
-pub(super) fn text_of_undos(plan: &[Planned]) -> String {
+/// Formats one line per effect.
+pub(super) fn describe_undos(plan: &[Planned]) -> String {
     plan.iter().map(|Planned { call, step, plan }| format!("\n  {call} {step}: {}", text::undo(*plan))).collect()
 }
 
-/// What a decision does to the effects of the run, also in words: the same for who proposes it and for who agrees.
+/// Returns what a decision does to the run's effects, as data and as text. The proposer and the approver see the same.
 pub(super) async fn consequences(
     operator: &Operator,
-    question: &ReviewView,
+    view: &ReviewView,
     action: Action,
 ) -> Result<(Option<Preview>, String), Exit> {
-    let Preview { unknown, plan } = preview(operator, question.run).await?;
-    let (before, words, plan): (&str, fn(&Preview) -> String, Vec<Planned>) = match question.consequences(action, plan)
-    {
-        Consequences::Undoes(plan) => ("", text_of_plan, plan),
-        Consequences::MayUndo(plan) => ("The saga may then undo earlier steps.\n", text_of_plan, plan),
-        Consequences::Leaves(plan) => ("", text_of_left, plan),
+    let Preview { unknown, plan } = preview(operator, view.run).await?;
+    let (prefix, describe, plan): (&str, fn(&Preview) -> String, Vec<Planned>) = match view.consequences(action, plan) {
+        Consequences::Undoes(plan) => ("", describe_plan, plan),
+        Consequences::MayUndo(plan) => ("The saga may then undo earlier steps.\n", describe_plan, plan),
+        Consequences::Leaves(plan) => ("", describe_remaining, plan),
         _ => return Ok((None, String::new())),
     };
     let preview = Preview { unknown, plan };
-    let text = format!("{before}{}", words(&preview));
+    let text = format!("{prefix}{}", describe(&preview));
     Ok((Some(preview), text))
 }
 
-/// What a decision is about to meet, if somebody has cancelled the run.
+/// Returns a warning if the run is being cancelled. The text also appears in JSON output.
 pub(super) async fn cancelled(operator: &Operator, run: RunId) -> Result<Option<&'static str>, Exit> {
     let row = operator.client().store().run(run).await?;
     let is_cancelled = row.is_some_and(|row| row.cancel_requested && !row.state.is_terminal());
@@ -98,7 +97,7 @@ struct Decided<'a> {
 }
 
 #[derive(Serialize)]
-struct Would {
+struct DryRunDetails {
     two_people: bool,
     #[serde(flatten)]
     preview: Option<Preview>,
@@ -106,98 +105,101 @@ struct Would {
 
 pub(super) async fn decide(
     operator: &Operator,
-    question: &ReviewView,
+    view: &ReviewView,
     decision: Decision,
-    why: &str,
+    reason: &str,
     screen: Screen,
 ) -> Result<(), Exit> {
-    let (run, review, action) = (question.run, question.review, decision.action());
-    let (plan, plan_text) = consequences(operator, question, action).await?;
+    let (run, review, action) = (view.run, view.review, decision.action());
+    let (plan, plan_text) = consequences(operator, view, action).await?;
     let cancelled = cancelled(operator, run).await?;
     let (name, key, wording) =
-        (action.name().replace('_', " "), &question.key, text::decision(question, action, cancelled.is_some()));
-    let step = question.step.as_ref().map_or_else(String::new, |step| format!(" about `{step}`"));
-    let what = Intent::new(
+        (action.name().replace('_', " "), &view.key, text::decision(view, action, cancelled.is_some()));
+    let step = view.step.as_ref().map_or_else(String::new, |step| format!(" about `{step}`"));
+    let intent = Intent::new(
         format!("decide review {review} of run {run} ({key}){step}: {}", wording.label.to_lowercase()),
         format!("{name} question {review} of run {run} ({key})"),
     );
-    let two_people = question.offers.iter().any(|offer| offer.action == action && offer.two_people);
+    let two_people = view.offers.iter().any(|offer| offer.action == action && offer.two_people);
     let notes =
-        [Some(wording.description), two_people.then_some("A second person has to agree."), cancelled, Some(&plan_text)];
+        [Some(wording.description), two_people.then_some("A second person must approve."), cancelled, Some(&plan_text)];
     let confirm = match action {
         Action::Escalate => Confirm::No,
         action if is_sensitive(action) => Confirm::Typed(key.clone()),
         _ => Confirm::Yes,
     };
-    let decide = OperatorAction::Decide { run, review, decision, seen: Some(question.length) };
-    let request = Request::new(operator, decide, why, what)
+    let decide = OperatorAction::Decide { run, review, decision, seen: Some(view.length) };
+    let request = Request::new(operator, decide, reason, intent)
         .await?
         .confirmed(confirm, Vec::from_iter(notes.into_iter().flatten()).join("\n"));
-    match request.submit(screen, Would { two_people, preview: plan }).await {
-        // Programs written for 0.1.0 look for these words.
+    match request.submit(screen, DryRunDetails { two_people, preview: plan }).await {
+        // Scripts written for 0.1.0 match on this text.
         Err(Exit::Refused(message)) if matches!(request.plan.refusal, Some(Refusal::InvalidInput(_))) => {
             Err(Exit::Refused(format!("{message}; the question is open as before")))
         }
-        outcome => ended(operator, question, outcome?, screen).await,
+        outcome => print_outcome(operator, view, outcome?, screen).await,
     }
 }
 
-/// Waits for a worker to carry it out, and prints what became of it.
-pub(super) async fn ended(
+/// Waits for a worker to carry out an accepted decision, and prints the result.
+pub(super) async fn print_outcome(
     operator: &Operator,
-    question: &ReviewView,
+    view: &ReviewView,
     outcome: Option<ActionOutcome>,
     screen: Screen,
 ) -> Result<(), Exit> {
     let Some(answer) = &outcome.map(Answer::from) else { return Ok(()) };
     if !matches!(answer, Answer::Done { .. }) {
-        return answered(screen, answer);
+        return print_answer(screen, answer);
     }
-    let began = std::time::Instant::now();
+    let started = std::time::Instant::now();
     let carried_out = loop {
-        let carried_out = operator.carried_out(question.run, question.review, question.length).await?;
-        if carried_out != CarriedOut::NotYet || began.elapsed() > PATIENCE {
+        let carried_out = operator.carried_out(view.run, view.review, view.length).await?;
+        if carried_out != CarriedOut::NotYet || started.elapsed() > WORKER_TIMEOUT {
             break carried_out;
         }
         tokio::time::sleep(Duration::from_millis(100)).await;
     };
-    let words = match &carried_out {
+    let message = match &carried_out {
         CarriedOut::Yes { action } => {
-            let name = text::decision_name(question, *action).replace('_', " ");
-            match question.reason {
-                // The review of a discrepancy does not change its run.
+            let name = text::decision_name(view, *action).replace('_', " ");
+            match view.reason {
+                // A discrepancy review does not change the state of its run.
                 Reason::Discrepancy => format!("carried out: {name}"),
-                _ => format!("carried out: {name}. The run is now {}", became(operator, question.run, began).await?),
+                _ => format!(
+                    "carried out: {name}. The run is now {}",
+                    describe_state(operator, view.run, started).await?
+                ),
             }
         }
         CarriedOut::No { why } => why.clone(),
         CarriedOut::NotYet => {
-            "accepted, and not carried out yet: this needs a worker that has the saga's code".to_owned()
+            "accepted, but not carried out yet: this needs a worker that has registered the saga".to_owned()
         }
     };
     let refused = matches!(carried_out, CarriedOut::No { .. });
-    if screen.form.is_json() || !refused {
-        screen.one(&Decided { answer, carried_out: Some(&carried_out) }, || words.clone())?;
+    if screen.format.is_json() || !refused {
+        screen.one(&Decided { answer, carried_out: Some(&carried_out) }, || message.clone())?;
     }
     if refused {
-        // Kept from 0.1.0, whose programs look for these words.
-        Err(Exit::Refused(format!("a worker could not carry this out, and the question is open as before: {words}")))
+        // Scripts written for 0.1.0 match on this text.
+        Err(Exit::Refused(format!("a worker could not carry this out, and the question is open as before: {message}")))
     } else {
         Ok(())
     }
 }
 
-/// The state of a run after a decision, as soon as it rests; otherwise where it is.
-async fn became(operator: &Operator, run: RunId, began: std::time::Instant) -> Result<String, Exit> {
+/// Waits until the run stops making progress or the timeout expires, and describes its state.
+async fn describe_state(operator: &Operator, run: RunId, started: std::time::Instant) -> Result<String, Exit> {
     loop {
         let status = operator.run(run, false).await?.status;
-        let moves = matches!(status.state, State::Running | State::Unwinding) && status.quarantined.is_none();
-        if !moves || began.elapsed() > PATIENCE {
-            let more = stall_reason(&status)
+        let is_active = matches!(status.state, State::Running | State::Unwinding) && status.quarantined.is_none();
+        if !is_active || started.elapsed() > WORKER_TIMEOUT {
+            let detail = stall_reason(&status)
                 .or_else(|| status.error.clone())
-                .map_or_else(String::new, |why| format!(": {why}"));
-            let see = if moves { format!("; see how it goes on with `saga run show {run}`") } else { String::new() };
-            return Ok(format!("{}{more}{see}", status.state));
+                .map_or_else(String::new, |reason| format!(": {reason}"));
+            let hint = if is_active { format!("; follow it with `saga run show {run}`") } else { String::new() };
+            return Ok(format!("{}{detail}{hint}", status.state));
         }
         tokio::time::sleep(Duration::from_millis(100)).await;
     }

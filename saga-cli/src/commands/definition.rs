@@ -1,4 +1,4 @@
-//! `saga definition ..`
+//! `saga definition`: lists, graphs, pauses and resumes sagas.
 
 use super::Intent;
 use super::request::{Confirm, Request};
@@ -16,11 +16,11 @@ pub(super) async fn perform(arguments: &Arguments, command: &DefinitionCommand, 
         DefinitionCommand::List => {
             let paused = operator.client().store().paused().await?;
             let workers = operator.client().store().workers().await?;
-            let rows: Vec<Known> = operator
+            let rows: Vec<ListedDefinition> = operator
                 .definitions()
                 .await?
                 .into_iter()
-                .map(|(row, _)| Known {
+                .map(|(row, _)| ListedDefinition {
                     workers: workers.iter().filter(|worker| worker.definitions.contains(&row.definition)).count(),
                     paused: paused
                         .iter()
@@ -41,36 +41,36 @@ pub(super) async fn perform(arguments: &Arguments, command: &DefinitionCommand, 
             })
         }
         DefinitionCommand::Graph { saga, version } => {
-            let known = operator.definitions().await?.into_iter().filter_map(|(_, blueprint)| blueprint);
-            let wanted =
+            let known = operator.definitions().await?.into_iter().filter_map(|(_, definition)| definition);
+            let matching =
                 known.filter(|known| known.saga == *saga && version.is_none_or(|version| known.version == version));
-            let blueprint = wanted.max_by_key(|known| known.version);
-            let blueprint = blueprint.ok_or_else(|| {
+            let definition = matching.max_by_key(|known| known.version);
+            let definition = definition.ok_or_else(|| {
                 Exit::Refused(format!("no worker has registered this saga: `{saga}`; see `saga definition list`"))
             })?;
-            screen.one(&*blueprint, || blueprint.mermaid.clone())
+            screen.one(&*definition, || definition.mermaid.clone())
         }
         DefinitionCommand::Pause { saga, version, reason } => {
-            let what = Intent::new(
-                format!("pause {saga} v{version}: workers take up none of its runs until somebody resumes it"),
+            let intent = Intent::new(
+                format!("pause {saga} v{version}: workers claim none of its runs until it is resumed"),
                 format!("have no worker take up runs of {saga} v{version}"),
             );
             let action = OperatorAction::PauseSaga { saga: saga.clone(), version: *version };
-            Request::new(&operator, action, &reason.why, what).await?.confirmed(Confirm::Yes, "").run(screen).await
+            Request::new(&operator, action, &reason.text, intent).await?.confirmed(Confirm::Yes, "").run(screen).await
         }
         DefinitionCommand::Resume { saga, version, reason } => {
-            let what = Intent::new(
-                format!("resume {saga} v{version}: workers take up its runs again"),
+            let intent = Intent::new(
+                format!("resume {saga} v{version}: workers claim its runs again"),
                 format!("have workers take up runs of {saga} v{version}"),
             );
             let action = OperatorAction::ResumeSaga { saga: saga.clone(), version: *version };
-            Request::new(&operator, action, &reason.why, what).await?.run(screen).await
+            Request::new(&operator, action, &reason.text, intent).await?.run(screen).await
         }
     }
 }
 
 #[derive(Serialize)]
-struct Known {
+struct ListedDefinition {
     saga: String,
     version: u32,
     fingerprint: String,

@@ -1,4 +1,4 @@
-//! Carries out each command: calls [`saga_core::operator`], and puts its answer into words.
+//! The subcommands. Each one calls [`saga_core::operator`] and prints the result.
 
 mod approvals;
 mod archive;
@@ -19,7 +19,7 @@ mod run_list;
 mod schedule;
 mod store;
 
-use crate::arguments::{Arguments, Command, Filter, Wanted};
+use crate::arguments::{Arguments, Command, RunFilterArgs, StateArg};
 use crate::exit::Exit;
 use crate::screen::Screen;
 use clap::CommandFactory;
@@ -31,7 +31,7 @@ use saga_core::store::limits::LONGEST_BATCH;
 use serde::Serialize;
 
 pub(crate) async fn perform(arguments: Arguments) -> Result<(), Exit> {
-    let screen = Screen { form: arguments.output, yes: arguments.yes, dry_run: arguments.dry_run };
+    let screen = Screen { format: arguments.output, yes: arguments.yes, dry_run: arguments.dry_run };
     match &arguments.command {
         Command::Run(command) => run::perform(&arguments, command, screen).await,
         Command::Review(command) => review::perform(&arguments, command, screen).await,
@@ -54,7 +54,7 @@ pub(crate) async fn perform(arguments: Arguments) -> Result<(), Exit> {
     }
 }
 
-/// What a command would do, in words. Programs get the words that they know: `question` for a review.
+/// A description of what a command would do. Scripts depend on the JSON wording, so it can differ from the text.
 struct Intent {
     text: String,
     json: String,
@@ -72,71 +72,70 @@ impl From<String> for Intent {
     }
 }
 
-/// Prints an answer, and ends as it says.
-fn answered(screen: Screen, answer: &Answer) -> Result<(), Exit> {
-    if screen.form.is_json() || answer.is_accepted() {
+/// Prints an answer, and fails unless it was accepted.
+fn print_answer(screen: Screen, answer: &Answer) -> Result<(), Exit> {
+    if screen.format.is_json() || answer.is_accepted() {
         screen.one(answer, || answer.to_string())?;
     }
-    Exit::of(answer)
+    Exit::check_answer(answer)
 }
 
-/// What a command would do, for programs.
+/// The JSON output of `--dry-run`.
 #[derive(Serialize)]
 struct DryRun<'a, T> {
     dry_run: bool,
     would: &'a str,
     refused: Option<String>,
     #[serde(flatten)]
-    more: T,
+    details: T,
 }
 
-/// Prints what the command would do, and ends as the command would: `refused` is the reason why the store would refuse
-/// it.
+/// Prints what the command would do. If `refused` holds a reason, fails as the real command would.
 fn dry_run<T: Serialize>(
     screen: Screen,
     refused: Option<String>,
     would: &Intent,
-    more: T,
+    details: T,
     text: &str,
 ) -> Result<(), Exit> {
     let text = format!("This would {}.{}{text}", would.text, if text.is_empty() { "" } else { "\n" });
-    screen.one(&DryRun { dry_run: true, would: &would.json, refused: refused.clone(), more }, || text)?;
-    refused.map_or(Ok(()), |why| Err(Exit::Refused(format!("this would be refused: {why}"))))
+    screen.one(&DryRun { dry_run: true, would: &would.json, refused: refused.clone(), details }, || text)?;
+    refused.map_or(Ok(()), |refusal| Err(Exit::Refused(format!("this would be refused: {refusal}"))))
 }
 
-/// Says how to go on where a list may be longer than its page.
-fn more(rows: usize, limit: u32, next: Option<String>) {
+/// Prints the flag for the next page if this page is full.
+fn print_next_page_hint(rows: usize, limit: u32, next: Option<String>) {
     if let Some(next) = next.filter(|_| rows >= limit.min(LONGEST_BATCH) as usize) {
         eprintln!("there may be more: add `--after {next}`");
     }
 }
 
-/// For a dry run that has no more to say.
+/// The details of a dry run that has none.
 #[derive(Serialize)]
-struct Nothing {}
+struct NoDetails {}
 
-/// For a dry run that counts runs.
+/// The details of a dry run that counts runs.
 #[derive(Serialize)]
 struct Count {
     count: u64,
 }
 
-impl Filter {
+impl RunFilterArgs {
     fn runs(&self, now: Timestamp) -> Result<RunFilter, Exit> {
         if self.from.zip(self.until).is_some_and(|(from, until)| from >= until) {
             return Err(Exit::Usage("the period ends before `--from`: swap the two times".to_owned()));
         }
-        let named: Option<Vec<State>> = self
+        let selected: Option<Vec<State>> = self
             .state
             .iter()
-            .map(|wanted| match wanted {
-                Wanted::One(state) => Some(*state),
-                Wanted::All => None,
+            .map(|state_arg| match state_arg {
+                StateArg::One(state) => Some(*state),
+                StateArg::All => None,
             })
             .collect();
-        let states = match named {
-            Some(named) if named.is_empty() && !self.all => open_states(),
-            named => named.unwrap_or_default(),
+        let states = match selected {
+            Some(selected) if selected.is_empty() && !self.all => open_states(),
+            selected => selected.unwrap_or_default(),
         };
         let filter = RunFilter {
             states,
@@ -146,11 +145,11 @@ impl Filter {
             key: self.key.clone(),
             step: self.step.clone(),
             text: self.text.clone(),
-            reason: self.question,
+            reason: self.review_reason,
             reference: self.reference.clone(),
             created_from: self.from,
-            created_before: self.older_than.map(|span| now.minus(span)).into_iter().chain(self.until).min(),
-            still_since: self.still_for.map(|span| now.minus(span)),
+            created_before: self.older_than.map(|duration| now.minus(duration)).into_iter().chain(self.until).min(),
+            still_since: self.still_for.map(|duration| now.minus(duration)),
         };
         Ok(self.label.iter().cloned().fold(filter, RunFilter::label))
     }

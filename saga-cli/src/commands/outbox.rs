@@ -1,5 +1,6 @@
-//! `saga outbox ..`
+//! `saga outbox`: lists, retries and skips undelivered messages.
 
+use super::Intent;
 use super::request::{Confirm, Request};
 use crate::arguments::{Arguments, OutboxCommand};
 use crate::connection::operator;
@@ -16,7 +17,7 @@ pub(super) async fn perform(arguments: &Arguments, command: &OutboxCommand, scre
             let now = operator.client().now().await?;
             let rows = operator.undelivered(Page { skip: *skip, limit: *limit }).await?;
             let names = ["MESSAGE", "TOPIC", "KEY", "ATTEMPTS", "STATE", "WHY"];
-            screen.list(&rows, &names, "no message waits to be retried or skipped", |row| {
+            screen.list(&rows, &names, "no undelivered messages", |row| {
                 let state = match (row.dead_since, row.holds_key) {
                     (None, _) => "a relay tries again".to_owned(),
                     (Some(at), true) => format!("dead for {}, and its key waits", age(now, at)),
@@ -27,16 +28,23 @@ pub(super) async fn perform(arguments: &Arguments, command: &OutboxCommand, scre
             })
         }
         OutboxCommand::Retry { message, reason } => {
-            let what = format!("have a relay send the message {message} again");
-            Request::new(&operator, OperatorAction::RetryMessage { message: *message }, &reason.why, what)
+            let intent = Intent::new(
+                format!("retry the message {message}"),
+                format!("have a relay send the message {message} again"),
+            );
+            Request::new(&operator, OperatorAction::RetryMessage { message: *message }, &reason.text, intent)
                 .await?
                 .run(screen)
                 .await
         }
         OutboxCommand::Skip { message, reason } => {
-            let what = format!("remove the message {message}: nobody gets it, and the next one with its key can go");
+            let intent = Intent::new(
+                format!("delete the message {message} without delivering it, and unblock the next one with its key"),
+                format!("remove the message {message}: nobody gets it, and the next one with its key can go"),
+            );
             let request =
-                Request::new(&operator, OperatorAction::SkipMessage { message: *message }, &reason.why, what).await?;
+                Request::new(&operator, OperatorAction::SkipMessage { message: *message }, &reason.text, intent)
+                    .await?;
             request.confirmed(Confirm::Yes, "").run(screen).await
         }
     }

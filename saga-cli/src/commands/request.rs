@@ -1,6 +1,6 @@
-//! The one path of a command that changes something: plan, then print a dry run or ask for confirmation, then apply.
+//! The common flow of commands that make a change: plan, print a dry run or ask for confirmation, then apply.
 
-use super::{Intent, Nothing, answered, dry_run};
+use super::{Intent, NoDetails, dry_run, print_answer};
 use crate::exit::Exit;
 use crate::screen::Screen;
 use saga_core::operator::{ActionOutcome, ActionPlan, Answer, Operator, OperatorAction, Refusal};
@@ -14,13 +14,13 @@ pub(super) enum Confirm {
     Typed(String),
 }
 
-/// A planned action, with what the command says about it.
+/// A planned action with its description and the confirmation that it needs.
 pub(super) struct Request<'a> {
     operator: &'a Operator,
     reason: &'a str,
     pub(super) plan: ActionPlan,
     pub(super) intent: Intent,
-    /// Further lines for the dry run and the confirmation.
+    /// Extra lines for the dry run and the confirmation prompt.
     pub(super) notes: String,
     pub(super) confirm: Confirm,
 }
@@ -49,19 +49,18 @@ impl<'a> Request<'a> {
         self.plan.check(self.reason).err().as_ref().map(explain)
     }
 
-    /// Prints the dry run, with `more` in its JSON, or asks for confirmation. Returns whether the plan should be
-    /// applied.
-    pub(super) fn review(&self, screen: Screen, more: impl Serialize) -> Result<bool, Exit> {
+    /// Prints the dry run, with `details` in its JSON, or asks for confirmation. Returns whether to apply the plan.
+    pub(super) fn confirm_or_dry_run(&self, screen: Screen, details: impl Serialize) -> Result<bool, Exit> {
         if screen.dry_run {
-            return dry_run(screen, self.refusal(), &self.intent, more, &self.notes).map(|()| false);
+            return dry_run(screen, self.refusal(), &self.intent, details, &self.notes).map(|()| false);
         }
-        let question = format!("This will {}.\n{}", self.intent.text, self.notes);
+        let prompt = format!("This will {}.\n{}", self.intent.text, self.notes);
         match &self.confirm {
             // A refused plan is never carried out. It is applied without confirmation, so that the attempt is audited.
             _ if self.refusal().is_some() => {}
             Confirm::No => {}
-            Confirm::Yes => screen.confirm(question.trim_end())?,
-            Confirm::Typed(text) => screen.confirm_typed(question.trim_end(), text)?,
+            Confirm::Yes => screen.confirm(prompt.trim_end())?,
+            Confirm::Typed(text) => screen.confirm_typed(prompt.trim_end(), text)?,
         }
         Ok(true)
     }
@@ -74,27 +73,27 @@ impl<'a> Request<'a> {
             } else {
                 refusal.clone().into()
             };
-            answered(screen, &answer).err().unwrap_or_else(|| Exit::Refused(explain(&refusal)))
+            print_answer(screen, &answer).err().unwrap_or_else(|| Exit::Refused(explain(&refusal)))
         })
     }
 
-    /// Reviews and applies the plan. Returns `None` after a dry run.
-    pub(super) async fn submit(&self, screen: Screen, more: impl Serialize) -> Result<Option<ActionOutcome>, Exit> {
-        if self.review(screen, more)? { self.apply(screen).await.map(Some) } else { Ok(None) }
+    /// Confirms and applies the plan. Returns `None` after a dry run.
+    pub(super) async fn submit(&self, screen: Screen, details: impl Serialize) -> Result<Option<ActionOutcome>, Exit> {
+        if self.confirm_or_dry_run(screen, details)? { self.apply(screen).await.map(Some) } else { Ok(None) }
     }
 
-    /// Like [`Request::submit`], and prints the outcome.
-    pub(super) async fn run_with(&self, screen: Screen, more: impl Serialize) -> Result<(), Exit> {
-        match self.submit(screen, more).await? {
+    /// Like [`Request::submit`], but also prints the outcome.
+    pub(super) async fn run_with(&self, screen: Screen, details: impl Serialize) -> Result<(), Exit> {
+        match self.submit(screen, details).await? {
             Some(ActionOutcome::Started { run, .. }) => {
                 screen.one(&serde_json::json!({ "run": run }), || run.to_string())
             }
-            Some(outcome) => answered(screen, &outcome.into()),
+            Some(outcome) => print_answer(screen, &outcome.into()),
             None => Ok(()),
         }
     }
 
     pub(super) async fn run(&self, screen: Screen) -> Result<(), Exit> {
-        self.run_with(screen, Nothing {}).await
+        self.run_with(screen, NoDetails {}).await
     }
 }

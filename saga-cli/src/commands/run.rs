@@ -1,11 +1,11 @@
-//! `saga run ..`
+//! `saga run`: dispatches its subcommands, and implements `show`, `cancel` and `start-again`.
 
-use super::decision::{decide, preview, text_of_plan};
+use super::decision::{decide, describe_plan, preview};
 use super::request::{Confirm, Request};
-use super::{Intent, Nothing, dry_run, export, run_control, run_input, run_list};
-use crate::arguments::{Arguments, Asked, Journal, Named, RunCommand};
-use crate::connection::{operator, question_for, reader, run};
-use crate::escape::{inert, quoted};
+use super::{Intent, NoDetails, dry_run, export, run_control, run_input, run_list};
+use crate::arguments::{Arguments, Journal, ReviewSelector, RunCommand, RunSelector};
+use crate::connection::{find_review_offering, find_run, operator, reader};
+use crate::escape::{escape_controls, quoted};
 use crate::exit::Exit;
 use crate::screen::Screen;
 use saga_core::journal::Decision;
@@ -20,15 +20,17 @@ pub(super) async fn perform(arguments: &Arguments, command: &RunCommand, screen:
     let (reader, writer) =
         (async |payloads| reader(arguments, payloads).await, async || operator(arguments, false).await);
     match command {
-        RunCommand::Send(command) => run_input::perform(arguments, command, screen).await,
-        RunCommand::Steer(command) => run_control::perform(arguments, command, screen).await,
-        RunCommand::Import(asked) => export::import(arguments, asked, screen).await,
-        RunCommand::Journal(asked) if asked.open => export::open_runs(arguments, asked, screen).await,
+        RunCommand::Input(command) => run_input::perform(arguments, command, screen).await,
+        RunCommand::Control(command) => run_control::perform(arguments, command, screen).await,
+        RunCommand::Import(args) => export::import(arguments, args, screen).await,
+        RunCommand::Journal(args) if args.open => export::export_open_runs(arguments, args, screen).await,
         RunCommand::List { filter, limit, after, skip } => {
             let operator = reader(false).await?;
             let now = operator.client().now().await?;
             let after = match after {
-                Some(last) => Some(run(&operator, &Named { run: last.clone(), tenant: String::new() }).await?),
+                Some(last) => {
+                    Some(find_run(&operator, &RunSelector { run: last.clone(), tenant: String::new() }).await?)
+                }
                 None => None,
             };
             run_list::list(&operator, filter.runs(now)?, after, Page { skip: *skip, limit: *limit }, screen).await
@@ -36,7 +38,7 @@ pub(super) async fn perform(arguments: &Arguments, command: &RunCommand, screen:
         RunCommand::Amounts { filter } => {
             let operator = reader(false).await?;
             let mut runs = filter.runs(operator.client().now().await?)?;
-            // Abandoned runs have ended, and count here.
+            // Include ended runs by default, because abandoned runs leave amounts behind.
             if filter.state.is_empty() {
                 runs.states.clear();
             }
@@ -49,8 +51,8 @@ pub(super) async fn perform(arguments: &Arguments, command: &RunCommand, screen:
             if let Some(since) = found.since {
                 let which = if found.many_open { "runs" } else { "ended runs" };
                 eprintln!(
-                    "{which} that started before {since} were searched by their ID and their keys alone: `saga run list --all --text` and \
-                     `--reference` search all"
+                    "{which} that started before {since} were searched only by ID and key: use `saga run list --all` with \
+                     `--text` or `--reference` for a full search"
                 );
             }
             Ok(())
@@ -59,20 +61,23 @@ pub(super) async fn perform(arguments: &Arguments, command: &RunCommand, screen:
             let operator = reader(false).await?;
             let filter = filter.runs(operator.client().now().await?)?;
             let empty = run_list::no_match(&filter);
-            let rows: Vec<Counted> =
-                operator.count(filter).await?.into_iter().map(|(state, runs)| Counted { state, runs }).collect();
+            let rows: Vec<StateCount> =
+                operator.count(filter).await?.into_iter().map(|(state, runs)| StateCount { state, runs }).collect();
             screen.list(&rows, &["STATE", "RUNS"], empty, |row| vec![row.state.to_string(), row.runs.to_string()])
         }
-        RunCommand::Show { run: named, whole, payloads } => {
+        RunCommand::Show { run: selector, whole, payloads } => {
             let operator = reader(*payloads).await?;
-            let (details, now) =
-                (operator.run_details(run(&operator, named).await?, *whole).await?, operator.client().now().await?);
-            screen.one(&details, || text_of(&details, now))
+            let (details, now) = (
+                operator.run_details(find_run(&operator, selector).await?, *whole).await?,
+                operator.client().now().await?,
+            );
+            screen.one(&details, || describe_run(&details, now))
         }
         RunCommand::Journal(Journal { run: name, tenant, payloads, .. }) => {
             let operator = reader(*payloads).await?;
-            let named = &Named { run: name.clone().unwrap_or_default(), tenant: tenant.clone().unwrap_or_default() };
-            let page = operator.run(run(&operator, named).await?, true).await?;
+            let selector =
+                &RunSelector { run: name.clone().unwrap_or_default(), tenant: tenant.clone().unwrap_or_default() };
+            let page = operator.run(find_run(&operator, selector).await?, true).await?;
             let names = ["#", "AT", "STEP", "WHAT HAPPENED", "VALUE"];
             screen.list(&page.moments, &names, "the journal has no entries", |entry| {
                 let value = entry.payload.as_deref().unwrap_or_default();
@@ -86,34 +91,38 @@ pub(super) async fn perform(arguments: &Arguments, command: &RunCommand, screen:
                 ]
             })
         }
-        RunCommand::Cancel { run, reason } => cancel(&writer().await?, run, &reason.why, screen).await,
-        RunCommand::Retry { run, reason } => about(&writer().await?, run, Decision::Retry, &reason.why, screen).await,
-        RunCommand::Verify { run, reason } => about(&writer().await?, run, Decision::Verify, &reason.why, screen).await,
+        RunCommand::Cancel { run, reason } => cancel(&writer().await?, run, &reason.text, screen).await,
+        RunCommand::Retry { run, reason } => {
+            decide_open_review(&writer().await?, run, Decision::Retry, &reason.text, screen).await
+        }
+        RunCommand::Verify { run, reason } => {
+            decide_open_review(&writer().await?, run, Decision::Verify, &reason.text, screen).await
+        }
         RunCommand::Compensate { run, reason } => {
-            about(&writer().await?, run, Decision::Compensate, &reason.why, screen).await
+            decide_open_review(&writer().await?, run, Decision::Compensate, &reason.text, screen).await
         }
         RunCommand::StartAgain { run, input, new_key, reason } => {
-            restart(&writer().await?, run, input, new_key.clone(), &reason.why, screen).await
+            restart(&writer().await?, run, input, new_key.clone(), &reason.text, screen).await
         }
-        RunCommand::Note { run: named, text } => {
+        RunCommand::Note { run: selector, text } => {
             let operator = writer().await?;
-            let run = run(&operator, named).await?;
-            let what = Intent::new(format!("add a note to run {run}"), format!("write a note about run {run}"));
-            Request::new(&operator, OperatorAction::Note { run, review: None }, text, what).await?.run(screen).await
+            let run = find_run(&operator, selector).await?;
+            let intent = Intent::new(format!("add a note to run {run}"), format!("write a note about run {run}"));
+            Request::new(&operator, OperatorAction::Note { run, review: None }, text, intent).await?.run(screen).await
         }
     }
 }
 
 async fn restart(
     operator: &Operator,
-    named: &Named,
+    selector: &RunSelector,
     input: &str,
     key: Option<String>,
-    why: &str,
+    reason: &str,
     screen: Screen,
 ) -> Result<(), Exit> {
-    let (run, input) = (run(operator, named).await?, crate::files::typed(input)?);
-    let what = Intent::new(
+    let (run, input) = (find_run(operator, selector).await?, crate::files::inline_or_file(input)?);
+    let intent = Intent::new(
         format!("start a new run of the same saga as run {run}, with another input"),
         format!("start run {run} anew with another input"),
     );
@@ -122,12 +131,16 @@ async fn restart(
         .iter()
         .map(|restart| format!("{} started it again at {}, as run {}.\n", restart.by, restart.at, restart.run))
         .collect();
-    let beside =
-        if status.state.is_terminal() { "" } else { "The old run has not ended, and goes on beside the new one.\n" };
+    let overlap_warning = if status.state.is_terminal() {
+        ""
+    } else {
+        "The old run has not ended, and continues alongside the new one.\n"
+    };
     let repeated = if key.is_none() { operator.restarted_with(run, &input).await? } else { None };
     let action = OperatorAction::Restart { run, input, key, seen_restarts: Some(restarts.len()) };
-    let request =
-        Request::new(operator, action, why, what).await?.confirmed(Confirm::Yes, format!("{beside}{earlier}"));
+    let request = Request::new(operator, action, reason, intent)
+        .await?
+        .confirmed(Confirm::Yes, format!("{overlap_warning}{earlier}"));
     // The same input without a key is probably a repeated command, so it needs `--yes`.
     if let Some(first) = repeated.filter(|_| request.refusal().is_none() && (screen.dry_run || !screen.yes)) {
         let message = format!(
@@ -135,37 +148,43 @@ async fn restart(
             first.by, first.at, first.run
         );
         return match screen.dry_run {
-            true => dry_run(screen, Some(message), &request.intent, Nothing {}, &request.notes),
+            true => dry_run(screen, Some(message), &request.intent, NoDetails {}, &request.notes),
             false => Err(Exit::Refused(format!("refused: {message}"))),
         };
     }
     if screen.yes && !earlier.is_empty() {
-        eprint!("{}", inert(&earlier));
+        eprint!("{}", escape_controls(&earlier));
     }
     request.run(screen).await
 }
 
 #[derive(Serialize)]
-struct Counted {
+struct StateCount {
     state: saga_core::decide::State,
     runs: u64,
 }
 
-/// Decides the open review of a run.
-async fn about(operator: &Operator, run: &Named, decision: Decision, why: &str, screen: Screen) -> Result<(), Exit> {
-    let run = Named { run: run.run.clone(), tenant: run.tenant.clone() };
-    let question = question_for(operator, &Asked { run, number: None }, decision.action()).await?;
-    decide(operator, &question, decision, why, screen).await
+/// Decides the open review of a run, preferring one that offers the decision.
+async fn decide_open_review(
+    operator: &Operator,
+    run: &RunSelector,
+    decision: Decision,
+    reason: &str,
+    screen: Screen,
+) -> Result<(), Exit> {
+    let run = RunSelector { run: run.run.clone(), tenant: run.tenant.clone() };
+    let view = find_review_offering(operator, &ReviewSelector { run, number: None }, decision.action()).await?;
+    decide(operator, &view, decision, reason, screen).await
 }
 
-async fn cancel(operator: &Operator, named: &Named, why: &str, screen: Screen) -> Result<(), Exit> {
-    let run = run(operator, named).await?;
+async fn cancel(operator: &Operator, selector: &RunSelector, reason: &str, screen: Screen) -> Result<(), Exit> {
+    let run = find_run(operator, selector).await?;
     let plan = preview(operator, run).await?;
-    let request = Request::new(operator, OperatorAction::Cancel { run }, why, format!("cancel run {run}")).await?;
-    request.confirmed(Confirm::Yes, text_of_plan(&plan)).run_with(screen, plan).await
+    let request = Request::new(operator, OperatorAction::Cancel { run }, reason, format!("cancel run {run}")).await?;
+    request.confirmed(Confirm::Yes, describe_plan(&plan)).run_with(screen, plan).await
 }
 
-fn text_of(RunDetails { page, amounts, step_facts, .. }: &RunDetails, now: Timestamp) -> String {
+fn describe_run(RunDetails { page, amounts, step_facts, .. }: &RunDetails, now: Timestamp) -> String {
     let status = &page.status;
     let mut readable = status.clone();
     readable.why = stall_reason(status);
@@ -183,45 +202,45 @@ fn text_of(RunDetails { page, amounts, step_facts, .. }: &RunDetails, now: Times
     fact("updated", &format!("{} ({} ago)", status.updated, age(now, status.updated)));
     fact("deadline", &page.deadline.map(|at| at.to_string()).unwrap_or_default());
     fact("parent", &page.parent.map(|parent| parent.to_string()).unwrap_or_default());
-    for (what, run) in page.related() {
-        fact("related", &format!("{run} ({what})"));
+    for (relation, run) in page.related() {
+        fact("related", &format!("{run} ({relation})"));
     }
-    fact("journal", &page.broken.as_ref().map(|why| format!("damaged: {why}")).unwrap_or_default());
+    fact("journal", &page.broken.as_ref().map(|reason| format!("damaged: {reason}")).unwrap_or_default());
     fact("input", page.inputs.as_deref().unwrap_or_default());
     page.labels().for_each(|label| fact("label", label));
     fact("trace", page.trace_id().unwrap_or_default());
     fact("shows", page.shown_state().unwrap_or_default());
     fact("result", page.result.as_deref().unwrap_or_default());
     for step in &page.steps {
-        text.push_str(&step_text(status.run, step, step_facts.get(&step.view.call)));
+        text.push_str(&describe_step(status.run, step, step_facts.get(&step.view.call)));
     }
     if text.contains("[not shown]") {
         text.push_str("\n[not shown]: add `--payloads` to see inputs and results\n");
     }
-    for question in &page.questions {
-        text.push_str(&format!("\n{}", super::review::shown(question, page.status.cancel_requested, now)));
+    for view in &page.questions {
+        text.push_str(&format!("\n{}", super::review::describe_review(view, page.status.cancel_requested, now)));
     }
     for recorded in &page.deeds {
-        text.push_str(&format!("\n{}", deed(recorded)));
+        text.push_str(&format!("\n{}", describe_record(recorded)));
     }
     text
 }
 
-/// What somebody did or wrote, on a line of its own.
-pub(super) fn deed(recorded: &Recorded) -> String {
-    let deed = &recorded.deed;
-    let refused = recorded.refused.as_ref().map_or_else(String::new, |why| format!(" (refused: {why})"));
-    let what = match deed.in_words() {
+/// Formats an audit record as one line.
+fn describe_record(recorded: &Recorded) -> String {
+    let record = &recorded.deed;
+    let refused = recorded.refused.as_ref().map_or_else(String::new, |reason| format!(" (refused: {reason})"));
+    let action = match record.in_words() {
         note if note.is_empty() => "note".to_owned(),
-        what => what,
+        action => action,
     };
-    quoted(&format!("{} {} {what}: {}{refused}", recorded.at, deed.actor.name, deed.why))
+    quoted(&format!("{} {} {action}: {}{refused}", recorded.at, record.actor.name, record.why))
 }
 
-fn step_text(run: RunId, step: &StepPage, facts: Option<&StepFacts>) -> String {
+fn describe_step(run: RunId, step: &StepPage, facts: Option<&StepFacts>) -> String {
     let view = &step.view;
-    let promise = step.promise.as_ref().map_or_else(String::new, |promise| format!(" ({})", step_contract(promise)));
-    let mut text = format!("\n{} {}: {}{promise}\n", view.call, view.step, view.state);
+    let contract = step.promise.as_ref().map_or_else(String::new, |contract| format!(" ({})", step_contract(contract)));
+    let mut text = format!("\n{} {}: {}{contract}\n", view.call, view.step, view.state);
     let inputs: Vec<String> = view.inputs.iter().map(|(name, value)| format!("{name}: {value}")).collect();
     if !inputs.is_empty() {
         text.push_str(&format!("    input   {}\n", inputs.join(", ")));

@@ -1,107 +1,116 @@
-//! `saga run answer`, `send` and `start`: a person gives a value, which is checked before it is sent.
+//! `saga run answer`, `send` and `start`: the commands that read a value and validate it before sending it.
 
-use super::decision::ended;
+use super::decision::print_outcome;
 use super::request::{Confirm, Request};
-use crate::arguments::{Arguments, Asked, Given, Named, SendCommand, Start};
-use crate::connection::{operator, run};
+use crate::arguments::{Arguments, InputCommand, ReviewSelector, RunSelector, Start, ValueArgs};
+use crate::connection::{find_run, operator};
 use crate::escape::quoted;
 use crate::exit::Exit;
 use crate::form;
-use crate::screen::{Screen, prompt, tell};
+use crate::screen::{Screen, print_message, prompt};
 use saga_core::journal::{Action, Reason};
 use saga_core::operator::{Form, NewStart, Operator, OperatorAction, ReviewView};
 use serde::Serialize;
 
-pub(super) async fn perform(arguments: &Arguments, command: &SendCommand, screen: Screen) -> Result<(), Exit> {
+pub(super) async fn perform(arguments: &Arguments, command: &InputCommand, screen: Screen) -> Result<(), Exit> {
     let operator = operator(arguments, false).await?;
     match command {
-        SendCommand::Answer { question, value, reason } => {
-            answer(&operator, question, value, &reason.why, screen).await
+        InputCommand::Answer { selector, value, reason } => {
+            answer(&operator, selector, value, &reason.text, screen).await
         }
-        SendCommand::Send { run, signal, value, reason } => {
-            send(&operator, run, signal.as_deref(), value, &reason.why, screen).await
+        InputCommand::Send { run, signal, value, reason } => {
+            send(&operator, run, signal.as_deref(), value, &reason.text, screen).await
         }
-        SendCommand::Start(asked) => start(&operator, asked, screen).await,
+        InputCommand::Start(args) => start(&operator, args, screen).await,
     }
 }
 
-/// Returns the value and the reason. `action` builds the action from a value.
+/// Reads the value and the reason from flags or prompts. `action` builds the action from a value.
 ///
-/// Without a form or without the right, the value stays empty and nothing is asked: the plan then has the refusal.
-fn fill(
+/// If there is no form or the action is not authorized, returns an empty value without prompting, and leaves it to the
+/// plan to refuse.
+fn read_value(
     operator: &Operator,
     action: impl Fn(&str) -> OperatorAction,
     form: Option<&Form>,
-    given: &Given,
-    why: &str,
+    args: &ValueArgs,
+    reason: &str,
 ) -> Result<(String, String), Exit> {
-    let (mut value, mut why) = (String::new(), why.to_owned());
+    let (mut value, mut reason) = (String::new(), reason.to_owned());
     if let Some(form) = form.filter(|_| operator.authorize(&action("")).is_ok()) {
-        value = form::value(form, given)?.trim().to_owned();
-        while form::is_interactive(given) && why.trim().is_empty() {
-            why = prompt("\nYour reason, for the audit records: ")?;
+        value = form::value(form, args)?.trim().to_owned();
+        while form::is_interactive(args) && reason.trim().is_empty() {
+            reason = prompt("\nReason, for the audit log: ")?;
         }
     }
-    Ok((value, why))
+    Ok((value, reason))
 }
 
 #[derive(Serialize)]
-struct Would<'a> {
+struct DryRunDetails<'a> {
     value: &'a str,
     two_people: bool,
 }
 
-/// The review that asks for an answer. Where none is open, the last one: a person who is late learns who was first.
-async fn asking(operator: &Operator, asked: &Asked) -> Result<ReviewView, Exit> {
-    let run = run(operator, &asked.run).await?;
-    let mut questions = operator.run(run, false).await?.questions;
-    questions.retain(|question| {
-        question.reason == Reason::AnswerWanted && asked.number.is_none_or(|number| number == question.review)
+/// Returns the review that asks for an answer. Falls back to the last decided one, so that a person who is too late
+/// learns who answered.
+async fn find_answer_review(operator: &Operator, selector: &ReviewSelector) -> Result<ReviewView, Exit> {
+    let run = find_run(operator, &selector.run).await?;
+    let mut reviews = operator.run(run, false).await?.questions;
+    reviews.retain(|view| {
+        view.reason == Reason::AnswerWanted && selector.number.is_none_or(|number| number == view.review)
     });
     let (mut open, mut decided): (Vec<ReviewView>, Vec<ReviewView>) =
-        questions.into_iter().partition(|question| question.decided.is_none());
+        reviews.into_iter().partition(|view| view.decided.is_none());
     if open.len() > 1 {
-        let each = open.iter().map(|question| format!("\n  {}  {}", question.review, quoted(&question.last.message)));
-        let each: String = each.collect();
-        return Err(Exit::Usage(format!("run {run} waits for several answers: add the number of one{each}")));
+        let lines = open.iter().map(|view| format!("\n  {}  {}", view.review, quoted(&view.last.message)));
+        let lines: String = lines.collect();
+        return Err(Exit::Usage(format!("run {run} waits for several answers: add the number of one{lines}")));
     }
     open.pop().or_else(|| decided.pop()).ok_or_else(|| {
-        let which = asked.number.map_or_else(String::new, |number| format!(" {number}"));
+        let which = selector.number.map_or_else(String::new, |number| format!(" {number}"));
         Exit::Refused(format!(
             "run {run} has no review{which} that asks for an answer: see `saga run show {run}`, or use `saga run send`"
         ))
     })
 }
 
-async fn answer(operator: &Operator, asked: &Asked, given: &Given, why: &str, screen: Screen) -> Result<(), Exit> {
-    let question = asking(operator, asked).await?;
-    let ReviewView { run, review, key, .. } = &question;
-    let form = match (&question.decided, operator.answer_form(*run, *review).await?) {
+async fn answer(
+    operator: &Operator,
+    selector: &ReviewSelector,
+    args: &ValueArgs,
+    reason: &str,
+    screen: Screen,
+) -> Result<(), Exit> {
+    let view = find_answer_review(operator, selector).await?;
+    let ReviewView { run, review, key, .. } = &view;
+    let form = match (&view.decided, operator.answer_form(*run, *review).await?) {
         (Some(_), _) => None,
         (None, Some(form)) => Some(form),
         (None, None) => return Err(Exit::Refused("no worker has registered the type of this answer".to_owned())),
     };
-    if form.is_some() && form::is_interactive(given) {
-        tell(&format!("Run {run} ({}) of {} asks {}:", quoted(key), question.saga, quoted(&question.owner)));
+    if form.is_some() && form::is_interactive(args) {
+        print_message(&format!("Run {run} ({}) of {} asks {}:", quoted(key), view.saga, quoted(&view.owner)));
     }
     let action = |value: &str| OperatorAction::Answer { run: *run, review: *review, value: value.to_owned() };
-    let (value, why) = fill(operator, action, form.as_ref(), given, why)?;
-    let two_people = question.offers.iter().any(|offer| offer.action == Action::MarkApplied && offer.two_people);
-    let two = if two_people { "A second person has to agree, with `saga review approve`." } else { "" };
-    let what = format!("answer run {run} ({key}) with {value}");
-    let request = Request::new(operator, action(&value), &why, what).await?.confirmed(Confirm::Yes, two);
-    ended(operator, &question, request.submit(screen, Would { value: &value, two_people }).await?, screen).await
+    let (value, reason) = read_value(operator, action, form.as_ref(), args, reason)?;
+    let two_people = view.offers.iter().any(|offer| offer.action == Action::MarkApplied && offer.two_people);
+    let approval_note = if two_people { "A second person must approve, with `saga review approve`." } else { "" };
+    let intent = format!("answer run {run} ({key}) with {value}");
+    let request = Request::new(operator, action(&value), &reason, intent).await?.confirmed(Confirm::Yes, approval_note);
+    print_outcome(operator, &view, request.submit(screen, DryRunDetails { value: &value, two_people }).await?, screen)
+        .await
 }
 
 async fn send(
     operator: &Operator,
-    named: &Named,
+    selector: &RunSelector,
     signal: Option<&str>,
-    given: &Given,
-    why: &str,
+    args: &ValueArgs,
+    reason: &str,
     screen: Screen,
 ) -> Result<(), Exit> {
-    let run = run(operator, named).await?;
+    let run = find_run(operator, selector).await?;
     let forms = operator.signal_forms(run).await?;
     let signal = match (signal, &forms[..]) {
         (Some(signal), _) => signal,
@@ -109,29 +118,29 @@ async fn send(
         (None, []) => return Err(Exit::Refused(format!("the saga of run {run} waits for no signal"))),
         (None, _) => {
             let names: Vec<&str> = forms.iter().map(|form| form.title.as_str()).collect();
-            return Err(Exit::Usage(format!("name the signal behind the run: one of {}", names.join(", "))));
+            return Err(Exit::Usage(format!("add the signal's name after the run: one of {}", names.join(", "))));
         }
     };
     let form = forms.iter().find(|form| form.title == signal);
     let action = |value: &str| OperatorAction::Signal { run, signal: signal.to_owned(), value: value.to_owned() };
-    let (value, why) = fill(operator, action, form, given, why)?;
+    let (value, reason) = read_value(operator, action, form, args, reason)?;
     let request =
-        Request::new(operator, action(&value), &why, format!("send `{signal}` to run {run}: {value}")).await?;
-    request.confirmed(Confirm::Yes, "").run_with(screen, Would { value: &value, two_people: false }).await
+        Request::new(operator, action(&value), &reason, format!("send `{signal}` to run {run}: {value}")).await?;
+    request.confirmed(Confirm::Yes, "").run_with(screen, DryRunDetails { value: &value, two_people: false }).await
 }
 
-async fn start(operator: &Operator, asked: &Start, screen: Screen) -> Result<(), Exit> {
-    let form = operator.start_form(&asked.saga, asked.version).await?.ok();
+async fn start(operator: &Operator, args: &Start, screen: Screen) -> Result<(), Exit> {
+    let form = operator.start_form(&args.saga, args.version).await?.ok();
     let action = |input: &str| {
-        let mut start = NewStart::new(&asked.saga, input);
-        (start.version, start.tenant, start.key) = (asked.version, asked.tenant.clone(), asked.key.clone());
+        let mut start = NewStart::new(&args.saga, input);
+        (start.version, start.tenant, start.key) = (args.version, args.tenant.clone(), args.key.clone());
         OperatorAction::Start(start)
     };
-    let (value, why) = fill(operator, action, form.as_ref(), &asked.value, &asked.reason.why)?;
-    let mut request = Request::new(operator, action(&value), &why, String::new()).await?.confirmed(Confirm::Yes, "");
+    let (value, reason) = read_value(operator, action, form.as_ref(), &args.value, &args.reason.text)?;
+    let mut request = Request::new(operator, action(&value), &reason, String::new()).await?.confirmed(Confirm::Yes, "");
     let version =
-        request.plan.details.version.or(asked.version).map_or_else(String::new, |version| format!(" v{version}"));
-    let whose = if asked.tenant.is_empty() { String::new() } else { format!(" for the tenant `{}`", asked.tenant) };
-    request.intent = format!("start a run of {}{version}{whose} with {value}", asked.saga).into();
-    request.run_with(screen, Would { value: &value, two_people: false }).await
+        request.plan.details.version.or(args.version).map_or_else(String::new, |version| format!(" v{version}"));
+    let tenant = if args.tenant.is_empty() { String::new() } else { format!(" for the tenant `{}`", args.tenant) };
+    request.intent = format!("start a run of {}{version}{tenant} with {value}", args.saga).into();
+    request.run_with(screen, DryRunDetails { value: &value, two_people: false }).await
 }

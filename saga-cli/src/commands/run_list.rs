@@ -1,9 +1,9 @@
-//! Lists of runs, and what their effects are worth.
+//! Lists of runs and of their amounts.
 
-use super::more;
-use crate::escape::{key, line};
+use super::print_next_page_hint;
+use crate::escape::{key, one_line};
 use crate::exit::Exit;
-use crate::screen::{Form, Screen};
+use crate::screen::{Format, Screen};
 use saga_core::operator::{Amounts, Operator, Sums};
 use saga_core::store::limits::LONGEST_BATCH;
 use saga_core::store::{Page, RunFilter};
@@ -11,7 +11,7 @@ use saga_core::{Amount, RunId, Status, Timestamp};
 use saga_operator::text::{age, stall_reason};
 use serde::Serialize;
 
-/// Prints a part of a list, which may be longer than a page of the store.
+/// Prints one page of runs, fetching it in several queries if it exceeds the store's page size.
 pub(super) async fn list(
     operator: &Operator,
     filter: RunFilter,
@@ -30,7 +30,11 @@ pub(super) async fn list(
         runs.extend(next);
         if is_last || runs.len() >= page.limit as usize {
             print(operator, &runs, no_match(&filter), screen).await?;
-            more(runs.len(), page.limit, runs.last().filter(|_| !is_last).map(|last| last.run.to_string()));
+            print_next_page_hint(
+                runs.len(),
+                page.limit,
+                runs.last().filter(|_| !is_last).map(|last| last.run.to_string()),
+            );
             return Ok(());
         }
     }
@@ -53,16 +57,16 @@ pub(super) async fn print(operator: &Operator, runs: &[Status], empty: &str, scr
     let has_amounts = !amounts.is_empty();
     let listed = |status| Listed { status, amounts: amounts.remove(&status.run).unwrap_or_default() };
     let rows: Vec<Listed<'_>> = runs.iter().map(listed).collect();
-    if screen.form == Form::Csv {
+    if screen.format == Format::Csv {
         let names = ["RUN", "SAGA", "VERSION", "TENANT", "KEY", "STATE", "STEP", "CREATED", "UPDATED", "AMOUNT", "WHY"];
-        return screen.list(&rows, &names, empty, in_full);
+        return screen.list(&rows, &names, empty, csv_cells);
     }
     let names = ["RUN", "SAGA", "KEY", "STATE", "AGE"].into_iter().chain(has_amounts.then_some("AMOUNT"));
-    let names: Vec<&str> = names.chain(["WHY IT WAITS OR FAILED"]).collect();
-    screen.list(&rows, &names, empty, |row| in_short(row, has_amounts, now))
+    let names: Vec<&str> = names.chain(["DETAILS"]).collect();
+    screen.list(&rows, &names, empty, |row| table_cells(row, has_amounts, now))
 }
 
-fn in_short(Listed { status, amounts }: &Listed<'_>, has_amounts: bool, now: Timestamp) -> Vec<String> {
+fn table_cells(Listed { status, amounts }: &Listed<'_>, has_amounts: bool, now: Timestamp) -> Vec<String> {
     let mut cells = vec![
         status.run.to_string(),
         format!("{} v{}", status.saga, status.version),
@@ -71,11 +75,11 @@ fn in_short(Listed { status, amounts }: &Listed<'_>, has_amounts: bool, now: Tim
         age(now, status.created),
     ];
     cells.extend(has_amounts.then(|| amounts.to_string()));
-    cells.push(line(&trouble(status), 160));
+    cells.push(one_line(&stall_or_error(status), 160));
     cells
 }
 
-fn in_full(Listed { status, amounts }: &Listed<'_>) -> Vec<String> {
+fn csv_cells(Listed { status, amounts }: &Listed<'_>) -> Vec<String> {
     vec![
         status.run.to_string(),
         status.saga.clone(),
@@ -87,16 +91,16 @@ fn in_full(Listed { status, amounts }: &Listed<'_>) -> Vec<String> {
         status.created.to_string(),
         status.updated.to_string(),
         amounts.to_string(),
-        trouble(status),
+        stall_or_error(status),
     ]
 }
 
-/// The store says `running` of a run that is kept from all workers until somebody helps it.
+/// Returns the state to display. The store reports a quarantined run as `running`.
 fn state(status: &Status) -> String {
     if status.quarantined.is_some() { "quarantined".to_owned() } else { status.state.to_string() }
 }
 
-fn trouble(status: &Status) -> String {
+fn stall_or_error(status: &Status) -> String {
     stall_reason(status).or_else(|| status.error.clone()).unwrap_or_default()
 }
 
@@ -116,7 +120,7 @@ pub(super) async fn amounts(operator: &Operator, filter: RunFilter, screen: Scre
         .collect();
     let names = ["SAGA", "CURRENCY", "HELD", "IN DOUBT", "LEFT BEHIND"];
     screen.list(&rows, &names, "nothing is held, in doubt or left behind", |Total { saga, currency, sums }| {
-        // The currency has a column of its own, so that a spreadsheet can add the others up.
+        // Omit the currency, which has its own column, so that a spreadsheet can sum the amounts.
         let number = |units| Amount::new(units, *currency).to_string().split(' ').take(1).collect::<String>();
         let numbers = [sums.held, sums.in_doubt, sums.left_behind].map(number);
         [(*saga).to_owned(), (*currency).to_owned()].into_iter().chain(numbers).collect()

@@ -1,10 +1,10 @@
-//! `saga schedule ..`
+//! `saga schedule`: lists, shows and changes schedules.
 
-use super::more;
+use super::print_next_page_hint;
 use super::request::{Confirm, Request};
-use crate::arguments::{Arguments, OfSchedule, ScheduleCommand};
+use crate::arguments::{Arguments, ScheduleArgs, ScheduleCommand};
 use crate::connection::operator;
-use crate::escape::{line, quoted};
+use crate::escape::{one_line, quoted};
 use crate::exit::Exit;
 use crate::screen::Screen;
 use saga_core::ScheduleStatus;
@@ -17,7 +17,7 @@ pub(super) async fn perform(arguments: &Arguments, command: &ScheduleCommand, sc
         ScheduleCommand::List { limit, after } => return list(&operator, after, *limit, screen).await,
         ScheduleCommand::Show { name } => {
             let status = operator.schedule(name).await?;
-            return screen.one(&status, || facts(&status));
+            return screen.one(&status, || describe(&status));
         }
         ScheduleCommand::Pause(schedule) => (schedule, ScheduleAction::Pause),
         ScheduleCommand::Resume(schedule) => (schedule, ScheduleAction::Resume),
@@ -27,11 +27,11 @@ pub(super) async fn perform(arguments: &Arguments, command: &ScheduleCommand, sc
             (schedule, operator.schedule(&schedule.name).await?.backfill(from, to).map_err(Exit::Usage)?)
         }
     };
-    let OfSchedule { name, reason } = schedule;
+    let ScheduleArgs { name, reason } = schedule;
     let change = OperatorAction::ChangeSchedule { name: name.clone(), change: action };
-    let mut request = Request::new(&operator, change, &reason.why, String::new()).await?;
+    let mut request = Request::new(&operator, change, &reason.text, String::new()).await?;
     let times = request.plan.details.schedule_times;
-    let (what, confirm) = match action {
+    let (intent, confirm) = match action {
         ScheduleAction::Pause => (format!("pause the schedule {name}"), Confirm::No),
         ScheduleAction::Resume => (format!("resume the schedule {name}"), Confirm::No),
         ScheduleAction::RunNow => (format!("start one run of the schedule {name}"), Confirm::No),
@@ -39,25 +39,29 @@ pub(super) async fn perform(arguments: &Arguments, command: &ScheduleCommand, sc
         _ if request.refusal().is_some() => (format!("backfill the schedule {name}"), Confirm::Yes),
         _ => (format!("backfill {times} times of the schedule {name}, except those that have a run"), Confirm::Yes),
     };
-    (request.intent, request.confirm) = (what.into(), confirm);
+    (request.intent, request.confirm) = (intent.into(), confirm);
     request.run(screen).await
 }
 
 async fn list(operator: &Operator, after: &str, limit: u32, screen: Screen) -> Result<(), Exit> {
     let rows = operator.schedules(after, limit).await?;
-    screen.list(&rows, &["SCHEDULE", "SAGA", "TIMES", "NEXT", "STATE"], "there is no schedule", |row| {
+    screen.list(&rows, &["SCHEDULE", "SAGA", "TIMES", "NEXT", "STATE"], "no schedules", |row| {
         let cron = row.cron.as_ref().map(ToString::to_string).unwrap_or_default();
-        vec![row.name.clone(), row.saga.clone(), cron, next(row, "\n"), screen.cell(&row.in_words(), 200)]
+        vec![row.name.clone(), row.saga.clone(), cron, next_times(row, "\n"), screen.cell(&row.in_words(), 200)]
     })?;
-    more(rows.len(), limit, rows.last().map(|last| format!("'{}'", line(&last.name, 200).replace('\'', r"'\''"))));
+    print_next_page_hint(
+        rows.len(),
+        limit,
+        rows.last().map(|last| format!("'{}'", one_line(&last.name, 200).replace('\'', r"'\''"))),
+    );
     Ok(())
 }
 
-fn next(status: &ScheduleStatus, between: &str) -> String {
-    status.next.iter().map(ToString::to_string).collect::<Vec<_>>().join(between)
+fn next_times(status: &ScheduleStatus, separator: &str) -> String {
+    status.next.iter().map(ToString::to_string).collect::<Vec<_>>().join(separator)
 }
 
-fn facts(status: &ScheduleStatus) -> String {
+fn describe(status: &ScheduleStatus) -> String {
     let facts = [
         ("schedule", status.name.clone()),
         ("saga", status.saga.clone()),
@@ -68,7 +72,7 @@ fn facts(status: &ScheduleStatus) -> String {
         ("state", quoted(&status.in_words())),
         ("open run", status.open_run.map(|run| run.to_string()).unwrap_or_default()),
         ("last skipped", status.skipped.clone().unwrap_or_default()),
-        ("next", next(status, &format!("\n{:14}", ""))),
+        ("next", next_times(status, &format!("\n{:14}", ""))),
     ];
     facts.iter().filter(|(_, value)| !value.is_empty()).map(|(name, value)| format!("{name:<14}{value}\n")).collect()
 }

@@ -1,4 +1,4 @@
-//! `saga store ..`
+//! `saga store`: health check, migration, backup, restore and purge.
 
 use super::request::{Confirm, Request};
 use super::{Count, Intent, dry_run};
@@ -23,22 +23,22 @@ pub(super) async fn perform(arguments: &Arguments, command: &StoreCommand, scree
         StoreCommand::Migrate { print: true } => screen.print(PgStore::migrations(&arguments.schema)?.trim_end()),
         StoreCommand::Migrate { print: false } => {
             let address = StoreAddress::of(arguments)?;
-            let what = Intent::new(
-                "create the store, or upgrade it to the newest schema. Workers with an older version of this library can then not use it",
+            let intent = Intent::new(
+                "create the store, or upgrade it to the newest schema. Workers with an older version of this library can no longer use it afterwards",
                 "make the store, or bring it to the newest schema: older workers can then not use it",
             );
             if screen.dry_run {
-                return dry_run(screen, None, &what, super::Nothing {}, "");
+                return dry_run(screen, None, &intent, super::NoDetails {}, "");
             }
-            screen.confirm(&format!("This will {}.", what.text))?;
+            screen.confirm(&format!("This will {}.", intent.text))?;
             address.open(arguments, true).await?;
             screen.one(&Migrated { migrated: true }, || "the store has the newest schema".to_owned())
         }
         StoreCommand::Backup { file } => backup(arguments, file, screen),
         StoreCommand::Restore { file } => restore(arguments, file, screen),
-        StoreCommand::Archive(asked) => super::archive::perform(&operator(arguments, true).await?, asked, screen).await,
+        StoreCommand::Archive(args) => super::archive::perform(&operator(arguments, true).await?, args, screen).await,
         StoreCommand::Purge { ended_for, reason } => {
-            purge(&operator(arguments, false).await?, *ended_for, &reason.why, screen).await
+            purge(&operator(arguments, false).await?, *ended_for, &reason.text, screen).await
         }
     }
 }
@@ -48,24 +48,23 @@ struct BackedUp<'a> {
     file: &'a Path,
 }
 
-/// The file of a SQLite store; `instead` says what to do about another store.
-fn file_of(arguments: &Arguments, instead: &str) -> Result<String, Exit> {
+/// Returns the path of the SQLite store. For PostgreSQL, fails with the message `postgres_hint`.
+fn sqlite_path(arguments: &Arguments, postgres_hint: &str) -> Result<String, Exit> {
     match StoreAddress::of(arguments)? {
         StoreAddress::File(store) => Ok(store),
-        StoreAddress::Server(_) => Err(Exit::Usage(instead.to_owned())),
+        StoreAddress::Server(_) => Err(Exit::Usage(postgres_hint.to_owned())),
         StoreAddress::Shards(_) => Err(Exit::Usage("this works on one shard: add `--shard NAME`".to_owned())),
     }
 }
 
 fn backup(arguments: &Arguments, file: &Path, screen: Screen) -> Result<(), Exit> {
-    let instead =
-        "this copies SQLite stores. Back PostgreSQL up with `pg_dump --format=custom --file=sagas.dump DATABASE`";
-    let store = &file_of(arguments, instead)?;
+    let postgres_hint = "this command backs up only SQLite stores. For PostgreSQL, use `pg_dump --format=custom --file=sagas.dump DATABASE`";
+    let store = &sqlite_path(arguments, postgres_hint)?;
     if screen.dry_run {
-        return dry_run(screen, None, &format!("copy {store} into {}", file.display()).into(), super::Nothing {}, "");
+        return dry_run(screen, None, &format!("copy {store} into {}", file.display()).into(), super::NoDetails {}, "");
     }
     saga_sqlite::backup(store, file)?;
-    screen.one(&BackedUp { file }, || format!("{} has all that {store} had a moment ago", file.display()))
+    screen.one(&BackedUp { file }, || format!("{store} is backed up to {}", file.display()))
 }
 
 #[derive(Serialize)]
@@ -74,18 +73,18 @@ struct Restored {
 }
 
 fn restore(arguments: &Arguments, file: &Path, screen: Screen) -> Result<(), Exit> {
-    let instead = "this restores SQLite stores. Restore PostgreSQL with `pg_restore --exit-on-error --dbname=DATABASE sagas.dump`";
-    let store = &file_of(arguments, instead)?;
+    let postgres_hint = "this command restores only SQLite stores. For PostgreSQL, use `pg_restore --exit-on-error --dbname=DATABASE sagas.dump`";
+    let store = &sqlite_path(arguments, postgres_hint)?;
     let refused = arguments.role.require(Right::Purge, "replace a store").err().map(|refusal| refusal.to_string());
-    let what = Intent::from(format!("replace {store} by the backup {}", file.display()));
-    let later = "Runs then know nothing of what happened after the backup: read \"Backup and restore\" in the book before you start workers.";
+    let intent = Intent::from(format!("replace {store} by the backup {}", file.display()));
+    let warning = "The journals lose everything that happened after the backup: read \"Backup and restore\" in the book before you start workers.";
     if screen.dry_run {
-        return dry_run(screen, refused, &what, super::Nothing {}, later);
+        return dry_run(screen, refused, &intent, super::NoDetails {}, warning);
     }
-    if let Some(why) = refused {
-        return Err(Exit::Refused(format!("refused: {why}")));
+    if let Some(reason) = refused {
+        return Err(Exit::Refused(format!("refused: {reason}")));
     }
-    screen.confirm(&format!("This will {}. {later}", what.text))?;
+    screen.confirm(&format!("This will {}. {warning}", intent.text))?;
     let kept = saga_sqlite::restore(file, store)?;
     screen.one(&Restored { kept: kept.clone() }, || match &kept {
         Some(kept) => format!("{store} is restored; the store that it replaced is kept as {}", kept.display()),
@@ -99,14 +98,14 @@ struct Migrated {
 }
 
 #[derive(Serialize)]
-struct Checked {
+struct HealthReport {
     runs: BTreeMap<String, u64>,
     due: u64,
     longest_claim_wait_seconds: f64,
     runs_taken_over: u64,
     open_reviews: u64,
     oldest_review: Option<String>,
-    set_aside: Vec<Aside>,
+    set_aside: Vec<QuarantinedRun>,
     workers: Vec<String>,
     runs_without_worker: u64,
     paused: Vec<String>,
@@ -115,7 +114,7 @@ struct Checked {
 }
 
 #[derive(Serialize)]
-struct Aside {
+struct QuarantinedRun {
     run: String,
     reason: String,
     cause: String,
@@ -123,21 +122,21 @@ struct Aside {
 
 async fn check(operator: &Operator, screen: Screen) -> Result<(), Exit> {
     let Overview { health, oldest, workers, paused, now } = operator.overview().await?;
-    let aside = operator.quarantined(Page::first(100)).await?;
-    // They come first in the list.
+    let quarantined = operator.quarantined(Page::first(100)).await?;
+    // Dead letters are listed first, so one page is enough.
     let undelivered = operator.undelivered(Page::first(LONGEST_BATCH)).await?;
     let dead = undelivered.iter().filter(|message| message.dead_since.is_some());
     let waited = workers.iter().map(|worker| worker.claims.waited).max().unwrap_or_default();
-    let checked = Checked {
+    let report = HealthReport {
         runs: health.runs.iter().map(|(state, count)| (state.to_string(), *count)).collect(),
         due: health.due,
         longest_claim_wait_seconds: waited.as_secs_f64(),
         runs_taken_over: workers.iter().map(|worker| worker.claims.taken_over).sum(),
         open_reviews: health.open_reviews,
         oldest_review: oldest.as_ref().map(|oldest| oldest.opened.to_string()),
-        set_aside: aside
+        set_aside: quarantined
             .into_iter()
-            .map(|row| Aside { run: row.run, reason: row.reason.name().to_owned(), cause: row.cause })
+            .map(|row| QuarantinedRun { run: row.run, reason: row.reason.name().to_owned(), cause: row.cause })
             .collect(),
         workers: workers.into_iter().map(|worker| worker.worker.0).collect(),
         runs_without_worker: health.without_worker,
@@ -148,46 +147,46 @@ async fn check(operator: &Operator, screen: Screen) -> Result<(), Exit> {
         dead_letters: dead.count(),
         warnings: operator.warnings().await?,
     };
-    screen.one(&checked, || {
-        let states = State::ALL.iter().filter_map(|state| Some((state, checked.runs.get(state.name())?)));
+    screen.one(&report, || {
+        let states = State::ALL.iter().filter_map(|state| Some((state, report.runs.get(state.name())?)));
         let states: Vec<String> =
             states.filter(|(_, count)| **count > 0).map(|(state, count)| format!("{count} {state}")).collect();
         let age = oldest.map_or_else(String::new, |oldest| format!(", the oldest for {}", age(now, oldest.opened)));
         let mut text = String::new();
         let mut fact = |name: &str, value: String| text.push_str(&format!("{name:<16}{value}\n"));
         fact("runs", if states.is_empty() { "none".to_owned() } else { states.join(", ") });
-        fact("due", format!("{} runs wait for a worker", checked.due));
-        fact("longest wait", format!("{:.3} s until a worker took a due run", checked.longest_claim_wait_seconds));
-        fact("taken over", format!("{} runs, from workers that lost their lease", checked.runs_taken_over));
-        fact("open reviews", format!("{}{age}", checked.open_reviews));
-        fact("workers", checked.workers.len().to_string());
-        fact("without worker", format!("{} runs: no worker has the code of their saga", checked.runs_without_worker));
-        for row in &checked.set_aside {
+        fact("due", format!("{} runs wait for a worker", report.due));
+        fact("longest wait", format!("{:.3} s until a worker claimed a due run", report.longest_claim_wait_seconds));
+        fact("taken over", format!("{} runs, from workers that lost their lease", report.runs_taken_over));
+        fact("open reviews", format!("{}{age}", report.open_reviews));
+        fact("workers", report.workers.len().to_string());
+        fact("without worker", format!("{} runs: no worker has registered their saga", report.runs_without_worker));
+        for row in &report.set_aside {
             text.push_str(&format!("quarantined: {} ({}): {}\n", row.run, row.reason, row.cause));
         }
-        for row in &checked.paused {
+        for row in &report.paused {
             text.push_str(&format!("paused: {row}\n"));
         }
-        if checked.dead_letters > 0 {
-            text.push_str(&format!("dead letters: {}, see `saga outbox list`\n", checked.dead_letters));
+        if report.dead_letters > 0 {
+            text.push_str(&format!("dead letters: {}, see `saga outbox list`\n", report.dead_letters));
         }
-        for warning in &checked.warnings {
+        for warning in &report.warnings {
             text.push_str(&format!("warning: {warning}\n"));
         }
         text
     })?;
-    if checked.dead_letters > 0 || !checked.warnings.is_empty() {
-        return Err(Exit::Partly("a person must do something: see the last lines".to_owned()));
+    if report.dead_letters > 0 || !report.warnings.is_empty() {
+        return Err(Exit::Partial("the store needs attention: see the last lines of the report".to_owned()));
     }
-    if checked.open_reviews == 0 && checked.set_aside.is_empty() && checked.runs_without_worker == 0 {
+    if report.open_reviews == 0 && report.set_aside.is_empty() && report.runs_without_worker == 0 {
         return Ok(());
     }
-    let see = if checked.open_reviews > 0 || !checked.set_aside.is_empty() {
+    let hint = if report.open_reviews > 0 || !report.set_aside.is_empty() {
         "see `saga review list`"
     } else {
-        "start a worker that has the code of those sagas"
+        "start a worker that registers those sagas"
     };
-    Err(Exit::Partly(format!("a person must do something: {see}")))
+    Err(Exit::Partial(format!("the store needs attention: {hint}")))
 }
 
 #[derive(Serialize)]
@@ -195,25 +194,25 @@ struct Purged {
     removed: u64,
 }
 
-async fn purge(operator: &Operator, ended_for: Duration, why: &str, screen: Screen) -> Result<(), Exit> {
+async fn purge(operator: &Operator, ended_for: Duration, reason: &str, screen: Screen) -> Result<(), Exit> {
     let before = operator.client().store().now().await?.minus(ended_for);
     let ended = State::ALL.into_iter().filter(|state| state.is_terminal()).collect();
     let filter = RunFilter { states: ended, still_since: Some(before), ..RunFilter::default() };
     let count: u64 = operator.count(filter).await?.iter().map(|(_, count)| count).sum();
-    let what = format!("remove {count} runs that ended before {before}, and their keys with them");
-    let request = Request::new(operator, OperatorAction::Purge { ended_for }, why, what)
+    let intent = format!("remove {count} runs that ended before {before}, and their keys with them");
+    let request = Request::new(operator, OperatorAction::Purge { ended_for }, reason, intent)
         .await?
         .confirmed(Confirm::Typed(count.to_string()), "");
-    if !request.review(screen, Count { count })? {
+    if !request.confirm_or_dry_run(screen, Count { count })? {
         return Ok(());
     }
     let mut removed = 0;
     loop {
-        let gone =
+        let runs_removed =
             if let ActionOutcome::Removed { runs, .. } = request.apply(screen).await? { runs } else { Vec::new() };
-        removed += gone.len() as u64;
-        // What ended meanwhile is for the next time.
-        if gone.is_empty() || removed >= count {
+        removed += runs_removed.len() as u64;
+        // Stop at the confirmed count: runs that have ended since are left for the next purge.
+        if runs_removed.is_empty() || removed >= count {
             return screen.one(&Purged { removed }, || format!("removed {removed} runs"));
         }
     }

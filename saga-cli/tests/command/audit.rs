@@ -1,6 +1,6 @@
-//! `saga audit verify` on records that somebody changed in the database.
+//! `saga audit verify` on records that were tampered with in the database.
 
-use super::{Shell, order};
+use super::{Cli, order};
 use saga_core::Client;
 use saga_sqlite::SqliteStore;
 use saga_sqlite::rusqlite::Connection;
@@ -17,7 +17,7 @@ async fn verify_finds_a_changed_or_missing_record() {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("sagas.db");
         let client = Client::new(Arc::new(SqliteStore::open(&path).unwrap()));
-        let saga = Shell { store: path.to_str().unwrap().to_owned() };
+        let saga = Cli { store: path.to_str().unwrap().to_owned() };
         client.start(order("4111".to_owned(), 1)).key("a").await.unwrap();
         for note in ["first", "second", "third"] {
             saga.json(&["run", "note", "a", note]);
@@ -26,7 +26,7 @@ async fn verify_finds_a_changed_or_missing_record() {
         let sql = Connection::open(&path).unwrap();
         sql.execute_batch("DROP TRIGGER saga_audit_is_not_changed; DROP TRIGGER saga_audit_is_not_removed").unwrap();
         sql.execute_batch(change).unwrap();
-        let (code, printed, why) = saga.ends(&["audit", "verify"]);
-        assert!(code == 3 && printed.is_empty() && why.contains(found), "{change}: {code} {printed} {why}");
+        let (code, printed, stderr) = saga.run(&["audit", "verify"]);
+        assert!(code == 3 && printed.is_empty() && stderr.contains(found), "{change}: {code} {printed} {stderr}");
     }
 }

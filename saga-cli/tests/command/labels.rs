@@ -1,11 +1,11 @@
-//! `--label`.
+//! Filtering runs with `--label`.
 
 use saga_core::{Client, PlainFailure, Saga, now, saga};
 use saga_sqlite::SqliteStore;
 use std::process::Command;
 use std::sync::Arc;
 
-#[saga(version = 1, owner = "me", labels(cents: u64 = cents))]
+#[saga(version = 1, owner = "support", labels(cents: u64 = cents))]
 async fn sale(cx: &mut Saga, cents: u64) -> Result<u64, PlainFailure> {
     now(cx).await;
     Ok(cents)
@@ -19,7 +19,7 @@ async fn runs_are_listed_and_counted_by_their_labels() {
     for cents in [5, 50, 500] {
         client.start(sale(cents)).key(format!("sale-{cents}")).await.unwrap();
     }
-    for (line, code, words, count) in [
+    for (line, code, fragment, count) in [
         ("run list --label cents>5", 0, "sale-5", 2),
         ("run list --label cents>5 --label cents<=50", 0, "sale-5", 1),
         ("run count --label cents>=50 --output json", 0, "2", 1),
@@ -28,8 +28,8 @@ async fn runs_are_listed_and_counted_by_their_labels() {
     ] {
         let output =
             Command::new(env!("CARGO_BIN_EXE_saga")).args(line.split(' ')).env("SAGA_STORE", &path).output().unwrap();
-        let said = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
-        assert!(output.status.code() == Some(code) && said.matches(words).count() >= count, "{line}: {said}");
-        assert!(!line.contains("list") || said.matches(words).count() == count, "{line}: {said}");
+        let printed = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
+        assert!(output.status.code() == Some(code) && printed.matches(fragment).count() >= count, "{line}: {printed}");
+        assert!(!line.contains("list") || printed.matches(fragment).count() == count, "{line}: {printed}");
     }
 }

@@ -1,7 +1,7 @@
-//! Amounts, links, CSV, dates, and runs that somebody chooses by hand.
+//! Lists of runs: amounts, links, CSV, date filters, and batches of named runs.
 
 use super::shop::{Shop, complaint};
-use super::{Shell, order};
+use super::{Cli, order};
 use saga_core::Client;
 use saga_faults::{Act, wait_until};
 use saga_sqlite::SqliteStore;
@@ -9,42 +9,42 @@ use serde_json::json;
 use std::sync::Arc;
 
 #[tokio::test(flavor = "multi_thread")]
-async fn lists_and_pages_show_what_is_held_in_doubt_and_left_behind() {
+async fn output_shows_amounts_held_in_doubt_and_left_behind() {
     let shop = Shop::open().await;
     let saga = &shop.saga;
     shop.engine.start(complaint()).key("free").await.unwrap();
     wait_until!(shop.open_reviews().await == 1);
-    assert!(!saga.says(0, "run list").contains("AMOUNT"));
+    assert!(!saga.expect_exit(0, "run list").contains("AMOUNT"));
     shop.sell("held", 1_250).await;
     shop.bank.script("charge", &[Act::LoseReply, Act::LoseReply]);
     shop.sell("doubt", 300).await;
     shop.sell("left", 7).await;
-    saga.says(0, "review resolve left --with abandon --reason x --yes");
-    wait_until!(saga.data("run show left")["status"]["state"] == "abandoned");
+    saga.expect_exit(0, "review resolve left --with abandon --reason x --yes");
+    wait_until!(saga.json_line("run show left")["status"]["state"] == "abandoned");
 
     let total = json!([{"saga": "sale", "currency": "EUR", "held": 1_250, "in_doubt": 300, "left_behind": 7}]);
-    assert_eq!(saga.data("run amounts"), total);
-    assert_eq!(saga.data("run amounts --tenant acme"), json!([]));
-    saga.tells(0, "run amounts --output csv", &["\"sale\",\"EUR\",12.50,3.00,0.07\r\n"]);
-    saga.tells(0, "run list --all", &["AMOUNT", "12.50 EUR held", "3.00 EUR in doubt", "0.07 EUR left behind"]);
+    assert_eq!(saga.json_line("run amounts"), total);
+    assert_eq!(saga.json_line("run amounts --tenant acme"), json!([]));
+    saga.expect_output(0, "run amounts --output csv", &["\"sale\",\"EUR\",12.50,3.00,0.07\r\n"]);
+    saga.expect_output(0, "run list --all", &["AMOUNT", "12.50 EUR held", "3.00 EUR in doubt", "0.07 EUR left behind"]);
     assert_eq!(saga.column("run list", "/amounts/EUR/held"), ["0", "1250", ""]);
     let link = format!("https://bank.example/payments?key={}", shop.bank.keys("charge")[0].replace(':', "%3A"));
-    saga.tells(0, "run show held", &["amount    12.50 EUR held", "amount  12.50 EUR", &link]);
-    assert_eq!(saga.data("run show held")["step_facts"]["0"]["link"], link);
+    saga.expect_output(0, "run show held", &["amount    12.50 EUR held", "amount  12.50 EUR", &link]);
+    assert_eq!(saga.json_line("run show held")["step_facts"]["0"]["link"], link);
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn csv_has_whole_texts_and_no_formula() {
+async fn csv_keeps_long_text_and_escapes_formulas() {
     let shop = Shop::open().await;
     let keys = ["=1+1", "+49", "-2", "@SUM(A1)", " =1", "a;=1,\"b\""];
     for key in keys {
         shop.sell(key, 1).await;
     }
     let column = |line: &str, name: &str| -> Vec<String> {
-        let printed = shop.saga.says(0, &format!("{line} --output csv"));
+        let printed = shop.saga.expect_exit(0, &format!("{line} --output csv"));
         let mut reader = csv::Reader::from_reader(printed.as_bytes());
-        let place = reader.headers().unwrap().iter().position(|known| known == name).unwrap();
-        reader.records().map(|record| record.unwrap()[place].to_owned()).collect()
+        let index = reader.headers().unwrap().iter().position(|known| known == name).unwrap();
+        reader.records().map(|record| record.unwrap()[index].to_owned()).collect()
     };
     let mut cells = ["'=1+1", "'+49", "'-2", "'@SUM(A1)", "' =1", "a;=1,\"b\""];
     assert_eq!(column("review list", "key"), cells);
@@ -61,7 +61,7 @@ async fn csv_has_whole_texts_and_no_formula() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_period_has_both_its_ends_and_a_batch_has_the_chosen_runs() {
+async fn periods_are_inclusive_and_batches_accept_named_runs() {
     let shop = Shop::open().await;
     let saga = &shop.saga;
     for key in ["a", "b", "c"] {
@@ -72,21 +72,21 @@ async fn a_period_has_both_its_ends_and_a_batch_has_the_chosen_runs() {
     assert_eq!(keys(format!("--from {}", created[1])), ["c", "b"]);
     assert_eq!(keys(format!("--to {}", created[1])), ["b", "a"]);
     assert_eq!(keys(format!("--from {} --to {}", &created[2][..10], &created[0][..10])), ["c", "b", "a"]);
-    assert_eq!(saga.data("run count --to 2020-01-01"), json!([]));
-    assert_eq!(saga.data(&format!("batch start cancel --until {} --reason x --dry-run", created[2]))["count"], 1);
-    saga.tells(2, "run list --from 2026-03-02 --to 2026-03-01", &["ends before"]);
-    saga.tells(2, "run list --from 1.3.2026", &["write 2026-03-01"]);
+    assert_eq!(saga.json_line("run count --to 2020-01-01"), json!([]));
+    assert_eq!(saga.json_line(&format!("batch start cancel --until {} --reason x --dry-run", created[2]))["count"], 1);
+    saga.expect_output(2, "run list --from 2026-03-02 --to 2026-03-01", &["ends before"]);
+    saga.expect_output(2, "run list --from 1.3.2026", &["expected 2026-03-01"]);
 
-    saga.says(2, "batch start cancel --run a --saga sale --reason x --yes");
-    saga.tells(3, "batch start cancel --run a --run nobody --reason x --yes", &["`nobody`"]);
-    saga.tells(3, "batch start retry --run a --reason x --yes", &["no chosen run allows retry"]);
-    assert_eq!(saga.data("batch start cancel --run a --run a --reason x --yes")["runs"], 1);
-    saga.tells(4, "batch start cancel --run a --run c --reason x --yes", &["left out: `a`", "1 of 1 accepted"]);
+    saga.expect_exit(2, "batch start cancel --run a --saga sale --reason x --yes");
+    saga.expect_output(3, "batch start cancel --run a --run nobody --reason x --yes", &["`nobody`"]);
+    saga.expect_output(3, "batch start retry --run a --reason x --yes", &["no chosen run allows retry"]);
+    assert_eq!(saga.json_line("batch start cancel --run a --run a --reason x --yes")["runs"], 1);
+    saga.expect_output(4, "batch start cancel --run a --run c --reason x --yes", &["skipped: `a`", "1 of 1 accepted"]);
     wait_until!(saga.column("run list", "/key") == ["b"]);
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_list_may_be_longer_than_a_page_of_the_store() {
+async fn a_list_can_exceed_the_store_page_size() {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("sagas.db");
     let (client, mut starts) = (Client::new(Arc::new(SqliteStore::open(&path).unwrap())), tokio::task::JoinSet::new());
@@ -95,8 +95,8 @@ async fn a_list_may_be_longer_than_a_page_of_the_store() {
         starts.spawn(async move { client.start(order("4111".to_owned(), cents)).await.map(drop).unwrap() });
     }
     starts.join_all().await;
-    let saga = Shell { store: path.to_str().unwrap().to_owned() };
-    let printed = saga.says(0, "run list --limit 5000 --output csv");
+    let saga = Cli { store: path.to_str().unwrap().to_owned() };
+    let printed = saga.expect_exit(0, "run list --limit 5000 --output csv");
     assert_eq!(printed.lines().collect::<std::collections::BTreeSet<_>>().len(), 1 + 1_050);
-    saga.tells(0, "run list --limit 1020 --output csv", &["there may be more"]);
+    saga.expect_output(0, "run list --limit 1020 --output csv", &["there may be more"]);
 }

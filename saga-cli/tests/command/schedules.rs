@@ -1,4 +1,4 @@
-//! `saga schedule`.
+//! The `saga schedule` commands.
 
 use saga_core::{Client, cron};
 use saga_faults::shop::order;
@@ -12,9 +12,9 @@ async fn a_schedule_is_listed_paused_backfilled_and_deleted() {
     let path = folder.path().join("shop.db");
     let times = cron!("30 2 * * *", "Asia/Tokyo", skipped = Skip, repeated = First);
     Client::new(Arc::new(SqliteStore::open(&path).unwrap())).schedule("night", times, order(1, vec![])).await.unwrap();
-    for (line, code, words, count) in [
+    for (line, code, fragment, count) in [
         ("schedule list", 0, "T02:30:00+09:00", 5),
-        ("schedule list --after night", 0, "there is no schedule", 1),
+        ("schedule list --after night", 0, "no schedules", 1),
         ("schedule show day", 3, "there is none with this name", 1),
         ("schedule pause night", 3, "say why", 1),
         ("schedule pause night --reason x --role operator", 3, "takes the role admin", 1),
@@ -28,7 +28,7 @@ async fn a_schedule_is_listed_paused_backfilled_and_deleted() {
         ("schedule resume night --reason x", 0, "done", 1),
         ("schedule show night --output json", 0, r#""paused":null"#, 1),
         ("schedule delete night --reason x --yes", 0, "done", 1),
-        ("schedule list", 0, "there is no schedule", 1),
+        ("schedule list", 0, "no schedules", 1),
         ("audit list --output jsonl", 0, r#"_schedule""#, 7),
     ] {
         let output = Command::new(env!("CARGO_BIN_EXE_saga"))
@@ -37,7 +37,7 @@ async fn a_schedule_is_listed_paused_backfilled_and_deleted() {
             .env("SAGA_ACTOR", "anna")
             .output()
             .unwrap();
-        let said = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
-        assert_eq!((output.status.code(), said.matches(words).count()), (Some(code), count), "{line}: {said}");
+        let printed = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
+        assert_eq!((output.status.code(), printed.matches(fragment).count()), (Some(code), count), "{line}: {printed}");
     }
 }

@@ -1,6 +1,6 @@
-//! `--shards`: two stores as one, and `--replicated`.
+//! The `--shards`, `--shard` and `--replicated` flags.
 
-use super::{Shell, order};
+use super::{Cli, order};
 use saga_cluster::{Cluster, url_of};
 use saga_core::operator::{OperatorClient, Principal, Role};
 use saga_core::outbox::{AfterFailure, Outbox};
@@ -15,31 +15,31 @@ use serde_json::{Value, json};
 use std::sync::Arc;
 use std::time::Duration;
 
-/// Two SQLite files; `acme` is on the second.
-struct Two {
+/// Two SQLite shards. The tenant `acme` is on the second.
+struct TwoShards {
     folder: tempfile::TempDir,
     stores: Shards<SqliteStore>,
 }
 
-impl Two {
-    async fn new() -> Two {
+impl TwoShards {
+    async fn new() -> TwoShards {
         let folder = tempfile::tempdir().unwrap();
         let shard = |name: &str, tenants: &[&str]| json!({"name": name, "address": folder.path().join(name), "tenants": tenants});
         let text = json!({"shards": [shard("one", &[]), shard("two", &["acme"])]}).to_string();
         std::fs::write(folder.path().join("shards.json"), &text).unwrap();
         let stores = ShardTable::from_json(&text).unwrap().open(async |file| SqliteStore::open(file)).await.unwrap();
-        Two { folder, stores }
+        TwoShards { folder, stores }
     }
 
-    fn ends(&self, line: &str) -> (i32, String) {
+    fn run(&self, line: &str) -> (i32, String) {
         let file = self.folder.path().join("shards.json");
         let arguments: Vec<&str> = ["--shards", file.to_str().unwrap()].into_iter().chain(line.split(' ')).collect();
-        let (code, printed, errors) = Shell { store: String::new() }.ends(&arguments);
+        let (code, printed, errors) = Cli { store: String::new() }.run(&arguments);
         (code, if code == 0 { printed } else { printed + &errors })
     }
 
     fn json(&self, line: &str) -> Value {
-        let (code, printed) = self.ends(&format!("--output json {line}"));
+        let (code, printed) = self.run(&format!("--output json {line}"));
         assert_eq!(code, 0, "{line}: {printed}");
         serde_json::from_str(&printed).unwrap()
     }
@@ -50,7 +50,7 @@ impl Two {
         rows.as_array().unwrap().iter().map(cell).collect()
     }
 
-    /// Runs with the keys 0, 1, .., on the shards in turn.
+    /// Starts runs with the keys `0..count`, alternating between the shards.
     async fn start(&self, count: u64) {
         let clients = self.stores.map(|store| Client::new(Arc::new(store.clone())));
         for key in 0..count {
@@ -64,14 +64,14 @@ fn tenant(key: u64) -> &'static str {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn lists_pages_and_audit_records_are_those_of_one_store() {
-    let two = Two::new().await;
+async fn lists_and_audit_records_merge_across_shards() {
+    let two = TwoShards::new().await;
     two.start(6).await;
     assert_eq!(two.column("--shard two run list", "/key"), ["5", "3", "1"]);
     assert_eq!(two.column("run list --limit 3", "/key"), ["5", "4", "3"]);
     let runs = two.column("run list", "/run");
     assert_eq!(two.column(&format!("run list --limit 2 --after {}", runs[2]), "/key"), ["2", "1"]);
-    assert_eq!(two.ends("run show 3 --tenant acme").0, 0);
+    assert_eq!(two.run("run show 3 --tenant acme").0, 0);
     for (number, run) in runs.iter().enumerate() {
         two.json(&format!("run note {run} {number}"));
     }
@@ -87,12 +87,12 @@ async fn lists_pages_and_audit_records_are_those_of_one_store() {
     assert_eq!(two.json("audit verify"), json!({"entries": 6, "hash": format!("{} {}", hash("one"), hash("two"))}));
     let sql = saga_sqlite::rusqlite::Connection::open(two.folder.path().join("two")).unwrap();
     sql.execute_batch("DROP TRIGGER saga_audit_is_not_removed; DELETE FROM saga_audit WHERE number = 1").unwrap();
-    assert_eq!(two.ends("audit verify").0, 3);
+    assert_eq!(two.run("audit verify").0, 3);
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn reviews_batches_pauses_and_purges_reach_every_shard() {
-    let (two, remote) = (Two::new().await, FakeRemote::default());
+    let (two, remote) = (TwoShards::new().await, FakeRemote::default());
     remote.script("pay", &[Act::LoseReply; 6]);
     two.start(6).await;
     let engines = two
@@ -108,11 +108,11 @@ async fn reviews_batches_pauses_and_purges_reach_every_shard() {
             && two.stores.of("").paused().await.unwrap().len() == 1
     );
     two.json("--shard one definition resume order --version 1 --reason x --yes");
-    assert!(two.ends("store check").1.contains("shard `one`: order v1 runs here and is paused on another shard"));
+    assert!(two.run("store check").1.contains("shard `one`: order v1 runs here and is paused on another shard"));
     two.json("definition resume order --version 1 --reason x --yes");
     assert_eq!(view.paused().await.unwrap(), []);
 
-    assert_eq!(two.ends("batch start retry --all --reason x --yes").0, 0);
+    assert_eq!(two.run("batch start retry --all --reason x --yes").0, 0);
     assert_eq!(two.column("batch list", "/done"), ["6"]);
     assert_eq!(two.column("--shard two batch list", "/done"), ["3"]);
     wait_until!(
@@ -124,7 +124,7 @@ async fn reviews_batches_pauses_and_purges_reach_every_shard() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn schedules_and_dead_letters_are_found_on_their_shard() {
-    let two = Two::new().await;
+    let two = TwoShards::new().await;
     let (store, long) = (two.stores.of("acme"), Duration::from_secs(600));
     let declare = async |store: Arc<dyn Store>| {
         let times = cron!("30 2 * * *", "UTC", skipped = Skip, repeated = First);
@@ -133,9 +133,9 @@ async fn schedules_and_dead_letters_are_found_on_their_shard() {
     assert!(declare(Arc::new(two.stores.view())).await.unwrap_err().to_string().contains("shards.of(tenant)"));
     declare(Arc::new(store.clone())).await.unwrap();
     two.json("schedule pause night --reason stocktaking");
-    assert!(two.ends("--shard two schedule show night").1.contains("stocktaking"));
+    assert!(two.run("--shard two schedule show night").1.contains("stocktaking"));
     declare(Arc::new(two.stores.of("").clone())).await.unwrap();
-    assert!(two.ends("store check").1.contains("another shard has a schedule `night` too"));
+    assert!(two.run("store check").1.contains("another shard has a schedule `night` too"));
 
     let mut transaction: SqliteTransaction = store.begin(long).await.unwrap();
     let message = transaction.publish("orders", "7", "body").unwrap();
@@ -149,52 +149,52 @@ async fn schedules_and_dead_letters_are_found_on_their_shard() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_run_on_the_wrong_shard_and_a_shard_that_is_gone_are_named() {
-    let two = Two::new().await;
+async fn misplaced_runs_and_missing_shards_are_reported() {
+    let two = TwoShards::new().await;
     Client::new(Arc::new(two.stores.of("").clone())).start(order("4111".to_owned(), 1)).tenant("acme").await.unwrap();
     let routed =
         Client::new(Arc::new(two.stores.view())).start(order("4111".to_owned(), 1)).tenant("acme").await.unwrap();
     assert!(two.stores.of("acme").run(routed.run()).await.unwrap().is_some());
     let worker = Engine::builder(Arc::new(two.stores.view()), FakeRemote::default()).saga::<order>().start().await;
     assert!(worker.unwrap_err().to_string().contains("start an engine on the store of each shard"));
-    let (code, said) = two.ends("store check");
+    let (code, output) = two.run("store check");
     assert!(
-        code == 4 && said.contains("shard `one`: it has runs of the tenant `acme`, which the table puts on `two`"),
-        "{said}"
+        code == 4 && output.contains("shard `one`: it has runs of the tenant `acme`, which the table puts on `two`"),
+        "{output}"
     );
 
     std::fs::remove_file(two.folder.path().join("two")).unwrap();
-    for (line, code, words) in [
+    for (line, code, fragment) in [
         ("run list", 1, "shard `two`: "),
         ("--shard one run list", 0, "acme"),
         ("--shard three run list", 2, "it has: one, two"),
         ("--store other.db run list", 2, "not both"),
         ("store backup copy.db", 2, "add `--shard NAME`"),
     ] {
-        let ended = two.ends(line);
-        assert!(ended.0 == code && ended.1.contains(words), "{line}: {ended:?}");
+        let ended = two.run(line);
+        assert!(ended.0 == code && ended.1.contains(fragment), "{line}: {ended:?}");
     }
 }
 
 #[test]
-fn store_check_names_a_primary_without_a_synchronous_standby() {
+fn store_check_reports_a_primary_without_a_synchronous_standby() {
     let primary = Cluster::start().unwrap();
-    let (standby, alone) = (primary.standby().unwrap(), Shell { store: primary.url() });
+    let (standby, alone) = (primary.standby().unwrap(), Cli { store: primary.url() });
     alone.json(&["store", "migrate", "--yes"]);
-    assert_eq!(alone.ends(&["store", "check"]).0, 0);
-    let (code, _, why) = alone.ends(&["--replicated", "store", "check"]);
-    assert!(code == 1 && why.contains("has no synchronous standby"), "{why}");
-    assert_eq!(alone.ends(&["--replicated", "--durable-storage", "store", "check"]).0, 0);
-    let (code, said, _) = Shell { store: url_of([standby.port(), primary.port()]) }.ends(&["store", "check"]);
+    assert_eq!(alone.run(&["store", "check"]).0, 0);
+    let (code, _, stderr) = alone.run(&["--replicated", "store", "check"]);
+    assert!(code == 1 && stderr.contains("has no synchronous standby"), "{stderr}");
+    assert_eq!(alone.run(&["--replicated", "--durable-storage", "store", "check"]).0, 0);
+    let (code, output, _) = Cli { store: url_of([standby.port(), primary.port()]) }.run(&["store", "check"]);
     assert!(
         code == 4
-            && said.contains(&format!("warning: the server 127.0.0.1:{} has no synchronous standby", primary.port())),
-        "{said}"
+            && output.contains(&format!("warning: the server 127.0.0.1:{} has no synchronous standby", primary.port())),
+        "{output}"
     );
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn while_a_shard_is_away_lists_fail_with_its_name_and_the_runs_of_the_other_are_served() {
+async fn an_unreachable_shard_fails_lists_but_not_other_shards_runs() {
     let (one, mut two) = (Cluster::start().unwrap(), Cluster::start().unwrap());
     let view_of = async |second: String| {
         let shards =

@@ -1,6 +1,6 @@
-//! A shop whose sagas ask people and move money, and the command as its operators type it.
+//! A fixture with sagas that move money and wait for answers, and helpers that run whole command lines.
 
-use super::Shell;
+use super::Cli;
 use saga_core::store::Store;
 use saga_core::{Engine, Saga, Settings, Signal, StepCx, StepError, UndoCx, saga, signal, step};
 use saga_faults::{FakeRemote, RemoteError, wait_until};
@@ -12,7 +12,7 @@ use std::time::Duration;
 
 /// May the goods go out?
 #[derive(Debug, Serialize, Deserialize, Signal)]
-#[signal(ask = "credit-desk")]
+#[signal(ask = "credit-team")]
 pub(crate) enum Verdict {
     /// Send them.
     Ship,
@@ -27,7 +27,7 @@ pub(crate) enum Verdict {
 
 /// How much goes back?
 #[derive(Debug, Serialize, Deserialize, Signal)]
-#[signal(ask = "credit-desk", approval = "two")]
+#[signal(ask = "credit-team", approval = "two")]
 pub(crate) struct Goodwill {
     /// In cents.
     cents: u64,
@@ -63,30 +63,36 @@ pub async fn complaint(cx: &mut Saga) -> Result<u64, StepError<RemoteError>> {
     Ok(signal::<Goodwill>(cx).forever().await.cents)
 }
 
-impl Shell {
-    /// What a line prints on both outputs, where it exits with this code. Spaces separate its arguments.
+impl Cli {
+    /// Runs a space-separated command line, asserts its exit code, and returns standard output and standard error.
     #[track_caller]
-    pub(crate) fn says(&self, code: i32, line: &str) -> String {
-        let (ended, printed, errors) = self.ends(&line.split(' ').collect::<Vec<_>>());
-        assert_eq!(ended, code, "{line}: {printed}{errors}");
+    pub(crate) fn expect_exit(&self, code: i32, line: &str) -> String {
+        let (exit_code, printed, errors) = self.run(&line.split(' ').collect::<Vec<_>>());
+        assert_eq!(exit_code, code, "{line}: {printed}{errors}");
         printed + &errors
     }
 
+    /// Like [`Cli::expect_exit`], and asserts that the output contains every fragment.
     #[track_caller]
-    pub(crate) fn tells(&self, code: i32, line: &str, words: &[&str]) {
-        let said = self.says(code, line);
-        assert!(words.iter().all(|words| said.contains(words)), "{line}: not all of {words:?} in:\n{said}");
+    pub(crate) fn expect_output(&self, code: i32, line: &str, fragments: &[&str]) {
+        let output = self.expect_exit(code, line);
+        assert!(
+            fragments.iter().all(|fragments| output.contains(fragments)),
+            "{line}: not all of {fragments:?} in:\n{output}"
+        );
     }
 
+    /// Runs a command line that must succeed, and returns its JSON output.
     #[track_caller]
-    pub(crate) fn data(&self, line: &str) -> Value {
+    pub(crate) fn json_line(&self, line: &str) -> Value {
         self.json(&line.split(' ').collect::<Vec<_>>())
     }
 
+    /// Returns the value at the JSON `pointer` in each row of a list, or an empty string if a row has none.
     #[track_caller]
     pub(crate) fn column(&self, line: &str, pointer: &str) -> Vec<String> {
         let cell = |row: &Value| row.pointer(pointer).map(|cell| cell.as_str().map_or(cell.to_string(), str::to_owned));
-        self.data(line).as_array().unwrap().iter().map(|row| cell(row).unwrap_or_default()).collect()
+        self.json_line(line).as_array().unwrap().iter().map(|row| cell(row).unwrap_or_default()).collect()
     }
 }
 
@@ -94,7 +100,7 @@ pub(crate) struct Shop {
     pub(crate) engine: Engine<FakeRemote>,
     pub(crate) store: Arc<SqliteStore>,
     pub(crate) bank: FakeRemote,
-    pub(crate) saga: Shell,
+    pub(crate) saga: Cli,
     pub(crate) folder: tempfile::TempDir,
 }
 
@@ -106,11 +112,11 @@ impl Shop {
         let mut settings = Settings::default();
         settings.poll = Duration::from_millis(20);
         let engine = Engine::builder(store.clone(), bank.clone()).saga::<sale>().saga::<complaint>().settings(settings);
-        let saga = Shell { store: path.to_str().unwrap().to_owned() };
+        let saga = Cli { store: path.to_str().unwrap().to_owned() };
         Shop { engine: engine.start().await.unwrap(), store, bank, saga, folder }
     }
 
-    /// Starts a sale, and waits until it asks a person.
+    /// Starts a sale, and waits until it opens its review.
     pub(crate) async fn sell(&self, key: &str, cents: u64) {
         let open = self.open_reviews().await;
         self.engine.start(sale("Ida".to_owned(), cents)).key(key).await.unwrap();
@@ -121,10 +127,10 @@ impl Shop {
         self.store.health().await.unwrap().open_reviews
     }
 
-    /// What a run returns, when it has ended.
+    /// Waits for the run to end, and returns its result.
     pub(crate) async fn result(&self, key: &str) -> String {
         wait_until!(self.store.find("", key).await.unwrap().unwrap().state.is_terminal());
-        self.saga.data(&format!("run show {key} --payloads"))["result"].as_str().unwrap().to_owned()
+        self.saga.json_line(&format!("run show {key} --payloads"))["result"].as_str().unwrap().to_owned()
     }
 
     pub(crate) fn path(&self, name: &str) -> String {

@@ -1,4 +1,4 @@
-//! Statements of real accounts: other references than effect keys, several files, other business, and other stores.
+//! Realistic statements: references other than effect keys, several files, unrelated transactions, and other stores.
 
 use super::{Shop, findings};
 use saga_cluster::Cluster;
@@ -26,7 +26,7 @@ pub async fn invoice(cx: &mut Saga, number: String, cents: u64) -> Result<u64, S
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_line_is_matched_by_a_short_key_a_label_or_an_output_on_postgres_and_shards() {
+async fn lines_match_by_short_key_label_or_output_across_shards() {
     let (shop, cluster) = (Shop::new().await, Cluster::start().unwrap());
     let (url, file) = (cluster.url(), shop.folder.path().join("two.db"));
     let shards =
@@ -51,8 +51,8 @@ async fn a_line_is_matched_by_a_short_key_a_label_or_an_output_on_postgres_and_s
         let output =
             command.env_remove("SAGA_STORE").args(store).args(["reconcile", "--step", "collect", "statement.csv"]);
         let output = output.args(["--output", "json"]).args(more).output().unwrap();
-        let why = String::from_utf8_lossy(&output.stderr).into_owned();
-        (serde_json::from_slice(&output.stdout).unwrap_or(Value::Null), why)
+        let stderr = String::from_utf8_lossy(&output.stderr).into_owned();
+        (serde_json::from_slice(&output.stdout).unwrap_or(Value::Null), stderr)
     };
     let (keys, undo) = (shop.remote.keys("collect"), shop.remote.keys("cancel").remove(0));
     let address = format!("{url}{}schema=sekret", if url.contains('?') { '&' } else { '?' });
@@ -68,25 +68,25 @@ async fn a_line_is_matched_by_a_short_key_a_label_or_an_output_on_postgres_and_s
         (labels, &["--key-column", "ref", "--match", "label:invoice"]),
         (outputs, &["--key-column", "ref", "--match", "output:intent.id"]),
     ] {
-        let (found, why) = reconcile(&on_shards, references, "1", more);
-        assert_eq!((&found["agrees"], &found["agreeing"]), (&json!(true), &json!(3)), "{found} {why}");
+        let (found, stderr) = reconcile(&on_shards, references, "1", more);
+        assert_eq!((&found["agrees"], &found["agreeing"]), (&json!(true), &json!(3)), "{found} {stderr}");
     }
     let open = ["--open-reviews", "--reason", "March", "--yes"];
-    let (found, why) = reconcile(&["--store", &url], short, "1.01", &open);
+    let (found, stderr) = reconcile(&["--store", &url], short, "1.01", &open);
     assert_eq!(
         (&found["counts"], &found["reviews"]["opened"]),
         (&json!({"amount_differs": 1, "of_no_run": 1}), &json!(1)),
-        "{why}"
+        "{stderr}"
     );
 
-    let (found, why) = reconcile(&on_shards, labels, "1", &[&open[..], &["--key-column", "ref"]].concat());
-    assert!(found["reviews"]["opened"] == 0 && why.contains("no line of the statement matches"), "{found} {why}");
-    let (_, why) = reconcile(&on_shards, labels, "1", &["--key-column", "ref", "--match", "label:nothing"]);
-    assert!(why.contains("no effect of the period has the label `nothing`"), "{why}");
+    let (found, stderr) = reconcile(&on_shards, labels, "1", &[&open[..], &["--key-column", "ref"]].concat());
+    assert!(found["reviews"]["opened"] == 0 && stderr.contains("no line of the statement matches"), "{found} {stderr}");
+    let (_, stderr) = reconcile(&on_shards, labels, "1", &["--key-column", "ref", "--match", "label:nothing"]);
+    assert!(stderr.contains("no effect of the period has the label `nothing`"), "{stderr}");
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_bank_account_with_fees_and_other_business_agrees_and_lists_its_matches() {
+async fn fees_and_unrelated_lines_are_skipped_and_matches_listed() {
     let mut shop = Shop::new().await;
     shop.order("order-1", "north", 1_000, None).await;
     shop.order("order-2", "north", 2_000, None).await;
@@ -106,13 +106,13 @@ async fn a_bank_account_with_fees_and_other_business_agrees_and_lists_its_matche
     assert!(rows.len() == 2 && rows[1].starts_with(r#""matched""#) && rows[1].contains(r#",20.00,"EUR","#), "{table}");
 
     shop.statement("date;key;amount EUR\n{0};{order-1};1000\n{1};{order-2};2000");
-    let (code, _, why) = shop.reconcile(&[]);
-    assert!(code == 2 && why.contains("--unit minor"), "{why}");
+    let (code, _, stderr) = shop.reconcile(&[]);
+    assert!(code == 2 && stderr.contains("--unit minor"), "{stderr}");
     assert_eq!((shop.reconcile(&["--unit", "minor"]).0, shop.reconcile(&["--unit", "major"]).0), (0, 4));
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_charge_that_is_booked_again_next_month_is_found_with_and_without_the_earlier_file() {
+async fn a_late_duplicate_is_found_even_without_the_earlier_file() {
     let mut shop = Shop::new().await;
     shop.order("a", "north", 1_000, None).await;
     let line = |day| format!("date,key,amount EUR\n{},{},10\n", shop.day(day), shop.keys["a"]);

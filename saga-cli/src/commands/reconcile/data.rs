@@ -1,29 +1,28 @@
-//! Prints a reconciliation for programs and spreadsheets. JSON and CSV have all findings, and are written piece by
-//! piece.
+//! JSON and CSV output of a reconciliation. Both formats stream all findings.
 
 use crate::exit::Exit;
-use crate::screen::{Form, Screen, json as encoded, write_csv};
+use crate::screen::{Format, Screen, json as to_json, write_csv};
 use saga_core::operator::Effect;
 use saga_reconcile::{Error, Finding, Matched, Money, Place, Reconciliation, Reviews, Summary};
 use serde::Serialize;
 use std::io::{BufWriter, Write};
 
-/// What `--open-reviews` has done, or would do.
+/// The result of `--open-reviews`, or of its dry run.
 #[derive(Serialize)]
 #[serde(untagged)]
-pub(super) enum Opening {
-    Would { dry_run: bool, count: u64, refused: Option<String> },
+pub(super) enum OpenedReviews {
+    DryRun { dry_run: bool, count: u64, refused: Option<String> },
     Done(Reviews),
 }
 
-impl Opening {
-    pub(super) fn words(&self) -> String {
+impl OpenedReviews {
+    pub(super) fn message(&self) -> String {
         match self {
-            Opening::Would { count, .. } => {
-                format!("This would open reviews for {count} findings, except those that have one.")
+            OpenedReviews::DryRun { count, .. } => {
+                format!("This would open reviews for {count} findings, except those that already have one.")
             }
-            Opening::Done(Reviews { opened, already, .. }) => {
-                format!("Reviews opened: {opened}. Findings that had one already: {already}.")
+            OpenedReviews::Done(Reviews { opened, already, .. }) => {
+                format!("Reviews opened: {opened}. Findings that already had one: {already}.")
             }
         }
     }
@@ -46,16 +45,18 @@ const CSV_HEADER: [&str; 14] = [
     "source",
 ];
 
-/// One row under [`CSV_HEADER`].
+/// Returns the cells of one row, in the order of [`CSV_HEADER`].
 fn csv_row(
     kind: &str,
     key: &str,
     effect: Option<&Effect>,
     places: &[Place],
     sums: &[Money],
-    words: &str,
+    description: &str,
 ) -> Vec<String> {
-    let journal = effect.and_then(|effect| effect.amount.as_ref()).map(|it| Money::new(it.units.into(), &it.currency));
+    let journal = effect
+        .and_then(|effect| effect.amount.as_ref())
+        .map(|amount| Money::new(amount.units.into(), &amount.currency));
     // Sums in several currencies do not fit one cell.
     let sum = sums.first().filter(|_| sums.len() == 1);
     let mut sources: Vec<&str> = places.iter().filter_map(|place| place.source.as_deref()).collect();
@@ -68,7 +69,7 @@ fn csv_row(
         places.iter().map(|place| place.line.to_string()).collect::<Vec<_>>().join(" "),
         sums.iter().map(Money::to_string).collect::<Vec<_>>().join(", "),
         journal.as_ref().map(Money::to_string).unwrap_or_default(),
-        words.to_owned(),
+        description.to_owned(),
         (places.iter().find_map(|place| place.date.clone()))
             .or_else(|| effect.map(|effect| format!("{:.10}", effect.at.to_string())))
             .unwrap_or_default(),
@@ -80,12 +81,12 @@ fn csv_row(
     ]
 }
 
-pub(super) fn csv(found: &Reconciliation, with_matched: bool) -> Result<(), Exit> {
-    let findings = found.findings().map(|finding| {
+pub(super) fn csv(reconciliation: &Reconciliation, with_matched: bool) -> Result<(), Exit> {
+    let findings = reconciliation.findings().map(|finding| {
         let Finding { kind, key, effect, places, statement, words, .. } = finding?;
         Ok(csv_row(kind.words(), &key, effect.as_ref(), &places, &statement, &words))
     });
-    let matched = with_matched.then(|| found.matched()).into_iter().flatten().map(|matched| {
+    let matched = with_matched.then(|| reconciliation.matched()).into_iter().flatten().map(|matched| {
         let Matched { place, amount, effect, .. } = matched?;
         Ok(csv_row("matched", &effect.key, Some(&effect), &[place], amount.as_slice(), ""))
     });
@@ -93,66 +94,66 @@ pub(super) fn csv(found: &Reconciliation, with_matched: bool) -> Result<(), Exit
     write_csv([Ok(CSV_HEADER.map(str::to_owned).to_vec())].into_iter().chain(findings).chain(matched), &amounts)
 }
 
-/// One line of JSON lines.
+/// A JSON line, tagged with its type.
 #[derive(Serialize)]
-struct Typed<'a, T> {
+struct Tagged<'a, T> {
     r#type: &'static str,
     #[serde(flatten)]
     value: &'a T,
 }
 
 #[derive(Serialize)]
-struct Head<'a> {
+struct Overview<'a> {
     agrees: bool,
     #[serde(flatten)]
     summary: &'a Summary,
-    reviews: Option<&'a Opening>,
+    reviews: Option<&'a OpenedReviews>,
 }
 
 pub(super) fn json(
     screen: Screen,
-    found: &Reconciliation,
-    reviews: Option<&Opening>,
+    reconciliation: &Reconciliation,
+    reviews: Option<&OpenedReviews>,
     with_matched: bool,
 ) -> Result<(), Exit> {
-    let (head, mut out) = (
-        Head { agrees: found.summary().agrees(), summary: found.summary(), reviews },
+    let (overview, mut out) = (
+        Overview { agrees: reconciliation.summary().agrees(), summary: reconciliation.summary(), reviews },
         BufWriter::new(std::io::stdout().lock()),
     );
-    if screen.form == Form::Jsonl {
-        lines(&mut out, "finding", found.findings())?;
-        lines(&mut out, "passed_over", found.passed_over())?;
-        lines(&mut out, "matched", with_matched.then(|| found.matched()).into_iter().flatten())?;
-        lines(&mut out, "summary", [Ok(head)].into_iter())?;
+    if screen.format == Format::Jsonl {
+        write_lines(&mut out, "finding", reconciliation.findings())?;
+        write_lines(&mut out, "passed_over", reconciliation.passed_over())?;
+        write_lines(&mut out, "matched", with_matched.then(|| reconciliation.matched()).into_iter().flatten())?;
+        write_lines(&mut out, "summary", [Ok(overview)].into_iter())?;
     } else {
-        let head = encoded(&head)?;
-        write!(out, "{}", head.strip_suffix('}').unwrap_or(&head))?;
-        field(&mut out, "findings", found.findings())?;
-        field(&mut out, "passed_over", found.passed_over())?;
+        let overview = to_json(&overview)?;
+        write!(out, "{}", overview.strip_suffix('}').unwrap_or(&overview))?;
+        write_field(&mut out, "findings", reconciliation.findings())?;
+        write_field(&mut out, "passed_over", reconciliation.passed_over())?;
         if with_matched {
-            field(&mut out, "matched", found.matched())?;
+            write_field(&mut out, "matched", reconciliation.matched())?;
         }
         writeln!(out, "}}")?;
     }
     Ok(out.flush()?)
 }
 
-fn lines<T: Serialize>(
+fn write_lines<T: Serialize>(
     out: &mut impl Write,
     r#type: &'static str,
     mut values: impl Iterator<Item = Result<T, Error>>,
 ) -> Result<(), Exit> {
-    values.try_for_each(|value| Ok(writeln!(out, "{}", encoded(&Typed { r#type, value: &value? })?)?))
+    values.try_for_each(|value| Ok(writeln!(out, "{}", to_json(&Tagged { r#type, value: &value? })?)?))
 }
 
-fn field<T: Serialize>(
+fn write_field<T: Serialize>(
     out: &mut impl Write,
     name: &str,
     values: impl Iterator<Item = Result<T, Error>>,
 ) -> Result<(), Exit> {
     write!(out, ",\"{name}\":[")?;
-    for (place, value) in values.enumerate() {
-        write!(out, "{}{}", if place == 0 { "" } else { "," }, encoded(&value?)?)?;
+    for (index, value) in values.enumerate() {
+        write!(out, "{}{}", if index == 0 { "" } else { "," }, to_json(&value?)?)?;
     }
     Ok(write!(out, "]")?)
 }

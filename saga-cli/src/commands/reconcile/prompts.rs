@@ -1,12 +1,14 @@
-//! Asks what a statement leaves open. Without a terminal, it refuses, and names the flag that settles it.
+//! Prompts that resolve ambiguities in a statement.
 
-use crate::escape::line;
+use crate::escape::one_line;
 use crate::exit::Exit;
 use saga_reconcile::{Options, Question, Setting};
 
-/// `prefix` names the file.
+/// Asks the question and stores the answer in `options`. Without a terminal, fails and names the flag that answers it.
+///
+/// `prefix` is the file's name, for messages.
 pub(super) fn settle(prefix: &str, question: &Question, options: &mut Options) -> Result<(), Exit> {
-    let (flag, text) = (question.setting.flag(), line(&format!("{prefix}{}", question.text), 600));
+    let (flag, text) = (question.setting.flag(), one_line(&format!("{prefix}{}", question.text), 600));
     let example = match question.setting {
         Setting::Currency => "EUR",
         Setting::DateZone => "America/Chicago",
@@ -14,49 +16,49 @@ pub(super) fn settle(prefix: &str, question: &Question, options: &mut Options) -
     };
     let choices = |name: &dyn Fn(&str) -> String| -> String {
         let choice =
-            |(answer, meaning): &(String, String)| line(format!("{}  {meaning}", name(answer)).trim_end(), 200);
-        question.choices.iter().map(|one| format!("\n  {}", choice(one))).collect()
+            |(answer, meaning): &(String, String)| one_line(format!("{}  {meaning}", name(answer)).trim_end(), 200);
+        question.choices.iter().map(|entry| format!("\n  {}", choice(entry))).collect()
     };
     if !crate::screen::has_terminal() {
         return Err(Exit::Usage(if question.choices.is_empty() {
             format!("{text}. Add `{flag}`, for example `{flag} {example}`")
         } else {
-            format!("{text}. Add one of:{}", choices(&|answer| format!("{flag} {}", for_a_shell(answer))))
+            format!("{text}. Add one of:{}", choices(&|answer| format!("{flag} {}", shell_quote(answer))))
         }));
     }
     eprintln!("{text}.{}", choices(&str::to_owned));
     loop {
         let hint = if question.choices.is_empty() {
-            format!("Type it, for example {example}: ")
+            format!("Enter a value, for example {example}: ")
         } else {
-            "Type one of these: ".to_owned()
+            "Enter one of these: ".to_owned()
         };
         // The end of the input counts as no answer.
-        let typed = crate::screen::prompt(&hint)
+        let input = crate::screen::prompt(&hint)
             .or_else(|exit| if let Exit::Refused(_) = exit { Ok(String::new()) } else { Err(exit) })?;
-        let typed = typed.as_str();
-        if typed.is_empty() {
+        let input = input.as_str();
+        if input.is_empty() {
             return Err(Exit::Usage(format!("no answer, so nothing was compared: answer, or add `{flag}`")));
         }
         let chosen =
-            question.choices.iter().find(|(answer, _)| line(answer, 200).to_lowercase() == typed.to_lowercase());
-        let Some(answer) = chosen.map(|(answer, _)| answer.as_str()).or(question.choices.is_empty().then_some(typed))
+            question.choices.iter().find(|(answer, _)| one_line(answer, 200).to_lowercase() == input.to_lowercase());
+        let Some(answer) = chosen.map(|(answer, _)| answer.as_str()).or(question.choices.is_empty().then_some(input))
         else {
             continue;
         };
         match options.set(question.setting, answer) {
             Ok(()) => {
-                eprintln!("Next time, add: {flag} {}", line(&for_a_shell(answer), 200));
+                eprintln!("Next time, add: {flag} {}", one_line(&shell_quote(answer), 200));
                 return Ok(());
             }
-            Err(error) => eprintln!("{}", line(&error.to_string(), 200)),
+            Err(error) => eprintln!("{}", one_line(&error.to_string(), 200)),
         }
     }
 }
 
-/// A name from the file as one word that a shell does not obey.
-fn for_a_shell(word: &str) -> String {
-    if word.chars().all(|letter| letter.is_alphanumeric() || "-_./=".contains(letter)) {
+/// Quotes untrusted text as a single shell word.
+fn shell_quote(word: &str) -> String {
+    if word.chars().all(|character| character.is_alphanumeric() || "-_./=".contains(character)) {
         return word.to_owned();
     }
     format!("'{}'", word.replace('\'', "'\\''"))

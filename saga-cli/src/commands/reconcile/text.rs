@@ -1,24 +1,24 @@
-//! Prints a reconciliation for people: how the files were read, the first findings of each kind, and the totals.
+//! Text output of a reconciliation: the detected format, the first findings of each kind, and the totals.
 
 use crate::arguments::Reconcile;
-use crate::escape::line;
+use crate::escape::one_line;
 use crate::exit::Exit;
 use crate::screen::Screen;
 use saga_reconcile::{Decimal, Finding, Layout, Money, Place, Reconciliation, Summary};
 
-pub(super) fn print(screen: Screen, found: &Reconciliation, command: &Reconcile) -> Result<(), Exit> {
-    let (summary, limit) = (found.summary(), command.limit as usize);
+pub(super) fn print(screen: Screen, reconciliation: &Reconciliation, command: &Reconcile) -> Result<(), Exit> {
+    let (summary, limit) = (reconciliation.summary(), command.limit as usize);
     let Layout { from, to, time_zone, .. } = &summary.layout;
     let tenant = summary.tenant.as_ref().map(|tenant| format!(" of tenant `{tenant}`")).unwrap_or_default();
-    let say = |text: &str| screen.print(&line(text, 1_000));
-    say(&format!("Step `{}`{tenant}, {from} to {to} ({time_zone})", summary.step))?;
+    let print_line = |text: &str| screen.print(&one_line(text, 1_000));
+    print_line(&format!("Step `{}`{tenant}, {from} to {to} ({time_zone})", summary.step))?;
     for layout in [&summary.layout].into_iter().chain(&summary.more_layouts) {
         let source = if summary.more_layouts.is_empty() { String::new() } else { format!(" {}", layout.source) };
-        say(&format!("Read{source} as: {}", reading(layout)))?;
+        print_line(&format!("Read{source} as: {}", describe_layout(layout)))?;
         for (heading, is_used) in [("used", true), ("ignored", false)] {
             let columns = layout.columns.iter().filter(|column| column.role.is_some() == is_used).map(|column| {
                 let role = column.role.map(|role| format!(" ({})", role.name())).unwrap_or_default();
-                format!("`{}`{role}", line(&column.name, 80))
+                format!("`{}`{role}", one_line(&column.name, 80))
             });
             let columns = columns.collect::<Vec<_>>().join(", ");
             if !columns.is_empty() {
@@ -26,40 +26,40 @@ pub(super) fn print(screen: Screen, found: &Reconciliation, command: &Reconcile)
             }
         }
     }
-    say(&format!("Lines compared: {}. Keys that agree: {}.", summary.lines, summary.agreeing))?;
+    print_line(&format!("Lines compared: {}. Keys that agree: {}.", summary.lines, summary.agreeing))?;
     let heading = |name: &str, count: u64| {
         let part =
             if count > limit as u64 { format!(", the first {limit}; `--output jsonl` has all") } else { String::new() };
         screen.print(&format!("\n{name} ({count}{part})"))
     };
-    let (mut findings, mut skip) = (found.findings(), 0);
+    let (mut findings, mut skip) = (reconciliation.findings(), 0);
     for (kind, count) in &summary.counts {
         heading(kind.words(), *count)?;
         let shown: Vec<Finding> =
             findings.by_ref().skip(skip).take(limit.min(*count as usize)).collect::<Result<_, _>>()?;
         skip = *count as usize - shown.len();
-        shown.iter().try_for_each(|finding| screen.print(&described(finding)))?;
+        shown.iter().try_for_each(|finding| screen.print(&describe_finding(finding)))?;
     }
     if summary.lines_passed_over > 0 {
         heading("passed over", summary.lines_passed_over)?;
-        for passed in found.passed_over().take(limit) {
+        for passed in reconciliation.passed_over().take(limit) {
             let passed = passed?;
             let source = passed.source.map(|source| format!(" of {source}")).unwrap_or_default();
-            say(&format!("  line {}{source}, {}: {}", passed.line, passed.why.words(), passed.text))?;
+            print_line(&format!("  line {}{source}, {}: {}", passed.line, passed.why.words(), passed.text))?;
         }
     }
     if command.matched {
         screen.print("\nmatched")?;
-        for matched in found.matched() {
+        for matched in reconciliation.matched() {
             let matched = matched?;
             let amount = matched.amount.map(|amount| format!("  {amount}")).unwrap_or_default();
-            say(&format!("  {}  run {}{amount}", matched.place, matched.effect.run_key))?;
+            print_line(&format!("  {}  run {}{amount}", matched.place, matched.effect.run_key))?;
         }
     }
     totals(screen, summary)
 }
 
-fn described(finding: &Finding) -> String {
+fn describe_finding(finding: &Finding) -> String {
     let lines: Vec<String> = finding.lines.iter().map(u64::to_string).collect();
     let place = match lines.len() {
         0 => None,
@@ -69,17 +69,17 @@ fn described(finding: &Finding) -> String {
         1 => Some(format!("line {}", lines[0])),
         _ => Some(format!("lines {}", lines.join(", "))),
     };
-    // A run that was given no key has its ID as one, which the effect key shows already.
+    // A run without a key uses its ID as the key, and the effect key already contains the ID.
     let about = match &finding.effect {
         Some(effect) => Some(format!("run {}", effect.run_key)).filter(|_| effect.run_key != effect.run.to_string()),
         None => finding.statement.first().map(Money::to_string),
     };
     let names: Vec<String> = place.into_iter().chain(about).chain([finding.key.clone()]).collect();
-    format!("  {}\n    {}", line(names.join("  ").trim_end(), 300), line(&finding.words, 300))
+    format!("  {}\n    {}", one_line(names.join("  ").trim_end(), 300), one_line(&finding.words, 300))
 }
 
-fn reading(layout: &Layout) -> String {
-    let named = |what: &str, name: Option<&String>| name.map(|name| format!("{what} `{name}`"));
+fn describe_layout(layout: &Layout) -> String {
+    let named = |label: &str, name: Option<&String>| name.map(|name| format!("{label} `{name}`"));
     let parts = [
         Some(layout.format.clone()),
         layout.profile.clone(),
@@ -113,9 +113,9 @@ fn totals(screen: Screen, summary: &Summary) -> Result<(), Exit> {
             },
         )?;
     }
-    for (why, sums) in &summary.passed_over_totals {
+    for (reason, sums) in &summary.passed_over_totals {
         let sums: Vec<String> = sums.iter().map(|(currency, units)| Money::new(*units, currency).to_string()).collect();
-        screen.print(&line(&format!("Passed over as {}: {}", why.words(), sums.join(", ")), 1_000))?;
+        screen.print(&one_line(&format!("Passed over as {}: {}", reason.words(), sums.join(", ")), 1_000))?;
     }
     if summary.in_other_currencies > 0 {
         screen.print(&format!(

@@ -1,4 +1,4 @@
-//! The property that a reconciliation is for: no change to one booking of a matching statement goes unnoticed.
+//! The central property of reconciliation: changing any one booking of a matching statement is detected.
 
 use super::Shop;
 use saga_core::operator::{Operator, OperatorClient, Principal, Role};
@@ -16,7 +16,7 @@ struct Booking {
     status: &'static str,
 }
 
-/// The ways in which exports show that a line is a refund: a header, and the cells under it.
+/// A way to mark refunds in an export: the column names, and a function that formats those columns.
 type Style = (&'static str, fn(bool, &str) -> String);
 
 const STYLES: [Style; 5] = [
@@ -27,7 +27,7 @@ const STYLES: [Style; 5] = [
     ("Betrag", |is_refund, amount| format!("{} {}", amount.replace('.', ","), if is_refund { "S" } else { "H" })),
 ];
 
-/// Every list that differs from `bookings` in the booking at `index`.
+/// Returns variants of `bookings` that differ only in the booking at `index`.
 fn changes(bookings: &[Booking], index: usize) -> Vec<Vec<Booking>> {
     let one = &bookings[index];
     let mut changed = vec![vec![], vec![one.clone(), one.clone()]];

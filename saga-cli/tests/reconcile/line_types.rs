@@ -1,13 +1,13 @@
-//! Lines whose type, section or neighbours change what they mean, against a store with one live and one undone payment.
+//! Lines whose meaning depends on their type, their section or neighbouring lines.
 
 use super::{Shop, findings};
 use saga_faults::Act;
 
 const AGREES: i32 = 0;
-const ASKS: i32 = 2;
+const AMBIGUOUS: i32 = 2;
 const DIFFERS: i32 = 4;
 
-/// `{a}` is a payment of 30 EUR, and `{u}` one of 45 EUR that is undone.
+/// Creates a store in which `{a}` is a payment of 30 EUR, and `{u}` an undone payment of 45 EUR.
 async fn shop() -> Shop {
     let mut shop = Shop::new().await;
     shop.order("order-1", "north", 3_000, None).await;
@@ -20,26 +20,27 @@ fn assert_exits(shop: &Shop, cases: impl IntoIterator<Item = (String, i32)>) {
     let mut wrong = Vec::new();
     for (text, expected) in cases {
         shop.statement(&text);
-        let (code, printed, why) = shop.reconcile(&["--to", &shop.day(1)]);
-        wrong.extend((code != expected).then(|| format!("{text}\nexit {code}, expected {expected}: {printed}{why}")));
+        let (code, printed, stderr) = shop.reconcile(&["--to", &shop.day(1)]);
+        wrong
+            .extend((code != expected).then(|| format!("{text}\nexit {code}, expected {expected}: {printed}{stderr}")));
     }
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
 }
 
-/// The live payment, and more lines as `key,amount,type`.
-fn typed(lines: &str) -> String {
+/// Returns a statement with the live payment and more lines, given as `key,amount,type` and separated by `;`.
+fn statement_with_types(lines: &str) -> String {
     let lines: String = lines.split(';').map(|line| format!("\n{{0}},{line}")).collect();
     format!("date,key,amount EUR,type\n{{0}},{{a}},30.00,payment{lines}")
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_fee_of_an_effect_is_no_difference_and_hides_none() {
+async fn fees_neither_cause_nor_hide_a_difference() {
     let shop = shop().await;
     let cases = [
         ("{a},-15.00,Chargeback fee", AGREES),
         ("{a},0.40,Fee refund", AGREES),
-        ("{a},30.00,Application fee", ASKS),
-        ("{a},-10.00,Membership fee refund", ASKS),
+        ("{a},30.00,Application fee", AMBIGUOUS),
+        ("{a},-10.00,Membership fee refund", AMBIGUOUS),
         ("{a},-33.00,Rücklastschrift inkl. Gebühren", DIFFERS),
         ("{a},-33.00,Chargeback + fee", DIFFERS),
         ("{a},-30.00,Exchange refund", DIFFERS),
@@ -47,13 +48,13 @@ async fn a_fee_of_an_effect_is_no_difference_and_hides_none() {
         ("{a},-30.00,Dispute hold;{a},30.00,Release of dispute hold", AGREES),
         ("{a},-29.00,Payment hold;{a},29.00,Payment release", AGREES),
         ("Refund to Erna,-30.00,Withdrawal", DIFFERS),
-        ("{u},45.00,Withdrawal", ASKS),
-        ("{u},45.00,Payment request", ASKS),
+        ("{u},45.00,Withdrawal", AMBIGUOUS),
+        ("{u},45.00,Payment request", AMBIGUOUS),
         ("{u},45.00,Funds release;,-1.00,fee;{a},-5.00,Refund;{a},5.00,Refund failure", DIFFERS),
         ("{a},-10.00,Refund shipping cost", DIFFERS),
     ];
-    assert_exits(&shop, cases.map(|(lines, code)| (typed(lines), code)));
-    shop.statement(&typed("{a},30.00,Application fee"));
+    assert_exits(&shop, cases.map(|(lines, code)| (statement_with_types(lines), code)));
+    shop.statement(&statement_with_types("{a},30.00,Application fee"));
     assert_eq!(findings(&shop.json(&["--meaning", "Application fee=booked"]).1), ["twice order-1"]);
     assert_eq!(shop.json(&["--meaning", "Application fee=fee"]).1["passed_over_totals"]["fee"]["EUR"], 3_000);
 }
@@ -74,7 +75,7 @@ async fn the_stages_of_a_payment_count_once() {
     ];
     let listed_twice = "date,key,amount EUR,amount refunded\n{0},{a},30,0\n{0},{u},45,45\n{0},{u},-45,";
     let more = [(listed_twice.to_owned(), AGREES), (format!("{listed_twice}\n{{0}},{{u}},-45,"), DIFFERS)];
-    assert_exits(&shop().await, cases.map(|(lines, code)| (typed(lines), code)).into_iter().chain(more));
+    assert_exits(&shop().await, cases.map(|(lines, code)| (statement_with_types(lines), code)).into_iter().chain(more));
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -90,15 +91,15 @@ async fn titles_and_ignored_columns_cannot_hide_a_failure() {
         (format!("Refunds: 1\nPending,0.00\n{}", below("")), AGREES),
         (below("Pending transactions are not included"), AGREES),
         (below("Refunds\ndate,key,amount EUR"), DIFFERS),
-        (below("date,key,amount USD"), ASKS),
+        (below("date,key,amount USD"), AMBIGUOUS),
         (beside("Error code,Failure reason,Error,Refund status", "0,-,No error,Not refunded"), AGREES),
         (beside("Salutation,Return URL,Captured", "Dr.,https://shop.example/return,1"), AGREES),
         ("date,key,amount EUR,original amount,original currency\n{0},{a},20,30,EUR".to_owned(), DIFFERS),
-        (beside("Failure code", "insufficient_funds"), ASKS),
-        (beside("Refund status", "succeeded"), ASKS),
-        (beside("Response code", "05"), ASKS),
-        (beside("Status,Settlement status", "Approved,Not settled"), ASKS),
-        (beside("Status", "Paid\n{0},{u},45,"), ASKS),
+        (beside("Failure code", "insufficient_funds"), AMBIGUOUS),
+        (beside("Refund status", "succeeded"), AMBIGUOUS),
+        (beside("Response code", "05"), AMBIGUOUS),
+        (beside("Status,Settlement status", "Approved,Not settled"), AMBIGUOUS),
+        (beside("Status", "Paid\n{0},{u},45,"), AMBIGUOUS),
         ("date,text,amount EUR\n{0},PENDING {a},30".to_owned(), DIFFERS),
         (beside("TxSts", "RJCT"), DIFFERS),
     ];
@@ -131,7 +132,7 @@ async fn the_lines_of_providers_need_no_flag() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_bank_file_has_reversals_and_amounts_before_a_conversion() {
+async fn bank_formats_account_for_reversals_and_currency_conversion() {
     let camt = |amount: &str, more: &str| {
         format!(
             "<Document><BkToCstmrStmt><Stmt><Ntry>{amount}<CdtDbtInd>CRDT</CdtDbtInd><BookgDt><Dt>{{0}}</Dt></BookgDt>{more}\
@@ -152,17 +153,17 @@ async fn a_bank_file_has_reversals_and_amounts_before_a_conversion() {
         (camt(dollars, ""), DIFFERS),
         (camt(dollars, &format!("<AmtDtls><InstdAmt>{euros}</InstdAmt></AmtDtls>")), AGREES),
         (mt940, AGREES),
-        (ofx, ASKS),
+        (ofx, AMBIGUOUS),
     ];
     assert_exits(&shop, cases);
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn the_key_column_is_found_by_cut_keys_and_by_the_previous_file() {
+async fn the_key_column_is_detected_from_truncated_keys_and_earlier_files() {
     let shop = shop().await;
     shop.statement(&format!("date,ref,note,amount EUR\n{{0}},{},x,30", &shop.keys["a"][..35]));
     std::fs::write(shop.folder.path().join("fees.csv"), format!("date,ref,note,amount EUR\n{},,Fee,-1", shop.day(1)))
         .unwrap();
-    let (code, printed, why) = shop.reconcile(&["fees.csv"]);
-    assert_eq!(code, AGREES, "{printed}{why}");
+    let (code, printed, stderr) = shop.reconcile(&["fees.csv"]);
+    assert_eq!(code, AGREES, "{printed}{stderr}");
 }
