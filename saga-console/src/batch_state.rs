@@ -1,5 +1,4 @@
-//! What is remembered of batches between two requests: the lists that people looked at, and the batches that this
-//! server works off. Decides that what is frozen is what was seen.
+//! In-memory batch state: the previews that await confirmation, and the batches that this server is running.
 
 use saga_core::RunId;
 use saga_core::operator::{BatchAction, Operator};
@@ -7,55 +6,55 @@ use std::collections::{BTreeSet, VecDeque};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use uuid::Uuid;
 
-/// How many lists are remembered between the look at them and the word that confirms them. Whoever comes too late looks
-/// once more.
-const REMEMBERED: usize = 16;
+/// The number of previews to keep. A user whose preview was evicted is shown a new one.
+const MAX_PREVIEWS: usize = 16;
 
 pub(crate) type Items = Vec<(RunId, Option<u32>)>;
 
-/// Lists that somebody looked at: what is frozen is what was seen, not what is there a minute later.
+/// Recent previews. A batch contains the runs that were previewed, not those that match at confirmation time.
 #[derive(Clone, Default)]
-pub(crate) struct Prepared(Arc<Mutex<VecDeque<List>>>);
+pub(crate) struct BatchPreviews(Arc<Mutex<VecDeque<BatchPreview>>>);
 
 #[derive(Clone)]
-pub(crate) struct List {
+pub(crate) struct BatchPreview {
     pub(crate) id: Uuid,
     pub(crate) by: String,
     pub(crate) action: BatchAction,
     pub(crate) items: Items,
 }
 
-impl Prepared {
-    fn lists(&self) -> MutexGuard<'_, VecDeque<List>> {
+impl BatchPreviews {
+    fn previews(&self) -> MutexGuard<'_, VecDeque<BatchPreview>> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    pub(crate) fn keep(&self, list: List) {
-        let mut lists = self.lists();
-        lists.push_back(list);
-        if lists.len() > REMEMBERED {
-            lists.pop_front();
+    pub(crate) fn insert(&self, preview: BatchPreview) {
+        let mut previews = self.previews();
+        previews.push_back(preview);
+        if previews.len() > MAX_PREVIEWS {
+            previews.pop_front();
         }
     }
 
-    /// A list stays until a batch has it: whoever mistypes a word confirms the same runs.
-    pub(crate) fn seen(&self, id: Uuid, operator: &Operator) -> Option<List> {
-        self.lists().iter().find(|list| list.id == id && operator.is_self(&list.by)).cloned()
+    /// Returns a preview that this operator made. It is not removed, so that a user who mistypes the confirmation can
+    /// retry with the same runs.
+    pub(crate) fn get(&self, id: Uuid, operator: &Operator) -> Option<BatchPreview> {
+        self.previews().iter().find(|preview| preview.id == id && operator.is_self(&preview.by)).cloned()
     }
 
-    /// Whether it was still there: of two who send the same list, one is first.
-    pub(crate) fn take(&self, id: Uuid) -> bool {
-        let mut lists = self.lists();
-        let place = lists.iter().position(|list| list.id == id);
-        place.and_then(|place| lists.remove(place)).is_some()
+    /// Removes a preview and returns whether it existed. Of two concurrent submissions, only one gets `true`.
+    pub(crate) fn remove(&self, id: Uuid) -> bool {
+        let mut previews = self.previews();
+        let index = previews.iter().position(|preview| preview.id == id);
+        index.and_then(|index| previews.remove(index)).is_some()
     }
 }
 
-/// The batches that this server works off.
+/// The IDs of the batches that this server is running.
 #[derive(Clone, Default)]
-pub(crate) struct InHand(Arc<Mutex<BTreeSet<Uuid>>>);
+pub(crate) struct RunningBatches(Arc<Mutex<BTreeSet<Uuid>>>);
 
-impl InHand {
+impl RunningBatches {
     pub(crate) fn batches(&self) -> MutexGuard<'_, BTreeSet<Uuid>> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }

@@ -1,4 +1,4 @@
-//! One request of a person who is logged in: who it is, and where the console is mounted. Decides nothing.
+//! The context of an authenticated request.
 
 use crate::fields::Fields;
 use crate::state::ConsoleState;
@@ -8,26 +8,26 @@ use saga_core::operator::{Operator, OperatorAction};
 use saga_core::{ClientError, RunId};
 use std::sync::Arc;
 
-/// One request of somebody who is known.
+/// The operator, the shared state and the URL of a request. The middleware adds it as an extension.
 #[derive(Clone)]
 pub(crate) struct RequestContext {
     pub(crate) operator: Operator,
     pub(crate) state: ConsoleState,
-    /// Where the console is mounted; nothing if at the top.
-    pub(crate) home: Arc<str>,
-    /// The path within the console.
+    /// The path at which the console is mounted. Empty at the root.
+    pub(crate) base_path: Arc<str>,
+    /// The request path, relative to `base_path`.
     pub(crate) path: Arc<str>,
     pub(crate) query: Arc<Fields>,
 }
 
 impl RequestContext {
-    /// A link within the console.
-    pub(crate) fn to(&self, path: impl std::fmt::Display) -> String {
-        format!("{}{path}", self.home)
+    /// Returns the URL of a console path, including the mount point.
+    pub(crate) fn url(&self, path: impl std::fmt::Display) -> String {
+        format!("{}{path}", self.base_path)
     }
 
     pub(crate) fn run_url(&self, run: RunId) -> String {
-        self.to(format_args!("/runs/{run}"))
+        self.url(format_args!("/runs/{run}"))
     }
 
     /// Returns the reason why a button for this action is disabled, if it is.
@@ -46,9 +46,9 @@ impl RequestContext {
     }
 }
 
-/// Where the console is mounted: what the path of the request had before it was nested.
-pub(crate) fn home(parts: &Parts) -> String {
+/// Returns the path at which the console is mounted: the prefix that nesting removed from the request path.
+pub(crate) fn base_path(parts: &Parts) -> String {
     let inner = parts.uri.path();
-    let whole = parts.extensions.get::<OriginalUri>().map_or(inner, |OriginalUri(uri)| uri.path());
-    whole.strip_suffix(inner).unwrap_or(whole).trim_end_matches('/').to_owned()
+    let full = parts.extensions.get::<OriginalUri>().map_or(inner, |OriginalUri(uri)| uri.path());
+    full.strip_suffix(inner).unwrap_or(full).trim_end_matches('/').to_owned()
 }

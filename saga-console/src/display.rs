@@ -1,75 +1,74 @@
-//! Times, spans and names as people read them. Knows no page.
+//! Formatting of times, states and names.
 
 use maud::{Markup, html};
 use saga_core::decide::State;
 use saga_core::journal::Reason;
 use saga_core::{Status, Timestamp};
 
-/// An instant to the second, in UTC.
+/// Formats a timestamp in UTC, to the second.
 pub(crate) fn instant(at: Timestamp) -> String {
     let exact = at.to_string();
     exact.get(..19).map_or_else(|| exact.clone(), |text| format!("{} UTC", text.replace('T', " ")))
 }
 
-/// An instant to the second. The script of the page turns it into local time.
+/// Renders a timestamp to the second. The script converts it to local time.
 pub(crate) fn time(at: Timestamp) -> Markup {
     html! { time datetime=(at) title=(at) data-local="whole" { (instant(at)) } }
 }
 
-/// How long ago something was, with the instant for whoever wants it exactly.
+/// Renders the time elapsed since `at`, with the timestamp as a tooltip.
 pub(crate) fn age(at: Timestamp, now: Timestamp) -> Markup {
     html! { time datetime=(at) title=(at) { (saga_operator::text::age(now, at)) } }
 }
 
-/// Which worker made something: its name, with the end of what tells this start of it from others, and the whole for
-/// whoever wants it exactly.
-pub(crate) fn by_worker(identity: &str) -> Markup {
-    let short = match identity.rsplit_once('/') {
-        Some((name, start)) if start.len() > 6 && start.is_ascii() => {
-            format!("{name}/\u{2026}{}", &start[start.len() - 6..])
+/// Renders a worker's name and the last characters of its instance ID, with the full ID as a tooltip.
+pub(crate) fn worker_label(id: &str) -> Markup {
+    let short = match id.rsplit_once('/') {
+        Some((name, instance)) if instance.len() > 6 && instance.is_ascii() => {
+            format!("{name}/\u{2026}{}", &instance[instance.len() - 6..])
         }
-        _ if identity.chars().count() > 40 => identity.chars().take(40).chain(['\u{2026}']).collect(),
-        _ => identity.to_owned(),
+        _ if id.chars().count() > 40 => id.chars().take(40).chain(['\u{2026}']).collect(),
+        _ => id.to_owned(),
     };
-    html! { " " small.whole title=(identity) { "by " (short) } }
+    html! { " " small.whole title=(id) { "by " (short) } }
 }
 
-/// How often.
+/// Formats a count as "once" or "N times".
 pub(crate) fn times(count: u32) -> String {
     if count == 1 { "once".to_owned() } else { format!("{count} times") }
 }
 
-/// A name of the core, with spaces.
+/// Replaces the underscores of a `snake_case` name with spaces.
 pub(crate) fn plain(name: &str) -> String {
     name.replace('_', " ")
 }
 
-/// The state of a run, by colour and by word.
+/// Renders a state badge.
 pub(crate) fn state(state: State) -> Markup {
     html! { span class={ "state " (state.name()) } { (state.name()) } }
 }
 
-/// The state of a run; of a quarantined one, that it is: nothing runs there, whatever its state.
-pub(crate) fn state_of(run: &Status) -> Markup {
+/// Renders the state badge of a run. A quarantined run is shown as such, since it makes no progress in any state.
+pub(crate) fn run_state(run: &Status) -> Markup {
     if run.quarantined.is_some() {
-        return html! { span.state.review title={ "The run is " (run.state.name()) ", and no worker goes on with it" } { "quarantined" } };
+        return html! { span.state.review title={ "The run is " (run.state.name()) ", but no worker can continue it" } { "quarantined" } };
     }
     state(run.state)
 }
 
-/// Why a review was opened.
+/// Returns the label of a review reason.
 pub(crate) fn reason(reason: Reason) -> &'static str {
     match reason {
         Reason::UnknownOutcome => "unknown outcome",
         Reason::UndoFailed => "undo failed",
         Reason::UndoRefused => "undo refused",
-        Reason::ForwardExhausted => "cannot go on",
+        Reason::ForwardExhausted => "cannot continue",
         Reason::CrashLoop => "crash loop",
         Reason::JournalBroken => "journal broken",
         Reason::DefinitionMissing => "definition missing",
         Reason::AnswerWanted => "answer wanted",
         Reason::Discrepancy => "discrepancy",
-        // One that is newer than this console has its name at least.
+        // A reason that is newer than this console falls back to its stored name.
         newer => newer.name(),
     }
 }
@@ -79,7 +78,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn instants_are_shown_to_the_second() {
+    fn timestamps_are_shown_to_the_second() {
         assert_eq!(instant(Timestamp(951_782_400_000_001)), "2000-02-29 00:00:00 UTC");
     }
 }

@@ -1,11 +1,13 @@
-//! Each form is good once. Decides what somebody is told whose form comes a second time, by a double click, a reload or
-//! the way back: what the first one did. A form that was changed meanwhile is another one.
+//! Middleware that prevents duplicate form submissions.
+//!
+//! A double click, a reload or the back button can submit a form again. The duplicate is not executed, and its response
+//! reports the result of the first submission. A form with changed values is not a duplicate.
 
 use crate::context::RequestContext;
 use crate::error::PageError;
 use crate::fields::Fields;
 use crate::layout;
-use crate::sent_forms::{Answered, Form, LONGEST, What};
+use crate::submissions::{FormDigest, MAX_CACHED_BYTES, Outcome, Submission};
 use axum::Extension;
 use axum::body::{Body, Bytes, to_bytes};
 use axum::extract::{FromRequest, Request};
@@ -18,8 +20,12 @@ use sha2::{Digest, Sha256};
 use std::time::Instant;
 use tokio::sync::watch;
 
-/// Lets each form through once.
-pub(crate) async fn once(Extension(context): Extension<RequestContext>, request: Request, next: Next) -> Response {
+/// Runs the handler for the first submission of a form, and replays its outcome for duplicates.
+pub(crate) async fn deduplicate(
+    Extension(context): Extension<RequestContext>,
+    request: Request,
+    next: Next,
+) -> Response {
     if *request.method() != Method::POST {
         return next.run(request).await;
     }
@@ -28,8 +34,8 @@ pub(crate) async fn once(Extension(context): Extension<RequestContext>, request:
         Ok(body) => body,
         Err(rejection) => return rejection.into_response(),
     };
-    let has_key = Fields::of(&body).get("once").is_some();
-    let form: Form = Sha256::new()
+    let has_key = Fields::parse(&body).get("once").is_some();
+    let digest: FormDigest = Sha256::new()
         .chain_update(format!("{:?} {}\n", context.operator.principal(), parts.uri))
         .chain_update(&body)
         .finalize()
@@ -38,70 +44,76 @@ pub(crate) async fn once(Extension(context): Extension<RequestContext>, request:
     if !has_key {
         return next.run(request).await;
     }
-    let once = context.state.once.clone();
-    match once.first(form) {
-        // On its own: somebody who presses twice takes the first request back, and yet it may have been done.
-        Ok(sender) => match tokio::spawn(async move { answered(next.run(request).await, &sender).await }).await {
-            Ok((response, is_kept)) => {
-                if !is_kept {
-                    once.forget(form);
+    let submissions = context.state.submissions.clone();
+    match submissions.register(digest) {
+        // Spawned because a double click aborts the first request, and its outcome must still be recorded.
+        Ok(sender) => match tokio::spawn(async move { record_outcome(next.run(request).await, &sender).await }).await {
+            Ok((response, should_cache)) => {
+                if !should_cache {
+                    submissions.remove(digest);
                 }
                 response
             }
             Err(_) => {
-                once.forget(form);
-                PageError::new(StatusCode::INTERNAL_SERVER_ERROR, "The console failed: look whether it was done.")
-                    .into_response()
+                submissions.remove(digest);
+                PageError::new(
+                    StatusCode::INTERNAL_SERVER_ERROR,
+                    "Internal error. Check whether the action took effect.",
+                )
+                .into_response()
             }
         },
-        Err(mut answer) => {
-            let answer = answer.wait_for(Option::is_some).await.ok().and_then(|answer| answer.clone());
-            match answer {
-                Some(answer) => again(&context, answer),
-                None => PageError::new(StatusCode::CONFLICT, "This was sent before: look whether it was done.")
-                    .into_response(),
+        Err(mut submission) => {
+            let submission = submission.wait_for(Option::is_some).await.ok().and_then(|submission| submission.clone());
+            match submission {
+                Some(submission) => replay(&context, submission),
+                None => PageError::new(
+                    StatusCode::CONFLICT,
+                    "This form was already submitted. Check whether it took effect.",
+                )
+                .into_response(),
             }
         }
     }
 }
 
-/// Gives an answer on, and to whoever waits for it; and says whether it is good for longer. A store that did not answer
-/// is asked again.
-async fn answered(response: Response, sender: &watch::Sender<Option<Answered>>) -> (Response, bool) {
+/// Publishes the outcome to waiting duplicates. Returns the response, and whether the outcome should stay cached.
+/// Server errors are not cached, so that the user can retry after a store outage.
+async fn record_outcome(response: Response, sender: &watch::Sender<Option<Submission>>) -> (Response, bool) {
     let (parts, body) = response.into_parts();
-    // Pages are made whole, so there is nothing that could fail.
+    // Pages are rendered in memory, so reading the body cannot fail.
     let page = to_bytes(body, usize::MAX).await.unwrap_or_default();
-    let what = match parts.headers.get(header::LOCATION) {
-        Some(to) => What::Done(to.clone()),
-        None => What::Refused {
+    let outcome = match parts.headers.get(header::LOCATION) {
+        Some(location) => Outcome::Done(location.clone()),
+        None => Outcome::Refused {
             status: parts.status,
-            kind: parts.headers.get(header::CONTENT_TYPE).cloned(),
+            content_type: parts.headers.get(header::CONTENT_TYPE).cloned(),
             page: page.clone(),
             error: parts.extensions.get::<PageError>().cloned(),
         },
     };
-    sender.send_replace(Some(Answered { at: Instant::now(), what }));
-    let is_kept = !parts.status.is_server_error() && page.len() <= LONGEST;
-    (Response::from_parts(parts, Body::from(page)), is_kept)
+    sender.send_replace(Some(Submission { at: Instant::now(), outcome }));
+    let should_cache = !parts.status.is_server_error() && page.len() <= MAX_CACHED_BYTES;
+    (Response::from_parts(parts, Body::from(page)), should_cache)
 }
 
-fn again(context: &RequestContext, Answered { at, what }: Answered) -> Response {
-    match what {
-        What::Done(to) => {
+fn replay(context: &RequestContext, Submission { at, outcome }: Submission) -> Response {
+    match outcome {
+        Outcome::Done(location) => {
             let ago = duration(at.elapsed());
             let content = html! {
-                h1 { "Done already" }
+                h1 { "Already done" }
                 p.notice.warn role="alert" {
-                    "You sent this " (ago) " ago, and it was done then. Nothing was done again. "
-                    a href=(to.to_str().unwrap_or_default()) { "See what it did" }
+                    "You submitted this form " (ago) " ago, and it succeeded. It was not repeated. "
+                    a href=(location.to_str().unwrap_or_default()) { "See the result" }
                 }
             };
-            (StatusCode::CONFLICT, layout::page(context, "Done already", &content)).into_response()
+            (StatusCode::CONFLICT, layout::page(context, "Already done", &content)).into_response()
         }
-        What::Refused { status, kind, page, error } => {
+        Outcome::Refused { status, content_type, page, error } => {
             let mut response = (status, page).into_response();
-            if let Some(kind) = kind {
-                response.headers_mut().insert(header::CONTENT_TYPE, kind);
+            if let Some(content_type) = content_type {
+                response.headers_mut().insert(header::CONTENT_TYPE, content_type);
             }
             if let Some(error) = error {
                 response.extensions_mut().insert(error);

@@ -5,20 +5,20 @@ use axum::response::{IntoResponse, Response};
 use saga_core::ClientError;
 use saga_core::store::{Refused, StoreError};
 
-/// Why a request failed. People who are logged in get it as a page.
+/// A failed request. For authenticated users, the middleware renders it as an error page.
 #[derive(Debug, Clone)]
 pub(crate) struct PageError {
     pub(crate) status: StatusCode,
-    pub(crate) words: String,
+    pub(crate) message: String,
 }
 
 impl PageError {
-    pub(crate) fn new(status: StatusCode, words: impl Into<String>) -> PageError {
-        PageError { status, words: words.into() }
+    pub(crate) fn new(status: StatusCode, message: impl Into<String>) -> PageError {
+        PageError { status, message: message.into() }
     }
 
-    pub(crate) fn missing(what: &str) -> PageError {
-        PageError::new(StatusCode::NOT_FOUND, format!("There is no such {what}."))
+    pub(crate) fn not_found(resource: &str) -> PageError {
+        PageError::new(StatusCode::NOT_FOUND, format!("There is no such {resource}."))
     }
 }
 
@@ -42,7 +42,7 @@ impl From<StoreError> for PageError {
 
 impl IntoResponse for PageError {
     fn into_response(self) -> Response {
-        let mut response = (self.status, self.words.clone()).into_response();
+        let mut response = (self.status, self.message.clone()).into_response();
         response.extensions_mut().insert(self);
         response
     }

@@ -1,5 +1,4 @@
-//! What the path of a page names. Decides that a run may be named by its key as well, and that whatever is not there
-//! has a page that says so.
+//! Path extractors. A run can be named by its ID or its key, and an invalid path gets a "not found" page.
 
 use crate::context::RequestContext;
 use crate::error::PageError;
@@ -11,70 +10,70 @@ use std::collections::HashMap;
 use std::str::FromStr;
 use uuid::Uuid;
 
-/// A run.
-pub(crate) struct OfRun(pub(crate) RunId);
+/// The `{run}` path parameter, resolved to a run ID.
+pub(crate) struct RunPath(pub(crate) RunId);
 
-/// A review of a run.
-pub(crate) struct OfReview(pub(crate) RunId, pub(crate) u32);
+/// The `{run}` and `{review}` path parameters.
+pub(crate) struct ReviewPath(pub(crate) RunId, pub(crate) u32);
 
-/// A batch.
-pub(crate) struct OfBatch(pub(crate) Uuid);
+/// The `{batch}` path parameter.
+pub(crate) struct BatchPath(pub(crate) Uuid);
 
-/// A version of a saga.
-pub(crate) struct OfSaga(pub(crate) String, pub(crate) u32);
+/// The `{saga}` and `{version}` path parameters.
+pub(crate) struct SagaPath(pub(crate) String, pub(crate) u32);
 
-type Names = HashMap<String, String>;
+type Params = HashMap<String, String>;
 
-async fn names<S: Send + Sync>(parts: &mut Parts, state: &S) -> Names {
-    Path::<Names>::from_request_parts(parts, state).await.map(|Path(names)| names).unwrap_or_default()
+async fn path_params<S: Send + Sync>(parts: &mut Parts, state: &S) -> Params {
+    Path::<Params>::from_request_parts(parts, state).await.map(|Path(params)| params).unwrap_or_default()
 }
 
-async fn run(parts: &Parts, names: &Names) -> Result<RunId, PageError> {
-    let name = names.get("run").map(String::as_str).unwrap_or_default();
+async fn resolve(parts: &Parts, params: &Params) -> Result<RunId, PageError> {
+    let name = params.get("run").map(String::as_str).unwrap_or_default();
     let found = match parts.extensions.get::<RequestContext>() {
         Some(context) => context.operator.resolve_run(name).await?,
         None => None,
     };
-    found.ok_or_else(|| PageError::missing(&format!("run: none has the ID or the key \u{201c}{name}\u{201d}")))
+    found.ok_or_else(|| PageError::not_found(&format!("run: no run has the ID or key \u{201c}{name}\u{201d}")))
 }
 
-fn read<T: FromStr>(names: &Names, name: &str) -> Result<T, PageError> {
-    names.get(name).and_then(|text| text.parse().ok()).ok_or_else(|| PageError::missing(name))
+fn parse_param<T: FromStr>(params: &Params, name: &str) -> Result<T, PageError> {
+    params.get(name).and_then(|text| text.parse().ok()).ok_or_else(|| PageError::not_found(name))
 }
 
-impl<S: Send + Sync> FromRequestParts<S> for OfRun {
+impl<S: Send + Sync> FromRequestParts<S> for RunPath {
     type Rejection = PageError;
 
-    async fn from_request_parts(parts: &mut Parts, state: &S) -> Result<OfRun, PageError> {
-        let names = names(parts, state).await;
-        Ok(OfRun(run(parts, &names).await?))
+    async fn from_request_parts(parts: &mut Parts, state: &S) -> Result<RunPath, PageError> {
+        let params = path_params(parts, state).await;
+        Ok(RunPath(resolve(parts, &params).await?))
     }
 }
 
-impl<S: Send + Sync> FromRequestParts<S> for OfReview {
+impl<S: Send + Sync> FromRequestParts<S> for ReviewPath {
     type Rejection = PageError;
 
-    async fn from_request_parts(parts: &mut Parts, state: &S) -> Result<OfReview, PageError> {
-        let names = names(parts, state).await;
-        Ok(OfReview(run(parts, &names).await?, read(&names, "review")?))
+    async fn from_request_parts(parts: &mut Parts, state: &S) -> Result<ReviewPath, PageError> {
+        let params = path_params(parts, state).await;
+        Ok(ReviewPath(resolve(parts, &params).await?, parse_param(&params, "review")?))
     }
 }
 
-impl<S: Send + Sync> FromRequestParts<S> for OfBatch {
+impl<S: Send + Sync> FromRequestParts<S> for BatchPath {
     type Rejection = PageError;
 
-    async fn from_request_parts(parts: &mut Parts, state: &S) -> Result<OfBatch, PageError> {
-        Ok(OfBatch(read(&names(parts, state).await, "batch")?))
+    async fn from_request_parts(parts: &mut Parts, state: &S) -> Result<BatchPath, PageError> {
+        Ok(BatchPath(parse_param(&path_params(parts, state).await, "batch")?))
     }
 }
 
-impl<S: Send + Sync> FromRequestParts<S> for OfSaga {
+impl<S: Send + Sync> FromRequestParts<S> for SagaPath {
     type Rejection = PageError;
 
-    async fn from_request_parts(parts: &mut Parts, state: &S) -> Result<OfSaga, PageError> {
-        let names = names(parts, state).await;
+    async fn from_request_parts(parts: &mut Parts, state: &S) -> Result<SagaPath, PageError> {
+        let params = path_params(parts, state).await;
         let version =
-            names.get("version").and_then(|text| version(text)).ok_or_else(|| PageError::missing("version"))?;
-        Ok(OfSaga(read(&names, "saga")?, version))
+            params.get("version").and_then(|text| version(text)).ok_or_else(|| PageError::not_found("version"))?;
+        Ok(SagaPath(parse_param(&params, "saga")?, version))
     }
 }

@@ -1,4 +1,4 @@
-//! What a browser sent as a form or behind a question mark: names and texts, exactly. Decides nothing about what they mean.
+//! URL-encoded name-value pairs from a form body or a query string.
 
 use crate::error::PageError;
 use axum::body::Bytes;
@@ -8,32 +8,32 @@ use form_urlencoded::Serializer;
 use std::num::ParseIntError;
 use std::str::FromStr;
 
-/// Names with their texts, in their order; a name may come twice.
+/// Name-value pairs in their original order. A name can occur more than once.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct Fields(Vec<(String, String)>);
 
 impl Fields {
-    pub(crate) fn of(encoded: &[u8]) -> Fields {
+    pub(crate) fn parse(encoded: &[u8]) -> Fields {
         Fields(form_urlencoded::parse(encoded).into_owned().collect())
     }
 
-    /// The text with this name, if there is one that is not blank.
+    /// Returns the first non-blank value for `name`, trimmed.
     pub(crate) fn get(&self, name: &str) -> Option<&str> {
         self.all(name).next()
     }
 
-    /// Whether there is this name, also with a blank text.
+    /// Returns whether `name` is present, even with a blank value.
     pub(crate) fn has(&self, name: &str) -> bool {
-        self.0.iter().any(|(of, _)| of == name)
+        self.0.iter().any(|(key, _)| key == name)
     }
 
-    /// All texts with this name that are not blank.
+    /// Returns all non-blank values for `name`, trimmed.
     pub(crate) fn all(&self, name: &str) -> impl Iterator<Item = &str> {
-        self.0.iter().filter(move |(of, text)| of == name && !text.trim().is_empty()).map(|(_, text)| text.trim())
+        self.0.iter().filter(move |(key, text)| key == name && !text.trim().is_empty()).map(|(_, text)| text.trim())
     }
 
-    /// What somebody wrote. Browsers send the end of a line as two letters; people wrote one.
-    pub(crate) fn written(&self, name: &str) -> String {
+    /// Returns free text with the browser's CRLF line endings converted to LF, or an empty string if it is absent.
+    pub(crate) fn text(&self, name: &str) -> String {
         self.get(name).unwrap_or_default().replace("\r\n", "\n")
     }
 
@@ -41,49 +41,50 @@ impl Fields {
         self.get(name)?.parse().ok()
     }
 
-    /// The number of what the page showed, which the form sends back. One that cannot be read does not pass for none: the form would act on anything.
-    pub(crate) fn seen<T: FromStr<Err = ParseIntError>>(&self, what: &str) -> Result<Option<T>, PageError> {
-        let words = format!("Nothing was done: \u{201c}seen\u{201d} must be {what}.");
+    /// Parses the hidden `seen` field, which identifies the state that the page showed. An invalid value is an error,
+    /// because treating it as absent would skip the check for stale forms.
+    pub(crate) fn seen<T: FromStr<Err = ParseIntError>>(&self, expected: &str) -> Result<Option<T>, PageError> {
+        let message = format!("Nothing was done: \u{201c}seen\u{201d} must be {expected}.");
         let seen = self.get("seen").map(str::parse).transpose();
-        seen.map_err(|_: ParseIntError| PageError::new(StatusCode::UNPROCESSABLE_ENTITY, words))
+        seen.map_err(|_: ParseIntError| PageError::new(StatusCode::UNPROCESSABLE_ENTITY, message))
     }
 
-    /// The same with another text under this name, or without it.
+    /// Returns a copy in which `name` is set to `text`, or removed if `text` is `None`.
     pub(crate) fn with(&self, name: &str, text: Option<&str>) -> Fields {
-        let others = self.0.iter().filter(|(of, _)| of != name).cloned();
+        let others = self.0.iter().filter(|(key, _)| key != name).cloned();
         Fields(others.chain(text.map(|text| (name.to_owned(), text.to_owned()))).collect())
     }
 
-    /// The same list from its first page on.
+    /// Returns a copy without the pagination parameters.
     pub(crate) fn first_page(&self) -> Fields {
         self.with("page", None).with("after", None)
     }
 
-    /// Only what was filled in.
+    /// Returns the pairs that have a non-blank value.
     pub(crate) fn filled(&self) -> impl Iterator<Item = (&str, &str)> {
         let filled = self.0.iter().filter(|(_, text)| !text.trim().is_empty());
         filled.map(|(name, text)| (name.as_str(), text.as_str()))
     }
 
-    /// As a link has it, with its question mark; nothing if there is nothing.
-    pub(crate) fn link(&self) -> String {
+    /// Encodes the non-blank pairs with a leading `?`. Returns an empty string if there are none.
+    pub(crate) fn query_string(&self) -> String {
         let text = Serializer::new(String::new()).extend_pairs(self.filled()).finish();
         if text.is_empty() { text } else { format!("?{text}") }
     }
 }
 
-/// The form that was sent.
+/// Extracts the form in the request body.
 impl<S: Send + Sync> FromRequest<S> for Fields {
     type Rejection = <Bytes as FromRequest<S>>::Rejection;
 
     async fn from_request(request: Request, state: &S) -> Result<Fields, Self::Rejection> {
-        Ok(Fields::of(&Bytes::from_request(request, state).await?))
+        Ok(Fields::parse(&Bytes::from_request(request, state).await?))
     }
 }
 
-/// One part of a path.
-pub(crate) fn part(text: &str) -> String {
-    // A form writes a space as a plus, which stands for itself in a path.
+/// Percent-encodes a path segment.
+pub(crate) fn encode_segment(text: &str) -> String {
+    // Form encoding writes a space as `+`, which is a literal character in a path.
     form_urlencoded::byte_serialize(text.as_bytes()).collect::<String>().replace('+', "%20")
 }
 
@@ -92,12 +93,15 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_link_has_what_was_filled_in_and_nothing_is_lost() {
-        let fields = Fields::of(b"state=review&state=running&key=&text=a%26b+%3C");
+    fn query_strings_round_trip_without_blank_values() {
+        let fields = Fields::parse(b"state=review&state=running&key=&text=a%26b+%3C");
         assert_eq!(fields.all("state").collect::<Vec<_>>(), ["review", "running"]);
         assert_eq!((fields.get("key"), fields.get("text")), (None, Some("a&b <")));
-        assert_eq!(fields.with("page", Some("2")).link(), "?state=review&state=running&text=a%26b+%3C&page=2");
-        assert_eq!(Fields::of(fields.link().trim_start_matches('?').as_bytes()).link(), fields.link());
-        assert_eq!(part("a b/+ü"), "a%20b%2F%2B%C3%BC");
+        assert_eq!(fields.with("page", Some("2")).query_string(), "?state=review&state=running&text=a%26b+%3C&page=2");
+        assert_eq!(
+            Fields::parse(fields.query_string().trim_start_matches('?').as_bytes()).query_string(),
+            fields.query_string()
+        );
+        assert_eq!(encode_segment("a b/+ü"), "a%20b%2F%2B%C3%BC");
     }
 }

@@ -1,4 +1,4 @@
-//! The frame of every page: navigation, script and style. Knows no page's content.
+//! The page layout and the static assets.
 
 use crate::context::RequestContext;
 use axum::extract::Path;
@@ -10,10 +10,10 @@ const STYLE: &str = include_str!("assets/console.css");
 const SCRIPT: &str = include_str!("assets/console.js");
 const ICON: &str = include_str!("assets/icon.svg");
 
-/// A page changes its style and script with the version of this crate, and browsers ask again.
+/// Appended to asset URLs, so that browsers fetch the assets again after an upgrade.
 const VERSION: &str = env!("CARGO_PKG_VERSION");
 
-const WAYS: [(&str, &str); 8] = [
+const NAVIGATION: [(&str, &str); 8] = [
     ("/questions", "Reviews"),
     ("/runs", "Runs"),
     ("/batches", "Batches"),
@@ -24,67 +24,67 @@ const WAYS: [(&str, &str); 8] = [
     ("/record", "Audit"),
 ];
 
-const KEYS: [(&str, &str); 7] = [
+const SHORTCUTS: [(&str, &str); 7] = [
     ("/", "Find runs"),
-    ("j", "Next line"),
-    ("k", "Previous line"),
-    ("Enter", "Open the line"),
-    ("x", "Tick the line"),
+    ("j", "Next row"),
+    ("k", "Previous row"),
+    ("Enter", "Open the row"),
+    ("x", "Select the row"),
     ("?", "Show this list"),
     ("Esc", "Close this list, or leave the search field"),
 ];
 
-/// A page with everything around it.
+/// Renders a full page, with the header and the navigation.
 pub(crate) fn page(context: &RequestContext, title: &str, content: &Markup) -> Markup {
-    let who = context.operator.principal();
-    let is_here = |way: &str| match way {
+    let principal = context.operator.principal();
+    let is_current = |path: &str| match path {
         "/questions" => &*context.path == "/" || context.path.contains("/questions"),
         "/runs" if matches!(&*context.path, "/amounts" | "/failures") => true,
         "/runs" => context.path.starts_with("/runs") && !context.path.contains("/questions/"),
-        way => context.path.starts_with(way),
+        path => context.path.starts_with(path),
     };
     let text = context.query.get("text").filter(|_| matches!(&*context.path, "/runs" | "/search"));
     frame(
-        &context.home,
+        &context.base_path,
         title,
         &html! {
             header.top {
                 a.skip href="#main" { "Skip to the content" }
-                a.brand href=(context.to("/questions")) { (maud::PreEscaped(ICON)) "Saga console" }
+                a.brand href=(context.url("/questions")) { (maud::PreEscaped(ICON)) "Saga console" }
                 nav aria-label="Pages" {
-                    @for (way, name) in WAYS {
-                        a href=(context.to(way)) aria-current=[is_here(way).then_some("page")] { (name) }
+                    @for (path, name) in NAVIGATION {
+                        a href=(context.url(path)) aria-current=[is_current(path).then_some("page")] { (name) }
                     }
                 }
-                form.search role="search" action=(context.to("/search")) {
+                form.search role="search" action=(context.url("/search")) {
                     input #search type="search" name="text" value=[text] placeholder="Find runs"
-                        aria-label="Find runs by label, ID, key, reference or error" title="Press / to search, and ? for all keys";
+                        aria-label="Find runs by label, ID, key, reference or error" title="Press / to search, and ? for all shortcuts";
                 }
                 div.who {
-                    a href=(context.to("/rights")) title="What you may do" { (who.actor.name) " " small { (who.role) } }
-                    @if context.state.logs_out {
-                        form method="post" action=(context.to("/logout")) { button.quiet type="submit" { "Log out" } }
+                    a href=(context.url("/rights")) title="Your permissions" { (principal.actor.name) " " small { (principal.role) } }
+                    @if context.state.has_logout {
+                        form method="post" action=(context.url("/logout")) { button.quiet type="submit" { "Log out" } }
                     }
                 }
             }
             p #stale .notice.warn role="status" hidden {
                 span { } " " a href="" { "Reload the page" }
             }
-            aside #keys popover aria-label="Keys" {
-                h2 { "Keys" }
-                dl { @for (key, does) in KEYS { dt { kbd { (key) } } dd { (does) } } }
+            aside #keys popover aria-label="Keyboard shortcuts" {
+                h2 { "Keyboard shortcuts" }
+                dl { @for (key, description) in SHORTCUTS { dt { kbd { (key) } } dd { (description) } } }
             }
             main #main tabindex="-1" { (content) }
         },
     )
 }
 
-/// A page for a person who is not logged in.
-pub(crate) fn bare(home: &str, title: &str, content: &Markup) -> Markup {
-    frame(home, title, &html! { main.bare { h1 { (maud::PreEscaped(ICON)) (title) } (content) } })
+/// Renders a page without navigation, for a user who is not logged in.
+pub(crate) fn bare(base_path: &str, title: &str, content: &Markup) -> Markup {
+    frame(base_path, title, &html! { main.bare { h1 { (maud::PreEscaped(ICON)) (title) } (content) } })
 }
 
-fn frame(home: &str, title: &str, body: &Markup) -> Markup {
+fn frame(base_path: &str, title: &str, body: &Markup) -> Markup {
     html! {
         (DOCTYPE)
         html lang="en" {
@@ -93,22 +93,22 @@ fn frame(home: &str, title: &str, body: &Markup) -> Markup {
                 meta name="viewport" content="width=device-width, initial-scale=1";
                 meta name="color-scheme" content="light dark";
                 title { (title) " \u{b7} Saga console" }
-                link rel="icon" type="image/svg+xml" href={ (home) "/assets/icon.svg?" (VERSION) };
-                link rel="stylesheet" href={ (home) "/assets/console.css?" (VERSION) };
-                script src={ (home) "/assets/console.js?" (VERSION) } defer {}
+                link rel="icon" type="image/svg+xml" href={ (base_path) "/assets/icon.svg?" (VERSION) };
+                link rel="stylesheet" href={ (base_path) "/assets/console.css?" (VERSION) };
+                script src={ (base_path) "/assets/console.js?" (VERSION) } defer {}
             }
             body { (body) }
         }
     }
 }
 
-/// One of the files that belong to every page.
+/// Serves an embedded asset.
 pub(crate) async fn asset(Path(name): Path<String>) -> Response {
-    let (kind, text) = match name.as_str() {
+    let (content_type, text) = match name.as_str() {
         "console.css" => ("text/css; charset=utf-8", STYLE),
         "console.js" => ("text/javascript; charset=utf-8", SCRIPT),
         "icon.svg" => ("image/svg+xml", ICON),
         _ => return StatusCode::NOT_FOUND.into_response(),
     };
-    ([(header::CONTENT_TYPE, kind), (header::CACHE_CONTROL, "max-age=3600")], text).into_response()
+    ([(header::CONTENT_TYPE, content_type), (header::CACHE_CONTROL, "max-age=3600")], text).into_response()
 }

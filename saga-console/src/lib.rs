@@ -1,7 +1,8 @@
-//! The web console: people decide reviews here, and look after runs, batches and sagas. [`saga_core::operator`] checks for every request what a
-//! person may do; this crate decides only how it looks.
+//! The web console, where operators decide reviews and manage runs, batches and sagas.
 //!
-//! Mount it behind your own login, and tell it who sends a request:
+//! This crate only renders pages and parses forms. [`saga_core::operator`] authorizes and performs every action.
+//!
+//! Mount it behind your own login, with a function that identifies the user of a request:
 //!
 //! ```
 //! use axum::Router;
@@ -13,14 +14,14 @@
 //! # #[tokio::main(flavor = "current_thread")]
 //! # async fn main() {
 //! let client = OperatorClient::new(Arc::new(MemoryStore::new()));
-//! // Your own login has put a `Principal` into the request. Without one, the console shows nothing.
+//! // Your login middleware adds a `Principal` to the request. Requests without one get a 401.
 //! let console = Console::new(client, |request| request.extensions.get::<Principal>().cloned());
 //! let app: Router = Router::new().nest("/ops", console.router());
 //! # drop(app);
 //! # }
 //! ```
 //!
-//! If you have no login, use [`Served`]: people log in with a token.
+//! If you have no login of your own, use [`Served`], a standalone server with token login.
 
 mod batch_state;
 mod calendar;
@@ -36,9 +37,9 @@ mod middleware;
 mod pages;
 mod query;
 mod routes;
-mod sent_forms;
 mod serve;
 mod state;
+mod submissions;
 mod value_form;
 
 pub use routes::Console;

@@ -1,7 +1,6 @@
-//! Who comes in, and on which terms: nothing without somebody's name, no change that another site asks for, and headers that keep a page to
-//! itself. Decides nothing about what somebody may do.
+//! Authentication, error pages, CSRF protection and security headers. Authorization is left to the operator API.
 
-use crate::context::{RequestContext, home};
+use crate::context::{RequestContext, base_path};
 use crate::error::PageError;
 use crate::fields::Fields;
 use crate::layout;
@@ -13,51 +12,50 @@ use axum::response::{IntoResponse, Response};
 use maud::{Markup, html};
 use std::sync::Arc;
 
-/// Lets those in who are known, and gives whatever went wrong a page.
-pub(crate) async fn authenticated(State(state): State<ConsoleState>, request: Request, next: Next) -> Response {
+/// Rejects unauthenticated requests, adds the [`RequestContext`], and renders any [`PageError`] as a page.
+pub(crate) async fn authenticate(State(state): State<ConsoleState>, request: Request, next: Next) -> Response {
     let (mut parts, body) = request.into_parts();
-    let home = home(&parts);
-    let Some(who) = (state.who)(&parts) else {
-        let login = state.logs_out.then(|| format!("{home}/login"));
-        let words = html! {
+    let base_path = base_path(&parts);
+    let Some(principal) = (state.authenticate)(&parts) else {
+        let login = state.has_logout.then(|| format!("{base_path}/login"));
+        let content = html! {
             p { "You are not logged in, so nothing was done." }
-            @if let Some(login) = login { p { a href=(login) target="_blank" { "Log in" } " in another tab, then reload this page: your browser sends the form again." } }
+            @if let Some(login) = login { p { a href=(login) target="_blank" { "Log in" } " in another tab, then reload this page: your browser will resubmit the form." } }
         };
-        return (StatusCode::UNAUTHORIZED, layout::bare(&home, "Not logged in", &words)).into_response();
+        return (StatusCode::UNAUTHORIZED, layout::bare(&base_path, "Not logged in", &content)).into_response();
     };
     let context = RequestContext {
-        operator: state.client.operator(who),
-        home: home.into(),
+        operator: state.client.operator(principal),
+        base_path: base_path.into(),
         path: parts.uri.path().into(),
-        query: Arc::new(Fields::of(parts.uri.query().unwrap_or_default().as_bytes())),
+        query: Arc::new(Fields::parse(parts.uri.query().unwrap_or_default().as_bytes())),
         state,
     };
     parts.extensions.insert(context.clone());
     let response = next.run(Request::from_parts(parts, body)).await;
     match response.extensions().get::<PageError>() {
-        Some(error) => (error.status, failed(&context, error)).into_response(),
+        Some(error) => (error.status, error_page(&context, error)).into_response(),
         None => response,
     }
 }
 
-/// The page for a request that failed.
-fn failed(context: &RequestContext, error: &PageError) -> Markup {
+fn error_page(context: &RequestContext, error: &PageError) -> Markup {
     let title = match error.status {
         StatusCode::NOT_FOUND => "Not found",
         StatusCode::FORBIDDEN => "Not allowed",
-        StatusCode::SERVICE_UNAVAILABLE => "The store does not answer",
+        StatusCode::SERVICE_UNAVAILABLE => "The store is unavailable",
         _ => "Nothing was done",
     };
-    let back = context.to("/questions");
-    let content = html! { h1 { (title) } p.notice.bad role="alert" { (error.words) } p { a href=(back) { "Back to the reviews" } } };
+    let back = context.url("/questions");
+    let content = html! { h1 { (title) } p.notice.bad role="alert" { (error.message) } p { a href=(back) { "Back to the reviews" } } };
     layout::page(context, title, &content)
 }
 
-pub(crate) async fn nothing_here() -> PageError {
+pub(crate) async fn not_found() -> PageError {
     PageError::new(StatusCode::NOT_FOUND, "There is no such page.")
 }
 
-/// Everything comes from here and goes nowhere else; no page is kept, and none stands in another one's frame.
+/// Security headers: pages use only same-origin resources, and are never cached or framed.
 const HEADERS: [(header::HeaderName, &str); 5] = [
     (
         header::CONTENT_SECURITY_POLICY,
@@ -66,21 +64,21 @@ const HEADERS: [(header::HeaderName, &str); 5] = [
     ),
     (header::X_FRAME_OPTIONS, "DENY"),
     (header::X_CONTENT_TYPE_OPTIONS, "nosniff"),
-    // Not `no-referrer`: with it, browsers hide where a form comes from, and so it would be refused.
+    // With `no-referrer`, browsers would hide a form's origin, and the CSRF check would reject it.
     (header::REFERRER_POLICY, "same-origin"),
     (header::CACHE_CONTROL, "no-store"),
 ];
 
-const ELSEWHERE: &str = "refused: this request did not come from a page of the console\n\
-    If a proxy stands before the console, it has to pass the `Host` header on; in nginx: proxy_set_header Host $host;\n";
+const CROSS_ORIGIN_MESSAGE: &str = "refused: this request did not come from a console page\n\
+    A reverse proxy must forward the `Host` header. For nginx: proxy_set_header Host $host;\n";
 
-/// Refuses what another site asks for, and sets the headers.
-pub(crate) async fn guarded(request: Request, next: Next) -> Response {
-    let is_reading = matches!(*request.method(), Method::GET | Method::HEAD);
-    let mut response = if is_reading || is_from_here(request.headers()) {
+/// Rejects cross-origin requests other than GET and HEAD, and sets the security headers.
+pub(crate) async fn protect(request: Request, next: Next) -> Response {
+    let is_safe = matches!(*request.method(), Method::GET | Method::HEAD);
+    let mut response = if is_safe || is_same_origin(request.headers()) {
         next.run(request).await
     } else {
-        (StatusCode::FORBIDDEN, ELSEWHERE).into_response()
+        (StatusCode::FORBIDDEN, CROSS_ORIGIN_MESSAGE).into_response()
     };
     for (name, value) in HEADERS {
         response.headers_mut().entry(name).or_insert(HeaderValue::from_static(value));
@@ -88,8 +86,8 @@ pub(crate) async fn guarded(request: Request, next: Next) -> Response {
     response
 }
 
-/// Whether a page of the same origin sends this. Browsers say so themselves; where they say nothing, it is refused.
-fn is_from_here(headers: &HeaderMap) -> bool {
+/// Returns whether the browser reports a same-origin request. A request without origin headers is not trusted.
+fn is_same_origin(headers: &HeaderMap) -> bool {
     let text = |name: &str| headers.get(name).and_then(|value| value.to_str().ok());
     match (text("sec-fetch-site"), text("origin"), text("host")) {
         (Some(site), ..) => site == "same-origin",
@@ -102,18 +100,22 @@ fn is_from_here(headers: &HeaderMap) -> bool {
 mod tests {
     use super::*;
 
-    fn from(headers: &[(&'static str, &'static str)]) -> bool {
-        is_from_here(&headers.iter().map(|(name, value)| (name.parse().unwrap(), value.parse().unwrap())).collect())
+    fn accepts(headers: &[(&'static str, &'static str)]) -> bool {
+        is_same_origin(&headers.iter().map(|(name, value)| (name.parse().unwrap(), value.parse().unwrap())).collect())
     }
 
     #[test]
-    fn a_change_comes_from_a_page_of_the_same_origin_or_not_at_all() {
-        assert!(from(&[("sec-fetch-site", "same-origin"), ("origin", "https://behind.a.proxy"), ("host", "inner")]));
-        assert!(from(&[("origin", "http://ops.example"), ("host", "ops.example")]));
-        assert!(!from(&[("sec-fetch-site", "same-site"), ("origin", "http://ops.example"), ("host", "ops.example")]));
-        assert!(!from(&[("sec-fetch-site", "cross-site")]));
-        assert!(!from(&[("origin", "http://ops.example.evil"), ("host", "ops.example")]));
-        assert!(!from(&[("origin", "null"), ("host", "ops.example")]));
-        assert!(!from(&[("host", "ops.example")]));
+    fn only_same_origin_requests_pass_the_csrf_check() {
+        assert!(accepts(&[("sec-fetch-site", "same-origin"), ("origin", "https://behind.a.proxy"), ("host", "inner")]));
+        assert!(accepts(&[("origin", "http://ops.example"), ("host", "ops.example")]));
+        assert!(!accepts(&[
+            ("sec-fetch-site", "same-site"),
+            ("origin", "http://ops.example"),
+            ("host", "ops.example")
+        ]));
+        assert!(!accepts(&[("sec-fetch-site", "cross-site")]));
+        assert!(!accepts(&[("origin", "http://ops.example.evil"), ("host", "ops.example")]));
+        assert!(!accepts(&[("origin", "null"), ("host", "ops.example")]));
+        assert!(!accepts(&[("host", "ops.example")]));
     }
 }

@@ -1,7 +1,9 @@
-//! Reads what stands behind the question mark of a list. Decides that a page shows nothing, rather than too much, where it does not understand a
-//! filter: an action for many runs would hit them all.
+//! Parsing of the query string of a list: filters and pagination.
+//!
+//! An invalid or unknown filter is an error. Ignoring it would widen the list, and a batch would then act on unintended
+//! runs.
 
-use crate::components::{self, LINES};
+use crate::components::{self, PAGE_SIZE};
 use crate::context::RequestContext;
 use crate::error::PageError;
 use crate::fields::Fields;
@@ -13,145 +15,153 @@ use saga_core::ClientError;
 use saga_core::store::Page;
 use std::fmt::Write;
 
-/// Reads filters one by one, and remembers which there are and what is wrong.
+/// A query string parser that collects the known parameter names and all errors.
 pub(crate) struct Query<'a> {
     fields: &'a Fields,
     known: Vec<&'static str>,
-    wrong: String,
+    errors: String,
 }
 
-/// A page of a list: behind the last line of the page before, because lines come and go meanwhile.
+/// The requested page of a list. Keyset pagination is preferred, because rows appear and disappear between requests.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Part<K> {
+pub(crate) struct Pagination<K> {
     after: Option<K>,
     page: Page,
 }
 
-impl<K> Part<K> {
-    /// Reads it, with one line more than is shown: it tells whether there is another page.
-    pub(crate) async fn read<T, Behind, Counted>(
+impl<K> Pagination<K> {
+    /// Fetches the page, plus one row that shows whether a next page exists.
+    pub(crate) async fn fetch<T, ByCursor, ByOffset>(
         self,
-        behind: impl FnOnce(K, u32) -> Behind,
-        counted: impl FnOnce(Page) -> Counted,
+        by_cursor: impl FnOnce(K, u32) -> ByCursor,
+        by_offset: impl FnOnce(Page) -> ByOffset,
     ) -> Result<Vec<T>, ClientError>
     where
-        Behind: Future<Output = Result<Vec<T>, ClientError>>,
-        Counted: Future<Output = Result<Vec<T>, ClientError>>,
+        ByCursor: Future<Output = Result<Vec<T>, ClientError>>,
+        ByOffset: Future<Output = Result<Vec<T>, ClientError>>,
     {
-        if let Some(last) = self.after {
-            match behind(last, self.page.limit).await {
-                // That line is gone for good: those before this page are counted.
+        if let Some(cursor) = self.after {
+            match by_cursor(cursor, self.page.limit).await {
+                // The cursor's row was deleted, so fall back to the offset.
                 Err(ClientError::Refused(_)) => {}
-                read => return read,
+                result => return result,
             }
         }
-        counted(self.page).await
+        by_offset(self.page).await
     }
 }
 
-/// What is wrong with a filter, in words.
+/// The message that explains why a filter is invalid.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Misread(pub(crate) String);
+pub(crate) struct InvalidFilter(pub(crate) String);
 
 impl<'a> Query<'a> {
-    pub(crate) fn of(fields: &'a Fields) -> Query<'a> {
-        Query { fields, known: Vec::new(), wrong: String::new() }
+    pub(crate) fn new(fields: &'a Fields) -> Query<'a> {
+        Query { fields, known: Vec::new(), errors: String::new() }
     }
 
-    /// Names that are read elsewhere.
-    pub(crate) fn beside(mut self, names: &[&'static str]) -> Query<'a> {
+    /// Accepts parameters that the caller reads itself.
+    pub(crate) fn allow(mut self, names: &[&'static str]) -> Query<'a> {
         self.known.extend(names);
         self
     }
 
-    fn one(&mut self, name: &'static str) -> Option<&'a str> {
+    fn single(&mut self, name: &'static str) -> Option<&'a str> {
         self.known.push(name);
         let mut all = self.fields.all(name);
         let first = all.next();
         if all.next().is_some() {
-            let _ = write!(self.wrong, " The filter \u{201c}{name}\u{201d} is there twice: give it once.");
+            let _ = write!(self.errors, " The filter \u{201c}{name}\u{201d} is given more than once.");
         }
         first
     }
 
     pub(crate) fn text(&mut self, name: &'static str) -> Option<String> {
-        self.one(name).map(str::to_owned)
+        self.single(name).map(str::to_owned)
     }
 
-    /// A value. `expected` says what it has to be.
+    /// Parses a parameter that may occur once. `expected` describes a valid value for the error message.
     pub(crate) fn value<T>(
         &mut self,
         name: &'static str,
         expected: &str,
-        read: impl Fn(&str) -> Option<T>,
+        parse: impl Fn(&str) -> Option<T>,
     ) -> Option<T> {
-        let text = self.one(name)?;
-        self.read(name, text, expected, read)
+        let text = self.single(name)?;
+        self.parse(name, text, expected, parse)
     }
 
-    /// All values of a filter that may be there several times.
-    pub(crate) fn values<T>(&mut self, name: &'static str, expected: &str, read: impl Fn(&str) -> Option<T>) -> Vec<T> {
+    /// Parses a parameter that may occur several times.
+    pub(crate) fn values<T>(
+        &mut self,
+        name: &'static str,
+        expected: &str,
+        parse: impl Fn(&str) -> Option<T>,
+    ) -> Vec<T> {
         self.known.push(name);
         let fields = self.fields;
-        fields.all(name).filter_map(|text| self.read(name, text, expected, &read)).collect()
+        fields.all(name).filter_map(|text| self.parse(name, text, expected, &parse)).collect()
     }
 
-    fn read<T>(&mut self, name: &str, text: &str, expected: &str, read: impl Fn(&str) -> Option<T>) -> Option<T> {
-        let value = read(text);
+    fn parse<T>(&mut self, name: &str, text: &str, expected: &str, parse: impl Fn(&str) -> Option<T>) -> Option<T> {
+        let value = parse(text);
         if value.is_none() {
             let _ = write!(
-                self.wrong,
+                self.errors,
                 " The filter \u{201c}{name}\u{201d} is \u{201c}{text}\u{201d}; it must be {expected}."
             );
         }
         value
     }
 
-    /// The page of a list. `last` reads what [`components::turn`] wrote of the last line of the page before.
-    pub(crate) fn part<K>(&mut self, last: impl Fn(&str) -> Option<K>) -> Part<K> {
-        let page = self.value("page", "a number from 1 on", |page| page.parse().ok().filter(|page| *page > 0));
+    /// Parses the pagination parameters. `parse_cursor` decodes the cursor that [`components::paginate`] wrote.
+    pub(crate) fn pagination<K>(&mut self, parse_cursor: impl Fn(&str) -> Option<K>) -> Pagination<K> {
+        let page = self.value("page", "a positive number", |page| page.parse().ok().filter(|page| *page > 0));
         let page: u64 = page.unwrap_or(1).min(1_000_000);
-        let after = self.value("after", "the last line of the page before", last);
-        Part { after, page: Page { skip: (page - 1) * u64::from(LINES), limit: LINES + 1 } }
+        let after = self.value("after", "the cursor from a \u{201c}Next\u{201d} link", parse_cursor);
+        Pagination { after, page: Page { skip: (page - 1) * u64::from(PAGE_SIZE), limit: PAGE_SIZE + 1 } }
     }
 
-    /// Gives `read` if everything was understood.
-    pub(crate) fn done<T>(mut self, read: T) -> Result<T, Misread> {
+    /// Returns `parsed`, or an error if any parameter was invalid or unknown.
+    pub(crate) fn finish<T>(mut self, parsed: T) -> Result<T, InvalidFilter> {
         for (name, _) in self.fields.filled().filter(|(name, _)| !self.known.contains(name)) {
             let known = self.known.join(", ");
-            let _ = write!(self.wrong, " There is no filter \u{201c}{name}\u{201d}; there are {known}.");
+            let _ = write!(self.errors, " There is no filter \u{201c}{name}\u{201d}. Valid filters: {known}.");
         }
-        if self.wrong.is_empty() { Ok(read) } else { Err(Misread(self.wrong.trim_start().to_owned())) }
+        if self.errors.is_empty() { Ok(parsed) } else { Err(InvalidFilter(self.errors.trim_start().to_owned())) }
     }
 }
 
-impl Misread {
-    /// The page of a list with its filter, to be put right, and without a line.
+impl InvalidFilter {
+    /// Renders the error with the filter form, so that the user can correct it, and without any rows.
     pub(crate) fn page(&self, context: &RequestContext, title: &str, filter: &Markup) -> Response {
         let content = html! {
             div.title { h1 { (title) } }
-            p.notice.bad role="alert" { (self.0) " So nothing is shown." }
-            (components::folded(&context.query, filter))
+            p.notice.bad role="alert" { (self.0) " No results are shown." }
+            (components::collapsible_filter(&context.query, filter))
         };
         (StatusCode::BAD_REQUEST, layout::page(context, title, &content)).into_response()
     }
 }
 
-/// Where there is no filter to put right.
-impl From<Misread> for PageError {
-    fn from(Misread(words): Misread) -> PageError {
-        PageError::new(StatusCode::BAD_REQUEST, words)
+/// For responses that have no filter form.
+impl From<InvalidFilter> for PageError {
+    fn from(InvalidFilter(message): InvalidFilter) -> PageError {
+        PageError::new(StatusCode::BAD_REQUEST, message)
     }
 }
 
-/// The page of a list that has no filters.
-pub(crate) fn only_part<K>(fields: &Fields, last: impl Fn(&str) -> Option<K>) -> Result<Part<K>, Misread> {
-    let mut query = Query::of(fields);
-    let part = query.part(last);
-    query.done(part)
+/// Parses the query string of a list that has no filters.
+pub(crate) fn pagination_only<K>(
+    fields: &Fields,
+    parse_cursor: impl Fn(&str) -> Option<K>,
+) -> Result<Pagination<K>, InvalidFilter> {
+    let mut query = Query::new(fields);
+    let pagination = query.pagination(parse_cursor);
+    query.finish(pagination)
 }
 
-/// The version of a saga, as `2` or as lists show it: `v2`.
+/// Parses a saga version, as `2` or `v2`.
 pub(crate) fn version(text: &str) -> Option<u32> {
     text.strip_prefix(['v', 'V']).unwrap_or(text).parse().ok()
 }
@@ -161,18 +171,22 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_not_understood_is_named_with_what_would_be() {
-        let misread = |text: &str| {
-            let fields = Fields::of(text.as_bytes());
-            let mut query = Query::of(&fields).beside(&["do"]);
-            let read = (query.value("version", "a number such as 2", version), query.text("saga"));
-            query.done(read).map_err(|misread| misread.0)
+    fn filter_errors_say_what_was_expected() {
+        let parse_query = |text: &str| {
+            let fields = Fields::parse(text.as_bytes());
+            let mut query = Query::new(&fields).allow(&["do"]);
+            let parsed = (query.value("version", "a number such as 2", version), query.text("saga"));
+            query.finish(parsed).map_err(|invalid| invalid.0)
         };
-        assert_eq!(misread("version=v2&saga=&do=x").unwrap().0, Some(2));
-        let wrong = misread("version=two").unwrap_err();
-        assert_eq!(wrong, "The filter \u{201c}version\u{201d} is \u{201c}two\u{201d}; it must be a number such as 2.");
-        assert!(misread("vresion=2").unwrap_err().contains("no filter \u{201c}vresion\u{201d}; there are do, version"));
-        assert!(misread("saga=a&saga=b").unwrap_err().contains("is there twice"));
-        assert!(misread("page=0").is_err() && misread("page=x").is_err());
+        assert_eq!(parse_query("version=v2&saga=&do=x").unwrap().0, Some(2));
+        let error = parse_query("version=two").unwrap_err();
+        assert_eq!(error, "The filter \u{201c}version\u{201d} is \u{201c}two\u{201d}; it must be a number such as 2.");
+        assert!(
+            parse_query("vresion=2")
+                .unwrap_err()
+                .contains("no filter \u{201c}vresion\u{201d}. Valid filters: do, version")
+        );
+        assert!(parse_query("saga=a&saga=b").unwrap_err().contains("is given more than once"));
+        assert!(parse_query("page=0").is_err() && parse_query("page=x").is_err());
     }
 }

@@ -1,13 +1,13 @@
-//! The console as a router: which page is where, and what every request passes. Knows no page's content.
+//! The console's router: routes and middleware layers.
 
-use crate::batch_state::{InHand, Prepared};
-use crate::duplicate_forms::once;
+use crate::batch_state::{BatchPreviews, RunningBatches};
+use crate::duplicate_forms::deduplicate;
 use crate::pages::{
     amounts, audit, batches, download, failures, health, messages, restart, review, review_actions, reviews, rewind,
     rights, run, run_actions, runs, sagas, schedules, search, signal, start,
 };
-use crate::sent_forms::SentForms;
 use crate::state::ConsoleState;
+use crate::submissions::Submissions;
 use crate::{layout, middleware};
 use axum::Router;
 use axum::extract::DefaultBodyLimit;
@@ -19,7 +19,7 @@ use saga_core::operator::{OperatorClient, Principal};
 use std::fmt;
 use std::sync::Arc;
 
-/// The web console of a store, as an [`axum`] router that you mount in your own server.
+/// The web console for a store, as an [`axum`] router to mount in your own server.
 #[derive(Clone)]
 pub struct Console(ConsoleState);
 
@@ -30,26 +30,29 @@ impl fmt::Debug for Console {
 }
 
 impl Console {
-    /// Makes the console. `who` names the person behind a request, their role, and whether they may read payloads. Where it returns `None`,
-    /// the console shows nothing. The console calls `who` for every request, so a right that you take away is gone at once.
+    /// Creates a console.
+    ///
+    /// `who` returns the principal of a request: the user, their role, and whether they may read payloads. If it
+    /// returns `None`, the response is a 401. It is called for every request, so revoking a right takes effect
+    /// immediately.
     pub fn new(client: OperatorClient, who: impl Fn(&Parts) -> Option<Principal> + Send + Sync + 'static) -> Console {
         Console(ConsoleState {
             client,
-            who: Arc::new(who),
-            logs_out: false,
-            prepared: Prepared::default(),
-            in_hand: InHand::default(),
-            once: SentForms::default(),
+            authenticate: Arc::new(who),
+            has_logout: false,
+            previews: BatchPreviews::default(),
+            running: RunningBatches::default(),
+            submissions: Submissions::default(),
             people: Arc::default(),
         })
     }
 
-    /// The console of those people, with a way to log out.
-    pub(crate) fn of(self, people: Arc<[(String, String)]>) -> Console {
-        Console(ConsoleState { logs_out: true, people, ..self.0 })
+    /// Adds a logout button, and the IDs and names of the users who can log in.
+    pub(crate) fn with_login(self, people: Arc<[(String, String)]>) -> Console {
+        Console(ConsoleState { has_logout: true, people, ..self.0 })
     }
 
-    /// The pages. You can nest them below any path; their links adapt.
+    /// Returns the router. It can be nested under any path, and its links adapt.
     pub fn router(self) -> Router {
         Router::new()
             .route("/", get(reviews::list))
@@ -64,9 +67,9 @@ impl Console {
             .route("/runs/{run}/cancel", post(run_actions::cancel))
             .route("/runs/{run}/pause", post(run_actions::pause))
             .route("/runs/{run}/resume", post(run_actions::resume))
-            .route("/runs/{run}/back", get(rewind::form).post(rewind::go_back))
+            .route("/runs/{run}/back", get(rewind::form).post(rewind::submit))
             .route("/runs/{run}/note", post(run_actions::note))
-            .route("/runs/{run}/again", get(restart::form).post(restart::again))
+            .route("/runs/{run}/again", get(restart::form).post(restart::submit))
             .route("/runs/{run}/signal", get(signal::form).post(signal::send))
             .route("/runs/{run}/questions/{review}", get(review::show))
             .route("/runs/{run}/questions/{review}/answer", post(review_actions::answer))
@@ -75,8 +78,8 @@ impl Console {
             .route("/runs/{run}/questions/{review}/withdraw", post(review_actions::withdraw))
             .route("/runs/{run}/questions/{review}/assign", post(review_actions::assign))
             .route("/runs/{run}/questions/{review}/note", post(review_actions::note))
-            .route("/batches", get(batches::list).post(batches::freeze))
-            .route("/batches/new", get(batches::prepare))
+            .route("/batches", get(batches::list).post(batches::create))
+            .route("/batches/new", get(batches::preview))
             .route("/batches/{batch}", get(batches::show))
             .route("/batches/{batch}/stop", post(batches::stop))
             .route("/batches/{batch}/resume", post(batches::resume))
@@ -93,13 +96,13 @@ impl Console {
             .route("/record", get(audit::list))
             .route("/record.jsonl", get(audit::export))
             .route("/rights", get(rights::show))
-            .fallback(middleware::nothing_here)
-            .layer(from_fn(once))
-            .layer(from_fn_with_state(self.0.clone(), middleware::authenticated))
+            .fallback(middleware::not_found)
+            .layer(from_fn(deduplicate))
+            .layer(from_fn_with_state(self.0.clone(), middleware::authenticate))
             .route("/assets/{name}", get(layout::asset))
-            // An input of the largest size, as a form sends it.
+            // Leaves room for the largest payload after URL encoding.
             .layer(DefaultBodyLimit::max(4 * LARGEST_PAYLOAD))
-            .layer(from_fn(middleware::guarded))
+            .layer(from_fn(middleware::protect))
             .with_state(self.0)
     }
 }

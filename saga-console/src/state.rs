@@ -1,22 +1,22 @@
-//! What all requests share: the operator client, the function that names the person behind a request, and what is remembered between two of them.
+//! The state shared by all requests.
 
-use crate::batch_state::{InHand, Prepared};
-use crate::sent_forms::SentForms;
+use crate::batch_state::{BatchPreviews, RunningBatches};
+use crate::submissions::Submissions;
 use axum::http::request::Parts;
 use saga_core::operator::{OperatorClient, Principal};
 use std::sync::Arc;
 
-pub(crate) type Asked = dyn Fn(&Parts) -> Option<Principal> + Send + Sync;
+pub(crate) type Authenticate = dyn Fn(&Parts) -> Option<Principal> + Send + Sync;
 
 #[derive(Clone)]
 pub(crate) struct ConsoleState {
     pub(crate) client: OperatorClient,
-    pub(crate) who: Arc<Asked>,
-    /// Whether there is a `/logout` beside these pages.
-    pub(crate) logs_out: bool,
-    pub(crate) prepared: Prepared,
-    pub(crate) in_hand: InHand,
-    pub(crate) once: SentForms,
-    /// Who can log in, by ID and name; nobody where that is not known.
+    pub(crate) authenticate: Arc<Authenticate>,
+    /// Whether a `/logout` route is mounted next to the console.
+    pub(crate) has_logout: bool,
+    pub(crate) previews: BatchPreviews,
+    pub(crate) running: RunningBatches,
+    pub(crate) submissions: Submissions,
+    /// The ID and name of each user who can log in. Empty if the console runs behind another login.
     pub(crate) people: Arc<[(String, String)]>,
 }

@@ -1,18 +1,18 @@
-//! The tests of the console that need no browser, as one program: each further program would compile the shared code again.
+//! The console's integration tests, built as one binary so that the shared fixtures are compiled only once.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, missing_docs, unreachable_pub, reason = "test code")]
 
-mod answers;
 mod browser;
-mod checks;
-mod daily;
+mod duplicate_forms;
 mod events;
 mod filters;
-mod known;
+mod generated_forms;
 mod labels;
+mod lists;
 mod login;
-mod once;
+mod pause_and_rewind;
+mod reviews;
+mod safety;
 mod scene;
 mod schedules;
 mod search;
 mod shop;
-mod steering;

@@ -1,4 +1,4 @@
-//! What a filter means on the pages of the console: what is not understood shows nothing, and no batch is about more than somebody has seen.
+//! Filters: an invalid one shows nothing, and a batch never has more runs than its preview.
 
 use crate::shop::{get, post, reminder, shop};
 use axum::http::StatusCode;
@@ -6,11 +6,11 @@ use saga_core::store::{OperatorStore, Page};
 use saga_faults::wait_until;
 
 #[tokio::test]
-async fn a_filter_that_is_not_understood_shows_nothing_and_reaches_no_run() {
+async fn an_invalid_filter_shows_no_rows_and_offers_no_batch() {
     let shop = shop().await;
     let run = shop.engine.start(reminder("a".to_owned())).key("reminded").await.unwrap().run();
-    let question = shop.asked("asked").await;
-    post(&shop.app, "anna operator", &format!("/runs/{run}/note"), &[("why", "noted")]).await.to();
+    let review = shop.dinner_in_review("asked").await;
+    post(&shop.app, "anna operator", &format!("/runs/{run}/note"), &[("why", "noted")]).await.location();
     let mut shown = Vec::new();
     for page in [
         "/runs?version=two",
@@ -31,17 +31,17 @@ async fn a_filter_that_is_not_understood_shows_nothing_and_reaches_no_run() {
         "/record?acter=bert",
         "/record.jsonl?batch=x",
     ] {
-        let got = get(&shop.app, "anna operator", page).await;
-        let has_lines = ["reminded", &run.to_string(), &question.run.to_string(), "noted", "name=\"confirm\""];
-        if got.status != StatusCode::BAD_REQUEST || has_lines.iter().any(|line| got.text.contains(line)) {
-            shown.push((page, got.status));
+        let response = get(&shop.app, "anna operator", page).await;
+        let row_contents = ["reminded", &run.to_string(), &review.run.to_string(), "noted", "name=\"confirm\""];
+        if response.status != StatusCode::BAD_REQUEST || row_contents.iter().any(|line| response.text.contains(line)) {
+            shown.push((page, response.status));
         }
     }
     assert!(shown.is_empty(), "{shown:#?}");
     let page = get(&shop.app, "anna operator", "/runs?version=two&saga=reminder").await.text;
     assert!(page.contains("it must be a number such as 2") && page.contains("value=\"reminder\""), "{page}");
 
-    // As lists show it, and as the record names a run.
+    // A version can be written as lists show it, and the audit filter accepts a run key.
     let preview = async |query: &str| get(&shop.app, "anna operator", &format!("/batches/new?{query}")).await.text;
     assert!(preview("version=v1&saga=reminder&do=cancel").await.contains("cancel is possible for 0 runs"));
     assert!(preview("version=v3&do=cancel").await.contains("cancel is possible for 1 run"));
@@ -51,25 +51,28 @@ async fn a_filter_that_is_not_understood_shows_nothing_and_reaches_no_run() {
 }
 
 #[tokio::test]
-async fn who_mistypes_the_word_confirms_the_runs_that_they_saw() {
+async fn a_mistyped_confirmation_keeps_the_previewed_runs() {
     let shop = shop().await;
     let start = async |key: &str| shop.engine.start(reminder("a".to_owned())).key(key).await.unwrap().run();
     let seen = [start("a").await, start("b").await];
-    let look = get(&shop.app, "anna operator", "/batches/new?saga=reminder&do=cancel").await;
+    let preview = get(&shop.app, "anna operator", "/batches/new?saga=reminder&do=cancel").await;
     let to = "/batches?saga=reminder&do=cancel";
-    // One goes, and another one comes: there are two again.
+    // One run ends and another starts, so the count is still two.
     post(&shop.app, "bert operator", &format!("/runs/{}/cancel", seen[0]), &[("why", "x"), ("confirm", "cancel")])
         .await;
     start("c").await;
-    let form = [("list", &*look.hidden("list")), ("why", "closed"), ("confirm", "cancle 2")];
+    let form = [("list", &*preview.hidden("list")), ("why", "closed"), ("confirm", "cancle 2")];
     let again = post(&shop.app, "anna operator", to, &form).await;
     assert_eq!(again.status, StatusCode::UNPROCESSABLE_ENTITY);
     let form = [("list", &*again.hidden("list")), ("why", "closed"), ("confirm", "cancel 2")];
-    let page = post(&shop.app, "anna operator", to, &form).await.to().to_owned();
+    let page = post(&shop.app, "anna operator", to, &form).await.location().to_owned();
     let batch = shop.store.batches(Page::first(1)).await.unwrap().remove(0);
     let mut runs: Vec<_> = batch.frozen.items.into_iter().map(|(run, _)| run).collect();
     runs.sort_unstable();
     assert_eq!(runs, seen);
-    // What was accepted is done when the runs say so.
-    wait_until!(get(&shop.app, "anna operator", &page).await.text.contains("Now 2 cancelled"), seconds = 10);
+    // The batch page reports the runs' actual states.
+    wait_until!(
+        get(&shop.app, "anna operator", &page).await.text.contains("Current states: 2 cancelled"),
+        seconds = 10
+    );
 }

@@ -1,4 +1,4 @@
-//! Runs by their labels, and the state that a run shows.
+//! Labels and published state.
 
 use crate::shop::{get, shop};
 use axum::http::StatusCode;
@@ -11,7 +11,7 @@ async fn sale(cx: &mut Saga, customer: String) -> Result<(), PlainFailure> {
 }
 
 #[tokio::test]
-async fn a_label_finds_its_run_and_stays_text() {
+async fn a_label_finds_its_run_and_is_escaped() {
     let shop = shop().await;
     let engine = Engine::builder(shop.engine.store().clone(), ()).saga::<sale>().start().await.unwrap();
     engine.start(sale("ben".to_owned())).key("other-sale").await.unwrap();
@@ -19,6 +19,9 @@ async fn a_label_finds_its_run_and_stays_text() {
     let list = get(&shop.app, "vera viewer", "/runs?state=all&label=customer%3D%3Ci%3Eanna").await.text;
     assert!(list.contains("this-sale") && !list.contains("other-sale") && !list.contains("<i>"), "{list}");
     let page = get(&shop.app, "adam admin", &format!("/runs/{}", run.run())).await.text;
-    assert!(page.contains("customer = &lt;i&gt;anna") && page.contains("Shows") && !page.contains("<i>"), "{page}");
+    assert!(
+        page.contains("customer = &lt;i&gt;anna") && page.contains("Published state") && !page.contains("<i>"),
+        "{page}"
+    );
     assert_ne!(get(&shop.app, "vera viewer", "/runs?label=customer").await.status, StatusCode::OK);
 }

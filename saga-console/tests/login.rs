@@ -1,6 +1,6 @@
-//! The console that asks for a token itself: who comes in, how long, and what the cookie promises.
+//! The standalone server: token login, rate limiting and the session cookie.
 
-use crate::shop::{self, Got, send, shop};
+use crate::shop::{self, TestResponse, send, shop};
 use axum::Router;
 use axum::body::Body;
 use axum::http::{Request, StatusCode};
@@ -11,31 +11,31 @@ fn app(shop: &shop::TestShop, is_open: bool) -> (Router, String) {
     let (token, digest) = fresh_token();
     let anna =
         Person { token: digest, id: "anna".to_owned(), name: "Anna".to_owned(), role: Role::Operator, payloads: true };
-    (Served::new(shop.desk.clone(), People::new(vec![anna]).unwrap()).router(is_open), token)
+    (Served::new(shop.client.clone(), People::new(vec![anna]).unwrap()).router(is_open), token)
 }
 
-async fn page(app: &Router, path: &str, cookie: &str) -> Got {
+async fn page(app: &Router, path: &str, cookie: &str) -> TestResponse {
     send(app, Request::get(path).header("cookie", format!("other=1; {cookie}")).body(Body::empty()).unwrap()).await
 }
 
-async fn post(app: &Router, path: &str, cookie: &str, form: &str) -> Got {
+async fn post(app: &Router, path: &str, cookie: &str, form: &str) -> TestResponse {
     let request = Request::post(path).header("sec-fetch-site", "same-origin").header("cookie", cookie);
     send(app, request.body(Body::from(form.to_owned())).unwrap()).await
 }
 
-fn cookie(got: &Got) -> String {
-    got.headers["set-cookie"].to_str().unwrap().split(';').next().unwrap().to_owned()
+fn cookie(response: &TestResponse) -> String {
+    response.headers["set-cookie"].to_str().unwrap().split(';').next().unwrap().to_owned()
 }
 
 #[tokio::test]
-async fn a_token_opens_what_was_asked_for_and_a_logout_closes_it() {
+async fn login_returns_to_the_requested_page_and_logout_ends_the_session() {
     let shop = shop().await;
     let (app, token) = app(&shop, true);
-    let to = page(&app, "/runs?state=all", "").await.to().to_owned();
+    let to = page(&app, "/runs?state=all", "").await.location().to_owned();
     assert_eq!(to, "/login?to=%2Fruns%3Fstate%3Dall");
     assert!(page(&app, &to, "").await.text.contains("value=\"/runs?state=all\""));
     let log_in = post(&app, "/login", "", &format!("token={token}&to=%2Fruns%3Fstate%3Dall")).await;
-    assert_eq!(log_in.to(), "/runs?state=all");
+    assert_eq!(log_in.location(), "/runs?state=all");
     let set = log_in.headers["set-cookie"].to_str().unwrap();
     assert!(set.contains("; HttpOnly") && set.contains("; SameSite=Strict") && set.contains("; Secure"), "{set}");
     let session = cookie(&log_in);
@@ -45,24 +45,24 @@ async fn a_token_opens_what_was_asked_for_and_a_logout_closes_it() {
     assert_eq!(
         (followed.status, &followed.headers["refresh"]),
         (StatusCode::OK, &"0".parse().unwrap()),
-        "asked once more"
+        "the page must refresh itself"
     );
     let run = shop.engine.start(shop::reminder("a".to_owned())).await.unwrap().run();
-    post(&app, &format!("/runs/{run}/note"), &session, "why=hello").await.to();
-    assert_eq!(shop.record().await[0].deed.actor.id, "anna");
-    post(&app, "/logout", &session, "").await.to();
-    assert!(page(&app, "/rights", &session).await.to().starts_with("/login"), "the old cookie opens nothing");
+    post(&app, &format!("/runs/{run}/note"), &session, "why=hello").await.location();
+    assert_eq!(shop.audit_records().await[0].deed.actor.id, "anna");
+    post(&app, "/logout", &session, "").await.location();
+    assert!(page(&app, "/rights", &session).await.location().starts_with("/login"), "the old cookie must be invalid");
     assert_eq!(post(&app, &format!("/runs/{run}/note"), &session, "why=x").await.status, StatusCode::UNAUTHORIZED);
 }
 
 #[tokio::test]
-async fn whoever_guesses_is_held_up_and_nobody_is_sent_to_another_site() {
+async fn login_is_rate_limited_and_never_redirects_to_another_site() {
     let shop = shop().await;
     let (app, token) = app(&shop, false);
     for elsewhere in ["%2F%2Fevil.example", "https%3A%2F%2Fevil.example", "%2F%5Cevil.example"] {
         let log_in = post(&app, "/login", "", &format!("token={token}&to={elsewhere}")).await;
-        assert_eq!(log_in.to(), "/");
-        assert!(!log_in.headers["set-cookie"].to_str().unwrap().contains("Secure"), "this machine alone has no TLS");
+        assert_eq!(log_in.location(), "/");
+        assert!(!log_in.headers["set-cookie"].to_str().unwrap().contains("Secure"), "localhost needs no TLS");
     }
     let other_site =
         Request::post("/login").header("sec-fetch-site", "cross-site").body(Body::from(format!("token={token}")));
@@ -74,7 +74,7 @@ async fn whoever_guesses_is_held_up_and_nobody_is_sent_to_another_site() {
 }
 
 #[tokio::test]
-async fn wrong_tokens_hold_up_nobody_who_has_the_right_one() {
+async fn wrong_tokens_do_not_lock_out_a_valid_one() {
     let shop = shop().await;
     let (app, token) = app(&shop, false);
     for guess in 0..30 {
@@ -85,7 +85,7 @@ async fn wrong_tokens_hold_up_nobody_who_has_the_right_one() {
 }
 
 #[tokio::test]
-async fn behind_a_proxy_with_tls_the_cookie_is_secure_and_each_console_has_its_own() {
+async fn cookies_are_secure_behind_tls_and_separate_per_port() {
     let shop = shop().await;
     let (app, token) = app(&shop, false);
     let mut cookies = Vec::new();
@@ -109,14 +109,14 @@ async fn behind_a_proxy_with_tls_the_cookie_is_secure_and_each_console_has_its_o
 }
 
 #[tokio::test]
-async fn the_record_names_the_visitor_and_not_the_proxy() {
+async fn audit_records_have_the_client_address_behind_a_proxy() {
     let shop = shop().await;
     let (token, digest) = fresh_token();
     let anna =
         Person { token: digest, id: "anna".to_owned(), name: "Anna".to_owned(), role: Role::Operator, payloads: true };
     let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = listener.local_addr().unwrap();
-    let served = Served::new(shop.desk.clone(), People::new(vec![anna]).unwrap());
+    let served = Served::new(shop.client.clone(), People::new(vec![anna]).unwrap());
     let served = served.behind(["127.0.0.1".parse().unwrap()]);
     tokio::spawn(served.serve(listener, std::future::pending()));
     let run = shop.engine.start(shop::reminder("a".to_owned())).await.unwrap().run();
@@ -129,13 +129,13 @@ async fn the_record_names_the_visitor_and_not_the_proxy() {
             form.len()
         );
         stream.write_all(head.as_bytes()).await.unwrap();
-        let mut answer = String::new();
-        stream.read_to_string(&mut answer).await.unwrap();
-        answer
+        let mut response = String::new();
+        stream.read_to_string(&mut response).await.unwrap();
+        response
     };
     let log_in = send("/login", "", &format!("token={token}")).await;
     let (_, cookie) = log_in.split_once("set-cookie: ").unwrap();
     assert!(cookie.lines().next().unwrap().contains("; Secure"), "{log_in}");
     send(&format!("/runs/{run}/note"), cookie.split(';').next().unwrap(), "why=hello").await;
-    assert_eq!(shop.record().await[0].deed.origin, "console, 192.0.2.7");
+    assert_eq!(shop.audit_records().await[0].deed.origin, "console, 192.0.2.7");
 }

@@ -1,21 +1,22 @@
-// Makes pages follow what happens, and the keyboard useful. Decides nothing: without it everything works, after a reload.
-// It never replaces a part of the page in which somebody writes or has something open.
+// Live updates, local times and keyboard shortcuts. Every page also works without this script, but must then be
+// reloaded by hand. A section is never replaced while the user is editing it or has a form open in it.
 "use strict";
 
-const PACE = 5000, SOON = 700;
+const POLL_MS = 5000, FAST_POLL_MS = 700;
 const stale = document.getElementById("stale");
 
-function say(words) {
+/** Shows a warning above the page. An empty message hides it. */
+function showWarning(message) {
   if (!stale) return;
-  stale.firstElementChild.textContent = words;
+  stale.firstElementChild.textContent = message;
   stale.lastElementChild.href = location.href;
-  stale.hidden = !words;
+  stale.hidden = !message;
 }
 
 const ZONE = Intl.DateTimeFormat().resolvedOptions().timeZone;
 const ZONE_NAME = new Intl.DateTimeFormat(undefined, { timeZoneName: "short" });
 
-/** Turns the times of a page, which come in UTC, into those of this browser. An age has its time as its title. */
+/** Converts the page's UTC times to the browser's time zone. A relative time gets the local time as its tooltip. */
 function localize(page) {
   for (const time of page.querySelectorAll("time[datetime]")) {
     const at = new Date(time.dateTime);
@@ -29,13 +30,13 @@ function localize(page) {
 }
 localize(document);
 
-// Days and hours are meant in the zone of this browser, unless the address has a zone, or days without one.
+// Date filters default to the browser's time zone, unless the URL already has a zone, or has dates without one.
 if (ZONE && ZONE !== "Etc/Unknown" && !["zone", "from", "until"].some((name) => new URLSearchParams(location.search).get(name))) {
   for (const field of document.querySelectorAll("[data-filter] [name=zone]")) field.defaultValue = ZONE;
   for (const link of document.querySelectorAll("a[data-zone]")) link.search += `${link.search ? "&" : ""}zone=${encodeURIComponent(ZONE)}`;
 }
 
-/** Whether somebody is at work in this part: a field has the focus or was changed, or a form is open. */
+/** Returns whether the section has a focused or edited control, selected text, or an expanded form. */
 function isInUse(part) {
   const active = document.activeElement;
   if (active && part.contains(active) && active.matches("input, textarea, select, summary, button")) return true;
@@ -51,14 +52,14 @@ function isChanged(field) {
   return field.type !== "hidden" && "defaultValue" in field && field.value !== field.defaultValue;
 }
 
-/** Whether both are the same but for the keys of their forms, which are new on each page. */
+/** Compares two sections, ignoring the one-time form keys, which differ on every load. */
 function isSame(old, fresh) {
   const [one, other] = [old, fresh].map((part) => part.cloneNode(true));
   for (const key of [...one.querySelectorAll("[name=once]"), ...other.querySelectorAll("[name=once]")]) key.removeAttribute("value");
   return one.isEqualNode(other);
 }
 
-/** Puts the new one in the place of the old one; what was unfolded stays so. */
+/** Replaces a section, and restores its expanded details, scroll positions and focused link. */
 function replace(old, fresh) {
   const open = [...old.querySelectorAll("details[open]")].map((details) => [...old.querySelectorAll("details")].indexOf(details));
   const focused = old.contains(document.activeElement) && document.activeElement.getAttribute("href");
@@ -70,18 +71,18 @@ function replace(old, fresh) {
   if (focused) fresh.querySelector(`a[href="${CSS.escape(focused)}"]`)?.focus({ preventScroll: true });
 }
 
-async function look() {
+async function refresh() {
   const parts = [...document.querySelectorAll("[data-live]")];
   if (!parts.length || document.hidden) return;
-  let answer;
+  let response;
   try {
-    answer = await fetch(location.href, { headers: { "x-by-itself": "yes" }, redirect: "manual", cache: "no-store" });
+    response = await fetch(location.href, { headers: { "x-by-itself": "yes" }, redirect: "manual", cache: "no-store" });
   } catch {
-    return say("The console does not answer. This page may be out of date.");
+    return showWarning("The console is not responding. This page may be out of date.");
   }
-  if (answer.status === 401) return say("You are logged out.");
-  if (!answer.ok && answer.status !== 409) return say("The console has an error. This page may be out of date.");
-  const page = new DOMParser().parseFromString(await answer.text(), "text/html");
+  if (response.status === 401) return showWarning("You are logged out.");
+  if (!response.ok && response.status !== 409) return showWarning("The console returned an error. This page may be out of date.");
+  const page = new DOMParser().parseFromString(await response.text(), "text/html");
   localize(page);
   let moved = false;
   for (const old of parts) {
@@ -93,23 +94,22 @@ async function look() {
     }
     replace(old, document.importNode(fresh, true));
   }
-  say(moved ? "This has changed since you began to write. The console checks what you send against the new state."
- : "");
+  showWarning(moved ? "This page has changed since you started typing. Your input will be checked against the new state." : "");
 }
 
-// On a telephone a list comes before its filter.
+// On a phone, collapse unused filters so that the list is visible first.
 if (matchMedia("(max-width: 60rem)").matches) {
   for (const filters of document.querySelectorAll(".filters:not([data-used])")) filters.open = false;
 }
 
-// An answer to something that was sent belongs to that one request: the address is that of the form, and cannot be read.
-const isReadable = !document.querySelector("main > .notice.bad[role=alert]");
-function again() {
-  setTimeout(async () => { await look(); again(); }, document.querySelector("[data-soon]") ? SOON : PACE);
+// Do not poll an error page: it is the response to a POST, and its URL may not support GET.
+const canPoll = !document.querySelector("main > .notice.bad[role=alert]");
+function schedulePoll() {
+  setTimeout(async () => { await refresh(); schedulePoll(); }, document.querySelector("[data-soon]") ? FAST_POLL_MS : POLL_MS);
 }
-if (isReadable) again();
+if (canPoll) schedulePoll();
 
-// Only one thing is sent, however often somebody presses; and a filter has only what is filled in.
+// Submit a POST form only once, however often it is clicked, and keep empty filter fields out of the URL.
 addEventListener("submit", (event) => {
   const form = event.target;
   if (form.method === "post") {

@@ -1,14 +1,15 @@
-//! Does the same to many runs: a preview, a fixed list, its progress, and how it continues after a server was lost.
-//! Decides that the list is exactly the one that somebody saw. The operator API handles each run once.
+//! Batches: the list, the preview, the progress page, and resuming after a server has stopped.
+//!
+//! A batch contains exactly the runs of its preview. The operator API ensures that each run is handled once.
 
 use super::filter;
-use crate::batch_state::List;
+use crate::batch_state::BatchPreview;
 use crate::components::{self, FormError, is_confirmed};
 use crate::context::RequestContext;
 use crate::error::PageError;
-use crate::extractors::OfBatch;
+use crate::extractors::BatchPath;
 use crate::fields::Fields;
-use crate::query::{Misread, Query, only_part};
+use crate::query::{InvalidFilter, Query, pagination_only};
 use crate::{display, layout};
 use axum::Extension;
 use axum::response::{IntoResponse, Redirect, Response};
@@ -21,15 +22,16 @@ use saga_core::{RunId, Status, Timestamp};
 use std::time::Duration;
 use uuid::Uuid;
 
-/// How many runs are shown of a list before it is frozen, and how many more on demand.
+/// The number of runs that a preview shows at first.
 const SAMPLE: usize = 10;
-const SHOWN: usize = 200;
+/// The number of runs that a preview shows when expanded.
+const MAX_SHOWN: usize = 200;
 
 pub(crate) async fn list(Extension(context): Extension<RequestContext>) -> Result<Markup, PageError> {
-    let (operator, part) = (&context.operator, only_part(&context.query, |batch| batch.parse().ok())?);
-    let behind = |batch, limit| operator.batches_after(batch, limit);
-    let mut batches = part.read(behind, |page| operator.batches(page)).await?;
-    let turn = components::turn(&context, &mut batches, |batch| batch.frozen.batch.to_string());
+    let (operator, pagination) = (&context.operator, pagination_only(&context.query, |batch| batch.parse().ok())?);
+    let by_cursor = |batch, limit| operator.batches_after(batch, limit);
+    let mut batches = pagination.fetch(by_cursor, |page| operator.batches(page)).await?;
+    let page_links = components::paginate(&context, &mut batches, |batch| batch.frozen.batch.to_string());
     let now = context.operator.client().now().await?;
     Ok(layout::page(
         &context,
@@ -37,30 +39,30 @@ pub(crate) async fn list(Extension(context): Extension<RequestContext>) -> Resul
         &html! {
             div.title {
                 h1 { "Batches" }
-                p { "A batch does the same to many runs. To start one, filter the " a href=(context.to("/runs")) { "list of runs" } ", or tick some in it." }
+                p { "A batch applies one action to many runs. To start one, filter the " a href=(context.url("/runs")) { "list of runs" } ", or select runs in it." }
             }
             section #batches data-live {
                 @if batches.is_empty() { p.empty { "There are no batches." } }
                 @else {
                     table.lines {
                         thead { tr {
-                            th { "Started" } th { "Action" } th { "By" } th { "Reason" } th { "Accepted" } th { "Refused" } th { "Left" } th { "State" }
+                            th { "Started" } th { "Action" } th { "By" } th { "Reason" } th { "Accepted" } th { "Refused" } th { "Remaining" } th { "State" }
                         } }
                         tbody { @for batch in &batches {
                             tr data-row {
                                 td.age data-label="Started" { (display::age(batch.at, now)) }
-                                td.what { a href=(context.to(format_args!("/batches/{}", batch.frozen.batch))) { (what(batch)) } }
+                                td.what { a href=(context.url(format_args!("/batches/{}", batch.frozen.batch))) { (title(batch)) } }
                                 td data-label="By" { (batch.by) }
                                 td.long title=(batch.why) { (batch.why) }
                                 td.number data-label="Accepted" { (batch.done) }
                                 td.number data-label="Refused" { (batch.refused) }
-                                td.number data-label="Left" { (batch.left()) }
-                                td { (stands(&context, batch)) }
+                                td.number data-label="Remaining" { (batch.left()) }
+                                td { (status_badge(&context, batch)) }
                             }
                         } }
                     }
                 }
-                (turn)
+                (page_links)
             }
         },
     ))
@@ -70,62 +72,62 @@ fn action(batch: &BatchRow) -> Option<BatchAction> {
     serde_json::from_str(&batch.frozen.what).ok()
 }
 
-fn what(batch: &BatchRow) -> String {
-    let name = action(batch).map_or("an action that is newer than this console, on", |action| action.name());
+fn title(batch: &BatchRow) -> String {
+    let name = action(batch).map_or("unknown action (from a newer version) on", |action| action.name());
     let runs = batch.frozen.items.len();
     format!("{name} {runs} run{}", if runs == 1 { "" } else { "s" })
 }
 
-fn is_in_hand(context: &RequestContext, batch: &BatchRow) -> bool {
-    context.state.in_hand.batches().contains(&batch.frozen.batch)
+fn is_running_here(context: &RequestContext, batch: &BatchRow) -> bool {
+    context.state.running.batches().contains(&batch.frozen.batch)
 }
 
-/// The titles are the words of 0.1.0, whose programs look for them.
-fn stands(context: &RequestContext, batch: &BatchRow) -> Markup {
+/// Renders the status badge. The tooltips keep the wording of 0.1.0, which programs may match on.
+fn status_badge(context: &RequestContext, batch: &BatchRow) -> Markup {
     html! {
         @if batch.stopped.is_some() { span.state.cancelled { "stopped" } }
         @else if batch.left() == 0 { span.state.completed title="all worked off" { "finished" } }
-        @else if is_in_hand(context, batch) { span.state.running { "in progress" } }
+        @else if is_running_here(context, batch) { span.state.running { "in progress" } }
         @else { span.state.review title="left lying" { "interrupted" } }
     }
 }
 
-/// A dry run: what the batch would do, to how many runs, with some of them.
-pub(crate) async fn prepare(Extension(context): Extension<RequestContext>) -> Result<Response, PageError> {
-    prepare_page(&context, None).await
+/// Shows what a batch would do, with the number of runs and a sample of them.
+pub(crate) async fn preview(Extension(context): Extension<RequestContext>) -> Result<Response, PageError> {
+    preview_page(&context, None).await
 }
 
 const CHOICES: [(&str, &str); 6] = [
-    ("cancel", "Cancel: stop, and undo their effects"),
-    ("retry", "Retry: try again what their reviews are about"),
-    ("verify", "Look up: ask the other side about their effects"),
-    ("compensate", "Undo what their reviews are about"),
+    ("cancel", "Cancel: stop the runs and undo their effects"),
+    ("retry", "Retry: attempt the operation under review again"),
+    ("verify", "Look up: check the effect with the remote service"),
+    ("compensate", "Undo: reverse the effect under review"),
     ("escalate", "Escalate: pass their reviews to another owner"),
-    ("abandon", "Abandon: end them, and leave their effects"),
+    ("abandon", "Abandon: end the runs and leave their effects"),
 ];
 
-/// The runs that a batch is for.
-enum Wanted {
+/// The runs that a batch applies to.
+enum Selection {
     Matching(Box<RunFilter>),
-    Ticked(Vec<RunId>),
+    Explicit(Vec<RunId>),
 }
 
-fn is_ticked(fields: &Fields) -> bool {
+fn has_explicit_runs(fields: &Fields) -> bool {
     fields.has("chosen") || fields.has("run")
 }
 
-/// What is asked for, and for which runs. Nothing is asked for before somebody has chosen an action.
-fn asked(fields: &Fields, now: Timestamp) -> Result<(Wanted, Option<BatchAction>), Misread> {
+/// Parses the selection of runs and the action, which is `None` until the user has chosen one.
+fn parse_request(fields: &Fields, now: Timestamp) -> Result<(Selection, Option<BatchAction>), InvalidFilter> {
     let fields = fields.first_page();
-    let mut query = Query::of(&fields);
-    let filter = if is_ticked(&fields) {
-        query = query.beside(&["chosen"]);
+    let mut query = Query::new(&fields);
+    let selection = if has_explicit_runs(&fields) {
+        query = query.allow(&["chosen"]);
         if fields.get("run").is_none() {
-            return Err(Misread("No run is ticked: tick at least one in the list of runs.".to_owned()));
+            return Err(InvalidFilter("No runs are selected. Select at least one in the list of runs.".to_owned()));
         }
-        Wanted::Ticked(query.values("run", "the whole ID of a run", |run| run.parse().ok()))
+        Selection::Explicit(query.values("run", "a full run ID", |run| run.parse().ok()))
     } else {
-        Wanted::Matching(Box::new(filter::runs(&mut query, now)))
+        Selection::Matching(Box::new(filter::runs(&mut query, now)))
     };
     let owner = query.text("to");
     let chosen = query.value("do", &format!("one of {}", CHOICES.map(|(name, _)| name).join(", ")), |name| {
@@ -141,91 +143,92 @@ fn asked(fields: &Fields, now: Timestamp) -> Result<(Wanted, Option<BatchAction>
     });
     match &chosen {
         Some(BatchAction::Escalate { owner }) if owner.is_empty() => {
-            Err(Misread("To escalate, enter the new owner.".to_owned()))
+            Err(InvalidFilter("To escalate, enter the new owner.".to_owned()))
         }
-        _ => query.done((filter, chosen)),
+        _ => query.finish((selection, chosen)),
     }
 }
 
-/// The form that chooses an action. It carries the filter on.
-fn chooser(query: &Fields) -> Markup {
+/// Renders the form for choosing an action. Hidden fields carry the filter.
+fn action_form(query: &Fields) -> Markup {
     html! {
         form.filter {
             @for (name, text) in query.filled().filter(|(name, _)| !matches!(*name, "do" | "to")) {
                 input type="hidden" name=(name) value=(text);
             }
-            (components::choice(query, "do", "Action", "choose", CHOICES))
-            (components::field(query, "to", "New owner (to escalate)"))
+            (components::select(query, "do", "Action", "choose", CHOICES))
+            (components::text_field(query, "to", "New owner (to escalate)"))
             button type="submit" { "Preview" }
         }
     }
 }
 
-async fn prepare_page(context: &RequestContext, form_error: Option<FormError>) -> Result<Response, PageError> {
+async fn preview_page(context: &RequestContext, form_error: Option<FormError>) -> Result<Response, PageError> {
     let query = &context.query.first_page();
     let now = context.operator.client().now().await?;
     let filter = ["do", "to", "chosen", "run"].iter().fold(query.clone(), |filter, name| filter.with(name, None));
-    let filtered = context.to(format_args!("/runs{}", filter.link()));
-    let (wanted, chosen) = match asked(query, now) {
-        Ok(read) => read,
-        Err(misread) => {
-            let again = html! { (chooser(query)) p { a href=(filtered) { "Change the filter" } } };
-            return Ok(misread.page(context, "New batch", &again));
+    let list_url = context.url(format_args!("/runs{}", filter.query_string()));
+    let (selection, chosen) = match parse_request(query, now) {
+        Ok(parsed) => parsed,
+        Err(invalid) => {
+            let form = html! { (action_form(query)) p { a href=(list_url) { "Change the filter" } } };
+            return Ok(invalid.page(context, "New batch", &form));
         }
     };
-    let narrowed: Vec<String> = filter.filled().map(|(name, text)| format!("{name} {text}")).collect();
-    let dry_run = match chosen {
-        Some(action) => Some(dry_run(context, wanted, action, now, form_error.as_ref()).await?),
+    let conditions: Vec<String> = filter.filled().map(|(name, text)| format!("{name} {text}")).collect();
+    let preview = match chosen {
+        Some(action) => Some(preview_section(context, selection, action, now, form_error.as_ref()).await?),
         None => None,
     };
     let content = html! {
-        p.crumbs { a href=(filtered) { "Runs" } " / New batch" }
+        p.crumbs { a href=(list_url) { "Runs" } " / New batch" }
         div.title {
             h1 { "New batch" }
             p {
-                @if is_ticked(query) { "For the runs that you ticked: " b { (query.all("run").count()) } }
-                @else if narrowed.is_empty() { "For " b { "all open runs" } "." }
-                @else { "For open runs with: " b { (narrowed.join(", ")) } }
+                @if has_explicit_runs(query) { "Selected runs: " b { (query.all("run").count()) } }
+                @else if conditions.is_empty() { "For " b { "all open runs" } "." }
+                @else { "For open runs with: " b { (conditions.join(", ")) } }
             }
         }
         (components::form_error(form_error.as_ref()))
-        (chooser(query))
-        @if let Some(dry_run) = dry_run { (dry_run) }
+        (action_form(query))
+        @if let Some(preview) = preview { (preview) }
     };
     let status = form_error.map(|form_error| form_error.status).unwrap_or_default();
     Ok((status, layout::page(context, "New batch", &content)).into_response())
 }
 
-async fn dry_run(
+async fn preview_section(
     context: &RequestContext,
-    wanted: Wanted,
+    selection: Selection,
     action: BatchAction,
     now: Timestamp,
     form_error: Option<&FormError>,
 ) -> Result<Markup, PageError> {
-    let (name, me) = (action.name(), &context.operator.principal().actor.id);
-    let may_not = context.forbidden(&OperatorAction::CreateBatch { action: action.clone(), items: Vec::new() });
-    let typed = |name: &str| form_error.and_then(|form_error| form_error.typed.get(name));
-    // Whoever is shown the page again sees the list that they sent.
-    let sent =
-        typed("list").and_then(|id| id.parse().ok()).and_then(|id| context.state.prepared.seen(id, &context.operator));
-    let list = match sent.filter(|list| list.action == action) {
+    let (name, user_id) = (action.name(), &context.operator.principal().actor.id);
+    let forbidden = context.forbidden(&OperatorAction::CreateBatch { action: action.clone(), items: Vec::new() });
+    let submitted = |name: &str| form_error.and_then(|form_error| form_error.submitted.get(name));
+    // After a rejected submission, show the same runs again.
+    let previous = submitted("list")
+        .and_then(|id| id.parse().ok())
+        .and_then(|id| context.state.previews.get(id, &context.operator));
+    let list = match previous.filter(|list| list.action == action) {
         Some(list) => list,
         None => {
-            let items = match wanted {
-                Wanted::Matching(filter) => context.operator.matching(*filter, &action).await?,
-                Wanted::Ticked(runs) => context.operator.chosen(&runs, &action).await?,
+            let items = match selection {
+                Selection::Matching(filter) => context.operator.matching(*filter, &action).await?,
+                Selection::Explicit(runs) => context.operator.chosen(&runs, &action).await?,
             };
-            let list = List { id: Uuid::new_v4(), by: me.clone(), action, items };
-            if !list.items.is_empty() && may_not.is_none() {
-                context.state.prepared.keep(list.clone());
+            let list = BatchPreview { id: Uuid::new_v4(), by: user_id.clone(), action, items };
+            if !list.items.is_empty() && forbidden.is_none() {
+                context.state.previews.insert(list.clone());
             }
             list
         }
     };
     let (count, store) = (list.items.len(), context.operator.client().store());
     let mut shown = Vec::new();
-    for (run, _) in list.items.iter().take(SHOWN) {
+    for (run, _) in list.items.iter().take(MAX_SHOWN) {
         if let Some(row) = store.run(*run).await? {
             shown.push(Status::of(&**store, row).await?);
         }
@@ -238,18 +241,18 @@ async fn dry_run(
             @if !others.is_empty() {
                 details.offer { summary { b { "Show " (others.len()) " more" } } (super::runs::table(context, others, now).await?) }
             }
-            @if count > shown.len() { p.hint { "Another " (count - shown.len()) " runs are in the list and not shown here." } }
-            @if let Some(why) = &may_not { div.offer.off aria-disabled="true" { b { "Start the batch" } small { (why) } } }
-            @if count > 0 && may_not.is_none() {
-                form.sheet method="post" action={ (context.to("/batches")) (context.query.link()) } {
-                    (components::once())
+            @if count > shown.len() { p.hint { "Another " (count - shown.len()) " runs are included but not shown." } }
+            @if let Some(reason) = &forbidden { (components::disabled_action("Start the batch", reason)) }
+            @if count > 0 && forbidden.is_none() {
+                form.sheet method="post" action={ (context.url("/batches")) (context.query.query_string()) } {
+                    (components::form_key())
                     input type="hidden" name="list" value=(list.id);
-                    p { "The batch is for exactly these " (count) " runs, and not for runs that start later." }
-                    (components::why("Reason, for the audit records of each run", true, typed("why")))
-                    label { span { "Speed limit" } select name="rate" {
-                        option value="1" { "1 a second" } option value="10" selected { "10 a second" } option value="100" { "100 a second" }
+                    p { "The batch applies to exactly these " (count) " runs. Runs that start later are not included." }
+                    (components::reason_field("Reason (recorded for each run)", true, submitted("why")))
+                    label { span { "Rate limit" } select name="rate" {
+                        option value="1" { "1 per second" } option value="10" selected { "10 per second" } option value="100" { "100 per second" }
                     } }
-                    (components::confirm(&format!("{name} {count}")))
+                    (components::confirmation_field(&format!("{name} {count}")))
                     button.grave type="submit" { (name) " " (count) " run" @if count != 1 { "s" } }
                 }
             }
@@ -257,63 +260,66 @@ async fn dry_run(
     })
 }
 
-pub(crate) async fn freeze(Extension(context): Extension<RequestContext>, form: Fields) -> Result<Response, PageError> {
+pub(crate) async fn create(Extension(context): Extension<RequestContext>, form: Fields) -> Result<Response, PageError> {
     let list = form
         .get("list")
         .and_then(|id| id.parse().ok())
-        .and_then(|id| context.state.prepared.seen(id, &context.operator));
+        .and_then(|id| context.state.previews.get(id, &context.operator));
     let Some(list) = list else {
         // A forbidden attempt is audited, even without a list.
         let empty = OperatorAction::CreateBatch { action: BatchAction::Cancel, items: Vec::new() };
         if context.forbidden(&empty).is_some()
             && let Err(refused) = components::submit(&context, &empty, None, &form).await?
         {
-            return Err(PageError::new(refused.status, refused.words));
+            return Err(PageError::new(refused.status, refused.message));
         }
-        let late = FormError::unready("Nothing was done: that preview is gone. Here is a new one.", form);
-        return prepare_page(&context, Some(late)).await;
+        let expired = FormError::invalid("Nothing was done: the preview has expired. Check the new one below.", form);
+        return preview_page(&context, Some(expired)).await;
     };
-    let word = format!("{} {}", list.action.name(), list.items.len());
-    if !is_confirmed(&form, &word) {
-        let form_error = FormError::unconfirmed(&word, form);
-        return prepare_page(&context, Some(form_error)).await;
+    let confirmation = format!("{} {}", list.action.name(), list.items.len());
+    if !is_confirmed(&form, &confirmation) {
+        let form_error = FormError::unconfirmed(&confirmation, form);
+        return preview_page(&context, Some(form_error)).await;
     }
-    if !context.state.prepared.take(list.id) {
-        return prepare_page(&context, Some(FormError::unready("Nothing was done: this list was sent already.", form)))
-            .await;
+    if !context.state.previews.remove(list.id) {
+        return preview_page(
+            &context,
+            Some(FormError::invalid("Nothing was done: this preview was already submitted.", form)),
+        )
+        .await;
     }
     let action = OperatorAction::CreateBatch { action: list.action.clone(), items: list.items.clone() };
-    let frozen = components::submit(&context, &action, None, &form).await;
-    if !matches!(frozen, Ok(Ok(_))) {
-        context.state.prepared.keep(list);
+    let outcome = components::submit(&context, &action, None, &form).await;
+    if !matches!(outcome, Ok(Ok(_))) {
+        context.state.previews.insert(list);
     }
-    match frozen? {
+    match outcome? {
         Ok(ActionOutcome::BatchCreated { batch, .. }) => {
-            work_off(&context, batch, form.number("rate"));
-            Ok(Redirect::to(&context.to(format_args!("/batches/{batch}"))).into_response())
+            spawn_batch(&context, batch, form.number("rate"));
+            Ok(Redirect::to(&context.url(format_args!("/batches/{batch}"))).into_response())
         }
-        other => prepare_page(&context, other.err()).await,
+        other => preview_page(&context, other.err()).await,
     }
 }
 
-/// Works a batch off behind the scenes, unless this server does already.
-fn work_off(context: &RequestContext, batch: Uuid, rate: Option<u64>) {
-    if !context.state.in_hand.batches().insert(batch) {
+/// Runs a batch in the background, unless this server is already running it. `rate` is in runs per second.
+fn spawn_batch(context: &RequestContext, batch: Uuid, rate: Option<u64>) {
+    if !context.state.running.batches().insert(batch) {
         return;
     }
-    let (operator, in_hand) = (context.operator.clone(), context.state.in_hand.clone());
+    let (operator, running) = (context.operator.clone(), context.state.running.clone());
     let pause = Duration::from_micros(1_000_000 / rate.unwrap_or(10).clamp(1, 1_000));
     tokio::spawn(async move {
         if let Err(error) = operator.run_batch(batch, pause, |_| {}).await {
             tracing::warn!(%batch, %error, "a batch was interrupted: resume it in the console or with `saga batch resume`");
         }
-        in_hand.batches().remove(&batch);
+        running.batches().remove(&batch);
     });
 }
 
 pub(crate) async fn show(
     Extension(context): Extension<RequestContext>,
-    OfBatch(batch): OfBatch,
+    BatchPath(batch): BatchPath,
 ) -> Result<Response, PageError> {
     batch_page(&context, batch, None).await
 }
@@ -323,68 +329,69 @@ async fn batch_page(
     batch: Uuid,
     form_error: Option<FormError>,
 ) -> Result<Response, PageError> {
-    let row = context.operator.batch(batch).await?.ok_or_else(|| PageError::missing("batch"))?;
+    let row = context.operator.batch(batch).await?.ok_or_else(|| PageError::not_found("batch"))?;
     let now = context.operator.client().now().await?;
     let (all, left) = (row.frozen.items.len(), row.left());
-    let to = |what: &str| context.to(format_args!("/batches/{batch}/{what}"));
-    let (refused, became) = (refused(context, batch).await?, became(context, &row).await?);
+    let to = |path: &str| context.url(format_args!("/batches/{batch}/{path}"));
+    let (results, states) = (latest_results(context, batch).await?, summarize_states(context, &row).await?);
     let content = html! {
-        p.crumbs { a href=(context.to("/batches")) { "Batches" } }
-        div.title { h1 { (what(&row)) } div #stands data-live { (stands(context, &row)) } }
+        p.crumbs { a href=(context.url("/batches")) { "Batches" } }
+        div.title { h1 { (title(&row)) } div #stands data-live { (status_badge(context, &row)) } }
         (components::form_error(form_error.as_ref()))
-        section #progress data-live data-soon[left > 0 && is_in_hand(context, &row)] {
-            @if let Some(became) = &became { p { "Now " (became) "." } }
+        section #progress data-live data-soon[left > 0 && is_running_here(context, &row)] {
+            @if let Some(states) = &states { p { "Current states: " (states) "." } }
             progress max=(all) value=(row.done + row.refused) aria-label="Progress" {}
             dl.facts.across {
                 div { dt { "Accepted" } dd { (row.done) } }
                 div { dt { "Refused" } dd { (row.refused) } }
-                div { dt { "Left" } dd { (left) } }
+                div { dt { "Remaining" } dd { (left) } }
                 div { dt { "By" } dd { (row.by) ", " (display::age(row.at, now)) " ago" } }
                 div { dt { "Reason" } dd { (row.why) } }
                 @if let Some((by, at)) = &row.stopped { div { dt { "Stopped" } dd { "by " (by) ", " (display::age(*at, now)) " ago" } } }
             }
             @if left > 0 {
                 div.buttons {
-                    form method="post" action=(to("stop")) { (components::once()) button type="submit" { "Stop the batch" } }
-                    @if !is_in_hand(context, &row) {
-                        form method="post" action=(to("resume")) { (components::once()) button.grave type="submit" { "Continue with the " (left) " runs that are left" } }
+                    form method="post" action=(to("stop")) { (components::form_key()) button type="submit" { "Stop the batch" } }
+                    @if !is_running_here(context, &row) {
+                        form method="post" action=(to("resume")) { (components::form_key()) button.grave type="submit" { "Resume with the remaining " (left) " runs" } }
                     }
                 }
-                @if !is_in_hand(context, &row) { p.hint { "This server does not work on it. If no other server does, continue the batch: no run is handled twice." } }
+                @if !is_running_here(context, &row) { p.hint { "This server does not work on it. If no other server does, resume the batch: no run is handled twice." } }
             }
         }
-        section #refused data-live { @if let Some(refused) = refused { (refused) } }
+        section #refused data-live { @if let Some(results) = results { (results) } }
     };
     let status = form_error.map(|form_error| form_error.status).unwrap_or_default();
     Ok((status, layout::page(context, "Batch", &content)).into_response())
 }
 
-/// What became of the runs of a batch: accepted is not done.
-async fn became(context: &RequestContext, batch: &BatchRow) -> Result<Option<String>, PageError> {
+/// Summarizes the current states of the batch's runs, since an accepted request may not have taken effect yet.
+async fn summarize_states(context: &RequestContext, batch: &BatchRow) -> Result<Option<String>, PageError> {
     let states = context.operator.batch_states(batch).await?.unwrap_or_default();
-    let said = |(state, count): &(State, usize)| match state {
+    let describe = |(state, count): &(State, usize)| match state {
         State::Review => format!("{count} waiting for a decision"),
         state => format!("{count} {}", state.name()),
     };
-    Ok((!states.is_empty()).then(|| states.iter().map(said).collect::<Vec<_>>().join(", ")))
+    Ok((!states.is_empty()).then(|| states.iter().map(describe).collect::<Vec<_>>().join(", ")))
 }
 
-/// The last runs of a batch, with the answer for each. Only people who may read the audit records see them.
-async fn refused(context: &RequestContext, batch: Uuid) -> Result<Option<Markup>, PageError> {
+/// Renders the result for the most recent runs of a batch. Returns `None` if the user may not read audit records.
+async fn latest_results(context: &RequestContext, batch: Uuid) -> Result<Option<Markup>, PageError> {
     if context.operator.may_not(saga_core::operator::Right::Audit).is_some() {
         return Ok(None);
     }
     let filter = AuditFilter { batch: Some(batch), newest_first: true, ..AuditFilter::default() };
-    let entries = context.operator.audit(filter, 0, Page::first(components::LINES).limit).await?.unwrap_or_default();
+    let entries =
+        context.operator.audit(filter, 0, Page::first(components::PAGE_SIZE).limit).await?.unwrap_or_default();
     let entries = entries.into_iter().map(|entry| entry.recorded).filter(|recorded| recorded.deed.run.is_some());
     Ok(Some(html! {
         h2 { "Latest runs" }
-        p.hint { "Accepted means that the run has the request. Open the run to see what became of it." }
+        p.hint { "Accepted means that the request was delivered to the run. Open the run to see the outcome." }
         ul.worked { @for recorded in entries {
             @if let Some(run) = recorded.deed.run {
                 li {
-                    a href=(context.to(format_args!("/runs/{run}"))) { code { (run) } } " "
-                    @match &recorded.refused { Some(why) => { span.state.review { "refused" } " " (why) } None => span.state.completed { "accepted" } }
+                    a href=(context.url(format_args!("/runs/{run}"))) { code { (run) } } " "
+                    @match &recorded.refused { Some(reason) => { span.state.review { "refused" } " " (reason) } None => span.state.completed { "accepted" } }
                 }
             }
         } }
@@ -393,26 +400,26 @@ async fn refused(context: &RequestContext, batch: Uuid) -> Result<Option<Markup>
 
 pub(crate) async fn stop(
     Extension(context): Extension<RequestContext>,
-    OfBatch(batch): OfBatch,
+    BatchPath(batch): BatchPath,
     form: Fields,
 ) -> Result<Response, PageError> {
     match components::submit(&context, &OperatorAction::StopBatch { batch }, None, &form).await? {
-        Ok(_) => Ok(Redirect::to(&context.to(format_args!("/batches/{batch}"))).into_response()),
+        Ok(_) => Ok(Redirect::to(&context.url(format_args!("/batches/{batch}"))).into_response()),
         Err(refused) => batch_page(&context, batch, Some(refused)).await,
     }
 }
 
 pub(crate) async fn resume(
     Extension(context): Extension<RequestContext>,
-    OfBatch(batch): OfBatch,
+    BatchPath(batch): BatchPath,
 ) -> Result<Response, PageError> {
-    let row = context.operator.batch(batch).await?.ok_or_else(|| PageError::missing("batch"))?;
+    let row = context.operator.batch(batch).await?.ok_or_else(|| PageError::not_found("batch"))?;
     if let Err(refusal) = context.operator.authorize_batch(&row) {
         // This audits the refusal.
         let _ = context.operator.run_batch(batch, Duration::ZERO, |_| {}).await;
         let refused = FormError::refused(&context, &refusal, Fields::default());
-        return Err(PageError::new(refused.status, refused.words));
+        return Err(PageError::new(refused.status, refused.message));
     }
-    work_off(&context, batch, None);
-    Ok(Redirect::to(&context.to(format_args!("/batches/{batch}"))).into_response())
+    spawn_batch(&context, batch, None);
+    Ok(Redirect::to(&context.url(format_args!("/batches/{batch}"))).into_response())
 }

@@ -1,5 +1,6 @@
-//! The decisions of a review: what each would do, and what waits for a second person. Decides what people type to
-//! confirm a decision that cannot be taken back. The operator API says which decisions there are.
+//! The forms on a review's page: decisions, proposals, answers, assignment and notes.
+//!
+//! The operator API determines which decisions are offered. This module adds the typed confirmations.
 
 use crate::context::RequestContext;
 use crate::fields::Fields;
@@ -12,44 +13,45 @@ use saga_core::operator::{
 };
 use saga_operator::text::{self, DecisionText};
 
-/// A review, and what stands around it.
-pub(crate) struct Case<'a> {
+/// Everything needed to render the forms of a review.
+pub(crate) struct ReviewForms<'a> {
     pub(crate) context: &'a RequestContext,
-    pub(crate) question: &'a ReviewView,
+    pub(crate) review: &'a ReviewView,
     pub(crate) step: Option<&'a StepPage>,
-    /// What an undo of the whole run would do.
+    /// The steps that unwinding the whole run would undo.
     pub(crate) plan: &'a [Planned],
-    /// Whether the run is being cancelled: then it undoes its effects.
+    /// Whether the run is being cancelled, and will therefore undo its effects.
     pub(crate) cancelled: bool,
-    /// What the step can have returned, if that is known.
+    /// The expected shape of the step's output, if known.
     pub(crate) output: Option<&'a Expected>,
     /// The fields of the answer, if the review asks for a signal.
     pub(crate) form: Option<&'a Form>,
-    /// What somebody had typed whose form was refused.
-    pub(crate) typed: &'a Fields,
-    /// The refusals that approving and withdrawing the proposal would get.
+    /// The values of a rejected submission, or no values.
+    pub(crate) submitted: &'a Fields,
+    /// Why this user cannot approve the open proposal, if they cannot.
     pub(crate) approval: Option<Refusal>,
+    /// Why this user cannot withdraw or reject the open proposal, if they cannot.
     pub(crate) withdrawal: Option<Refusal>,
 }
 
-impl Case<'_> {
-    fn to(&self, what: &str) -> String {
-        self.context.to(format_args!("/runs/{}/questions/{}/{what}", self.question.run, self.question.review))
+impl ReviewForms<'_> {
+    fn url(&self, path: &str) -> String {
+        self.context.url(format_args!("/runs/{}/questions/{}/{path}", self.review.run, self.review.review))
     }
 
     fn asks_for_answer(&self) -> bool {
-        self.question.reason == Reason::AnswerWanted
+        self.review.reason == Reason::AnswerWanted
     }
 
-    /// What a decision does to the effects of the run: the same for who proposes it and for who agrees.
+    /// Renders how a decision changes the run's effects. The proposer and the approver see the same text.
     fn consequences(&self, action: Action) -> Markup {
         html! {
-            @match self.question.consequences(action, self.plan.to_vec()) {
-                Consequences::Undoes(plan) => (undos(&plan)),
-                Consequences::Leaves(plan) => (left(&plan)),
+            @match self.review.consequences(action, self.plan.to_vec()) {
+                Consequences::Undoes(plan) => (undo_plan(&plan)),
+                Consequences::Leaves(plan) => (remaining_effects(&plan)),
                 Consequences::MayUndo(plan) if !plan.is_empty() => {
                     p.hint { @if self.cancelled { "The run then undoes, in this order:" } @else { "The saga may then undo, in this order:" } }
-                    ol.plan { @for planned in &plan { li { (effect(planned)) } } }
+                    ol.plan { @for planned in &plan { li { (planned_undo(planned)) } } }
                 },
                 _ => {}
             }
@@ -57,50 +59,49 @@ impl Case<'_> {
     }
 }
 
-pub(crate) fn choices(case: &Case<'_>) -> Markup {
-    let question = case.question;
+pub(crate) fn decisions(forms: &ReviewForms<'_>) -> Markup {
+    let review = forms.review;
     html! {
-        h2 { @if case.asks_for_answer() { "Your answer" } @else { "Decisions" } }
-        @if question.offers.is_empty() { p { "This review is settled." } }
-        @if let Some(proposed) = &question.proposed { (proposal(case, proposed)) }
-        @for offer in &question.offers { (choice(case, offer)) }
-        @if !question.offers.is_empty() { (arrange(case)) }
+        h2 { @if forms.asks_for_answer() { "Your answer" } @else { "Decisions" } }
+        @if review.offers.is_empty() { p { "This review is settled." } }
+        @if let Some(proposed) = &review.proposed { (proposal(forms, proposed)) }
+        @for offer in &review.offers { (decision_form(forms, offer)) }
+        @if !review.offers.is_empty() { (assignment_and_notes(forms)) }
     }
 }
 
-/// What waits for a second person, who sees all that the first one saw.
-fn proposal(case: &Case<'_>, proposed: &Proposed) -> Markup {
-    let own = case.context.operator.is_self(&proposed.by);
-    let DecisionText { label: name, description: what, .. } =
-        text::decision(case.question, proposed.action, case.cancelled);
-    // Both forms have a reason; only the one that agrees has a word to confirm.
-    let typed = |agrees: bool| {
-        let is_this = case.typed.has("proposed") && case.typed.has("confirm") == agrees;
-        case.typed.get("why").filter(|_| is_this)
+/// Renders a proposal that awaits approval, with everything that the proposer saw.
+fn proposal(forms: &ReviewForms<'_>, proposed: &Proposed) -> Markup {
+    let is_own = forms.context.operator.is_self(&proposed.by);
+    let DecisionText { label: name, description, .. } = text::decision(forms.review, proposed.action, forms.cancelled);
+    // Both forms have a reason field. Only the approval form has a confirmation, which tells them apart.
+    let submitted = |is_approval: bool| {
+        let was_submitted = forms.submitted.has("proposed") && forms.submitted.has("confirm") == is_approval;
+        forms.submitted.get("why").filter(|_| was_submitted)
     };
     html! {
         div.proposal {
-            p { b { (proposed.by) } " proposes: " b { (name) } ". " small { (what) } }
-            (components::said(&proposed.why))
-            @if let Some(output) = &proposed.output { p { @if case.asks_for_answer() { "The answer is " } @else { "The step returned " } (components::value(output)) } }
-            (case.consequences(proposed.action))
-            @match &case.approval {
-                Some(refusal) => (cannot_agree(refusal)),
-                None => form method="post" action=(case.to("approve")) {
-                    (components::once())
-                    input type="hidden" name="seen" value=(case.question.length);
+            p { b { (proposed.by) } " proposes: " b { (name) } ". " small { (description) } }
+            (components::quote(&proposed.why))
+            @if let Some(output) = &proposed.output { p { @if forms.asks_for_answer() { "The answer is " } @else { "The step returned " } (components::value(output)) } }
+            (forms.consequences(proposed.action))
+            @match &forms.approval {
+                Some(refusal) => (approval_refusal(refusal)),
+                None => form method="post" action=(forms.url("approve")) {
+                    (components::form_key())
+                    input type="hidden" name="seen" value=(forms.review.length);
                     input type="hidden" name="proposed" value=(proposed.at.0);
-                    (components::why("What you checked yourself", false, typed(true)))
-                    (components::confirm("agree"))
+                    (components::reason_field("What you verified", false, submitted(true)))
+                    (components::confirmation_field("agree"))
                     button.grave type="submit" { "Agree, and do it" }
                 }
             }
-            @if case.withdrawal.is_none() {
-                form method="post" action=(case.to("withdraw")) {
-                    (components::once())
+            @if forms.withdrawal.is_none() {
+                form method="post" action=(forms.url("withdraw")) {
+                    (components::form_key())
                     input type="hidden" name="proposed" value=(proposed.at.0);
-                    @if !own { (components::why("Why you turn it down", true, typed(false))) }
-                    button type="submit" { @if own { "Take it back" } @else { "Turn it down" } }
+                    @if !is_own { (components::reason_field("Reason for rejecting it", true, submitted(false))) }
+                    button type="submit" { @if is_own { "Withdraw the proposal" } @else { "Reject the proposal" } }
                 }
             }
         }
@@ -108,46 +109,45 @@ fn proposal(case: &Case<'_>, proposed: &Proposed) -> Markup {
 }
 
 /// Explains why this person cannot approve a proposal.
-pub(crate) fn cannot_agree(refusal: &Refusal) -> Markup {
-    html! { p.hint { "A second person has to agree. " @if *refusal == Refusal::OwnProposal { "This proposal is yours." } @else { (refusal) } } }
+pub(crate) fn approval_refusal(refusal: &Refusal) -> Markup {
+    html! { p.hint { "A second person must agree. " @if *refusal == Refusal::OwnProposal { "This proposal is yours." } @else { (refusal) } } }
 }
 
-fn choice(case: &Case<'_>, offer: &Offer) -> Markup {
-    let DecisionText { label: name, description: what, .. } =
-        text::decision(case.question, offer.action, case.cancelled);
-    let two = if offer.two_people { " A second person has to agree." } else { "" };
-    if let Some(why) = &offer.refused {
-        return html! { div.offer.off aria-disabled="true" { b { (name) } small { (why) } } };
+fn decision_form(forms: &ReviewForms<'_>, offer: &Offer) -> Markup {
+    let DecisionText { label: name, description, .. } = text::decision(forms.review, offer.action, forms.cancelled);
+    let approval_hint = if offer.two_people { " A second person must agree." } else { "" };
+    if let Some(reason) = &offer.refused {
+        return components::disabled_action(name, reason);
     }
-    if let Some(form) = case.form.filter(|_| offer.action == Action::MarkApplied) {
-        return answer(case, offer, form);
+    if let Some(form) = forms.form.filter(|_| offer.action == Action::MarkApplied) {
+        return answer_form(forms, offer, form);
     }
-    let is_typed = case.typed.get("action") == Some(offer.action.name());
-    let text = |field: &str| case.typed.get(field).filter(|_| is_typed);
+    let was_submitted = forms.submitted.get("action") == Some(offer.action.name());
+    let value = |field: &str| forms.submitted.get(field).filter(|_| was_submitted);
     html! {
-        details.offer name="offer" id=(offer.action.name()) open[is_typed] {
-            summary { b { (name) } small { (what) (two) } }
-            form method="post" action=(case.to("decide")) {
-                (components::once())
+        details.offer name="offer" id=(offer.action.name()) open[was_submitted] {
+            summary { b { (name) } small { (description) (approval_hint) } }
+            form method="post" action=(forms.url("decide")) {
+                (components::form_key())
                 input type="hidden" name="action" value=(offer.action.name());
-                input type="hidden" name="seen" value=(case.question.length);
-                (case.consequences(offer.action))
+                input type="hidden" name="seen" value=(forms.review.length);
+                (forms.consequences(offer.action))
                 @match offer.action {
-                    Action::Retry => @if let Some(step) = case.step { p.hint { "Key: " code.break { (step.key) } } },
+                    Action::Retry => @if let Some(step) = forms.step { p.hint { "Step key: " code.break { (step.key) } } },
                     Action::MarkApplied => label.wide {
-                        @match case.output {
+                        @match forms.output {
                             Some(output) => span { "What the step returned, as JSON: " (output.words) },
-                            None => span { "What the step returned, as JSON: text in quotes, like " code { "\"R-17\"" } ", and " code { "null" } " for nothing" },
+                            None => span { "What the step returned, as JSON: a string in quotes, such as " code { "\"R-17\"" } ", or " code { "null" } " for no value" },
                         }
-                        textarea.code name="output" rows="3" required spellcheck="false" placeholder=[case.output.map(|output| &output.example)] { (text("output").unwrap_or_default()) }
+                        textarea.code name="output" rows="3" required spellcheck="false" placeholder=[forms.output.map(|output| &output.example)] { (value("output").unwrap_or_default()) }
                     },
-                    Action::Escalate => label.wide { span { "New owner" } input name="owner" required value=[text("owner")] autocomplete="off"; },
+                    Action::Escalate => label.wide { span { "New owner" } input name="owner" required value=[value("owner")] autocomplete="off"; },
                     _ => {}
                 }
                 @if offer.sensitive {
                     @let is_mark = offer.action.name().starts_with("mark");
-                    (components::why(if is_mark { "How you know this: it is kept as evidence" } else { "Reason" }, true, text("why")))
-                    (components::confirm(word(offer.action, case.question.reason)))
+                    (components::reason_field(if is_mark { "How you know this (recorded as evidence)" } else { "Reason" }, true, value("why")))
+                    (components::confirmation_field(confirmation(offer.action, forms.review.reason)))
                 }
                 button.grave[offer.sensitive] type="submit" { @if offer.two_people { "Propose: " } (name) }
             }
@@ -155,30 +155,30 @@ fn choice(case: &Case<'_>, offer: &Offer) -> Markup {
     }
 }
 
-/// The form for a signal. It stands open, unless another answer waits for a second person.
-fn answer(case: &Case<'_>, offer: &Offer, form: &Form) -> Markup {
-    let typed = Some(case.typed).filter(|typed| typed.get("action") == Some("answer"));
-    let is_second = case.question.proposed.is_some();
+/// Renders the form for a signal. It is collapsed while another answer awaits approval.
+fn answer_form(forms: &ReviewForms<'_>, offer: &Offer, form: &Form) -> Markup {
+    let submitted = Some(forms.submitted).filter(|submitted| submitted.get("action") == Some("answer"));
+    let has_proposal = forms.review.proposed.is_some();
     let sheet = html! {
-        form #answer .sheet[!is_second] method="post" action=(case.to("answer")) {
-            (components::once())
+        form #answer .sheet[!has_proposal] method="post" action=(forms.url("answer")) {
+            (components::form_key())
             input type="hidden" name="action" value="answer";
-            input type="hidden" name="seen" value=(case.question.length);
-            (value_form::controls(form, typed))
-            (components::why("Reason: it is kept with your name", true, typed.and_then(|typed| typed.get("why"))))
-            @if offer.two_people { p.hint { "A second person has to agree." } }
+            input type="hidden" name="seen" value=(forms.review.length);
+            (value_form::controls(form, submitted))
+            (components::reason_field("Reason (recorded with your name)", true, submitted.and_then(|submitted| submitted.get("why"))))
+            @if offer.two_people { p.hint { "A second person must agree." } }
             button type="submit" { @if offer.two_people { "Propose this answer" } @else { "Send the answer" } }
         }
     };
-    if is_second {
-        html! { details.offer name="offer" open[typed.is_some()] { summary { b { "Propose another answer" } } (sheet) } }
+    if has_proposal {
+        html! { details.offer name="offer" open[submitted.is_some()] { summary { b { "Propose another answer" } } (sheet) } }
     } else {
         sheet
     }
 }
 
-/// The word that people type to confirm a decision that cannot be taken back.
-pub(crate) fn word(action: Action, reason: Reason) -> &'static str {
+/// Returns the text that the user must type to confirm an irreversible decision.
+pub(crate) fn confirmation(action: Action, reason: Reason) -> &'static str {
     match action {
         Action::MarkUndone if reason == Reason::Discrepancy => "put right",
         Action::Compensate => "undo",
@@ -190,65 +190,65 @@ pub(crate) fn word(action: Action, reason: Reason) -> &'static str {
     }
 }
 
-/// What an undo does about one effect.
-pub(crate) fn effect(planned: &Planned) -> Markup {
+/// Renders what an unwind would do with one effect.
+pub(crate) fn planned_undo(planned: &Planned) -> Markup {
     html! { b { (planned.step) } " " (text::undo(planned.plan)) }
 }
 
-/// What would be undone, in its order, and what would not.
-pub(crate) fn undos(plan: &[Planned]) -> Markup {
+/// Renders the plan for unwinding the whole run, in order.
+pub(crate) fn undo_plan(plan: &[Planned]) -> Markup {
     html! {
         @if plan.is_empty() { p.hint { "There is nothing to undo." } }
         @else {
-            p.hint { "An undo of the whole run goes in this order:" }
-            ol.plan { @for planned in plan { li { (effect(planned)) } } }
+            p.hint { "The run's effects are undone in this order:" }
+            ol.plan { @for planned in plan { li { (planned_undo(planned)) } } }
         }
     }
 }
 
-fn left(plan: &[Planned]) -> Markup {
+fn remaining_effects(plan: &[Planned]) -> Markup {
     html! {
-        @if plan.is_empty() { p.hint { "No effects stay." } }
+        @if plan.is_empty() { p.hint { "No effects remain." } }
         @else {
-            p.hint { "These effects, certain or possible, stay, and nobody undoes them:" }
+            p.hint { "These effects, certain or possible, remain and will not be undone:" }
             ul.plan { @for planned in plan { li { b { (planned.step) } } } }
         }
     }
 }
 
-fn arrange(case: &Case<'_>) -> Markup {
-    let (context, question, typed) = (case.context, case.question, case.typed);
-    let me = &context.operator.principal().actor.id;
-    let assignee = question.assignee.as_deref().unwrap_or_default();
-    let was = html! { (components::once()) input type="hidden" name="was" value=(assignee); };
-    // Only what belongs to this form: the others have their own.
-    let to = typed.get("to").filter(|_| typed.get("action").is_none());
-    let note = typed.get("why").filter(|_| typed.get("note").is_some());
+fn assignment_and_notes(forms: &ReviewForms<'_>) -> Markup {
+    let (context, review, submitted) = (forms.context, forms.review, forms.submitted);
+    let user_id = &context.operator.principal().actor.id;
+    let assignee = review.assignee.as_deref().unwrap_or_default();
+    let hidden_fields = html! { (components::form_key()) input type="hidden" name="was" value=(assignee); };
+    // Refill only the form that was submitted.
+    let to = submitted.get("to").filter(|_| submitted.get("action").is_none());
+    let note = submitted.get("why").filter(|_| submitted.get("note").is_some());
     html! {
-        @match context.forbidden(&OperatorAction::Note { run: question.run, review: Some(question.review) }) {
-            Some(why) => div.offer.off aria-disabled="true" { b { "Add a note, assign the review" } small { (why) } }
+        @match context.forbidden(&OperatorAction::Note { run: review.run, review: Some(review.review) }) {
+            Some(reason) => (components::disabled_action("Add a note or assign the review", &reason)),
             None => div.arrange {
-                form method="post" action=(case.to("assign")) {
-                    (was)
+                form method="post" action=(forms.url("assign")) {
+                    (hidden_fields)
                     @if context.operator.is_self(assignee) {
                         input type="hidden" name="to" value="";
                         button type="submit" { "Unassign me" }
                     } @else {
-                        input type="hidden" name="to" value=(me);
+                        input type="hidden" name="to" value=(user_id);
                         button type="submit" { @if assignee.is_empty() { "Assign to me" } @else { "Take over from " (assignee) } }
                     }
                 }
-                form method="post" action=(case.to("assign")) {
-                    (was)
+                form method="post" action=(forms.url("assign")) {
+                    (hidden_fields)
                     @if let Some(to) = to { input type="hidden" name="anyway" value=(to); }
-                    input name="to" required value=[to] placeholder="A person's ID" aria-label="The ID of the person to assign" autocomplete="off" list="people";
+                    input name="to" required value=[to] placeholder="User ID" aria-label="User ID of the assignee" autocomplete="off" list="people";
                     datalist id="people" { @for (id, name) in context.state.people.iter() { option value=(id) { (name) } } }
                     button type="submit" { "Assign" }
                 }
-                form.note method="post" action=(case.to("note")) {
-                    (components::once())
+                form.note method="post" action=(forms.url("note")) {
+                    (components::form_key())
                     input type="hidden" name="note" value="yes";
-                    textarea name="why" rows="1" required placeholder="A note, kept for good" aria-label="A note, kept for good" { (note.unwrap_or_default()) }
+                    textarea name="why" rows="1" required placeholder="A note (cannot be deleted)" aria-label="A note (cannot be deleted)" { (note.unwrap_or_default()) }
                     button type="submit" { "Add note" }
                 }
             }

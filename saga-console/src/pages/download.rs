@@ -1,5 +1,4 @@
-//! The lists of runs and of reviews as CSV, page by page, however long they are. Decides the columns, and that no cell
-//! becomes a formula.
+//! CSV downloads of the run and review lists, streamed page by page. `csv_row` keeps cells from becoming formulas.
 
 use super::{amounts, filter, reviews};
 use crate::context::RequestContext;
@@ -16,48 +15,49 @@ use saga_core::store::{Page, ReviewFilter, RunFilter};
 use saga_core::{ClientError, RunId, Status, Timestamp};
 use saga_operator::text::stall_reason;
 
-/// So many lines are read at a time.
-const AT_ONCE: u32 = 500;
+/// The number of rows to fetch per query.
+const CHUNK_ROWS: u32 = 500;
 
-const OF_RUNS: &str = "run,tenant,key,saga,version,state,step,why,error,started,updated,held,in_doubt,left_behind";
-const OF_REVIEWS: &str = "run,review,tenant,key,saga,step,reason,message,reference,owner,assignee,opened,amount,proposed_by,decision,decided_by,decided";
+const RUN_COLUMNS: &str = "run,tenant,key,saga,version,state,step,why,error,started,updated,held,in_doubt,left_behind";
+const REVIEW_COLUMNS: &str = "run,review,tenant,key,saga,step,reason,message,reference,owner,assignee,opened,amount,proposed_by,decision,decided_by,decided";
 
-/// Some lines, and the place of the last one if more may follow.
-type Lines<K> = Result<(String, Option<K>), ClientError>;
+/// A chunk of CSV text, and the cursor of its last row if more rows may follow.
+type Chunk<K> = Result<(String, Option<K>), ClientError>;
 
 pub(crate) async fn runs(Extension(context): Extension<RequestContext>) -> Result<Response, PageError> {
-    let (mut query, now) = (Query::of(&context.query), context.operator.client().now().await?);
-    let wanted = filter::runs(&mut query, now);
-    let (wanted, operator) = (query.done(wanted)?, context.operator.clone());
-    file("runs", now, OF_RUNS, move |last| of_runs(operator.clone(), wanted.clone(), last)).await
+    let (mut query, now) = (Query::new(&context.query), context.operator.client().now().await?);
+    let filter = filter::runs(&mut query, now);
+    let (filter, operator) = (query.finish(filter)?, context.operator.clone());
+    stream_csv("runs", now, RUN_COLUMNS, move |cursor| run_chunk(operator.clone(), filter.clone(), cursor)).await
 }
 
 pub(crate) async fn reviews(Extension(context): Extension<RequestContext>) -> Result<Response, PageError> {
-    let (mut query, now) = (Query::of(&context.query), context.operator.client().now().await?);
-    let wanted = reviews::filter(&mut query);
-    let (wanted, operator) = (query.done(wanted)?, context.operator.clone());
-    file("reviews", now, OF_REVIEWS, move |last| of_reviews(operator.clone(), wanted.clone(), last)).await
+    let (mut query, now) = (Query::new(&context.query), context.operator.client().now().await?);
+    let filter = reviews::filter(&mut query);
+    let (filter, operator) = (query.finish(filter)?, context.operator.clone());
+    stream_csv("reviews", now, REVIEW_COLUMNS, move |cursor| review_chunk(operator.clone(), filter.clone(), cursor))
+        .await
 }
 
-async fn of_runs(operator: Operator, wanted: RunFilter, last: Option<RunId>) -> Lines<RunId> {
-    let runs = match last {
-        Some(last) => operator.runs_after(wanted, last, AT_ONCE).await?,
-        None => operator.runs(wanted, Page::first(AT_ONCE)).await?,
+async fn run_chunk(operator: Operator, filter: RunFilter, cursor: Option<RunId>) -> Chunk<RunId> {
+    let runs = match cursor {
+        Some(cursor) => operator.runs_after(filter, cursor, CHUNK_ROWS).await?,
+        None => operator.runs(filter, Page::first(CHUNK_ROWS)).await?,
     };
-    let worth = operator.amounts_of(&runs).await?;
-    let text = runs.iter().map(|run| of_run(run, worth.get(&run.run))).collect();
-    Ok((text, runs.get(AT_ONCE as usize - 1).map(|run| run.run)))
+    let run_amounts = operator.amounts_of(&runs).await?;
+    let text = runs.iter().map(|run| run_row(run, run_amounts.get(&run.run))).collect();
+    Ok((text, runs.get(CHUNK_ROWS as usize - 1).map(|run| run.run)))
 }
 
-fn of_run(run: &Status, worth: Option<&Amounts>) -> String {
-    let sum = |place: usize| {
-        let all = worth
+fn run_row(run: &Status, totals: Option<&Amounts>) -> String {
+    let sum = |index: usize| {
+        let all = totals
             .into_iter()
             .flat_map(Amounts::by_currency)
-            .map(|(currency, sums)| Amount::new(amounts::named(sums)[place].1, currency));
+            .map(|(currency, sums)| Amount::new(amounts::named(sums)[index].1, currency));
         all.filter(|amount| amount.units > 0).map(|amount| amount.to_string()).collect::<Vec<_>>().join(", ")
     };
-    line(&[
+    row(&[
         &run.run.to_string(),
         &run.tenant,
         &run.key,
@@ -75,22 +75,23 @@ fn of_run(run: &Status, worth: Option<&Amounts>) -> String {
     ])
 }
 
-async fn of_reviews(operator: Operator, wanted: ReviewFilter, last: Option<(RunId, u32)>) -> Lines<(RunId, u32)> {
-    let reviews = match last {
-        Some((run, review)) => operator.reviews_after(wanted, run, review, AT_ONCE).await?,
-        None => operator.reviews(wanted, Page::first(AT_ONCE)).await?,
+async fn review_chunk(operator: Operator, filter: ReviewFilter, cursor: Option<(RunId, u32)>) -> Chunk<(RunId, u32)> {
+    let reviews = match cursor {
+        Some((run, review)) => operator.reviews_after(filter, run, review, CHUNK_ROWS).await?,
+        None => operator.reviews(filter, Page::first(CHUNK_ROWS)).await?,
     };
-    let worth = operator.amounts_in_review(&reviews).await?;
-    let text = reviews.iter().map(|review| of_review(review, worth.get(&(review.run, review.review)))).collect();
-    Ok((text, reviews.get(AT_ONCE as usize - 1).map(|review| (review.run, review.review))))
+    let review_amounts = operator.amounts_in_review(&reviews).await?;
+    let text =
+        reviews.iter().map(|review| review_row(review, review_amounts.get(&(review.run, review.review)))).collect();
+    Ok((text, reviews.get(CHUNK_ROWS as usize - 1).map(|review| (review.run, review.review))))
 }
 
-fn of_review(review: &ReviewView, amount: Option<&Amount>) -> String {
+fn review_row(review: &ReviewView, amount: Option<&Amount>) -> String {
     let (decision, by, at) = match &review.decided {
         Some(Answer::Already { by, at, what }) => (what.as_str(), by.as_str(), at.to_string()),
         _ => Default::default(),
     };
-    line(&[
+    row(&[
         &review.run.to_string(),
         &review.review.to_string(),
         &review.tenant,
@@ -111,9 +112,9 @@ fn of_review(review: &ReviewView, amount: Option<&Amount>) -> String {
     ])
 }
 
-/// The first lines are read before anything is answered, so that a store that is away gives an error page. A later
-/// error breaks the download off.
-async fn file<K, Read>(
+/// Streams a CSV file. The first chunk is read before responding, so that an unavailable store produces an error page.
+/// A later error aborts the download.
+async fn stream_csv<K, Read>(
     name: &'static str,
     now: Timestamp,
     columns: &str,
@@ -121,13 +122,13 @@ async fn file<K, Read>(
 ) -> Result<Response, PageError>
 where
     K: Send + 'static,
-    Read: Future<Output = Lines<K>> + Send + 'static,
+    Read: Future<Output = Chunk<K>> + Send + 'static,
 {
-    let (first, last) = read(None).await?;
-    // The mark at the start tells spreadsheets that this is UTF-8.
+    let (first, cursor) = read(None).await?;
+    // The byte order mark tells spreadsheets that the file is UTF-8.
     let first = stream::iter([Ok(format!("\u{feff}{columns}\r\n{first}"))]);
-    let others = stream::try_unfold(last, move |last| {
-        let next = last.map(|last| read(Some(last)));
+    let rest = stream::try_unfold(cursor, move |cursor| {
+        let next = cursor.map(|cursor| read(Some(cursor)));
         async move {
             match next {
                 Some(next) => next.await.map(Some),
@@ -135,13 +136,13 @@ where
             }
         }
     });
-    // Nothing in the name comes from the request.
+    // The file name contains no user input.
     let attachment = format!("attachment; filename=\"{name}-{}.csv\"", now.to_string().get(..10).unwrap_or_default());
     let headers =
         [(header::CONTENT_TYPE, "text/csv; charset=utf-8".to_owned()), (header::CONTENT_DISPOSITION, attachment)];
-    Ok((headers, Body::from_stream(first.chain(others))).into_response())
+    Ok((headers, Body::from_stream(first.chain(rest))).into_response())
 }
 
-fn line(cells: &[&str]) -> String {
+fn row(cells: &[&str]) -> String {
     saga_operator::text::csv_row(cells, &[])
 }

@@ -1,7 +1,9 @@
-//! Failures over time, and the open reviews by cause. Decides what counts as failed: a run that is in review or
-//! undoing, or has ended without completing. A run counts where it started, so that each bar is a list of runs.
+//! The chart of failures over time, and the open reviews grouped by cause.
+//!
+//! A run counts as failed if it is in review, is unwinding, or has ended without completing. Runs are grouped by start
+//! time, so that each bar corresponds to a filter of the run list.
 
-use super::filter::{self, EVERY};
+use super::filter::{self, ALL_STATES};
 use crate::context::RequestContext;
 use crate::error::PageError;
 use crate::fields::Fields;
@@ -25,19 +27,19 @@ use std::time::Duration;
 
 const TITLE: &str = "Failures over time";
 
-/// From the bottom of a bar to its top.
+/// The states that count as failed, from the bottom of a bar to its top.
 const FAILED: [State; 5] = [State::Abandoned, State::Review, State::Unwinding, State::Refused, State::Cancelled];
 
-/// The height of the highest bar, and the room above it.
-const HIGH: u64 = 160;
-const TOP: u64 = 20;
+/// The height of the tallest bar, in pixels.
+const MAX_BAR_HEIGHT: u64 = 160;
+const TOP_MARGIN: u64 = 20;
 
 /// The runs that started in one hour or on one day.
 struct Bar {
     from: DateTime,
     until: DateTime,
     started: u64,
-    /// In the order of [`FAILED`].
+    /// The number of runs in each state of [`FAILED`].
     failed: [u64; 5],
 }
 
@@ -48,26 +50,26 @@ impl Bar {
 }
 
 pub(crate) async fn show(Extension(context): Extension<RequestContext>) -> Result<Response, PageError> {
-    // All states are counted.
+    // The chart covers all states, so drop the state filter.
     let (query, now) = (&context.query.with("state", None), context.operator.client().now().await?);
-    let mut read = Query::of(query);
-    let wanted = filter::runs(&mut read, now);
+    let mut parser = Query::new(query);
+    let run_filter = filter::runs(&mut parser, now);
     let daily =
-        read.value("by", "hour or day", |by| ["hour", "day"].contains(&by).then(|| by == "day")).unwrap_or_default();
-    let wanted = match read.done(wanted) {
-        Ok(wanted) => wanted,
-        Err(misread) => return Ok(misread.page(&context, TITLE, &filter::form(&query.with("by", None)))),
+        parser.value("by", "hour or day", |by| ["hour", "day"].contains(&by).then(|| by == "day")).unwrap_or_default();
+    let run_filter = match parser.finish(run_filter) {
+        Ok(run_filter) => run_filter,
+        Err(invalid) => return Ok(invalid.page(&context, TITLE, &filter::form(&query.with("by", None)))),
     };
     let zone = query.get("zone").and_then(calendar::zone).unwrap_or(TimeZone::UTC);
-    let bars = bars(&context, &wanted, &zone, daily, now).await?;
+    let bars = bars(&context, &run_filter, &zone, daily, now).await?;
     let (failed, started): (u64, u64) = (bars.iter().map(Bar::sum).sum(), bars.iter().map(|bar| bar.started).sum());
     let summary = format!("{failed} of {started} runs failed or need a person.");
-    let by = |by: &str| context.to(format_args!("/failures{}", query.with("by", Some(by)).link()));
-    let when = |bar: &Bar| bar.from.strftime(if daily { "%Y-%m-%d" } else { "%Y-%m-%d %H:%M" }).to_string();
+    let by = |by: &str| context.url(format_args!("/failures{}", query.with("by", Some(by)).query_string()));
+    let bar_label = |bar: &Bar| bar.from.strftime(if daily { "%Y-%m-%d" } else { "%Y-%m-%d %H:%M" }).to_string();
     let content = html! {
-        p.crumbs { a href={ (context.to("/runs")) (query.with("by", None).link()) } { "Runs" } }
-        div.title { h1 { (TITLE) } p { "By when the runs started, in " (query.get("zone").unwrap_or("UTC")) "." } }
-        (components::folded(query, &filter::form(query)))
+        p.crumbs { a href={ (context.url("/runs")) (query.with("by", None).query_string()) } { "Runs" } }
+        div.title { h1 { (TITLE) } p { "By start time, in " (query.get("zone").unwrap_or("UTC")) "." } }
+        (components::collapsible_filter(query, &filter::form(query)))
         nav.counts aria-label="Period" {
             a href=(by("hour")) aria-current=[(!daily).then_some("true")] { "24 hours" }
             a href=(by("day")) aria-current=[daily.then_some("true")] { "30 days" }
@@ -75,103 +77,105 @@ pub(crate) async fn show(Extension(context): Extension<RequestContext>) -> Resul
         section #chart {
             div.drawing {
                 p.legend { b { (summary) } @for state in FAILED { " " (display::state(state)) } }
-                (chart(&bars, daily, &summary, when))
+                (chart(&bars, daily, &summary, bar_label))
             }
             @if failed > 0 { details #numbers {
-                summary { "The same as a table, with links to the runs" }
+                summary { "Show as a table, with links to the runs" }
                 table.lines {
                     thead { tr { th { "From" } th.sum { "Started" } @for state in FAILED { th.sum { (state.name()) } } } }
                     tbody { @for bar in bars.iter().filter(|bar| bar.sum() > 0) { tr {
-                        td.what { (when(bar)) }
-                        td.sum data-label="started" { a href=(runs(&context, bar, EVERY)) { (bar.started) } }
+                        td.what { (bar_label(bar)) }
+                        td.sum data-label="started" { a href=(runs_url(&context, bar, ALL_STATES)) { (bar.started) } }
                         @for (state, count) in FAILED.into_iter().zip(bar.failed) {
-                            td.sum data-label=(state.name()) { @if count > 0 { a href=(runs(&context, bar, state.name())) { (count) } } }
+                            td.sum data-label=(state.name()) { @if count > 0 { a href=(runs_url(&context, bar, state.name())) { (count) } } }
                         }
                     } } }
                 }
             } }
         }
-        section #causes { (causes(&context, wanted.saga).await?) }
+        section #causes { (causes(&context, run_filter.saga).await?) }
     };
     Ok(layout::page(&context, TITLE, &content).into_response())
 }
 
-/// The last bar is that of now, or of the end of the filter's period.
+/// Counts the runs for each bar. The last bar contains the current time, or the end of the filter's period if that is
+/// earlier.
 async fn bars(
     context: &RequestContext,
-    wanted: &RunFilter,
+    run_filter: &RunFilter,
     zone: &TimeZone,
     daily: bool,
     now: Timestamp,
 ) -> Result<Vec<Bar>, PageError> {
-    let end = wanted.created_before.map_or(now, |before| before.minus(Duration::from_micros(1)).min(now));
+    let end = run_filter.created_before.map_or(now, |before| before.minus(Duration::from_micros(1)).min(now));
     let (count, step): (i64, Span) = if daily { (30, 1.day()) } else { (24, 1.hour()) };
-    let last = calendar::clock(end, zone).map(|clock| clock.date().at(if daily { 0 } else { clock.hour() }, 0, 0, 0));
+    let last =
+        calendar::to_local(end, zone).map(|clock| clock.date().at(if daily { 0 } else { clock.hour() }, 0, 0, 0));
     let period = |before: i64| {
         let from = last?.checked_sub(step * before).ok()?;
         let until = from.checked_add(step).ok()?;
-        Some((from, until, calendar::instant(from, zone)?, calendar::instant(until, zone)?))
+        Some((from, until, calendar::to_timestamp(from, zone)?, calendar::to_timestamp(until, zone)?))
     };
     let mut bars = Vec::new();
     for (from, until, start, end) in (0..count).rev().filter_map(period) {
-        let created_before = Some(wanted.created_before.map_or(end, |before| before.min(end)));
+        let created_before = Some(run_filter.created_before.map_or(end, |before| before.min(end)));
         let filter = RunFilter {
             states: Vec::new(),
-            created_from: wanted.created_from.max(Some(start)),
+            created_from: run_filter.created_from.max(Some(start)),
             created_before,
-            ..wanted.clone()
+            ..run_filter.clone()
         };
         bars.push(async move {
             let counts = context.operator.count(filter).await?;
-            let of = |state| counts.iter().find(|(of, _)| *of == state).map_or(0, |(_, count)| *count);
+            let count_in = |state| counts.iter().find(|(other, _)| *other == state).map_or(0, |(_, count)| *count);
             Ok::<_, PageError>(Bar {
                 from,
                 until,
                 started: counts.iter().map(|(_, count)| count).sum(),
-                failed: FAILED.map(of),
+                failed: FAILED.map(count_in),
             })
         });
     }
-    // A few at a time, so that one page does not take all connections of the pool.
+    // Limit concurrency, so that one page does not exhaust the connection pool.
     stream::iter(bars).buffered(4).try_collect().await
 }
 
-/// The address of the runs of a bar.
-fn runs(context: &RequestContext, bar: &Bar, state: &str) -> String {
-    let (from, until) = (calendar::text(bar.from), calendar::text(bar.until));
+/// Returns the URL of the run list for one bar and state.
+fn runs_url(context: &RequestContext, bar: &Bar, state: &str) -> String {
+    let (from, until) = (calendar::format(bar.from), calendar::format(bar.until));
     let list =
         context.query.with("by", None).with("state", Some(state)).with("from", Some(&from)).with("until", Some(&until));
-    context.to(format_args!("/runs{}", list.link()))
+    context.url(format_args!("/runs{}", list.query_string()))
 }
 
-/// Widths are percentages, so that the chart fits any window and its texts keep their size.
-fn chart(bars: &[Bar], daily: bool, summary: &str, when: impl Fn(&Bar) -> String) -> Markup {
-    let most = bars.iter().map(Bar::sum).max().unwrap_or_default().max(1);
-    let across = |tenths: usize| format!("{:.2}%", tenths as f64 * 10.0 / bars.len() as f64);
-    // One failure is seen beside a thousand.
-    let height = |count: u64| (count * HIGH / most).max(2);
+/// Draws the chart. Widths are percentages, so that it fits any window without scaling its text.
+fn chart(bars: &[Bar], daily: bool, summary: &str, bar_label: impl Fn(&Bar) -> String) -> Markup {
+    let max = bars.iter().map(Bar::sum).max().unwrap_or_default().max(1);
+    let percent = |tenths: usize| format!("{:.2}%", tenths as f64 * 10.0 / bars.len() as f64);
+    // The minimum height keeps one failure visible next to a thousand.
+    let height = |count: u64| (count * MAX_BAR_HEIGHT / max).max(2);
     html! {
-        svg.chart width="100%" height=(TOP + HIGH + 24) role="img" aria-label={ (summary) " The table below has the numbers." } {
-            line x1="0" x2="100%" y1=(TOP) y2=(TOP) {}
-            text x="0" y=(TOP - 5) { (most) }
-            line x1="0" x2="100%" y1=(TOP + HIGH) y2=(TOP + HIGH) {}
-            @for (place, bar) in bars.iter().enumerate() {
+        svg.chart width="100%" height=(TOP_MARGIN + MAX_BAR_HEIGHT + 24) role="img" aria-label={ (summary) " The table below has the numbers." } {
+            line x1="0" x2="100%" y1=(TOP_MARGIN) y2=(TOP_MARGIN) {}
+            text x="0" y=(TOP_MARGIN - 5) { (max) }
+            line x1="0" x2="100%" y1=(TOP_MARGIN + MAX_BAR_HEIGHT) y2=(TOP_MARGIN + MAX_BAR_HEIGHT) {}
+            @for (position, bar) in bars.iter().enumerate() {
                 @let parts = || FAILED.into_iter().zip(bar.failed).filter(|(_, count)| *count > 0);
                 @for (index, (state, count)) in parts().enumerate() {
                     @let top: u64 = parts().take(index + 1).map(|(_, count)| height(count)).sum();
-                    rect class=(state.name()) x=(across(place * 10 + 1)) width=(across(8)) y=((TOP + HIGH).saturating_sub(top)) height=(height(count)) {
-                        title { (when(bar)) ": " (count) " " (state.name()) ", of " (bar.started) " started" }
+                    rect class=(state.name()) x=(percent(position * 10 + 1)) width=(percent(8)) y=((TOP_MARGIN + MAX_BAR_HEIGHT).saturating_sub(top)) height=(height(count)) {
+                        title { (bar_label(bar)) ": " (count) " " (state.name()) ", of " (bar.started) " started" }
                     }
                 }
-                @if place % 6 == 0 {
-                    text x=(across(place * 10 + 1)) y=(TOP + HIGH + 17) { (bar.from.strftime(if daily { "%-d %b" } else { "%H:%M" })) }
+                @if position % 6 == 0 {
+                    text x=(percent(position * 10 + 1)) y=(TOP_MARGIN + MAX_BAR_HEIGHT + 17) { (bar.from.strftime(if daily { "%-d %b" } else { "%H:%M" })) }
                 }
             }
         }
     }
 }
 
-/// The open reviews, by step and reason: many with one cause can be settled in one batch.
+/// Renders the open reviews grouped by step and reason. Reviews with one cause can often be settled in one batch.
 async fn causes(context: &RequestContext, saga: Option<String>) -> Result<Markup, PageError> {
     let open = ReviewFilter { saga, ..ReviewFilter::default() };
     let rows = context.operator.client().store().questions(open, Page::first(LONGEST_BATCH)).await?;
@@ -185,10 +189,10 @@ async fn causes(context: &RequestContext, saga: Option<String>) -> Result<Markup
         @if !causes.is_empty() {
             h2 { "Open reviews by cause" @if rows.len() >= LONGEST_BATCH as usize { " " small { "of the oldest " (LONGEST_BATCH) } } }
             table.lines {
-                thead { tr { th { "Cause" } th { "Saga" } th { "Reviews" } th { "What the oldest says" } } }
+                thead { tr { th { "Cause" } th { "Saga" } th { "Reviews" } th { "Message of the oldest" } } }
                 tbody { @for (count, review) in causes { tr data-row {
                     @let list = Fields::default().with("saga", Some(&review.saga)).with("reason", Some(review.reason.name()));
-                    td.what { a href={ (context.to("/questions")) (list.link()) } { (review.step.as_deref().unwrap_or("the run")) ": " (display::reason(review.reason)) } }
+                    td.what { a href={ (context.url("/questions")) (list.query_string()) } { (review.step.as_deref().unwrap_or("the run")) ": " (display::reason(review.reason)) } }
                     td { (review.saga) }
                     td.number data-label="Reviews" { (count) }
                     td.long title=(review.last.message) { (review.last.message) }

@@ -1,11 +1,10 @@
-//! Messages of the outbox that could not be delivered: people retry or skip them here. Decides nothing about their
-//! order.
+//! Outbox messages that could not be delivered, with forms to retry or skip them.
 
 use crate::components::{self, FormError};
 use crate::context::RequestContext;
 use crate::error::PageError;
 use crate::fields::Fields;
-use crate::query::only_part;
+use crate::query::pagination_only;
 use crate::{display, layout};
 use axum::Extension;
 use axum::http::StatusCode;
@@ -20,10 +19,10 @@ pub(crate) async fn list(Extension(context): Extension<RequestContext>) -> Resul
 }
 
 async fn page(context: &RequestContext, form_error: Option<FormError>) -> Result<Response, PageError> {
-    let (operator, part) = (&context.operator, only_part(&context.query, place)?);
-    let behind = |last, limit| operator.undelivered_after(last, limit);
-    let mut messages = part.read(behind, |page| operator.undelivered(page)).await?;
-    let turn = components::turn(context, &mut messages, |message| {
+    let (operator, pagination) = (&context.operator, pagination_only(&context.query, parse_cursor)?);
+    let by_cursor = |last, limit| operator.undelivered_after(last, limit);
+    let mut messages = pagination.fetch(by_cursor, |page| operator.undelivered(page)).await?;
+    let page_links = components::paginate(context, &mut messages, |message| {
         let UndeliveredPlace { dead_since, written, message } = UndeliveredPlace::of(message);
         format!("{}/{}/{message}", dead_since.map_or_else(String::new, |at| at.0.to_string()), written.0)
     });
@@ -31,16 +30,16 @@ async fn page(context: &RequestContext, form_error: Option<FormError>) -> Result
     let content = html! {
         div.title {
             h1 { "Messages" }
-            p { "What steps have written for others, and a relay could not deliver." }
+            p { "Outbox messages that a relay could not deliver." }
         }
         (components::form_error(form_error.as_ref()))
         section #messages data-live {
-            @if messages.is_empty() { p.empty { "No message waits to be retried or skipped." } }
+            @if messages.is_empty() { p.empty { "There are no undelivered messages." } }
             @else { table.lines {
-                thead { tr { th { "Written" } th { "Topic" } th { "Key" } th { "Attempts" } th { "Why" } th { "State" } th { "Decision" } } }
-                tbody { @for message in &messages { (line(context, message, now)) } }
+                thead { tr { th { "Written" } th { "Topic" } th { "Message key" } th { "Attempts" } th { "Error" } th { "State" } th { "Decision" } } }
+                tbody { @for message in &messages { (row(context, message, now)) } }
             } }
-            (turn)
+            (page_links)
         }
     };
     Ok((
@@ -50,8 +49,8 @@ async fn page(context: &RequestContext, form_error: Option<FormError>) -> Result
         .into_response())
 }
 
-/// The place of a message, as a link has it.
-fn place(text: &str) -> Option<UndeliveredPlace> {
+/// Parses the pagination cursor: `dead_since/written/message`.
+fn parse_cursor(text: &str) -> Option<UndeliveredPlace> {
     let mut parts = text.split('/');
     let dead_since = match parts.next()? {
         "" => None,
@@ -61,41 +60,41 @@ fn place(text: &str) -> Option<UndeliveredPlace> {
     Some(UndeliveredPlace { dead_since, written, message: parts.next()?.parse().ok()? })
 }
 
-fn line(context: &RequestContext, message: &UndeliveredRow, now: Timestamp) -> Markup {
+fn row(context: &RequestContext, message: &UndeliveredRow, now: Timestamp) -> Markup {
     html! {
         tr data-row {
             td.age data-label="Written" { (display::age(message.written, now)) }
             td.what title=(message.message) { (message.topic) }
-            td data-label="Key" { (message.key) }
+            td data-label="Message key" { (message.key) }
             td.number data-label="Attempts" { (message.attempts) }
             td.long title=(message.error) { (message.error) }
             td { @match message.dead_since {
-                None => { "A relay tries again" }
+                None => { "Being retried" }
                 Some(at) => {
-                    span.state.review { "dead" } " for " (display::age(at, now))
-                    @if message.holds_key { ", and its key waits" }
+                    span.state.review { "dead letter" } " for " (display::age(at, now))
+                    @if message.holds_key { "; blocks later messages with its key" }
                 }
             } }
-            td data-label="Decision" { (decision(context, message)) }
+            td data-label="Decision" { (decision_form(context, message)) }
         }
     }
 }
 
-fn decision(context: &RequestContext, message: &UndeliveredRow) -> Markup {
-    if let Some(why) = context.forbidden(&OperatorAction::RetryMessage { message: message.message }) {
-        return html! { small { (why) } };
+fn decision_form(context: &RequestContext, message: &UndeliveredRow) -> Markup {
+    if let Some(reason) = context.forbidden(&OperatorAction::RetryMessage { message: message.message }) {
+        return html! { small { (reason) } };
     }
     html! {
         details {
             summary { "Retry or skip" }
             p { (message.error) }
-            form method="post" action=(context.to("/messages")) {
-                (components::once())
+            form method="post" action=(context.url("/messages")) {
+                (components::form_key())
                 input type="hidden" name="message" value=(message.message);
-                (components::why("Reason, needed to skip it", false, None))
-                button type="submit" name="action" value="retry" { "Send it again" }
+                (components::reason_field("Reason (required to skip)", false, None))
+                button type="submit" name="action" value="retry" { "Retry" }
                 " "
-                button.grave type="submit" name="action" value="skip" { "Skip it: nobody gets it" }
+                button.grave type="submit" name="action" value="skip" { "Skip: never deliver it" }
             }
         }
     }
@@ -112,12 +111,15 @@ pub(crate) async fn settle(Extension(context): Extension<RequestContext>, form: 
         Some("retry") => OperatorAction::RetryMessage { message },
         Some("skip") => OperatorAction::SkipMessage { message },
         _ => {
-            return page(&context, Some(FormError::unready("Nothing was done: choose to retry or to skip it.", form)))
-                .await;
+            return page(
+                &context,
+                Some(FormError::invalid("Nothing was done: choose whether to retry or skip the message.", form)),
+            )
+            .await;
         }
     };
     match components::submit(&context, &action, None, &form).await? {
-        Ok(_) => Ok(Redirect::to(&context.to("/messages")).into_response()),
+        Ok(_) => Ok(Redirect::to(&context.url("/messages")).into_response()),
         Err(refused) => page(&context, Some(refused)).await,
     }
 }

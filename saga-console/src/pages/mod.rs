@@ -1,4 +1,4 @@
-//! The pages, and what several of them show alike.
+//! The page handlers, and the sections that several pages share.
 
 pub(crate) mod amounts;
 pub(crate) mod audit;

@@ -1,11 +1,12 @@
-//! Starts a new run of the same saga with another input. Decides what the form asks for, and that it names those who
-//! had the same idea before; the operator API decides that the same form starts one run.
+//! The form that starts a new run of the same saga with another input.
+//!
+//! The page lists earlier restarts. The operator API ensures that identical submissions start only one run.
 
 use crate::components::{self, FormError};
 use crate::context::RequestContext;
 use crate::display;
 use crate::error::PageError;
-use crate::extractors::OfRun;
+use crate::extractors::RunPath;
 use crate::fields::Fields;
 use crate::layout;
 use axum::Extension;
@@ -15,15 +16,15 @@ use saga_core::decide::State;
 use saga_core::operator::{ActionOutcome, Expected, OperatorAction, Restart, RunPage};
 use saga_core::{RunId, Timestamp};
 
-/// The action of the empty form.
-pub(crate) fn blank(run: RunId) -> OperatorAction {
+/// Returns the action with empty values, for checking the user's role.
+pub(crate) fn empty_action(run: RunId) -> OperatorAction {
     OperatorAction::Restart { run, input: String::new(), key: None, seen_restarts: None }
 }
 
-/// The form for the other input. It begins with the input of this run, if the person may read it.
+/// Shows the form, prefilled with the old run's input if the user may read it.
 pub(crate) async fn form(
     Extension(context): Extension<RequestContext>,
-    OfRun(run): OfRun,
+    RunPath(run): RunPath,
 ) -> Result<Response, PageError> {
     form_page(&context, run, None).await
 }
@@ -33,63 +34,63 @@ async fn form_page(context: &RequestContext, run: RunId, form_error: Option<Form
     let (restarts, now) = (context.operator.restarts(run).await?, context.operator.client().now().await?);
     let expected = context.operator.expected_input(run).await?;
     let content = html! {
-        p.crumbs { a href=(context.to("/runs")) { "Runs" } " / " a href=(context.run_url(run)) { (page.status.saga) " " (page.status.key) } }
+        p.crumbs { a href=(context.url("/runs")) { "Runs" } " / " a href=(context.run_url(run)) { (page.status.saga) " " (page.status.key) } }
         div.title { h1 { "Start a new run with another input" } }
         (components::form_error(form_error.as_ref()))
-        (there(context, &page, &restarts, now))
-        @match context.forbidden(&blank(run)) {
-            Some(why) => div.offer.off aria-disabled="true" { b { "Start a new run" } small { (why) } },
-            None => (sheet(&page, restarts.len(), expected.as_ref(), form_error.as_ref())),
+        (warnings(context, &page, &restarts, now))
+        @match context.forbidden(&empty_action(run)) {
+            Some(reason) => (components::disabled_action("Start a new run", &reason)),
+            None => (input_form(&page, restarts.len(), expected.as_ref(), form_error.as_ref())),
         }
     };
     let status = form_error.as_ref().map(|form_error| form_error.status).unwrap_or_default();
     Ok((status, layout::page(context, "Start a new run", &content)).into_response())
 }
 
-/// Why somebody may not want another run.
-fn there(context: &RequestContext, page: &RunPage, restarts: &[Restart], now: Timestamp) -> Markup {
+/// Renders the reasons why another run may be a mistake.
+fn warnings(context: &RequestContext, page: &RunPage, restarts: &[Restart], now: Timestamp) -> Markup {
     let state = page.status.state;
     html! {
         @for Restart { run, by, at, .. } in restarts {
             p.notice.warn { b { (by) } " started it again " (display::age(*at, now)) " ago, as " a href=(context.run_url(*run)) { "run " (run) } "." }
         }
-        @if state == State::Completed { p.notice.warn { "This run completed. A new run does its work once more." } }
-        @if !state.is_terminal() { p.notice.warn { "This run has not ended, and goes on beside the new one." } }
+        @if state == State::Completed { p.notice.warn { "This run completed. A new run will repeat its effects." } }
+        @if !state.is_terminal() { p.notice.warn { "This run has not ended, and will continue alongside the new one." } }
     }
 }
 
-fn sheet(page: &RunPage, seen: usize, expected: Option<&Expected>, form_error: Option<&FormError>) -> Markup {
-    let typed = |name: &str| form_error.and_then(|form_error| form_error.typed.get(name)).map(str::to_owned);
-    // What may not be shown is another text; parameters are an object.
-    let given = page.inputs.as_ref().filter(|inputs| inputs.starts_with('{'));
-    let inputs = typed("inputs").or_else(|| given.cloned());
+fn input_form(page: &RunPage, seen: usize, expected: Option<&Expected>, form_error: Option<&FormError>) -> Markup {
+    let submitted = |name: &str| form_error.and_then(|form_error| form_error.submitted.get(name)).map(str::to_owned);
+    // A hidden input is replaced by a placeholder. A real one is always a JSON object.
+    let original = page.inputs.as_ref().filter(|inputs| inputs.starts_with('{'));
+    let inputs = submitted("inputs").or_else(|| original.cloned());
     html! {
         form.sheet method="post" {
-            (components::once())
+            (components::form_key())
             input type="hidden" name="seen" value=(seen);
             p { "This starts a new run of " b { (page.status.saga) " v" (page.status.version) } ". The old run and its effects stay as they are." }
             label.wide {
-                span { "The input: one JSON object with the parameters by name. Numbers keep all of their digits." }
+                span { "Input: a JSON object with the saga's parameters. Numbers keep their full precision." }
                 @if let Some(expected) = expected { small { "For example " code { (expected.example) } } }
                 textarea.code name="inputs" rows="8" required spellcheck="false" { (inputs.unwrap_or_default()) }
             }
-            @if given.is_none() { p.hint { "The input of the old run is not shown to you, so enter the whole input." } }
-            label.wide { span { "The key of the new run. Leave it empty to use the new run's ID." } input name="key" autocomplete="off" value=[typed("key")]; }
-            (components::why("Reason", true, typed("why").as_deref()))
+            @if original.is_none() { p.hint { "The old run's input is hidden from you, so enter the whole input." } }
+            label.wide { span { "Run key. Leave it empty to use the new run's ID." } input name="key" autocomplete="off" value=[submitted("key")]; }
+            (components::reason_field("Reason", true, submitted("why").as_deref()))
             button.grave type="submit" { "Start the new run" }
         }
     }
 }
 
-pub(crate) async fn again(
+pub(crate) async fn submit(
     Extension(context): Extension<RequestContext>,
-    OfRun(run): OfRun,
+    RunPath(run): RunPath,
     form: Fields,
 ) -> Result<Response, PageError> {
     let seen_restarts = form.seen("the number of runs that were started from this one")?;
     let action = OperatorAction::Restart {
         run,
-        input: form.written("inputs"),
+        input: form.text("inputs"),
         key: form.get("key").map(str::to_owned),
         seen_restarts,
     };

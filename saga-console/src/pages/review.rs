@@ -1,15 +1,14 @@
-//! The page of one review. Decides which evidence stands beside the decisions, and what somebody has to know before
-//! they decide.
+//! The page of one review: the evidence, warnings and notes next to the decision forms.
 
-use super::decision_forms::{Case, choices, undos};
-use super::reviews::{stands, title};
+use super::decision_forms::{ReviewForms, decisions, undo_plan};
+use super::reviews::{status_badge, title};
 use super::steps::{failure, phase};
 use crate::components::{self, FormError};
 use crate::context::RequestContext;
 use crate::display;
 use crate::error::PageError;
-use crate::extractors::OfReview;
-use crate::fields::{Fields, part};
+use crate::extractors::ReviewPath;
+use crate::fields::{Fields, encode_segment};
 use crate::layout;
 use axum::Extension;
 use axum::response::{IntoResponse, Response};
@@ -25,80 +24,79 @@ use saga_operator::text::duration;
 
 pub(crate) async fn show(
     Extension(context): Extension<RequestContext>,
-    OfReview(run, review): OfReview,
+    ReviewPath(run, review): ReviewPath,
 ) -> Result<Response, PageError> {
     page(&context, run, review, None).await
 }
 
-/// The page, also as the answer to somebody whose decision was refused: then with the state as it is now, and with what
-/// they wrote.
+/// Renders the page. After a refused submission, it shows the current state and keeps the user's input.
 pub(crate) async fn page(
     context: &RequestContext,
     run: RunId,
     review: u32,
     form_error: Option<FormError>,
 ) -> Result<Response, PageError> {
-    let RunDetails { page: all, amounts, mut step_facts, .. } = context.operator.run_details(run, false).await?;
-    let Some(question) = all.questions.iter().find(|question| question.review == review) else {
-        return Err(PageError::missing("review"));
+    let RunDetails { page: run_page, amounts, mut step_facts, .. } = context.operator.run_details(run, false).await?;
+    let Some(view) = run_page.questions.iter().find(|view| view.review == review) else {
+        return Err(PageError::not_found("review"));
     };
-    // A journal that cannot be read has no preview; the review says why.
+    // An unreadable journal has no preview. The review itself explains the problem.
     let plan = context.operator.preview(run).await.unwrap_or_default();
     let now = context.operator.client().now().await?;
-    let handed_in = match context.query.number("seen") {
+    let carried_out = match context.query.number("seen") {
         Some(seen) => Some(context.operator.carried_out(run, review, seen).await?),
         None => None,
     };
-    let title = title(question);
-    let step = question.call.and_then(|call| all.steps.iter().find(|step| step.view.call == call));
-    let facts = question.call.and_then(|call| step_facts.remove(&call)).unwrap_or_default();
-    let worth = Some(amounts).filter(|amounts| !amounts.is_empty());
-    let failed = context.operator.last_failed_decision(&all, review).await?;
+    let title = title(view);
+    let step = view.call.and_then(|call| run_page.steps.iter().find(|step| step.view.call == call));
+    let facts = view.call.and_then(|call| step_facts.remove(&call)).unwrap_or_default();
+    let run_amounts = Some(amounts).filter(|amounts| !amounts.is_empty());
+    let failed = context.operator.last_failed_decision(&run_page, review).await?;
     let (mut approval, mut withdrawal) = (None, None);
-    if let Some(proposed) = &question.proposed {
+    if let Some(proposed) = &view.proposed {
         let approve = OperatorAction::Approve { run, review, proposed_at: proposed.at, seen: None };
         approval = context.operator.plan(approve).await?.refusal;
         withdrawal = context.operator.plan(OperatorAction::Withdraw { run, review }).await?.refusal;
     }
-    let cancelled = all.status.cancel_requested && !all.status.state.is_terminal();
-    let typed = form_error.as_ref().map(|form_error| form_error.typed.clone()).unwrap_or_default();
+    let cancelled = run_page.status.cancel_requested && !run_page.status.state.is_terminal();
+    let submitted = form_error.as_ref().map(|form_error| form_error.submitted.clone()).unwrap_or_default();
     let output = context.operator.expected_output(run, review).await?;
     let form = context.operator.answer_form(run, review).await?;
-    let case = Case {
+    let forms = ReviewForms {
         context,
-        question,
+        review: view,
         step,
         plan: &plan,
         cancelled,
         output: output.as_ref(),
         form: form.as_ref(),
-        typed: &typed,
+        submitted: &submitted,
         approval,
         withdrawal,
     };
-    // What an open form is about: whoever writes in one is told when it changes.
-    let proposed = question.proposed.as_ref().map_or(0, |proposed| proposed.at.0);
-    let version = format!("{}-{proposed}-{cancelled}-{}", question.length, question.decided.is_some());
-    let run_page = context.to(format_args!("/runs/{run}"));
+    // The script warns a user who is editing a form when this value changes.
+    let proposed = view.proposed.as_ref().map_or(0, |proposed| proposed.at.0);
+    let version = format!("{}-{proposed}-{cancelled}-{}", view.length, view.decided.is_some());
+    let run_url = context.url(format_args!("/runs/{run}"));
     let page = layout::page(
         context,
         &title,
         &html! {
-            p.crumbs { a href=(context.to("/questions")) { "Reviews" } " / " a href=(run_page) { (question.saga) " " (question.key) } }
+            p.crumbs { a href=(context.url("/questions")) { "Reviews" } " / " a href=(run_url) { (view.saga) " " (view.key) } }
             div.title {
                 h1 { (title) }
-                div #stands data-live { (stands(question)) }
+                div #stands data-live { (status_badge(view)) }
             }
             (components::form_error(form_error.as_ref()))
-            div #handed data-live { @if let Some(handed_in) = &handed_in { (became(context, question, handed_in)) } }
-            div #outcome data-live { (outcome(step, handed_in.as_ref())) }
-            div #news data-live { (news(context, &all, question, &plan, failed, now)) }
+            div #handed data-live { @if let Some(carried_out) = &carried_out { (decision_status(context, view, carried_out)) } }
+            div #outcome data-live { (outcome(step, carried_out.as_ref())) }
+            div #news data-live { (warnings(context, &run_page, view, &plan, failed, now)) }
             div.two {
                 div {
-                    section #evidence data-live aria-label="What is known" { (evidence(&all, question, step, &facts, worth.as_ref(), now)) }
-                    section #notes data-live { (notes(&all.deeds, review, now)) }
+                    section #evidence data-live aria-label="What is known" { (evidence(&run_page, view, step, &facts, run_amounts.as_ref(), now)) }
+                    section #notes data-live { (notes(&run_page.deeds, review, now)) }
                 }
-                section #choices data-live data-length=(version) aria-label="Decisions" { (choices(&case)) }
+                section #choices data-live data-length=(version) aria-label="Decisions" { (decisions(&forms)) }
             }
         },
     );
@@ -106,71 +104,74 @@ pub(crate) async fn page(
     Ok((status, page).into_response())
 }
 
-/// What somebody has to know before they decide: that the run is being cancelled, and what became of a decision before.
-fn news(
+/// Renders what the user must know before deciding: a pending cancellation, a failed decision, or the end of their own
+/// proposal.
+fn warnings(
     context: &RequestContext,
-    all: &RunPage,
-    question: &ReviewView,
+    run_page: &RunPage,
+    view: &ReviewView,
     plan: &[Planned],
     failed: Option<&HistoryEntry>,
     now: Timestamp,
 ) -> Markup {
-    let about = |recorded: &&Recorded| recorded.refused.is_none() && recorded.deed.review == Some(question.review);
-    let is_mine = |recorded: &Recorded| context.operator.is_self(&recorded.deed.actor.id);
-    let cancel = all.deeds.iter().rfind(|recorded| recorded.deed.action == "cancel" && recorded.refused.is_none());
-    let is_open = !question.offers.is_empty();
-    let mine = all.deeds.iter().filter(about).rfind(|recorded| recorded.deed.action == "propose" && is_mine(recorded));
-    let given_up = mine.filter(|_| is_open && question.proposed.is_none()).and_then(|mine| {
+    let related = |recorded: &&Recorded| recorded.refused.is_none() && recorded.deed.review == Some(view.review);
+    let is_own = |recorded: &Recorded| context.operator.is_self(&recorded.deed.actor.id);
+    let cancel = run_page.deeds.iter().rfind(|recorded| recorded.deed.action == "cancel" && recorded.refused.is_none());
+    let is_open = !view.offers.is_empty();
+    let own_proposal =
+        run_page.deeds.iter().filter(related).rfind(|recorded| recorded.deed.action == "propose" && is_own(recorded));
+    let closed_by = own_proposal.filter(|_| is_open && view.proposed.is_none()).and_then(|own_proposal| {
         let ended = |recorded: &&Recorded| {
-            recorded.number > mine.number && recorded.deed.gave_up_proposal_of(&mine.deed.actor.id)
+            recorded.number > own_proposal.number && recorded.deed.gave_up_proposal_of(&own_proposal.deed.actor.id)
         };
-        all.deeds.iter().filter(about).find(ended).filter(|recorded| !is_mine(recorded))
+        run_page.deeds.iter().filter(related).find(ended).filter(|recorded| !is_own(recorded))
     });
     html! {
-        @if is_open && all.status.cancel_requested && !matches!(question.reason, Reason::AnswerWanted | Reason::Discrepancy) {
+        @if is_open && run_page.status.cancel_requested && !matches!(view.reason, Reason::AnswerWanted | Reason::Discrepancy) {
             div.notice.warn {
                 @match cancel {
-                    Some(cancel) => { b { (cancel.deed.actor.name) } " cancelled this run " (display::age(cancel.at, now)) " ago: " (components::said(&cancel.deed.why)) }
+                    Some(cancel) => { b { (cancel.deed.actor.name) } " cancelled this run " (display::age(cancel.at, now)) " ago: " (components::quote(&cancel.deed.why)) }
                     None => "This run is being cancelled."
                 }
                 " Once this review is decided, the run undoes its effects."
-                (undos(plan))
+                (undo_plan(plan))
             }
         }
         @if let Some(failed) = failed.filter(|_| is_open) { p.notice.warn { "A decision failed " (display::age(failed.at, now)) " ago: " (failed.words) } }
-        @if let Some(by) = given_up {
-            div.notice.warn { "What you proposed is no longer open. " b { (by.deed.actor.name) } ": " (by.deed.in_words()) " " (components::said(&by.deed.why)) }
+        @if let Some(by) = closed_by {
+            div.notice.warn { "Your proposal is no longer open. " b { (by.deed.actor.name) } ": " (by.deed.in_words()) " " (components::quote(&by.deed.why)) }
         }
     }
 }
 
-/// What a worker did with the decision that this page sent.
-fn became(context: &RequestContext, question: &ReviewView, carried_out: &CarriedOut) -> Markup {
-    let run = question.run;
+/// Renders whether a worker has carried out the submitted decision.
+fn decision_status(context: &RequestContext, view: &ReviewView, carried_out: &CarriedOut) -> Markup {
+    let run = view.run;
     html! {
         @match carried_out {
             CarriedOut::Yes { action } => p.notice.good role="status" {
-                @match (action, question.reason) {
-                    (Action::MarkApplied, Reason::AnswerWanted) => "The run has the answer. ",
-                    (Action::MarkUndone, Reason::Discrepancy) => "Recorded: it is put right. ",
+                @match (action, view.reason) {
+                    (Action::MarkApplied, Reason::AnswerWanted) => "The run received the answer. ",
+                    (Action::MarkUndone, Reason::Discrepancy) => "Marked as corrected. ",
                     _ => { "Carried out: " (display::plain(action.name())) ". " }
                 }
-                a href=(context.to("/questions")) { "Back to the reviews" }
-                " or " a href=(context.to(format_args!("/runs/{run}"))) { "see what the run did next" }
+                a href=(context.url("/questions")) { "Back to the reviews" }
+                " or " a href=(context.url(format_args!("/runs/{run}"))) { "see what the run did next" }
             }
-            CarriedOut::No { why } => p.notice.bad role="status" {
-                "A worker could not carry this out" @if !question.offers.is_empty() { ", and the review is still open" } ": " (why)
+            CarriedOut::No { why: reason } => p.notice.bad role="status" {
+                "A worker could not carry this out" @if !view.offers.is_empty() { ", and the review is still open" } ": " (reason)
             }
-            CarriedOut::NotYet => p.notice role="status" data-soon { "Accepted. A worker that has the saga's code will carry it out." }
+            CarriedOut::NotYet => p.notice role="status" data-soon { "Accepted. A worker for this saga will carry it out." }
         }
     }
 }
 
-/// Whether it worked, where something was sent. It stands apart, so that no link moves under somebody's hand.
+/// Renders the result of the attempt that the decision triggered. It is a separate section, so that its updates do not
+/// move the links above it.
 fn outcome(step: Option<&StepPage>, carried_out: Option<&CarriedOut>) -> Markup {
-    let is_sent = |action: &Action| matches!(action, Action::Retry | Action::Verify | Action::Compensate);
-    let sent = matches!(carried_out, Some(CarriedOut::Yes { action }) if is_sent(action));
-    let last = step.filter(|_| sent).and_then(|step| Some((step, step.tries.last()?)));
+    let makes_attempt = |action: &Action| matches!(action, Action::Retry | Action::Verify | Action::Compensate);
+    let was_attempted = matches!(carried_out, Some(CarriedOut::Yes { action }) if makes_attempt(action));
+    let last = step.filter(|_| was_attempted).and_then(|step| Some((step, step.tries.last()?)));
     html! {
         @if let Some((step, last)) = last {
             p.notice data-soon[last.ended.is_none()] { "The last attempt of " b { (step.view.step) } ": " (phase(last.phase)) (last.outcome) "." }
@@ -179,67 +180,68 @@ fn outcome(step: Option<&StepPage>, carried_out: Option<&CarriedOut>) -> Markup 
 }
 
 fn evidence(
-    all: &RunPage,
-    question: &ReviewView,
+    run_page: &RunPage,
+    view: &ReviewView,
     step: Option<&StepPage>,
     facts: &StepFacts,
-    worth: Option<&Amounts>,
+    run_amounts: Option<&Amounts>,
     now: Timestamp,
 ) -> Markup {
     html! {
         h2 { "What is known" }
         dl.facts {
-            @match question.reason {
+            @match view.reason {
                 Reason::AnswerWanted => {
-                    dt { "Asked" } dd.value { (question.last.message) }
-                    @if let Some(until) = all.status.until.filter(|_| question.decided.is_none()) { dt { "The run waits until" } dd { (display::time(until)) } }
-                    @if let Some(inputs) = &all.inputs { dt { "Input of the run" } dd { (components::value(inputs)) } }
-                    @if let Some(state) = all.shown_state() { dt { "The run shows" } dd { (components::value(state)) } }
+                    dt { "Request" } dd.value { (view.last.message) }
+                    @if let Some(until) = run_page.status.until.filter(|_| view.decided.is_none()) { dt { "The run waits until" } dd { (display::time(until)) } }
+                    @if let Some(inputs) = &run_page.inputs { dt { "Input of the run" } dd { (components::value(inputs)) } }
+                    @if let Some(state) = run_page.shown_state() { dt { "Published state" } dd { (components::value(state)) } }
                 }
-                Reason::Discrepancy => { dt { "What differs" } dd { (failure(&question.last)) } dt { "The run" } dd { (display::state_of(&all.status)) } }
-                _ => { dt { "Last answer" } dd { (failure(&question.last)) } }
+                Reason::Discrepancy => { dt { "Difference" } dd { (failure(&view.last)) } dt { "Run state" } dd { (display::run_state(&run_page.status)) } }
+                _ => { dt { "Last result" } dd { (failure(&view.last)) } }
             }
-            @for label in all.labels() { dt { "Label" } dd { code.break { (label) } } }
-            @if let Some(first) = &question.first { dt { "First error" } dd { (failure(first)) } }
+            @for label in run_page.labels() { dt { "Label" } dd { code.break { (label) } } }
+            @if let Some(first) = &view.first { dt { "First error" } dd { (failure(first)) } }
             @if let Some(amount) = &facts.amount { dt { "Amount" } dd { b.amount { (amount) } } }
-            @if let Some(worth) = worth { dt { "Amounts of the run" } dd { (super::amounts::brief(worth)) } }
+            @if let Some(run_amounts) = run_amounts { dt { "Amounts of the run" } dd { (super::amounts::nonzero_sums(run_amounts)) } }
             dt { "Owner" } dd {
-                (question.owner)
-                @if question.level > 0 { small { " escalated " (display::times(question.level)) } }
+                (view.owner)
+                @if view.level > 0 { small { " escalated " (display::times(view.level)) } }
             }
-            dt { "Opened" } dd { (display::age(question.opened, now)) " ago" }
-            dt { "Assigned to" } dd { (question.assignee.as_deref().unwrap_or("nobody")) }
-            @if !question.tenant.is_empty() { dt { "Tenant" } dd { (question.tenant) } }
+            dt { "Opened" } dd { (display::age(view.opened, now)) " ago" }
+            dt { "Assigned to" } dd { (view.assignee.as_deref().unwrap_or("nobody")) }
+            @if !view.tenant.is_empty() { dt { "Tenant" } dd { (view.tenant) } }
             @if let Some(step) = step {
-                @if let Some(promise) = &step.promise { dt { "Step" } dd { (step.view.step) ": " (super::steps::declares(promise, Some(facts))) } }
+                @if let Some(contract) = &step.promise { dt { "Step" } dd { (step.view.step) ": " (super::steps::contract_text(contract, Some(facts))) } }
                 dt { "Effect" } dd { (step.view.state) }
-                dt { "Key" } dd { code.break { (step.key) } (super::steps::other_key_forms(question.run, step)) @if let Some(link) = &facts.link { div { (super::steps::other_side(link)) } } }
+                dt { "Step key" } dd { code.break { (step.key) } (super::steps::other_key_forms(view.run, step)) @if let Some(link) = &facts.link { div { (super::steps::remote_link(link)) } } }
                 @for (name, text) in &step.view.inputs { dt { (name) } dd { (components::value(text)) } }
                 dt { "Attempts" } dd {
                     @for attempt in &step.tries {
                         div {
                             (phase(attempt.phase)) (attempt.attempt) ": " (attempt.outcome)
                             @if let Some(ended) = attempt.ended { small { " after " (duration(ended.since(attempt.began))) } }
-                            @if let Some(worker) = &attempt.worker { (display::by_worker(worker)) }
+                            @if let Some(worker) = &attempt.worker { (display::worker_label(worker)) }
                             @if let Some(failure) = &attempt.failure { small { ", " (failure.message) } }
                         }
                     }
                 }
             }
-            @if let Some(why) = &all.broken { dt { "Journal" } dd { (why) } }
+            @if let Some(reason) = &run_page.broken { dt { "Journal" } dd { (reason) } }
         }
     }
 }
 
-/// What people did and wrote about this review, newest last.
-fn notes(deeds: &[Recorded], review: u32, now: Timestamp) -> Markup {
-    // What is about the run as a whole matters to each of its reviews.
-    let about: Vec<&Recorded> = deeds.iter().filter(|deed| deed.deed.review.is_none_or(|of| of == review)).collect();
-    html! { @if !about.is_empty() { h2 { "Notes and actions" } (super::audit::deeds(&about, now)) } }
+/// Renders the notes and actions on this review, oldest first.
+fn notes(records: &[Recorded], review: u32, now: Timestamp) -> Markup {
+    // Records about the whole run are relevant to each of its reviews.
+    let related: Vec<&Recorded> =
+        records.iter().filter(|recorded| recorded.deed.review.is_none_or(|number| number == review)).collect();
+    html! { @if !related.is_empty() { h2 { "Notes and actions" } (super::audit::compact_list(&related, now)) } }
 }
 
-/// The address of a review, after somebody did something about it.
-pub(crate) fn back(context: &RequestContext, run: RunId, review: u32, seen: Option<u64>) -> String {
-    let query = Fields::default().with("seen", seen.map(|seen| seen.to_string()).as_deref()).link();
-    context.to(format_args!("/runs/{}/questions/{review}{query}", part(&run.to_string())))
+/// Returns the URL to redirect to after an action. With `seen`, the page reports the decision's progress.
+pub(crate) fn redirect_url(context: &RequestContext, run: RunId, review: u32, seen: Option<u64>) -> String {
+    let query = Fields::default().with("seen", seen.map(|seen| seen.to_string()).as_deref()).query_string();
+    context.url(format_args!("/runs/{}/questions/{review}{query}", encode_segment(&run.to_string())))
 }

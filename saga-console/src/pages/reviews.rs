@@ -1,7 +1,7 @@
-//! The list of reviews, oldest first: the first page that people see. Decides what stands on the line of each.
+//! The list of reviews, oldest first. This is the console's home page.
 
 use super::rewind;
-use crate::components::{self, LINES};
+use crate::components::{self, PAGE_SIZE};
 use crate::context::RequestContext;
 use crate::display;
 use crate::error::PageError;
@@ -12,7 +12,7 @@ use axum::Extension;
 use axum::response::{IntoResponse, Response};
 use maud::{Markup, html};
 use saga_core::journal::{Amount, Reason};
-use saga_core::operator::{ReviewView, Right};
+use saga_core::operator::{Answer, ReviewView, Right};
 use saga_core::store::ReviewFilter;
 use saga_core::{RunId, Timestamp};
 use std::collections::BTreeMap;
@@ -20,23 +20,23 @@ use std::collections::BTreeMap;
 pub(crate) async fn list(Extension(context): Extension<RequestContext>) -> Result<Response, PageError> {
     let query = &context.query;
     let form = form(&context);
-    let mut read = Query::of(query);
-    let (wanted, part) = (filter(&mut read), read.part(place));
-    let agreement = read.value("agreement", "yes or no", yes_or_no).unwrap_or_default();
-    let (wanted, part) = match read.done((wanted, part)) {
-        Ok(read) => read,
-        Err(misread) => return Ok(misread.page(&context, "Reviews", &form)),
+    let mut parser = Query::new(query);
+    let (review_filter, pagination) = (filter(&mut parser), parser.pagination(parse_cursor));
+    let awaiting_approval = parser.value("agreement", "yes or no", yes_or_no).unwrap_or_default();
+    let (review_filter, pagination) = match parser.finish((review_filter, pagination)) {
+        Ok(parsed) => parsed,
+        Err(invalid) => return Ok(invalid.page(&context, "Reviews", &form)),
     };
-    if agreement {
-        return agreements(&context, wanted, &form).await;
+    if awaiting_approval {
+        return proposals(&context, review_filter, &form).await;
     }
-    let (operator, all) = (&context.operator, || wanted.clone());
-    let behind = |(run, review), limit| operator.reviews_after(all(), run, review, limit);
-    let mut questions = part.read(behind, |page| operator.reviews(all(), page)).await?;
-    let turn = components::turn(&context, &mut questions, |question| format!("{}/{}", question.run, question.review));
+    let (operator, cloned_filter) = (&context.operator, || review_filter.clone());
+    let by_cursor = |(run, review), limit| operator.reviews_after(cloned_filter(), run, review, limit);
+    let mut reviews = pagination.fetch(by_cursor, |page| operator.reviews(cloned_filter(), page)).await?;
+    let page_links = components::paginate(&context, &mut reviews, |review| format!("{}/{}", review.run, review.review));
     let now = context.operator.client().now().await?;
-    let worth = operator.amounts_in_review(&questions).await?;
-    let is_narrow = query.first_page().filled().next().is_some();
+    let amounts = operator.amounts_in_review(&reviews).await?;
+    let is_filtered = query.first_page().filled().next().is_some();
     Ok(layout::page(
         &context,
         "Reviews",
@@ -44,122 +44,124 @@ pub(crate) async fn list(Extension(context): Extension<RequestContext>) -> Resul
             div.title {
                 h1 { "Reviews" }
                 p { "Decisions that wait for a person, oldest first." }
-                nav.aside aria-label="More about these reviews" { a href={ (context.to("/questions.csv")) (query.first_page().link()) } { "Download as CSV" } }
+                nav.aside aria-label="More about these reviews" { a href={ (context.url("/questions.csv")) (query.first_page().query_string()) } { "Download as CSV" } }
             }
-            (components::folded(query, &form))
+            (components::collapsible_filter(query, &form))
             section #questions data-live {
-                @if questions.is_empty() {
-                    p.empty { @if is_narrow { "No reviews match this filter." } @else { "No reviews are open." } }
+                @if reviews.is_empty() {
+                    p.empty { @if is_filtered { "No reviews match this filter." } @else { "No reviews are open." } }
                 } @else {
-                    (table(&context, &questions, &worth, now))
+                    (table(&context, &reviews, &amounts, now))
                 }
-                (turn)
+                (page_links)
             }
         },
     )
     .into_response())
 }
 
-/// What others have proposed: decisions, answers, and ways back.
-async fn agreements(context: &RequestContext, wanted: ReviewFilter, form: &Markup) -> Result<Response, PageError> {
+/// Lists the decisions, answers and rewinds that others have proposed.
+async fn proposals(
+    context: &RequestContext,
+    review_filter: ReviewFilter,
+    form: &Markup,
+) -> Result<Response, PageError> {
     let operator = &context.operator;
-    let rewinds = operator.rewinds_awaiting_approval(&wanted).await?;
-    let ways: Vec<Markup> = rewinds
+    let rewinds = operator.rewinds_awaiting_approval(&review_filter).await?;
+    let notices: Vec<Markup> = rewinds
         .iter()
-        .map(|(row, way)| rewind::notice(context, way, &format!("{} {}", row.definition.saga, row.key)))
+        .map(|(row, preview)| rewind::notice(context, preview, &format!("{} {}", row.definition.saga, row.key)))
         .collect();
-    let mut questions = operator.reviews_awaiting_approval(wanted, LINES + 1).await?;
-    let has_more = questions.len() > LINES as usize;
-    questions.truncate(LINES as usize);
-    let (worth, now) = (operator.amounts_in_review(&questions).await?, operator.client().now().await?);
+    let mut reviews = operator.reviews_awaiting_approval(review_filter, PAGE_SIZE + 1).await?;
+    let has_more = reviews.len() > PAGE_SIZE as usize;
+    reviews.truncate(PAGE_SIZE as usize);
+    let (amounts, now) = (operator.amounts_in_review(&reviews).await?, operator.client().now().await?);
     let content = html! {
-        div.title { h1 { "Reviews" } p { "What others have proposed, and a second person has to agree to." } }
-        (components::folded(&context.query, form))
-        @if let Some(why) = operator.may_not(Right::Approve) { p.hint { "You can only look at these: " (why) "." } }
+        div.title { h1 { "Reviews" } p { "Proposals from others that need a second person's approval." } }
+        (components::collapsible_filter(&context.query, form))
+        @if let Some(reason) = operator.may_not(Right::Approve) { p.hint { "You cannot approve these: " (reason) "." } }
         section #questions data-live {
-            @for way in &ways { (way) }
-            @if !questions.is_empty() { (table(context, &questions, &worth, now)) }
-            @else if ways.is_empty() { p.empty { "Nothing waits for your agreement." } }
-            @if has_more { p.turn { "These are the oldest " (LINES) ". More follow as these are settled." } }
+            @for notice in &notices { (notice) }
+            @if !reviews.is_empty() { (table(context, &reviews, &amounts, now)) }
+            @else if notices.is_empty() { p.empty { "Nothing is awaiting your approval." } }
+            @if has_more { p.turn { "These are the oldest " (PAGE_SIZE) ". More follow as these are settled." } }
         }
     };
     Ok(layout::page(context, "Reviews", &content).into_response())
 }
 
 fn form(context: &RequestContext) -> Markup {
-    let (query, me) = (&context.query, &context.operator.principal().actor.id);
+    let (query, user_id) = (&context.query, &context.operator.principal().actor.id);
     let is_set = |name: &str| query.get(name).and_then(yes_or_no) == Some(true);
     html! {
         form.filter data-filter {
-            (components::choice(query, "reason", "Reason", "any", Reason::every().map(|reason| (reason.name(), display::reason(reason)))))
-            (components::field(query, "saga", "Saga"))
-            (components::field(query, "owner", "Owner"))
-            (components::field(query, "assignee", "Assigned to"))
-            label.tick { input type="checkbox" name="settled" value="yes" checked[is_set("settled")]; span { "Settled reviews too" } }
+            (components::select(query, "reason", "Reason", "any", Reason::every().map(|reason| (reason.name(), display::reason(reason)))))
+            (components::text_field(query, "saga", "Saga"))
+            (components::text_field(query, "owner", "Owner"))
+            (components::text_field(query, "assignee", "Assigned to"))
+            label.tick { input type="checkbox" name="settled" value="yes" checked[is_set("settled")]; span { "Include settled" } }
             @if is_set("agreement") || context.operator.may_not(Right::Approve).is_none() {
-                label.tick { input type="checkbox" name="agreement" value="yes" checked[is_set("agreement")]; span { "Waits for my agreement" } }
+                label.tick { input type="checkbox" name="agreement" value="yes" checked[is_set("agreement")]; span { "Awaiting my approval" } }
             }
             button type="submit" { "Show" }
-            @if query.get("assignee") == Some(me) { a href=(context.to("/questions")) { "All reviews" } }
-            @else { a href={ (context.to("/questions")) (Fields::default().with("assignee", Some(me)).link()) } { "Assigned to me" } }
+            @if query.get("assignee") == Some(user_id) { a href=(context.url("/questions")) { "All reviews" } }
+            @else { a href={ (context.url("/questions")) (Fields::default().with("assignee", Some(user_id)).query_string()) } { "Assigned to me" } }
         }
     }
 }
 
-/// Reviews as a table, one line each.
+/// Renders a table with one row per review.
 pub(crate) fn table(
     context: &RequestContext,
-    questions: &[ReviewView],
-    worth: &BTreeMap<(RunId, u32), Amount>,
+    reviews: &[ReviewView],
+    amounts: &BTreeMap<(RunId, u32), Amount>,
     now: Timestamp,
 ) -> Markup {
     html! {
         table.lines {
-            thead { tr { th { "Open for" } th { "Review" } th { "Run" } th { "What is known" } th { "Owner" } th { "State" } @if !worth.is_empty() { th.sum { "Amount" } } } }
-            tbody { @for question in questions { tr data-row {
-                (cells(context, question, now))
-                @if !worth.is_empty() { td.sum { @if let Some(amount) = worth.get(&(question.run, question.review)) { span.amount { (amount) } } } }
+            thead { tr { th { "Open for" } th { "Review" } th { "Run" } th { "What is known" } th { "Owner" } th { "State" } @if !amounts.is_empty() { th.sum { "Amount" } } } }
+            tbody { @for review in reviews { tr data-row {
+                (cells(context, review, now))
+                @if !amounts.is_empty() { td.sum { @if let Some(amount) = amounts.get(&(review.run, review.review)) { span.amount { (amount) } } } }
             } } }
         }
     }
 }
 
-fn cells(context: &RequestContext, question: &ReviewView, now: Timestamp) -> Markup {
-    let last = &question.last;
+fn cells(context: &RequestContext, review: &ReviewView, now: Timestamp) -> Markup {
+    let last = &review.last;
     html! {
-        td.age data-label="Open for" { (display::age(question.opened, now)) }
+        td.age data-label="Open for" { (display::age(review.opened, now)) }
         td.what {
-            a href=(link(context, question)) { (title(question)) }
+            a href=(link(context, review)) { (title(review)) }
         }
-        td.run { (question.saga) " " span.key title=(question.key) { (question.key) } }
+        td.run { (review.saga) " " span.key title=(review.key) { (review.key) } }
         td.long title=(last.message) {
-            @if let Some(reference) = &last.reference { code title="The other side's reference" { (reference) } " " }
+            @if let Some(reference) = &last.reference { code title="The remote service's reference" { (reference) } " " }
             (last.message)
         }
         td data-label="Owner" {
-            (question.owner)
-            @if question.level > 0 { " " small { "escalated " (display::times(question.level)) } }
-            @if let Some(assignee) = &question.assignee { " \u{2192} " b { (assignee) } }
+            (review.owner)
+            @if review.level > 0 { " " small { "escalated " (display::times(review.level)) } }
+            @if let Some(assignee) = &review.assignee { " \u{2192} " b { (assignee) } }
         }
-        td { (stands(question)) }
+        td { (status_badge(review)) }
     }
 }
 
-/// What a review is about, and why it was opened.
-pub(crate) fn title(question: &ReviewView) -> String {
-    format!("{}: {}", question.step.as_deref().unwrap_or("the run"), display::reason(question.reason))
+/// Returns a review's title: its step and the reason why it was opened.
+pub(crate) fn title(review: &ReviewView) -> String {
+    format!("{}: {}", review.step.as_deref().unwrap_or("the run"), display::reason(review.reason))
 }
 
-/// The state of a review, by colour and by word.
-pub(crate) fn stands(question: &ReviewView) -> Markup {
-    use saga_core::operator::Answer;
+/// Renders the status badge of a review.
+pub(crate) fn status_badge(review: &ReviewView) -> Markup {
     html! {
-        @match (&question.decided, &question.proposed) {
-            (Some(Answer::Already { by, what, .. }), _) if question.offers.is_empty() => {
+        @match (&review.decided, &review.proposed) {
+            (Some(Answer::Already { by, what, .. }), _) if review.offers.is_empty() => {
                 span.state.completed title={ "by " (by) } { (display::plain(what)) }
             }
-            (Some(Answer::Already { by, .. }), _) => span.state.running title={ "decided by " (by) } { "being carried out"
-    },
+            (Some(Answer::Already { by, .. }), _) => span.state.running title={ "decided by " (by) } { "being carried out" },
             (_, Some(proposed)) => span.state.waiting title={ (display::plain(proposed.action.name())) ", proposed by " (proposed.by) } {
                 "needs a second person"
             }
@@ -168,11 +170,11 @@ pub(crate) fn stands(question: &ReviewView) -> Markup {
     }
 }
 
-pub(crate) fn link(context: &RequestContext, question: &ReviewView) -> String {
-    context.to(format_args!("/runs/{}/questions/{}", question.run, question.review))
+pub(crate) fn link(context: &RequestContext, review: &ReviewView) -> String {
+    context.url(format_args!("/runs/{}/questions/{}", review.run, review.review))
 }
 
-/// The reviews that a link asks for.
+/// Parses the review filter.
 pub(crate) fn filter(query: &mut Query<'_>) -> ReviewFilter {
     let reasons = Vec::from_iter(Reason::every().map(Reason::name)).join(", ");
     ReviewFilter {
@@ -185,8 +187,8 @@ pub(crate) fn filter(query: &mut Query<'_>) -> ReviewFilter {
     }
 }
 
-/// A run and the number of one of its reviews.
-fn place(text: &str) -> Option<(RunId, u32)> {
+/// Parses the pagination cursor: `run/review`.
+fn parse_cursor(text: &str) -> Option<(RunId, u32)> {
     let (run, review) = text.split_once('/')?;
     Some((run.parse().ok()?, review.parse().ok()?))
 }

@@ -1,4 +1,4 @@
-//! What a person may do, and which role the rest needs. Shows the roles of the operator API, and decides nothing.
+//! The page that lists the user's permissions, and the role that each action requires.
 
 use crate::context::RequestContext;
 use crate::layout;
@@ -7,27 +7,26 @@ use maud::{Markup, html};
 use saga_core::operator::Right;
 
 pub(crate) async fn show(Extension(context): Extension<RequestContext>) -> Markup {
-    let who = context.operator.principal();
+    let principal = context.operator.principal();
     layout::page(
         &context,
-        "What you may do",
+        "Your permissions",
         &html! {
-            div.title { h1 { "What you may do" } }
+            div.title { h1 { "Your permissions" } }
             dl.facts {
-                dt { "You are" } dd { (who.actor.name) " (" code { (who.actor.id) } "), " (who.role) }
-                dt { "Logged in from" } dd { (who.origin) }
+                dt { "You are" } dd { (principal.actor.name) " (" code { (principal.actor.id) } "), " (principal.role) }
+                dt { "Logged in from" } dd { (principal.origin) }
                 dt { "Inputs and results" } dd {
-                    @if who.payloads { "You can read them, except values that are declared secret." }
-                    @else { "You cannot read them: pages say so in their place." }
+                    @if principal.payloads { "You can read them, except values that are declared secret." }
+                    @else { "You cannot read them. Pages show a placeholder instead." }
                 }
             }
             table.lines {
-                thead { tr { th { "Action" } th { "Allowed" } th { "Needs the role" } } }
+                thead { tr { th { "Action" } th { "Allowed" } th { "Required role" } } }
                 tbody { @for right in Right::ALL { tr {
                     td.name { (right.description()) }
                     td { @if context.operator.may_not(right).is_none() { span.state.completed { "yes" } } @else { span.state.refused { "no" } } }
-                    td data-label="Needs the role"
-        { (right.least()) }
+                    td data-label="Required role" { (right.least()) }
                 } } }
             }
         },

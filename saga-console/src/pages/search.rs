@@ -1,4 +1,4 @@
-//! Finds a run by what somebody has in hand. Decides what the page says about where it looked; the operator API looks.
+//! The search page. It also says which runs the search did not cover in full.
 
 use super::runs;
 use crate::context::RequestContext;
@@ -10,29 +10,29 @@ use axum::Extension;
 use maud::{Markup, html};
 
 pub(crate) async fn show(Extension(context): Extension<RequestContext>) -> Result<Markup, PageError> {
-    let mut query = Query::of(&context.query);
+    let mut query = Query::new(&context.query);
     let text = query.text("text");
-    let text = query.done(text)?.unwrap_or_default();
+    let text = query.finish(text)?.unwrap_or_default();
     let found = context.operator.search(&text).await?;
     let now = context.operator.client().now().await?;
-    let all = |filter: &str| {
-        let link = Fields::default().with("state", Some("all")).with(filter, Some(&text)).link();
-        context.to(format_args!("/runs{link}"))
+    let full_search_url = |filter: &str| {
+        let link = Fields::default().with("state", Some("all")).with(filter, Some(&text)).query_string();
+        context.url(format_args!("/runs{link}"))
     };
     Ok(layout::page(
         &context,
         "Search",
         &html! {
-            div.title { h1 { "Search" } p { "By a label such as the customer, the ID or the key of a run, the key of a step, the other side's reference, or a text in the key or the last error." } }
+            div.title { h1 { "Search" } p { "Search by label value, run ID, run key, step key, remote reference, or text in the key or the last error." } }
             section #found {
-                @if found.runs.is_empty() { p.empty { "Nothing found for \u{201c}" bdi { (text) } "\u{201d}. A label has to match exactly, and only sagas that declare it have it." } }
+                @if found.runs.is_empty() { p.empty { "Nothing found for \u{201c}" bdi { (text) } "\u{201d}. A label must match exactly, and only exists on sagas that declare it." } }
                 @else { (runs::table(&context, &found.runs, now).await?) }
             }
             @if let Some(since) = found.since {
                 p.hint {
                     @if found.many_open { "Runs" } @else { "Ended runs" }
-                    " that started before " (display::time(since)) " were searched by their ID and their keys alone. Search all of them by "
-                    a href=(all("text")) { "text" } " or by " a href=(all("reference")) { "reference" } ": this takes longer."
+                    " that started before " (display::time(since)) " were searched only by ID and key. Search all of them by "
+                    a href=(full_search_url("text")) { "text" } " or by " a href=(full_search_url("reference")) { "reference" } ": this takes longer."
                 }
             }
         },

@@ -1,5 +1,4 @@
-//! The steps of a run as a table: what each declares, what is known of its effect, and every attempt. Decides nothing
-//! else.
+//! The table of a run's steps: each step's contract, the state of its effect, and its attempts.
 
 use crate::components;
 use crate::context::RequestContext;
@@ -18,17 +17,17 @@ pub(crate) fn table(
     now: Timestamp,
 ) -> Markup {
     html! {
-        @if page.steps.is_empty() { p.empty { "The run has called no step yet." } }
+        @if page.steps.is_empty() { p.empty { "The run has not called any step yet." } }
         @else {
             table.lines.steps {
                 thead { tr { th { "Step" } th { "Effect" } th { "Attempts" } th { "Values" } } }
-                tbody { @for step in &page.steps { (line(context, page.status.run, step, facts.get(&step.view.call), now)) } }
+                tbody { @for step in &page.steps { (row(context, page.status.run, step, facts.get(&step.view.call), now)) } }
             }
         }
     }
 }
 
-/// The colour of an effect. Its word stands beside it.
+/// Returns the CSS class for the state of an effect.
 pub(crate) fn colour(state: &str) -> &'static str {
     match state {
         "unknown" => "review",
@@ -39,26 +38,25 @@ pub(crate) fn colour(state: &str) -> &'static str {
     }
 }
 
-/// What a step declares, with the sum above which it needs two people.
-pub(crate) fn declares(promise: &Promise, facts: Option<&StepFacts>) -> Markup {
-    html! { (step_contract(promise)) @if let Some(above) = facts.and_then(|facts| facts.two_people_above.as_ref()) { " above " (above) } }
+/// Renders a step's contract, with the amount above which it needs two people.
+pub(crate) fn contract_text(declared: &Promise, facts: Option<&StepFacts>) -> Markup {
+    html! { (step_contract(declared)) @if let Some(above) = facts.and_then(|facts| facts.two_people_above.as_ref()) { " above " (above) } }
 }
 
-/// The link to an effect in the other side's system. The operator API gives only addresses with `http` and `https`.
-pub(crate) fn other_side(link: &str) -> Markup {
-    html! { a href=(link) target="_blank" rel="noopener noreferrer" title=(link) { "Open at the other side \u{2197}" } }
+/// Renders the link to an effect in the remote service. The operator API returns only `http` and `https` URLs.
+pub(crate) fn remote_link(link: &str) -> Markup {
+    html! { a href=(link) target="_blank" rel="noopener noreferrer" title=(link) { "Open in the remote service \u{2197}" } }
 }
 
-fn line(context: &RequestContext, run: RunId, step: &StepPage, facts: Option<&StepFacts>, now: Timestamp) -> Markup {
+fn row(context: &RequestContext, run: RunId, step: &StepPage, facts: Option<&StepFacts>, now: Timestamp) -> Markup {
     let view = &step.view;
     html! {
         tr {
             td.name {
                 b { (view.step) }
-                @if let Some(promise) = &step.promise { small { (declares(promise, facts)) } }
-                @if let Some(child) = view.child { a href=(context.to(format_args!("/runs/{child}"))) { "its child run"
-    } }
-                @if let Some(link) = facts.and_then(|facts| facts.link.as_ref()) { (other_side(link)) }
+                @if let Some(declared) = &step.promise { small { (contract_text(declared, facts)) } }
+                @if let Some(child) = view.child { a href=(context.url(format_args!("/runs/{child}"))) { "child run" } }
+                @if let Some(link) = facts.and_then(|facts| facts.link.as_ref()) { (remote_link(link)) }
             }
             td {
                 span class={ "state " (colour(view.state)) } { (view.state) }
@@ -66,8 +64,8 @@ fn line(context: &RequestContext, run: RunId, step: &StepPage, facts: Option<&St
             }
             td.attempts {
                 @if step.tries.len() > 3 {
-                    details { summary { (step.tries.len()) " attempts" } @for attempt in &step.tries { (tried(attempt, now)) } }
-                } @else { @for attempt in &step.tries { (tried(attempt, now)) } }
+                    details { summary { (step.tries.len()) " attempts" } @for attempt in &step.tries { (attempt_details(attempt, now)) } }
+                } @else { @for attempt in &step.tries { (attempt_details(attempt, now)) } }
             }
             td.values {
                 @for (name, text) in &view.inputs { div { span { (name) } (components::value(text)) } }
@@ -79,7 +77,7 @@ fn line(context: &RequestContext, run: RunId, step: &StepPage, facts: Option<&St
     }
 }
 
-/// The other side knows an effect only by the form of the key that its step sends.
+/// Renders the short and UUID forms of a step's key. The remote service knows only the form that the step sent.
 pub(crate) fn other_key_forms(run: RunId, step: &StepPage) -> Markup {
     let [short, uuid] = [KeyForm::Short, KeyForm::Uuid].map(|form| step.key_in(run, form));
     html! {
@@ -93,15 +91,15 @@ pub(crate) fn other_key_forms(run: RunId, step: &StepPage) -> Markup {
     }
 }
 
-fn tried(attempt: &AttemptView, now: Timestamp) -> Markup {
+fn attempt_details(attempt: &AttemptView, now: Timestamp) -> Markup {
     html! {
         div {
             small { (display::time(attempt.began)) } br;
             (phase(attempt.phase)) (attempt.attempt) ": " (attempt.outcome)
             small { " after " (duration(attempt.ended.unwrap_or(now).since(attempt.began))) }
-            @if let Some(worker) = &attempt.worker { (display::by_worker(worker)) }
+            @if let Some(worker) = &attempt.worker { (display::worker_label(worker)) }
             @if let Some(report) = &attempt.failure { div.failure { (failure(report)) } }
-            @if let Some(again) = attempt.again.filter(|again| *again > now) { small { " again in " (duration(again.since(now))) } }
+            @if let Some(retry_at) = attempt.again.filter(|retry_at| *retry_at > now) { small { " next attempt in " (duration(retry_at.since(now))) } }
         }
     }
 }

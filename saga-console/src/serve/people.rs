@@ -1,4 +1,4 @@
-//! The people who may log in, and their roles. The list has digests of tokens, so a person who reads it cannot log in with it.
+//! The users who can log in. The list holds only token digests, so reading it does not let anyone log in.
 
 use saga_core::operator::Role;
 use serde::{Deserialize, Serialize};
@@ -12,13 +12,13 @@ use uuid::Uuid;
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Person {
-    /// The SHA-256 of the person's token, in hexadecimal digits: see [`fresh_token`].
+    /// The SHA-256 digest of the person's token, in lower-case hexadecimal. See [`fresh_token`].
     pub token: String,
-    /// The person's ID, which never changes. The audit records have it.
+    /// The person's permanent ID, as written to audit records.
     pub id: String,
     /// The name that the console shows.
     pub name: String,
-    /// The person's role.
+    /// The role that determines which actions the person may perform.
     pub role: Role,
     /// Whether the person may read the inputs and results of runs.
     #[serde(default)]
@@ -29,7 +29,7 @@ pub struct Person {
 #[derive(Debug, Clone, Default)]
 pub struct People(Vec<Person>);
 
-/// Why a list of people is not valid.
+/// The error for an invalid list of people.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum NotPeople {
@@ -38,7 +38,7 @@ pub enum NotPeople {
     Unreadable(#[from] serde_json::Error),
     /// A token is not a SHA-256 digest.
     #[error(
-        "the token of {0} is not 64 lower-case hexadecimal digits: the list needs the SHA-256 of the token, as `saga token` prints it, and never the token itself"
+        "the token of {0} is not 64 lower-case hexadecimal digits: expected the token's SHA-256 digest, as printed by `saga token`, and not the token itself"
     )]
     NoDigest(String),
     /// Two people have the same ID or the same token.
@@ -53,10 +53,13 @@ impl fmt::Debug for Person {
 }
 
 impl People {
-    /// Makes a list of people.
+    /// Validates a list of people.
+    ///
+    /// IDs are compared exactly here. Avoid IDs that differ only in case, such as `anna` and `Anna`: the operator API
+    /// treats them as one person, so they cannot approve each other's proposals.
     ///
     /// # Errors
-    /// When a token is not a digest, or two people have the same ID or token.
+    /// Returns an error if a token is not a digest, or if two people have the same ID or token.
     pub fn new(people: Vec<Person>) -> Result<People, NotPeople> {
         let (mut ids, mut tokens) = (BTreeSet::new(), BTreeSet::new());
         for person in &people {
@@ -71,24 +74,24 @@ impl People {
         Ok(People(people))
     }
 
-    /// Reads a list of people from a JSON array of [`Person`], or one person from an object, as `saga token` prints it. A byte-order mark, as Windows writes
-    /// it, may stand before it.
+    /// Parses a JSON array of [`Person`] objects, or a single object as printed by `saga token`. A leading byte order
+    /// mark is ignored.
     ///
     /// # Errors
-    /// When the text is not such an array, and as [`People::new`].
+    /// Returns an error if the JSON has another shape, or if [`People::new`] rejects the list.
     pub fn read(json: &str) -> Result<People, NotPeople> {
         let json = json.trim_start_matches('\u{feff}').trim_start();
-        let is_one = json.starts_with('{');
-        People::new(if is_one { vec![serde_json::from_str(json)?] } else { serde_json::from_str(json)? })
+        let is_single = json.starts_with('{');
+        People::new(if is_single { vec![serde_json::from_str(json)?] } else { serde_json::from_str(json)? })
     }
 
     pub(super) fn with_token(&self, token: &str) -> Option<&Person> {
-        // Digests are compared: how long that takes says nothing about a token.
+        // Only digests are compared, so the timing reveals nothing about a token.
         let digest = digest(token);
         self.0.iter().find(|person| person.token == digest)
     }
 
-    /// The ID and the name of each.
+    /// Returns each person's ID and name.
     pub(super) fn names(&self) -> Arc<[(String, String)]> {
         self.0.iter().map(|person| (person.id.clone(), person.name.clone())).collect()
     }
@@ -98,8 +101,10 @@ impl People {
     }
 }
 
-/// Makes a new token, and its digest for [`Person::token`]. Give the token to its person alone. It has more than 240 random bits, so nobody can
-/// guess it, and a fast digest protects it as well as a slow one.
+/// Generates a token, and returns it with its digest for [`Person::token`].
+///
+/// Give the token only to its owner. It has more than 240 random bits, so it cannot be guessed and needs no slow
+/// password hash.
 pub fn fresh_token() -> (String, String) {
     let token = format!("{}{}", Uuid::new_v4().simple(), Uuid::new_v4().simple());
     let digest = digest(&token);
@@ -115,12 +120,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_list_with_a_plain_token_or_with_one_person_twice_is_refused() {
+    fn plain_tokens_and_duplicate_ids_are_rejected() {
         let (token, digest) = fresh_token();
         let anna = |token: &str| format!(r#"{{"token":"{token}","id":"anna","name":"Anna","role":"operator"}}"#);
         let people = People::read(&format!("\u{feff}[{}]", anna(&digest))).unwrap();
         assert!(people.with_token(&token).is_some_and(|person| person.id == "anna" && !person.payloads));
-        assert!(people.with_token(&digest).is_none(), "the list itself opens nothing");
+        assert!(people.with_token(&digest).is_none(), "a digest must not work as a token");
         assert!(matches!(People::read(&format!("[{}]", anna("secret"))), Err(NotPeople::NoDigest(_))));
         let twice = format!("[{},{}]", anna(&digest), anna(&fresh_token().1));
         assert!(matches!(People::read(&twice), Err(NotPeople::Twice(_))));

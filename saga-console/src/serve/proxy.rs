@@ -1,4 +1,4 @@
-//! Which visitor a request is from where a proxy stands before the console. Decides whose word about that counts.
+//! Trusted proxies, and the client address of a proxied request.
 
 use axum::extract::connect_info::ConnectInfo;
 use axum::http::request::Parts;
@@ -6,7 +6,8 @@ use std::fmt;
 use std::net::{IpAddr, SocketAddr};
 use std::str::FromStr;
 
-/// A proxy whose `X-Forwarded-For` the console believes: an address like `127.0.0.1`, or a network like `10.0.0.0/8`.
+/// A proxy whose `X-Forwarded-For` header is trusted: an address such as `127.0.0.1`, or a network such as
+/// `10.0.0.0/8`.
 ///
 /// ```
 /// use saga_console::Proxy;
@@ -18,25 +19,25 @@ use std::str::FromStr;
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Proxy {
     address: IpAddr,
-    /// So many bits of the address count.
+    /// The prefix length of the network.
     bits: u32,
 }
 
-/// The text is no address and no network.
+/// The error for a string that is neither an IP address nor a network.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("\u{201c}{0}\u{201d} is no proxy: give its address, like 127.0.0.1, or its network, like 10.0.0.0/8")]
+#[error("invalid proxy \u{201c}{0}\u{201d}: expected an address such as 127.0.0.1, or a network such as 10.0.0.0/8")]
 pub struct NotAProxy(String);
 
 impl FromStr for Proxy {
     type Err = NotAProxy;
 
     fn from_str(text: &str) -> Result<Proxy, NotAProxy> {
-        let wrong = || NotAProxy(text.to_owned());
+        let invalid = || NotAProxy(text.to_owned());
         let (address, bits) = text.split_once('/').map_or((text, None), |(address, bits)| (address, Some(bits)));
-        let address: IpAddr = address.parse().map_err(|_| wrong())?;
-        let all = if address.is_ipv4() { 32 } else { 128 };
-        let bits = bits.map_or(Ok(all), str::parse).map_err(|_| wrong())?;
-        if bits > all { Err(wrong()) } else { Ok(Proxy { address, bits }) }
+        let address: IpAddr = address.parse().map_err(|_| invalid())?;
+        let max_bits = if address.is_ipv4() { 32 } else { 128 };
+        let bits = bits.map_or(Ok(max_bits), str::parse).map_err(|_| invalid())?;
+        if bits > max_bits { Err(invalid()) } else { Ok(Proxy { address, bits }) }
     }
 }
 
@@ -47,8 +48,8 @@ impl fmt::Display for Proxy {
 }
 
 impl Proxy {
-    fn has(&self, address: IpAddr) -> bool {
-        // Without its last bits; a shift by all of them leaves nothing.
+    fn contains(&self, address: IpAddr) -> bool {
+        // Compare only the prefix. For `/0` the shift overflows, and every address matches.
         match (self.address, address.to_canonical()) {
             (IpAddr::V4(own), IpAddr::V4(other)) => {
                 (own.to_bits() ^ other.to_bits()).checked_shr(32 - self.bits).unwrap_or(0) == 0
@@ -61,21 +62,21 @@ impl Proxy {
     }
 }
 
-/// The address of the visitor: of whoever sent the request, or, if that is a proxy, of whom it names. What stands further to the left in the header
-/// may be from anybody.
-pub(super) fn visitor(request: &Parts, proxies: &[Proxy]) -> Option<IpAddr> {
-    let is_proxy = |address: IpAddr| proxies.iter().any(|proxy| proxy.has(address));
-    let ConnectInfo(sender) = request.extensions.get::<ConnectInfo<SocketAddr>>()?;
-    let mut visitor = sender.ip();
+/// Returns the client's address. Starts at the peer and follows `X-Forwarded-For` from the right while the address is a
+/// trusted proxy. Entries further left could be forged.
+pub(super) fn client_address(request: &Parts, proxies: &[Proxy]) -> Option<IpAddr> {
+    let is_proxy = |address: IpAddr| proxies.iter().any(|proxy| proxy.contains(address));
+    let ConnectInfo(peer) = request.extensions.get::<ConnectInfo<SocketAddr>>()?;
+    let mut client = peer.ip();
     let lines = request.headers.get_all("x-forwarded-for").iter().filter_map(|line| line.to_str().ok());
-    let named: Vec<&str> = lines.flat_map(|line| line.split(',')).map(str::trim).collect();
-    for named in named.into_iter().rev() {
-        match named.parse() {
-            Ok(before) if is_proxy(visitor) => visitor = before,
+    let hops: Vec<&str> = lines.flat_map(|line| line.split(',')).map(str::trim).collect();
+    for hop in hops.into_iter().rev() {
+        match hop.parse() {
+            Ok(address) if is_proxy(client) => client = address,
             _ => break,
         }
     }
-    Some(visitor.to_canonical())
+    Some(client.to_canonical())
 }
 
 #[cfg(test)]
@@ -84,25 +85,25 @@ mod tests {
     use axum::http::Request;
 
     #[test]
-    fn only_a_proxy_is_believed_whom_it_stands_for() {
+    fn forwarded_addresses_are_accepted_only_from_trusted_proxies() {
         let proxies: Vec<Proxy> = ["127.0.0.1", "10.0.0.0/8", "fd00::/8"].map(|proxy| proxy.parse().unwrap()).into();
-        let from = |sender: &str, forwarded: &str| {
+        let resolve = |peer: &str, forwarded: &str| {
             let (mut parts, ()) = Request::get("/").header("x-forwarded-for", forwarded).body(()).unwrap().into_parts();
-            parts.extensions.insert(ConnectInfo(SocketAddr::new(sender.parse().unwrap(), 1)));
-            visitor(&parts, &proxies).unwrap().to_string()
+            parts.extensions.insert(ConnectInfo(SocketAddr::new(peer.parse().unwrap(), 1)));
+            client_address(&parts, &proxies).unwrap().to_string()
         };
-        assert_eq!(from("127.0.0.1", "192.0.2.7"), "192.0.2.7");
+        assert_eq!(resolve("127.0.0.1", "192.0.2.7"), "192.0.2.7");
         assert_eq!(
-            from("::ffff:127.0.0.1", "198.51.100.1, 192.0.2.7, 10.1.2.3"),
+            resolve("::ffff:127.0.0.1", "198.51.100.1, 192.0.2.7, 10.1.2.3"),
             "192.0.2.7",
-            "what is left of it is hearsay"
+            "entries left of the client are not trusted"
         );
-        assert_eq!(from("192.0.2.9", "192.0.2.7"), "192.0.2.9", "no proxy of ours");
-        assert_eq!(from("127.0.0.1", "nobody"), "127.0.0.1");
-        assert_eq!(from("fd00::1", "2001:db8::1"), "2001:db8::1");
-        assert!("0.0.0.0/0".parse::<Proxy>().unwrap().has("192.0.2.7".parse().unwrap()));
-        for wrong in ["", "proxy", "10.0.0.0/33", "10.0.0.0/x", "10.0.0.0/-1"] {
-            assert!(wrong.parse::<Proxy>().is_err(), "{wrong}");
+        assert_eq!(resolve("192.0.2.9", "192.0.2.7"), "192.0.2.9", "the peer is not a trusted proxy");
+        assert_eq!(resolve("127.0.0.1", "nobody"), "127.0.0.1");
+        assert_eq!(resolve("fd00::1", "2001:db8::1"), "2001:db8::1");
+        assert!("0.0.0.0/0".parse::<Proxy>().unwrap().contains("192.0.2.7".parse().unwrap()));
+        for invalid in ["", "proxy", "10.0.0.0/33", "10.0.0.0/x", "10.0.0.0/-1"] {
+            assert!(invalid.parse::<Proxy>().is_err(), "{invalid}");
         }
     }
 }

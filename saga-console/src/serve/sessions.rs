@@ -1,4 +1,4 @@
-//! Who is logged in, and how often somebody may guess. Decides when a session ends. Kept in memory: with the server, all sessions end.
+//! Sessions and login rate limiting. Both are held in memory, so all sessions end when the server stops.
 
 use super::people::digest;
 use std::collections::HashMap;
@@ -6,39 +6,39 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 use uuid::Uuid;
 
-/// A session ends after a working day,
-const LONGEST: Duration = Duration::from_secs(12 * 3_600);
-/// or when nobody did anything for so long.
-const LONGEST_IDLE: Duration = Duration::from_secs(3_600);
-/// So many wrong tokens with the same beginning may come in [`WINDOW`]. Whoever guesses at a token has to know its beginning, and so holds up nobody
-/// else, from whatever address.
-const GUESSES: usize = 10;
+/// The maximum lifetime of a session.
+const MAX_LIFETIME: Duration = Duration::from_secs(12 * 3_600);
+/// The time after which an unused session expires.
+const IDLE_TIMEOUT: Duration = Duration::from_secs(3_600);
+/// The number of failed logins allowed per token prefix within [`WINDOW`]. Limiting by prefix, and not by address,
+/// means that an attacker cannot lock out a user without knowing the start of their token.
+const MAX_FAILURES: usize = 10;
 const WINDOW: Duration = Duration::from_secs(60);
-/// So long a beginning: of a token of 64 digits, 56 are left to guess.
-const BEGINNING: usize = 8;
-/// So many beginnings are remembered.
-const REMEMBERED: usize = 10_000;
+/// The length of that prefix. It leaves 56 of a token's 64 digits to guess.
+const PREFIX_LENGTH: usize = 8;
+/// The number of prefixes to track.
+const MAX_PREFIXES: usize = 10_000;
 
 #[derive(Default)]
 pub(super) struct Sessions(Mutex<State>);
 
 #[derive(Default)]
 struct State {
-    /// By the digest of what is in the cookie.
+    /// Keyed by the digest of the cookie value.
     sessions: HashMap<String, Session>,
-    /// By the beginning of the token.
-    wrong: HashMap<String, Vec<Instant>>,
+    /// The times of failed logins, keyed by token prefix.
+    failures: HashMap<String, Vec<Instant>>,
 }
 
 struct Session {
     person: String,
-    began: Instant,
-    used: Instant,
+    created: Instant,
+    last_used: Instant,
 }
 
 impl Session {
-    fn is_over(&self) -> bool {
-        self.began.elapsed() > LONGEST || self.used.elapsed() > LONGEST_IDLE
+    fn is_expired(&self) -> bool {
+        self.created.elapsed() > MAX_LIFETIME || self.last_used.elapsed() > IDLE_TIMEOUT
     }
 }
 
@@ -47,22 +47,22 @@ impl Sessions {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Begins one and gives what stands in its cookie.
-    pub(super) fn begin(&self, person: &str) -> String {
+    /// Creates a session and returns its cookie value.
+    pub(super) fn create(&self, person: &str) -> String {
         let cookie = format!("{}{}", Uuid::new_v4().simple(), Uuid::new_v4().simple());
         let now = Instant::now();
         let mut state = self.state();
-        state.sessions.retain(|_, session| !session.is_over());
-        state.sessions.insert(digest(&cookie), Session { person: person.to_owned(), began: now, used: now });
+        state.sessions.retain(|_, session| !session.is_expired());
+        state.sessions.insert(digest(&cookie), Session { person: person.to_owned(), created: now, last_used: now });
         cookie
     }
 
-    /// Whose session it is. `used` says whether that counts as doing something.
-    pub(super) fn person(&self, cookie: &str, used: bool) -> Option<String> {
+    /// Returns the ID of the session's user, unless it has expired. `is_activity` resets the idle timeout.
+    pub(super) fn person(&self, cookie: &str, is_activity: bool) -> Option<String> {
         let mut state = self.state();
-        let session = state.sessions.get_mut(&digest(cookie)).filter(|session| !session.is_over())?;
-        if used {
-            session.used = Instant::now();
+        let session = state.sessions.get_mut(&digest(cookie)).filter(|session| !session.is_expired())?;
+        if is_activity {
+            session.last_used = Instant::now();
         }
         Some(session.person.clone())
     }
@@ -73,27 +73,27 @@ impl Sessions {
 
     pub(super) fn may_try(&self, token: &str) -> bool {
         let state = self.state();
-        let guesses = state.wrong.get(&beginning(token)).into_iter().flatten();
-        guesses.filter(|guess| guess.elapsed() < WINDOW).count() < GUESSES
+        let failures = state.failures.get(&prefix(token)).into_iter().flatten();
+        failures.filter(|failure| failure.elapsed() < WINDOW).count() < MAX_FAILURES
     }
 
-    pub(super) fn was_wrong(&self, token: &str) {
+    pub(super) fn record_failure(&self, token: &str) {
         let mut state = self.state();
-        if state.wrong.len() >= REMEMBERED {
-            state.wrong.retain(|_, guesses| guesses.last().is_some_and(|guess| guess.elapsed() < WINDOW));
+        if state.failures.len() >= MAX_PREFIXES {
+            state.failures.retain(|_, failures| failures.last().is_some_and(|failure| failure.elapsed() < WINDOW));
         }
-        // Whoever sends that many different ones guesses at nothing.
-        if state.wrong.len() >= REMEMBERED {
-            state.wrong.clear();
+        // This many distinct prefixes are not an attack on any one token, so it is safe to drop them.
+        if state.failures.len() >= MAX_PREFIXES {
+            state.failures.clear();
         }
-        let guesses = state.wrong.entry(beginning(token)).or_default();
-        guesses.retain(|guess| guess.elapsed() < WINDOW);
-        guesses.push(Instant::now());
+        let failures = state.failures.entry(prefix(token)).or_default();
+        failures.retain(|failure| failure.elapsed() < WINDOW);
+        failures.push(Instant::now());
     }
 }
 
-fn beginning(token: &str) -> String {
-    token.chars().take(BEGINNING).collect()
+fn prefix(token: &str) -> String {
+    token.chars().take(PREFIX_LENGTH).collect()
 }
 
 #[cfg(test)]
@@ -101,22 +101,23 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_session_ends_when_nobody_uses_it_also_if_a_page_looks_for_news() {
+    fn an_idle_session_expires_despite_polling() {
         let sessions = Sessions::default();
-        let cookie = sessions.begin("anna");
-        let before = |span: Duration| Instant::now().checked_sub(span).unwrap();
-        let idle = |span| sessions.state().sessions.values_mut().for_each(|session| session.used = before(span));
-        idle(LONGEST_IDLE.mul_f32(0.9));
+        let cookie = sessions.create("anna");
+        let before = |duration: Duration| Instant::now().checked_sub(duration).unwrap();
+        let idle =
+            |duration| sessions.state().sessions.values_mut().for_each(|session| session.last_used = before(duration));
+        idle(IDLE_TIMEOUT.mul_f32(0.9));
         assert_eq!(sessions.person(&cookie, false).as_deref(), Some("anna"));
-        idle(LONGEST_IDLE.mul_f32(1.1));
+        idle(IDLE_TIMEOUT.mul_f32(1.1));
         assert_eq!(sessions.person(&cookie, true), None);
     }
 
     #[test]
-    fn a_session_ends_after_twelve_hours_although_it_is_used() {
+    fn an_active_session_expires_after_twelve_hours() {
         let sessions = Sessions::default();
-        let cookie = sessions.begin("anna");
-        let age = |span| sessions.state().sessions.values_mut().for_each(|session| session.began -= span);
+        let cookie = sessions.create("anna");
+        let age = |duration| sessions.state().sessions.values_mut().for_each(|session| session.created -= duration);
         age(Duration::from_mins(12 * 60 - 1));
         assert_eq!(sessions.person(&cookie, true).as_deref(), Some("anna"));
         age(Duration::from_mins(2));

@@ -1,4 +1,4 @@
-//! Sagas that ask people, and whose steps have amounts and links: the events of the shop. Decides no test.
+//! Fixture sagas for the shop's events: signals that ask a person, and steps with amounts and links.
 #![allow(dead_code, unreachable_pub, missing_docs, reason = "each test file uses its own part")]
 
 use super::shop::{FakeRemote, RemoteError};
@@ -82,7 +82,7 @@ pub async fn haggle(cx: &mut Saga) -> Result<Option<Discount>, StepError<RemoteE
     Ok(signal::<Discount>(cx).within(days(7)).await)
 }
 
-/// A worker for these sagas.
+/// Starts a worker for these sagas.
 pub async fn engine(store: Arc<dyn Store>, remote: &FakeRemote) -> Engine<FakeRemote> {
     let mut settings = Settings::default();
     settings.poll = Duration::from_millis(20);

@@ -1,5 +1,5 @@
-//! What the tests of the console share: a small shop whose bank loses replies, on a SQLite file, and somebody who sends requests. Decides no
-//! test.
+//! The shared fixture: a small shop on a SQLite file whose bank can lose replies, and helpers that send requests to its
+//! console.
 #![allow(dead_code, unreachable_pub, missing_docs, reason = "each test file uses its own part")]
 
 use axum::Router;
@@ -22,7 +22,7 @@ use std::time::Duration;
 use tempfile::TempDir;
 use tower::ServiceExt;
 
-/// How a bank fails.
+/// The errors of the fake bank.
 #[derive(Debug, Clone, PartialEq, thiserror::Error, Serialize, Deserialize, Failure)]
 pub enum BankError {
     #[failure(unknown, code = "timeout", reference = reference)]
@@ -33,9 +33,9 @@ pub enum BankError {
     Refused(String),
 }
 
-/// What the remote did, as a bank says it.
-fn bank(answer: Result<u64, RemoteError>, key: &str) -> Result<u64, BankError> {
-    answer.map_err(|error| match error {
+/// Converts a result of the fake remote service to a bank result.
+fn bank(result: Result<u64, RemoteError>, key: &str) -> Result<u64, BankError> {
+    result.map_err(|error| match error {
         RemoteError::Lost => BankError::NoReply { reference: format!("pay_{}", key.get(24..36).unwrap_or("0")) },
         other => BankError::Refused(format!("the bank says: {other}")),
     })
@@ -50,7 +50,7 @@ pub async fn free_table(cx: &UndoCx<FakeRemote>, _guests: u32, _made: Option<&u6
     cx.env().act("free_table", cx.undo_key(), -1).await.map(drop)
 }
 
-// A review of it is a day old in some tests, and can still send it again.
+// Some tests retry this step from a review that is a day old, so its key must be remembered for longer.
 #[step(compensable(undo = refund), verifiable(check = find_charge), idempotent(key, remembered = "7d"), unknown = review, owner = "payments", redact(card), timeout = "2s")]
 pub async fn charge_card(cx: &StepCx<FakeRemote>, card: &str, cents: u64) -> Result<u64, BankError> {
     let _ = (card, cents);
@@ -85,7 +85,7 @@ pub enum NoDinner {
     Bank(#[from] StepError<BankError>),
 }
 
-/// A dinner: a table, the money, the guests, the kitchen.
+/// Reserves a table, charges the card, waits for the guests, and notifies the kitchen.
 #[saga(version = 1, owner = "restaurant", deadline = "30d")]
 pub async fn dinner(cx: &mut Saga, guests: u32, card: String, cents: u64) -> Result<u64, NoDinner> {
     reserve_table(cx, guests).await?;
@@ -115,13 +115,13 @@ pub async fn take_back(
     bank(cx.env().act("take_back", cx.undo_key(), -1).await, cx.undo_key()).map(drop)
 }
 
-/// Money that goes to a supplier: whoever decides about it needs a second person.
+/// Pays a supplier. Decisions on its review need a second person.
 #[saga(version = 1, owner = "payments")]
 pub async fn payout(cx: &mut Saga, amount: f64, account: u64, to: String) -> Result<u64, StepError<BankError>> {
     Ok(transfer(cx, amount, account, &to).await?.into_inner())
 }
 
-/// A run that only waits.
+/// A saga that only sleeps.
 #[saga(version = 3, owner = "restaurant")]
 pub async fn reminder(cx: &mut Saga, guest: String) -> Result<String, StepError<RemoteError>> {
     sleep(cx, days(1)).await;
@@ -133,7 +133,7 @@ pub struct TestShop {
     pub remote: FakeRemote,
     pub store: Arc<SqliteStore>,
     pub engine: Engine<FakeRemote>,
-    pub desk: OperatorClient,
+    pub client: OperatorClient,
     pub app: Router,
 }
 
@@ -143,49 +143,49 @@ fn settings() -> Settings {
     settings
 }
 
-/// A worker of the shop.
+/// Starts a worker for the shop's sagas.
 pub async fn engine(store: &Arc<SqliteStore>, remote: &FakeRemote) -> Engine<FakeRemote> {
     let engine = Engine::builder(store.clone(), remote.clone()).saga::<dinner>().saga::<payout>().saga::<reminder>();
     engine.settings(settings()).start().await.unwrap()
 }
 
-/// The shop, and its console with whoever a request says it is from.
+/// Creates the shop. Its console takes the user from the `x-from` header.
 pub async fn shop() -> TestShop {
     let folder = tempfile::tempdir().unwrap();
     let (remote, store) = (FakeRemote::default(), Arc::new(SqliteStore::open(folder.path().join("shop.db")).unwrap()));
     let engine = engine(&store, &remote).await;
-    let desk = OperatorClient::new(store.clone());
-    let app = Console::new(desk.clone(), named).router();
-    TestShop { folder, remote, store, engine, desk, app }
+    let client = OperatorClient::new(store.clone());
+    let app = Console::new(client.clone(), authenticate).router();
+    TestShop { folder, remote, store, engine, client, app }
 }
 
-/// Who a request says it is from: `anna operator`. A test trusts it.
-pub fn named(request: &axum::http::request::Parts) -> Option<Principal> {
+/// Returns the principal named by the `x-from` header, such as `anna operator`.
+pub fn authenticate(request: &axum::http::request::Parts) -> Option<Principal> {
     let (name, role) = request.headers.get("x-from")?.to_str().ok()?.split_once(' ')?;
-    Some(who(name, Role::named(role)?))
+    Some(principal(name, Role::named(role)?))
 }
 
-pub fn who(name: &str, role: Role) -> Principal {
+pub fn principal(name: &str, role: Role) -> Principal {
     let actor = Actor { id: name.to_owned(), name: name.to_uppercase(), kind: ActorKind::Person };
     Principal { actor, role, payloads: role != Role::Viewer, origin: "a test".to_owned() }
 }
 
-/// An answer of the console.
+/// A response with its body read as text.
 #[derive(Debug)]
-pub struct Got {
+pub struct TestResponse {
     pub status: StatusCode,
     pub headers: HeaderMap,
     pub text: String,
 }
 
-impl Got {
-    /// Where it leads on to.
-    pub fn to(&self) -> &str {
+impl TestResponse {
+    /// Asserts that the response is a redirect, and returns its location.
+    pub fn location(&self) -> &str {
         assert_eq!(self.status, StatusCode::SEE_OTHER, "{}", self.text);
         self.headers[header::LOCATION].to_str().unwrap()
     }
 
-    /// The value of the hidden field with this name.
+    /// Returns the value of a hidden field.
     pub fn hidden(&self, name: &str) -> String {
         let start = format!("name=\"{name}\" value=\"");
         let (_, after) = self.text.split_once(&start).unwrap_or_else(|| panic!("no {name} in {}", self.text));
@@ -193,20 +193,20 @@ impl Got {
     }
 }
 
-pub async fn send(app: &Router, request: Request<Body>) -> Got {
+pub async fn send(app: &Router, request: Request<Body>) -> TestResponse {
     let response = app.clone().oneshot(request).await.unwrap();
     let (parts, body) = response.into_parts();
     let body = to_bytes(body, usize::MAX).await.unwrap();
-    Got { status: parts.status, headers: parts.headers, text: String::from_utf8(body.to_vec()).unwrap() }
+    TestResponse { status: parts.status, headers: parts.headers, text: String::from_utf8(body.to_vec()).unwrap() }
 }
 
-/// Opens a page.
-pub async fn get(app: &Router, from: &str, path: &str) -> Got {
+/// Sends a GET request as the user `from`.
+pub async fn get(app: &Router, from: &str, path: &str) -> TestResponse {
     send(app, Request::get(path).header("x-from", from).body(Body::empty()).unwrap()).await
 }
 
-/// Sends a form as a page of the console does.
-pub async fn post(app: &Router, from: &str, path: &str, form: &[(&str, &str)]) -> Got {
+/// Submits a form from the same origin, as the user `from`.
+pub async fn post(app: &Router, from: &str, path: &str, form: &[(&str, &str)]) -> TestResponse {
     let body = form_urlencoded::Serializer::new(String::new()).extend_pairs(form).finish();
     let request = Request::post(path).header("x-from", from).header("sec-fetch-site", "same-origin");
     send(app, request.body(Body::from(body)).unwrap()).await
@@ -214,31 +214,31 @@ pub async fn post(app: &Router, from: &str, path: &str, form: &[(&str, &str)]) -
 
 impl TestShop {
     pub fn operator(&self, name: &str, role: Role) -> Operator {
-        self.desk.operator(who(name, role))
+        self.client.operator(principal(name, role))
     }
 
-    /// Starts a dinner whose charge is not answered, and waits for its question.
-    pub async fn asked(&self, key: &str) -> ReviewView {
+    /// Starts a dinner whose charge gets no reply, and waits for its review.
+    pub async fn dinner_in_review(&self, key: &str) -> ReviewView {
         self.remote.script("charge_card", &[Act::LoseReply]);
         let run = self.engine.start(dinner(4, "4111".to_owned(), 18_000)).key(key).await.unwrap().run();
-        self.question(run).await
+        self.open_review(run).await
     }
 
-    pub async fn question(&self, run: RunId) -> ReviewView {
+    pub async fn open_review(&self, run: RunId) -> ReviewView {
         let filter = ReviewFilter { run: Some(run), ..ReviewFilter::default() };
         let anna = self.operator("anna", Role::Operator);
         let open = async || anna.reviews(filter.clone(), Page::first(9)).await.unwrap();
-        wait_for!(open().await.into_iter().find(|question| question.decided.is_none()), seconds = 10)
+        wait_for!(open().await.into_iter().find(|review| review.decided.is_none()), seconds = 10)
     }
 
-    /// The record, in order.
-    pub async fn record(&self) -> Vec<Recorded> {
+    /// Returns the audit records, oldest first.
+    pub async fn audit_records(&self) -> Vec<Recorded> {
         let entries = self.store.audit(AuditFilter::default(), 0, 1_000).await.unwrap();
         entries.into_iter().map(|entry| entry.recorded).collect()
     }
 }
 
-/// The path of a question, or of what is below it.
-pub fn path(question: &ReviewView, below: &str) -> String {
-    format!("/runs/{}/questions/{}{below}", question.run, question.review)
+/// Returns the path of a review, followed by `suffix`.
+pub fn path(review: &ReviewView, suffix: &str) -> String {
+    format!("/runs/{}/questions/{}{suffix}", review.run, review.review)
 }

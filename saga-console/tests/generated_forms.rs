@@ -1,4 +1,4 @@
-//! The forms that are made from types: answers, signals and starts. And the review about a discrepancy.
+//! Forms generated from types (answers, signals and run inputs), and discrepancy reviews.
 
 use crate::events::{self, Discount, Table, Verdict, haggle, party, seat};
 use crate::shop::{get, path, post, shop};
@@ -9,20 +9,20 @@ use saga_core::{RunId, RunOutcome};
 use saga_faults::wait_until;
 
 #[tokio::test]
-async fn an_answer_is_checked_beside_its_fields_and_reaches_the_run() {
+async fn an_answer_is_validated_per_field_and_reaches_the_run() {
     let shop = shop().await;
     let engine = events::engine(shop.store.clone(), &shop.remote).await;
     let run = engine.start(party("Lind".to_owned(), 500)).await.unwrap();
-    let review = shop.question(run.run()).await;
+    let review = shop.open_review(run.run()).await;
     let page = get(&shop.app, "anna operator", &path(&review, "")).await;
-    for words in [
+    for expected in [
         "Verdict: answer wanted",
         "Can the kitchen cook",
         "Rents ovens",
         "How many cooks it takes.",
         "The deposit is paid back.",
     ] {
-        assert!(page.text.contains(words), "{words}: {}", page.text);
+        assert!(page.text.contains(expected), "{expected}: {}", page.text);
     }
     assert!(!page.text.contains("It is applied"));
     assert!(get(&shop.app, "eve viewer", "/questions?reason=answer_wanted").await.text.contains(&path(&review, "")));
@@ -58,37 +58,37 @@ async fn an_answer_is_checked_beside_its_fields_and_reaches_the_run() {
     let done = post(&shop.app, "anna operator", &to, &form("3", "no", "asked the chef")).await;
     let verdict = Verdict::Accepted { cooks: 3, rents_ovens: false, remark: Some(remark.replace('\r', "")) };
     assert_eq!(run.outcome().await.unwrap(), RunOutcome::Completed(Some(verdict)));
-    assert!(get(&shop.app, "anna operator", done.to()).await.text.contains("The run has the answer."));
-    let deed = shop.record().await.pop().unwrap().deed;
-    assert_eq!((&*deed.actor.id, &*deed.action, &*deed.why), ("anna", "answer", "asked the chef"));
+    assert!(get(&shop.app, "anna operator", done.location()).await.text.contains("The run received the answer."));
+    let record = shop.audit_records().await.pop().unwrap().deed;
+    assert_eq!((&*record.actor.id, &*record.action, &*record.why), ("anna", "answer", "asked the chef"));
     let late = post(&shop.app, "bert operator", &to, &form("4", "no", "me too")).await;
     assert!(late.status == StatusCode::CONFLICT && late.text.contains("anna was first"), "{}", late.text);
 }
 
 #[tokio::test]
-async fn an_answer_that_needs_two_waits_for_the_second_and_has_no_way_around() {
+async fn a_two_person_answer_needs_approval_and_cannot_be_bypassed() {
     let shop = shop().await;
     let engine = events::engine(shop.store.clone(), &shop.remote).await;
     let run = engine.start(haggle()).await.unwrap();
-    let review = shop.question(run.run()).await;
+    let review = shop.open_review(run.run()).await;
     let form =
         |percent| [("action", "answer"), ("signal", "Discount"), ("value.percent", percent), ("why", "regulars")];
-    let around = post(&shop.app, "anna approver", &format!("/runs/{}/signal", run.run()), &form("10")).await;
-    assert!(around.text.contains("needs two people"), "{}", around.text);
+    let bypass = post(&shop.app, "anna approver", &format!("/runs/{}/signal", run.run()), &form("10")).await;
+    assert!(bypass.text.contains("needs two people"), "{}", bypass.text);
     let wrong = post(&shop.app, "anna approver", &path(&review, "/answer"), &form("-1")).await;
     assert!(wrong.status == StatusCode::UNPROCESSABLE_ENTITY && wrong.text.contains("from 0 to 255"), "{}", wrong.text);
-    post(&shop.app, "anna approver", &path(&review, "/answer"), &form("10")).await.to();
+    post(&shop.app, "anna approver", &path(&review, "/answer"), &form("10")).await.location();
 
     let page = get(&shop.app, "bert approver", &path(&review, "")).await;
     assert!(page.text.contains("The answer is") && page.text.contains("percent&quot;:10"), "{}", page.text);
     let agree = [("proposed", &*page.hidden("proposed")), ("seen", &*page.hidden("seen")), ("confirm", "agree")];
     assert_eq!(post(&shop.app, "anna approver", &path(&review, "/approve"), &agree).await.status, StatusCode::CONFLICT);
-    post(&shop.app, "bert approver", &path(&review, "/approve"), &agree).await.to();
+    post(&shop.app, "bert approver", &path(&review, "/approve"), &agree).await.location();
     assert_eq!(run.outcome().await.unwrap(), RunOutcome::Completed(Some(Discount { percent: 10 })));
 }
 
 #[tokio::test]
-async fn a_run_is_started_for_its_tenant_and_gets_its_own_signal() {
+async fn starts_and_signals_are_scoped_to_the_tenant() {
     let shop = shop().await;
     let engine = events::engine(shop.store.clone(), &shop.remote).await;
     let start = async |tenant, customer, cents| {
@@ -106,26 +106,26 @@ async fn a_run_is_started_for_its_tenant_and_gets_its_own_signal() {
     assert!(wrong.text.contains("&lt;script&gt;x") && wrong.text.contains("value=\"north\""), "{}", wrong.text);
     let mut runs: Vec<RunId> = Vec::new();
     for tenant in ["north", "south"] {
-        runs.push(start(tenant, "Lind", "1250").await.to().trim_start_matches("/runs/").parse().unwrap());
+        runs.push(start(tenant, "Lind", "1250").await.location().trim_start_matches("/runs/").parse().unwrap());
     }
     assert_eq!(start("north", "Sato", "1").await.status, StatusCode::CONFLICT, "a key starts one run");
     assert_eq!(get(&shop.app, "anna operator", "/sagas/party/2/start").await.status, StatusCode::NOT_FOUND);
 
-    let (north, south) = (shop.question(runs[0]).await, shop.question(runs[1]).await);
+    let (north, south) = (shop.open_review(runs[0]).await, shop.open_review(runs[1]).await);
     assert_eq!((&*north.tenant, &*south.tenant), ("north", "south"));
     let send = async |signal| {
         let form = [("signal", signal), ("value", "Declined"), ("value.Declined", "closed"), ("why", "by mail")];
         post(&shop.app, "anna operator", "/runs/north%2Fjune/signal", &form).await
     };
     assert!(send("Other").await.text.contains("there are Verdict"));
-    send("Verdict").await.to();
+    send("Verdict").await.location();
     let outcome = engine.run::<party>(north.run).await.unwrap().outcome().await.unwrap();
     assert_eq!(outcome, RunOutcome::Completed(Some(Verdict::Declined("closed".to_owned()))));
-    assert_eq!(shop.question(south.run).await.length, south.length, "the other tenant's run still waits");
+    assert_eq!(shop.open_review(south.run).await.length, south.length, "the other tenant's run still waits");
 }
 
 #[tokio::test]
-async fn a_discrepancy_is_put_right_in_its_own_words() {
+async fn a_discrepancy_can_be_marked_as_corrected() {
     let shop = shop().await;
     let engine = events::engine(shop.store.clone(), &shop.remote).await;
     let run = engine.start(party("Lind".to_owned(), 500)).await.unwrap();
@@ -136,7 +136,7 @@ async fn a_discrepancy_is_put_right_in_its_own_words() {
     assert!(
         anna.dispute(&effect, Discrepancy::OnlyHere, "<i>not on the statement", "June").await.unwrap().is_accepted()
     );
-    let review = shop.question(run.run()).await;
+    let review = shop.open_review(run.run()).await;
     let page = get(&shop.app, "anna operator", &path(&review, "")).await;
     assert!(page.text.contains("Mark as corrected") && page.text.contains("&lt;i&gt;not on"), "{}", page.text);
     assert!(!page.text.contains("undone by hand"));
@@ -148,26 +148,26 @@ async fn a_discrepancy_is_put_right_in_its_own_words() {
     ];
     let done = post(&shop.app, "anna operator", &path(&review, "/decide"), &form).await;
     wait_until!(
-        get(&shop.app, "anna operator", done.to()).await.text.contains("Recorded: it is put right."),
+        get(&shop.app, "anna operator", done.location()).await.text.contains("Marked as corrected."),
         seconds = 10
     );
 }
 
 #[tokio::test]
-async fn a_value_that_only_the_code_can_refuse_leaves_the_run_waiting() {
+async fn a_value_that_the_worker_rejects_leaves_the_run_waiting() {
     let shop = shop().await;
     let engine = events::engine(shop.store.clone(), &shop.remote).await;
     let run = engine.start(seat()).await.unwrap();
-    let review = shop.question(run.run()).await;
+    let review = shop.open_review(run.run()).await;
     let seen = review.length.to_string();
     let form = |table| [("signal", "Table"), ("value", table), ("seen", &*seen), ("why", "free")];
     let sent = post(&shop.app, "anna operator", &path(&review, "/answer"), &form("0")).await;
     wait_until!(
-        get(&shop.app, "anna operator", sent.to()).await.text.contains("the review is still open"),
+        get(&shop.app, "anna operator", sent.location()).await.text.contains("the review is still open"),
         seconds = 30
     );
-    post(&shop.app, "anna operator", &format!("/runs/{}/signal", run.run()), &form("0")).await.to();
-    post(&shop.app, "anna operator", &format!("/runs/{}/signal", run.run()), &form("4")).await.to();
+    post(&shop.app, "anna operator", &format!("/runs/{}/signal", run.run()), &form("0")).await.location();
+    post(&shop.app, "anna operator", &format!("/runs/{}/signal", run.run()), &form("4")).await.location();
     wait_until!(run.status().await.unwrap().state.is_terminal(), seconds = 30, "{:?}", run.status().await);
     assert_eq!(run.outcome().await.unwrap(), RunOutcome::Completed(Some(Table(4.try_into().unwrap()))));
 }

@@ -1,4 +1,4 @@
-//! What the day's work needs: amounts, links, proposals, ticked runs, dates, downloads, and the chart.
+//! Lists and reports: amounts, remote links, pending approvals, row selection, date filters, CSV and the failure chart.
 
 use crate::events::{self, haggle, party};
 use crate::shop::{Act, get, path, post, reminder, shop};
@@ -9,24 +9,24 @@ use saga_core::store::{OperatorStore, Page, Store};
 use std::collections::BTreeSet;
 
 #[tokio::test]
-async fn amounts_and_links_stand_where_people_decide() {
+async fn pages_show_amounts_and_remote_links() {
     let shop = shop().await;
     let engine = events::engine(shop.store.clone(), &shop.remote).await;
     let start = async |tenant: &str, customer: &str, cents| {
-        shop.question(engine.start(party(customer.to_owned(), cents)).tenant(tenant).await.unwrap().run()).await
+        shop.open_review(engine.start(party(customer.to_owned(), cents)).tenant(tenant).await.unwrap().run()).await
     };
     let held = start("north", "Lind", 1_250).await;
     start("south", "Sato", 100).await;
     shop.remote.script("take_deposit", &[Act::LoseReply, Act::LoseReply]);
-    let (doubted, left) = (start("north", "Okafor", 700).await, start("north", "Petrov", 30).await);
+    let (in_doubt, left) = (start("north", "Okafor", 700).await, start("north", "Petrov", 30).await);
     let abandoned =
         shop.operator("anna", Role::Approver).decide(left.run, left.review, Decision::Abandon, "gone", None).await;
     assert!(abandoned.unwrap().is_accepted());
     let _ = engine.run::<party>(left.run).await.unwrap().outcome().await.unwrap();
 
-    let effect = shop.operator("anna", Role::Viewer).effect(&format!("{}:1:take_deposit", doubted.run)).await;
+    let effect = shop.operator("anna", Role::Viewer).effect(&format!("{}:1:take_deposit", in_doubt.run)).await;
     let short = effect.unwrap().unwrap().key_in(saga_core::KeyForm::Short);
-    let link = format!("href=\"https://bank.example/payments?key={}%3A1%3Atake_deposit&amp;id={short}\"", doubted.run);
+    let link = format!("href=\"https://bank.example/payments?key={}%3A1%3Atake_deposit&amp;id={short}\"", in_doubt.run);
     let held_page = format!("/runs/{}", held.run);
     let pages: [(&str, &[&str], &str); 9] = [
         ("/runs", &["13.50 EUR <small>held", "12.50 EUR <small>held", "7.00 EUR <small>in doubt"], "left behind"),
@@ -34,9 +34,9 @@ async fn amounts_and_links_stand_where_people_decide() {
         ("/amounts", &["13.50 EUR", "7.00 EUR", "0.30 EUR"], "12.50 EUR"),
         ("/amounts?tenant=south", &["1.00 EUR"], "7.00 EUR"),
         ("/questions", &["7.00 EUR"], "0.30 EUR"),
-        (&path(&doubted, ""), &["7.00 EUR", &link, "rel=\"noopener noreferrer\""], "12.50 EUR"),
+        (&path(&in_doubt, ""), &["7.00 EUR", &link, "rel=\"noopener noreferrer\""], "12.50 EUR"),
         (
-            &format!("/runs/{}", doubted.run),
+            &format!("/runs/{}", in_doubt.run),
             &["7.00 EUR <small>in doubt", &link, "two people above 1000.00 EUR"],
             "12.50 EUR",
         ),
@@ -45,31 +45,31 @@ async fn amounts_and_links_stand_where_people_decide() {
     ];
     for (page, has, lacks) in pages {
         let text = get(&shop.app, "anna operator", page).await.text;
-        assert!(has.iter().all(|words| text.contains(words)) && !text.contains(lacks), "{page}: {text}");
+        assert!(has.iter().all(|expected| text.contains(expected)) && !text.contains(lacks), "{page}: {text}");
     }
 }
 
 #[tokio::test]
-async fn a_link_with_another_scheme_is_not_shown() {
+async fn a_link_with_an_unsafe_scheme_is_not_shown() {
     let shop = shop().await;
     let engine = events::engine(shop.store.clone(), &shop.remote).await;
-    let run = shop.question(engine.start(party("Lind".to_owned(), 1)).await.unwrap().run()).await.run;
+    let run = shop.open_review(engine.start(party("Lind".to_owned(), 1)).await.unwrap().run()).await.run;
     let page = async || get(&shop.app, "anna operator", &format!("/runs/{run}")).await.text;
-    assert!(page().await.contains("Open at the other side"));
-    let machines = shop.store.machines().await.unwrap().into_iter();
-    let changed = machines.map(|row| (row.definition, row.machine.replace("https://bank", "javascript://bank")));
+    assert!(page().await.contains("Open in the remote service"));
+    let definitions = shop.store.machines().await.unwrap().into_iter();
+    let changed = definitions.map(|row| (row.definition, row.machine.replace("https://bank", "javascript://bank")));
     shop.store.describe(changed.collect()).await.unwrap();
     assert!(!page().await.contains("bank.example"));
 }
 
 #[tokio::test]
-async fn only_what_others_proposed_waits_for_my_agreement() {
+async fn the_approval_list_has_only_proposals_of_others() {
     let shop = shop().await;
     let engine = events::engine(shop.store.clone(), &shop.remote).await;
     for (key, by) in [("of-anna", Some("anna approver")), ("of-bert", Some("bert approver")), ("of-nobody", None)] {
-        let review = shop.question(engine.start(haggle()).key(key).await.unwrap().run()).await;
+        let review = shop.open_review(engine.start(haggle()).key(key).await.unwrap().run()).await;
         if let Some(by) = by {
-            post(&shop.app, by, &path(&review, "/answer"), &[("value.percent", "5"), ("why", "x")]).await.to();
+            post(&shop.app, by, &path(&review, "/answer"), &[("value.percent", "5"), ("why", "x")]).await.location();
         }
     }
     let list = get(&shop.app, "anna approver", "/questions?agreement=yes").await.text;
@@ -77,36 +77,36 @@ async fn only_what_others_proposed_waits_for_my_agreement() {
 }
 
 #[tokio::test]
-async fn a_batch_has_the_ticked_runs_and_no_tick_means_no_run() {
+async fn a_batch_has_exactly_the_selected_runs() {
     let shop = shop().await;
     let start = async |tenant: &str| {
         shop.engine.start(reminder("a".to_owned())).tenant(tenant).key("same").await.unwrap().run()
     };
     let (north, south, west) = (start("north").await, start("south").await, start("west").await);
-    let tick = format!("name=\"run\" value=\"{south}\"");
-    assert!(get(&shop.app, "anna operator", "/runs").await.text.contains(&tick));
-    assert!(!get(&shop.app, "eve viewer", "/runs").await.text.contains(&tick));
+    let checkbox = format!("name=\"run\" value=\"{south}\"");
+    assert!(get(&shop.app, "anna operator", "/runs").await.text.contains(&checkbox));
+    assert!(!get(&shop.app, "eve viewer", "/runs").await.text.contains(&checkbox));
     for wrong in ["chosen=yes", "run=", "run=same", &format!("run={north}&saga=dinner")] {
-        let got = get(&shop.app, "anna operator", &format!("/batches/new?{wrong}&do=cancel")).await;
-        assert!(got.status == StatusCode::BAD_REQUEST && !got.text.contains("name=\"confirm\""), "{wrong}");
+        let response = get(&shop.app, "anna operator", &format!("/batches/new?{wrong}&do=cancel")).await;
+        assert!(response.status == StatusCode::BAD_REQUEST && !response.text.contains("name=\"confirm\""), "{wrong}");
     }
     let query = format!("?chosen=yes&run={north}&run={west}&do=cancel");
     let preview = get(&shop.app, "anna operator", &format!("/batches/new{query}")).await;
     let form = [("list", &*preview.hidden("list")), ("why", "closed"), ("confirm", "cancel 2")];
-    post(&shop.app, "anna operator", &format!("/batches{query}"), &form).await.to();
+    post(&shop.app, "anna operator", &format!("/batches{query}"), &form).await.location();
     let items = shop.store.batches(Page::first(1)).await.unwrap().remove(0).frozen.items;
     assert_eq!(BTreeSet::from_iter(items), BTreeSet::from([(north, None), (west, None)]));
 }
 
 #[tokio::test]
-async fn days_are_those_of_the_zone_and_the_last_one_counts() {
+async fn date_filters_are_inclusive_and_use_the_time_zone() {
     let shop = shop().await;
     let run = shop.engine.start(reminder("a".to_owned())).key("reminded").await.unwrap();
     let day = run.status().await.unwrap().created.to_string()[..10].to_owned();
     let finds = async |query: String| {
-        let got = get(&shop.app, "eve viewer", &format!("/runs?{query}")).await;
-        assert_eq!(got.status, StatusCode::OK, "{}", got.text);
-        got.text.contains("reminded")
+        let response = get(&shop.app, "eve viewer", &format!("/runs?{query}")).await;
+        assert_eq!(response.status, StatusCode::OK, "{}", response.text);
+        response.text.contains("reminded")
     };
     assert!(finds(format!("from={day}&until={day}")).await);
     assert!(!finds(format!("until={day}T00:00")).await && !finds("from=2999-01-01".to_owned()).await);
@@ -125,9 +125,9 @@ async fn days_are_those_of_the_zone_and_the_last_one_counts() {
 }
 
 #[tokio::test]
-async fn a_download_has_every_line_once_and_no_formula() {
+async fn a_csv_download_has_every_row_once_and_escapes_formulas() {
     let shop = shop().await;
-    shop.asked("=HYPERLINK(\"x\",\"y\")").await;
+    shop.dinner_in_review("=HYPERLINK(\"x\",\"y\")").await;
     let keys =
         ["+1", "-1", "@sum", " =1"].map(str::to_owned).into_iter().chain((0..500).map(|number| format!("r{number}")));
     let started = keys.map(async |key| shop.engine.start(reminder("a".to_owned())).key(key).await.unwrap());
@@ -145,18 +145,20 @@ async fn a_download_has_every_line_once_and_no_formula() {
     let reviews = get(&shop.app, "eve viewer", "/questions.csv?saga=dinner").await;
     assert!(reviews.text.lines().count() == 2 && reviews.text.contains(formula), "{}", reviews.text);
     let named = get(&shop.app, "eve viewer", "/runs.csv?saga=%22%0D%0Ax").await;
-    let name =
-        named.headers["content-disposition"].to_str().unwrap().replace(|letter: char| letter.is_ascii_digit(), "0");
+    let name = named.headers["content-disposition"]
+        .to_str()
+        .unwrap()
+        .replace(|character: char| character.is_ascii_digit(), "0");
     assert_eq!(name, "attachment; filename=\"runs-0000-00-00.csv\"");
-    // So many runs are not added up with each look at their list.
+    // With this many runs, the list links to the totals instead of computing them.
     let _engine = events::engine(shop.store.clone(), &shop.remote).await;
     assert!(get(&shop.app, "eve viewer", "/runs").await.text.contains("Add up the amounts"));
 }
 
 #[tokio::test]
-async fn a_bar_of_the_chart_leads_to_its_runs() {
+async fn a_bar_of_the_chart_links_to_its_runs() {
     let shop = shop().await;
-    shop.asked("lost-reply").await;
+    shop.dinner_in_review("lost-reply").await;
     shop.engine.start(reminder("a".to_owned())).key("sound").await.unwrap();
     for query in ["", "?by=day", "?zone=Asia/Kolkata"] {
         let page = get(&shop.app, "eve viewer", &format!("/failures{query}")).await.text;

@@ -1,0 +1,75 @@
+//! A bounded cache of recent form submissions and their outcomes.
+
+use crate::error::PageError;
+use axum::body::Bytes;
+use axum::http::{HeaderValue, StatusCode};
+use std::collections::{HashMap, VecDeque};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Instant;
+use tokio::sync::watch;
+
+/// The number of submissions to keep.
+const MAX_SUBMISSIONS: usize = 512;
+/// The size of the largest response body that is cached.
+pub(crate) const MAX_CACHED_BYTES: usize = 256 * 1_024;
+
+/// Recent submissions, each with its outcome once the handler has finished. The cache is per server: the store itself
+/// refuses actions that must not be repeated on any server.
+#[derive(Clone, Default)]
+pub(crate) struct Submissions(Arc<Mutex<Cache>>);
+
+#[derive(Default)]
+struct Cache {
+    submissions: HashMap<FormDigest, watch::Receiver<Option<Submission>>>,
+    order: VecDeque<FormDigest>,
+}
+
+/// A hash of the principal, the URI and the body, which includes the form's one-time key.
+pub(crate) type FormDigest = [u8; 32];
+
+#[derive(Debug, Clone)]
+pub(crate) struct Submission {
+    pub(crate) at: Instant,
+    pub(crate) outcome: Outcome,
+}
+
+#[derive(Debug, Clone)]
+pub(crate) enum Outcome {
+    /// The action succeeded, and the response redirected to this location.
+    Done(HeaderValue),
+    /// The action failed with this response.
+    Refused { status: StatusCode, content_type: Option<HeaderValue>, page: Bytes, error: Option<PageError> },
+}
+
+impl Submissions {
+    fn cache(&self) -> MutexGuard<'_, Cache> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Registers a submission. Returns the sender for its outcome if it is new, or a receiver of the first submission's
+    /// outcome if it is a duplicate.
+    pub(crate) fn register(
+        &self,
+        digest: FormDigest,
+    ) -> Result<watch::Sender<Option<Submission>>, watch::Receiver<Option<Submission>>> {
+        let mut cache = self.cache();
+        if let Some(receiver) = cache.submissions.get(&digest) {
+            return Err(receiver.clone());
+        }
+        let (sender, receiver) = watch::channel(None);
+        cache.submissions.insert(digest, receiver);
+        cache.order.push_back(digest);
+        if cache.order.len() > MAX_SUBMISSIONS
+            && let Some(oldest) = cache.order.pop_front()
+        {
+            cache.submissions.remove(&oldest);
+        }
+        Ok(sender)
+    }
+
+    pub(crate) fn remove(&self, digest: FormDigest) {
+        let mut cache = self.cache();
+        cache.submissions.remove(&digest);
+        cache.order.retain(|other| *other != digest);
+    }
+}
