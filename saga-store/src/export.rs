@@ -234,7 +234,7 @@ impl ExportedRun {
             format: u32,
         }
         let text = text.trim_start_matches('\u{feff}');
-        let unreadable = |error| format!("it is no exported run: {}", saga_model::payload::unreadable(&error));
+        let unreadable = |error| format!("not an exported run: {}", saga_model::payload::unreadable(&error));
         let Versioned { format } = serde_json::from_str(text).map_err(unreadable)?;
         if format != FORMAT {
             return Err(format!("it has the format {format}, and this version of the library reads format {FORMAT}"));

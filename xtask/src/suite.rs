@@ -341,7 +341,7 @@ fn postgres_versions(workspace: &Workspace) -> Result<Count, Failed> {
     for version in [14, 18] {
         let programs = tools::postgres_version(workspace, version)?;
         println!("  SAGA_POSTGRES={}", programs.display());
-        let mut command = postgres_tests(workspace, "conformance::|inside_sql::|like_psql::|upgrade::")?;
+        let mut command = postgres_tests(workspace, "conformance::|sql_functions::|psql_parity::|upgrade::")?;
         command.env("SAGA_POSTGRES", programs);
         count = count.plus(run_nextest(&workspace.target, command)?);
     }

@@ -1,11 +1,11 @@
-//! Recognizes the cron texts of other schedulers, and says what to write instead.
+//! Recognizes the cron expressions of other schedulers, and suggests what to write instead.
 //!
-//! `saga-core` and `saga-macros` each have this file, because a macro crate cannot export functions. A test keeps the
+//! `saga-model` and `saga-macros` each have this file, because a macro crate cannot export functions. A test keeps the
 //! two copies identical.
 
 const WEEKDAYS: [&str; 7] = ["SUN", "MON", "TUE", "WED", "THU", "FRI", "SAT"];
 
-/// For a text that the parser rejects: the dialect that it seems to be in.
+/// Returns a hint if an expression that the parser rejects seems to be in another dialect.
 pub(super) fn foreign_syntax(text: &str) -> Option<&'static str> {
     let text = text.trim().to_uppercase();
     let fields: Vec<&str> = text.split_whitespace().collect();
@@ -29,7 +29,7 @@ pub(super) fn foreign_syntax(text: &str) -> Option<&'static str> {
     }
 }
 
-/// For a text that the parser accepts: why another scheduler would run it on other days.
+/// Returns an explanation if the parser accepts an expression that another scheduler would run on different days.
 pub(super) fn ambiguity(text: &str) -> Option<String> {
     let text = text.to_uppercase();
     let fields: Vec<&str> = text.split_whitespace().collect();
@@ -70,19 +70,19 @@ pub(super) fn ambiguity(text: &str) -> Option<String> {
     None
 }
 
-/// As the parser has it: only a first entry without a step makes a field a wildcard.
+/// Mirrors the parser: a field is a wildcard only if its first entry is one, without a step.
 fn is_restricted(field: &str) -> bool {
     !matches!(field.split(',').next(), Some("*" | "?"))
 }
 
-/// Replaces the numbers of weekdays with names, where Sunday has the number `sunday`. `None` if one is below that.
+/// Replaces weekday numbers with names, given the number of Sunday. Returns `None` if a number is below that.
 fn with_names(field: &str, sunday: usize) -> Option<String> {
     let name = |weekday: &str| match weekday.parse::<usize>() {
         Ok(number) => Some(WEEKDAYS[number.checked_sub(sunday)? % 7].to_owned()),
         Err(_) => Some(weekday.to_owned()),
     };
     let entry = |entry: &str| {
-        // The numbers after `/` and `#` are no weekdays.
+        // The numbers after `/` and `#` are not weekdays.
         let (range, suffix) = entry.split_at(entry.find(['/', '#', 'L']).unwrap_or(entry.len()));
         Some(range.split('-').map(name).collect::<Option<Vec<_>>>()?.join("-") + suffix)
     };

@@ -117,6 +117,7 @@ impl<'a> Cleaner<'a> {
             match Marker::read(self.blobs, run).await?.map(|marker| marker.store) {
                 Some(Some(marked)) if Some(marked) == store => {
                     tracing::warn!(
+                        target: "saga_core::blobs::cleaner",
                         %run,
                         "no blobs are removed: this store lacks a run that wrote blobs under its ID, so the store was \
                          restored, or a copy of it uses the same blob store; give a copy its own blob store, then call \
@@ -132,7 +133,7 @@ impl<'a> Cleaner<'a> {
             }
         }
         if unproven > 0 {
-            tracing::info!(runs = unproven, "the blob store has pieces that may belong to another store; they stay");
+            tracing::info!(target: "saga_core::blobs::cleaner", runs = unproven, "the blob store has pieces that may belong to another store; they stay");
         }
         Ok(removals)
     }

@@ -107,7 +107,9 @@ pub(super) async fn mark(
         match recorded.await {
             Ok(store) => marker.store = Some(store),
             // The role of a client may lack the privilege.
-            Err(error) => tracing::warn!(%run, %error, "could not record the run's blobs; a worker does that later"),
+            Err(error) => {
+                tracing::warn!(target: "saga_core::blobs::ownership", %run, %error, "could not record the run's blobs; a worker does that later")
+            }
         }
     }
     // An anonymous marker must not replace one that names a store.

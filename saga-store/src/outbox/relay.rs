@@ -170,7 +170,7 @@ impl<O: Outbox, P: Publish> RelayTask<O, P> {
         // Longer than any delivery, so that no other relay takes a message that is still in flight.
         let hold = self.settings.within * 2 + Duration::from_secs(5);
         let messages = self.outbox.take(after, capacity, hold).await.unwrap_or_else(|error| {
-            tracing::warn!(%error, "could not read the outbox");
+            tracing::warn!(target: "saga_core::outbox::relay", %error, "could not read the outbox");
             Vec::new()
         });
         if let Some(last) = last_served(after, &messages) {
@@ -199,7 +199,7 @@ impl<O: Outbox, P: Publish> RelayTask<O, P> {
                 delivered.clear();
             }
             Err(error) => {
-                tracing::warn!(%error, "could not store which messages were delivered; they may be sent again")
+                tracing::warn!(target: "saga_core::outbox::relay", %error, "could not store which messages were delivered; they may be sent again")
             }
         }
     }
@@ -210,15 +210,15 @@ impl<O: Outbox, P: Publish> RelayTask<O, P> {
         let (why, is_permanent) = (error.to_string(), Undeliverable::within(&**error).is_some());
         let next = if is_permanent || self.settings.attempts.is_some_and(|most| *attempt >= most) {
             metrics::counter!("saga_messages_dead_total").increment(1);
-            tracing::error!(%id, topic, attempt, why, "a message became a dead letter: an operator has to retry or skip it, see `saga outbox list`");
+            tracing::error!(target: "saga_core::outbox::relay", %id, topic, attempt, why, "a message became a dead letter: an operator has to retry or skip it, see `saga outbox list`");
             AfterFailure::Dead { holds_key: self.settings.hold_keys }
         } else {
-            tracing::warn!(%id, topic, attempt, why, "could not deliver a message; the relay will retry");
+            tracing::warn!(target: "saga_core::outbox::relay", %id, topic, attempt, why, "could not deliver a message; the relay will retry");
             let pause = Retry::doubling(self.settings.pause, self.settings.longest_pause).delay(*attempt, 0.0);
             AfterFailure::Retry { pause }
         };
         if let Err(error) = self.outbox.undelivered(message.delivery(), why, next).await {
-            tracing::warn!(%id, %error, "could not store that a delivery failed: the message waits until its reservation ends");
+            tracing::warn!(target: "saga_core::outbox::relay", %id, %error, "could not store that a delivery failed: the message waits until its reservation ends");
         }
     }
 }

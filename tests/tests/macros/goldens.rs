@@ -48,7 +48,7 @@ const OUR_TRAITS: &[&str] = &[
     "is not a signal",
     "never waits for",
     "does not provide",
-    "is no store whose transactions are",
+    "is not a store with transactions of type",
     "cannot move to another thread",
     "an undo cannot take",
     "a check cannot take",

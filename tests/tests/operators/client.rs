@@ -194,7 +194,7 @@ async fn an_output_of_the_wrong_type_is_rejected_before_approval() {
     let decide =
         async |text: &str| anna.decide(review.run, review.review, output(text), "the bank's list", seen).await.unwrap();
     for (text, fragment) in
-        [("\"seven\"", "of `pay` has to be a whole number from 0 to"), ("seven", "of `pay` is no JSON")]
+        [("\"seven\"", "of `pay` has to be a whole number from 0 to"), ("seven", "of `pay` is not JSON")]
     {
         let refused = decide(text).await.to_string();
         assert!(refused.contains(fragment) && !refused.contains("seven"), "{refused}");

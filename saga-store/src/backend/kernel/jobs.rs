@@ -113,7 +113,9 @@ async fn take_notices<T: Transaction>(tx: &mut T, backoff: Duration, limit: u32)
         });
         match row {
             Some(row) => notices.push(Notice::of(row, attempts)),
-            None => tracing::warn!(%run, review, "cannot read a review: its owner gets no notice"),
+            None => {
+                tracing::warn!(target: "saga_core::store", %run, review, "cannot read a review: its owner gets no notice")
+            }
         }
     }
     if !schedules.is_empty() {

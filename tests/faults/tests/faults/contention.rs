@@ -20,8 +20,8 @@ pub(crate) const FAULTS: &[Fault] = &[
                     worker.",
         tests: &[
             here![database_lock_contention_affects_no_run],
-            elsewhere!["saga-sqlite/tests/processes.rs": two_processes_and_a_third_that_locks_claim_each_run_once],
-            elsewhere!["saga-postgres/tests/failures.rs": two_writers_of_the_same_runs_never_lock_each_other_out],
+            elsewhere!["saga-sqlite/tests/processes.rs": competing_processes_claim_each_run_once],
+            elsewhere!["saga-postgres/tests/failures.rs": concurrent_writes_to_the_same_runs_do_not_deadlock],
         ],
         needs: None,
     },
@@ -31,8 +31,8 @@ pub(crate) const FAULTS: &[Fault] = &[
         symptom: "Under load the claim query has serialization failures, which use up the attempts of a step.",
         behaviour: "The store retries such conflicts internally, and they do not count as attempts.",
         tests: &[elsewhere![
-            "saga-postgres/tests/conformance.rs": where_transactions_are_serializable_by_default_it_keeps_the_contract,
-            "saga-postgres/tests/failures.rs": two_writers_of_the_same_runs_never_lock_each_other_out
+            "saga-postgres/tests/conformance.rs": conforms_when_the_default_isolation_is_serializable,
+            "saga-postgres/tests/failures.rs": concurrent_writes_to_the_same_runs_do_not_deadlock
         ]],
         needs: None,
     },
@@ -44,7 +44,7 @@ pub(crate) const FAULTS: &[Fault] = &[
                     continue.",
         tests: &[
             here![unreadable_rows_are_quarantined_and_other_runs_complete],
-            elsewhere!["saga-sqlite/tests/poison.rs": good_runs_are_claimed_next_to_rows_that_cannot_be_read],
+            elsewhere!["saga-sqlite/tests/unreadable_rows.rs": unreadable_rows_do_not_block_claims],
         ],
         needs: None,
     },
@@ -65,7 +65,7 @@ pub(crate) const FAULTS: &[Fault] = &[
         behaviour: "A claim starts where the previous one ended, and scans no more rows than it would without that \
                     transaction.",
         tests: &[elsewhere![
-            "saga-postgres/tests/counted.rs": a_claim_beside_an_old_snapshot_looks_at_no_more_than_before
+            "saga-postgres/tests/statement_costs.rs": old_snapshot_does_not_slow_down_claims
         ]],
         needs: None,
     },
@@ -75,7 +75,7 @@ pub(crate) const FAULTS: &[Fault] = &[
         symptom: "Each client that waits for a workflow polls the database separately, and together they exhaust the \
                   pool.",
         behaviour: "One waiter polls on behalf of all of them.",
-        tests: &[elsewhere!["saga-postgres/tests/counted.rs": those_who_wait_for_runs_elsewhere_ask_together]],
+        tests: &[elsewhere!["saga-postgres/tests/statement_costs.rs": waiting_clients_share_one_poll]],
         needs: None,
     },
     Fault {
@@ -87,7 +87,7 @@ pub(crate) const FAULTS: &[Fault] = &[
                     expected.",
         tests: &[elsewhere![
             "saga-nats/tests/delivery.rs": an_undeliverable_message_is_rejected_when_it_is_written,
-            "saga-sqlite/tests/dead_letters.rs": a_step_cannot_write_what_the_target_of_its_relay_never_takes
+            "saga-sqlite/tests/dead_letters.rs": publishing_fails_if_the_target_can_never_accept_the_message
         ]],
         needs: None,
     },
@@ -98,10 +98,10 @@ pub(crate) const FAULTS: &[Fault] = &[
         behaviour: "A permanently rejected message becomes a dead letter, which an operator retries or skips. Until \
                     then, later messages with its key wait, unless the author opts out.",
         tests: &[elsewhere![
-            "saga-sqlite/tests/dead_letters.rs": a_message_that_is_refused_for_good_waits_for_an_operator_and_its_key_with_it,
-            "saga-sqlite/tests/dead_letters.rs": the_author_decides_when_to_give_up_and_whether_the_key_goes_on,
+            "saga-sqlite/tests/dead_letters.rs": a_dead_letter_blocks_its_key_until_an_operator_retries_it,
+            "saga-sqlite/tests/dead_letters.rs": relay_settings_control_the_attempt_limit_and_key_blocking,
             "saga-nats/tests/delivery.rs": a_dead_letter_blocks_its_key_until_it_is_retried,
-            "saga-postgres/tests/outbox.rs": it_keeps_the_contract
+            "saga-postgres/tests/outbox.rs": outbox_passes_the_conformance_suite
         ]],
         needs: None,
     },
@@ -111,8 +111,8 @@ pub(crate) const FAULTS: &[Fault] = &[
         symptom: "After a half-hour outage, all messages from that period are dead and cannot be resent.",
         behaviour: "Transient errors are retried for as long as necessary, and a dead letter can be retried.",
         tests: &[elsewhere![
-            "saga-sqlite/tests/dead_letters.rs": the_author_decides_when_to_give_up_and_whether_the_key_goes_on,
-            "saga-cli/tests/outbox.rs": a_dead_letter_is_listed_retried_and_skipped_and_the_record_says_by_whom
+            "saga-sqlite/tests/dead_letters.rs": relay_settings_control_the_attempt_limit_and_key_blocking,
+            "saga-cli/tests/outbox.rs": a_dead_letter_is_listed_retried_skipped_and_audited
         ]],
         needs: None,
     },

@@ -25,7 +25,7 @@ pub(crate) const FAULTS: &[Fault] = &[
         tests: &[
             here![worker_frozen_past_its_lease_writes_nothing],
             elsewhere!["saga-core/tests/store_conformance.rs": the_memory_store_passes_the_conformance_suite],
-            elsewhere!["saga-sqlite/tests/conformance.rs": a_file_keeps_the_contract],
+            elsewhere!["saga-sqlite/tests/conformance.rs": a_file_store_passes_the_conformance_suite],
         ],
         needs: None,
     },
@@ -48,7 +48,7 @@ pub(crate) const FAULTS: &[Fault] = &[
         behaviour: "Only the store's clock counts. Workers pass durations to it, not instants.",
         tests: &[
             here![only_the_store_clock_counts],
-            elsewhere!["saga-postgres/tests/conformance.rs": by_the_clock_of_the_server_it_keeps_the_contract],
+            elsewhere!["saga-postgres/tests/conformance.rs": conforms_with_the_server_clock],
             elsewhere!["tests/crash/tests/storm.rs": three_workers_on_crashing_postgres_survive_the_storm],
         ],
         needs: None,
@@ -60,7 +60,7 @@ pub(crate) const FAULTS: &[Fault] = &[
         behaviour: "No duration is computed from two different clocks, and a negative duration counts as zero.",
         tests: &[
             here![only_the_store_clock_counts],
-            elsewhere!["saga-model/src/run.rs": instants_print_as_rfc_3339_and_saturate],
+            elsewhere!["saga-model/src/run.rs": timestamps_print_as_rfc_3339_and_saturate],
         ],
         needs: None,
     },
@@ -78,7 +78,7 @@ pub(crate) const FAULTS: &[Fault] = &[
             ],
             elsewhere!["tests/tests/workers/stalls.rs": an_attempt_does_not_continue_after_its_lease_expires],
             elsewhere![
-                "saga-postgres/tests/failures.rs": with_a_full_pool_runs_are_still_written_claimed_and_renewed
+                "saga-postgres/tests/failures.rs": exhausted_pool_does_not_block_commits_claims_or_renewals
             ],
         ],
         needs: None,
@@ -89,8 +89,8 @@ pub(crate) const FAULTS: &[Fault] = &[
         symptom: "After a LISTEN connection drops, wake-ups are lost until the process restarts.",
         behaviour: "Polling alone is enough for progress. The listener reconnects automatically and reports its state.",
         tests: &[elsewhere![
-            "saga-postgres/tests/failures.rs": connections_that_are_killed_are_opened_anew,
-            "saga-postgres/tests/hints.rs": who_listens_comes_back_after_its_connection_or_its_server_was_lost,
+            "saga-postgres/tests/failures.rs": killed_connections_are_reopened,
+            "saga-postgres/tests/notifications.rs": listener_reconnects_after_a_lost_connection_or_a_restart,
         ]],
         needs: None,
     },
@@ -134,10 +134,10 @@ pub(crate) const FAULTS: &[Fault] = &[
         behaviour: "Those connections are closed. Runs wait for the new server, and a step that failed on the old one \
                     loses no attempt.",
         tests: &[elsewhere![
-            "saga-postgres/tests/failover.rs": after_a_fail_over_local_steps_leave_the_old_server_and_lose_no_attempt,
-            "saga-postgres/tests/failover.rs": after_a_fail_over_a_pool_of_the_application_is_left_with_no_connection_to_the_old_server,
-            "saga-postgres/tests/failover.rs": a_server_that_crashes_in_the_middle_of_a_local_step_costs_it_no_attempt,
-            "saga-postgres/tests/failover.rs": a_local_step_that_gets_no_transaction_waits_for_one,
+            "saga-postgres/tests/failover.rs": transactional_steps_follow_a_failover_without_losing_an_attempt,
+            "saga-postgres/tests/failover.rs": shared_pool_drops_the_old_primary_after_a_failover,
+            "saga-postgres/tests/failover.rs": server_crash_during_a_transactional_step_costs_no_attempt,
+            "saga-postgres/tests/failover.rs": transactional_step_waits_for_a_connection,
         ]],
         needs: None,
     },
@@ -148,8 +148,8 @@ pub(crate) const FAULTS: &[Fault] = &[
         behaviour: "A missing table or privilege fails no run. All runs wait, report what to fix, and resume once it \
                     is fixed.",
         tests: &[elsewhere![
-            "saga-postgres/tests/unfit.rs": runs_wait_for_a_privilege_that_was_revoked,
-            "saga-postgres/tests/unfit.rs": runs_wait_for_a_table_that_is_missing,
+            "saga-postgres/tests/broken_schema.rs": runs_wait_for_a_privilege_that_was_revoked,
+            "saga-postgres/tests/broken_schema.rs": runs_wait_for_a_table_that_is_missing,
         ]],
         needs: None,
     },

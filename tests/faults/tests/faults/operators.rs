@@ -45,9 +45,9 @@ pub(crate) const FAULTS: &[Fault] = &[
         behaviour: "All stores pass one conformance suite, with identical results line by line.",
         tests: &[elsewhere![
             "saga-core/tests/store_conformance.rs": the_memory_store_passes_the_conformance_suite,
-            "saga-sqlite/tests/conformance.rs": a_file_keeps_the_contract,
-            "saga-sqlite/tests/conformance.rs": a_database_in_memory_keeps_the_contract,
-            "saga-postgres/tests/conformance.rs": it_gives_the_answers_of_the_memory_store,
+            "saga-sqlite/tests/conformance.rs": a_file_store_passes_the_conformance_suite,
+            "saga-sqlite/tests/conformance.rs": an_in_memory_database_passes_the_conformance_suite,
+            "saga-postgres/tests/conformance.rs": results_match_the_memory_store,
         ]],
         needs: None,
     },
@@ -62,9 +62,9 @@ pub(crate) const FAULTS: &[Fault] = &[
             elsewhere![
                 "saga-sqlite/src/connection.rs": every_connection_has_the_documented_settings,
                 "saga-sqlite/src/connection.rs": a_connection_that_lost_a_setting_is_unsafe,
-                "saga-sqlite/tests/durable.rs": a_process_that_is_killed_leaves_all_that_it_acknowledged_and_no_half_run,
-                "saga-postgres/tests/failures.rs": a_server_that_crashes_keeps_all_that_was_acknowledged,
-                "saga-postgres/tests/opening.rs": a_server_that_loses_what_it_acknowledged_is_refused,
+                "saga-sqlite/tests/durability.rs": a_kill_keeps_acknowledged_writes_and_leaves_no_partial_batch,
+                "saga-postgres/tests/failures.rs": server_crashes_lose_no_acknowledged_write,
+                "saga-postgres/tests/opening.rs": server_without_fsync_is_refused,
             ],
         ],
         needs: None,
@@ -76,9 +76,9 @@ pub(crate) const FAULTS: &[Fault] = &[
         behaviour: "Sessions are configured after they connect. A pooler that shares sessions between clients is \
                     rejected with an error that names it.",
         tests: &[elsewhere![
-            "saga-postgres/tests/pooler.rs": behind_a_pooler_of_sessions_the_store_works_as_without_it,
-            "saga-postgres/tests/pooler.rs": a_pooler_that_ignores_startup_parameters_takes_no_time_limit_from_the_store,
-            "saga-postgres/tests/pooler.rs": a_pooler_of_transactions_is_refused_by_name,
+            "saga-postgres/tests/pooler.rs": works_behind_a_session_pooler,
+            "saga-postgres/tests/pooler.rs": settings_survive_a_pooler_that_ignores_startup_parameters,
+            "saga-postgres/tests/pooler.rs": transaction_pooler_is_refused_with_advice,
         ]],
         needs: None,
     },
@@ -89,7 +89,7 @@ pub(crate) const FAULTS: &[Fault] = &[
                   nothing to create.",
         behaviour: "An existing schema is used as it is. If a privilege is missing, the error gives the statement that \
                     an administrator must run.",
-        tests: &[elsewhere!["saga-postgres/tests/opening.rs": a_schema_that_the_application_was_given_is_enough]],
+        tests: &[elsewhere!["saga-postgres/tests/opening.rs": role_needs_only_its_own_schema]],
         needs: None,
     },
     Fault {
@@ -99,7 +99,7 @@ pub(crate) const FAULTS: &[Fault] = &[
         behaviour: "The store refuses to initialize such a database, and the error gives the command that creates a \
                     suitable one.",
         tests: &[elsewhere![
-            "saga-postgres/tests/opening.rs": a_database_that_cannot_keep_every_text_is_refused_with_a_way_out
+            "saga-postgres/tests/opening.rs": non_utf8_database_is_refused_with_advice
         ]],
         needs: None,
     },
@@ -109,7 +109,7 @@ pub(crate) const FAULTS: &[Fault] = &[
         symptom: "A SQLite file with a write-ahead log is on NFS. It is silently corrupted, and cannot be opened the \
                   next time.",
         behaviour: "A new store cannot be created on a network file system. An existing one opens with a warning.",
-        tests: &[elsewhere!["saga-sqlite/src/disk.rs": a_new_file_on_a_network_is_refused_and_an_old_one_opens]],
+        tests: &[elsewhere!["saga-sqlite/src/file_system.rs": a_network_file_system_is_refused_only_for_a_new_file]],
         needs: Some("a machine that can mount a network file system"),
     },
     Fault {
@@ -132,8 +132,8 @@ pub(crate) const FAULTS: &[Fault] = &[
         behaviour: "The writer creates the gap between readers that a reset needs. A reader that never finishes causes \
                     a warning.",
         tests: &[elsewhere![
-            "saga-sqlite/tests/log.rs": readers_that_overlap_do_not_make_it_grow_without_end,
-            "saga-sqlite/tests/log.rs": a_reader_that_never_ends_is_warned_of_until_it_does
+            "saga-sqlite/tests/wal.rs": the_log_stays_bounded_with_overlapping_readers,
+            "saga-sqlite/tests/wal.rs": a_stuck_reader_causes_a_warning_until_it_finishes
         ]],
         needs: None,
     },
@@ -144,8 +144,8 @@ pub(crate) const FAULTS: &[Fault] = &[
         behaviour: "A page with an invalid filter shows no runs and offers no batch. A batch contains only the runs \
                     that were shown.",
         tests: &[elsewhere![
-            "saga-console/tests/filters.rs": a_filter_that_is_not_understood_shows_nothing_and_reaches_no_run,
-            "saga-console/tests/filters.rs": who_mistypes_the_word_confirms_the_runs_that_they_saw,
+            "saga-console/tests/filters.rs": an_invalid_filter_shows_no_rows_and_offers_no_batch,
+            "saga-console/tests/filters.rs": a_mistyped_confirmation_keeps_the_previewed_runs,
         ]],
         needs: None,
     },
@@ -156,11 +156,11 @@ pub(crate) const FAULTS: &[Fault] = &[
         behaviour: "Requests that are based on the same view start one run, even on two servers. The second request \
                     learns what the first one did.",
         tests: &[elsewhere![
-            "saga-console/tests/once.rs": a_run_is_started_again_once_however_often_and_by_whom_the_form_is_sent,
-            "saga-console/tests/once.rs": of_two_who_start_a_run_again_at_once_at_two_servers_one_does,
+            "saga-console/tests/duplicate_forms.rs": duplicate_restart_forms_start_one_run,
+            "saga-console/tests/duplicate_forms.rs": concurrent_restarts_on_two_servers_start_one_run,
             "tests/tests/operators/client.rs": concurrent_start_again_requests_start_one_run,
-            "saga-console/tests/once.rs": a_note_that_comes_twice_is_written_once_and_a_refusal_is_recorded_once,
-            "saga-console/tests/once.rs": every_form_that_does_something_has_its_own_key,
+            "saga-console/tests/duplicate_forms.rs": a_duplicate_note_or_refusal_is_recorded_once,
+            "saga-console/tests/duplicate_forms.rs": every_post_form_has_a_one_time_key,
         ]],
         needs: None,
     },
@@ -172,10 +172,10 @@ pub(crate) const FAULTS: &[Fault] = &[
         behaviour: "An approver sees everything that the proposer saw, or cannot approve. A review shows how a \
                     cancellation affects each decision, and a cancellation lists what it undoes.",
         tests: &[elsewhere![
-            "saga-console/tests/known.rs": the_second_person_sees_the_notes_and_the_effects_that_stay,
-            "saga-console/tests/known.rs": nobody_agrees_to_a_result_that_they_may_not_read,
-            "saga-console/tests/known.rs": a_review_says_that_its_run_is_being_cancelled_and_what_an_answer_then_does,
-            "saga-console/tests/known.rs": a_cancel_lists_what_it_undoes,
+            "saga-console/tests/reviews.rs": an_approver_sees_the_notes_and_the_remaining_effects,
+            "saga-console/tests/reviews.rs": approving_a_result_requires_the_right_to_read_it,
+            "saga-console/tests/reviews.rs": a_review_shows_a_pending_cancellation_and_its_consequences,
+            "saga-console/tests/reviews.rs": a_cancel_lists_what_it_undoes,
         ]],
         needs: None,
     },
@@ -186,7 +186,7 @@ pub(crate) const FAULTS: &[Fault] = &[
                   reference.",
         behaviour: "Search finds a run by all of these. With many runs, it reports how far back it searched.",
         tests: &[elsewhere![
-            "saga-console/tests/search.rs": a_run_that_ended_is_found_by_all_that_names_it,
+            "saga-console/tests/search.rs": an_ended_run_is_found_by_each_of_its_identifiers,
             "tests/tests/operators/client.rs": a_truncated_search_reports_how_far_back_it_looked,
         ]],
         needs: None,
@@ -199,9 +199,9 @@ pub(crate) const FAULTS: &[Fault] = &[
         behaviour: "The cookie is sent only over TLS, and the audit record names the visitor. Wrong tokens delay only \
                     tokens with the same prefix.",
         tests: &[elsewhere![
-            "saga-console/tests/login.rs": behind_a_proxy_with_tls_the_cookie_is_secure_and_each_console_has_its_own,
-            "saga-console/tests/login.rs": wrong_tokens_hold_up_nobody_who_has_the_right_one,
-            "saga-console/tests/login.rs": the_record_names_the_visitor_and_not_the_proxy,
+            "saga-console/tests/login.rs": cookies_are_secure_behind_tls_and_separate_per_port,
+            "saga-console/tests/login.rs": wrong_tokens_do_not_lock_out_a_valid_one,
+            "saga-console/tests/login.rs": audit_records_have_the_client_address_behind_a_proxy,
         ]],
         needs: None,
     },
@@ -213,9 +213,9 @@ pub(crate) const FAULTS: &[Fault] = &[
         behaviour: "Input that the saga cannot deserialize is rejected on entry, with the field's name and an example. \
                     The same applies to the result of a step.",
         tests: &[elsewhere![
-            "saga-model/src/shape/tests.rs": a_shape_never_refuses_what_the_type_reads,
-            "saga-model/src/shape/tests.rs": what_is_wrong_is_named_with_what_to_type,
-            "saga-cli/tests/command/typed.rs": what_the_saga_cannot_read_is_refused_where_it_is_typed,
+            "saga-model/src/shape/tests.rs": a_shape_never_rejects_what_the_type_accepts,
+            "saga-model/src/shape/tests.rs": errors_name_the_field_and_the_expected_value,
+            "saga-cli/tests/command/input.rs": invalid_inputs_and_results_are_rejected_immediately,
             "tests/tests/operators/client.rs": an_output_of_the_wrong_type_is_rejected_before_approval,
             "tests/tests/operators/client.rs": start_again_validates_the_input_and_creates_a_new_run,
         ]],
@@ -228,8 +228,8 @@ pub(crate) const FAULTS: &[Fault] = &[
                   JSON.",
         behaviour: "Both are accepted. For any other encoding, the error names the line and says how to save the file.",
         tests: &[elsewhere![
-            "saga-cli/src/files.rs": a_text_is_the_same_in_every_encoding_that_windows_writes,
-            "saga-cli/tests/command/typed.rs": what_the_saga_cannot_read_is_refused_where_it_is_typed,
+            "saga-cli/src/files.rs": utf8_and_utf16_files_decode_to_the_same_text,
+            "saga-cli/tests/command/input.rs": invalid_inputs_and_results_are_rejected_immediately,
         ]],
         needs: None,
     },
@@ -241,7 +241,7 @@ pub(crate) const FAULTS: &[Fault] = &[
                     the list.",
         tests: &[
             here![settling_reviews_while_paging_skips_none],
-            elsewhere!["saga-cli/tests/command/typed.rs": pages_go_on_behind_a_row],
+            elsewhere!["saga-cli/tests/command/pagination.rs": after_continues_from_the_last_row_of_a_page],
         ],
         needs: None,
     },
@@ -252,9 +252,9 @@ pub(crate) const FAULTS: &[Fault] = &[
         behaviour: "The restore command refuses to run while workers are active. It moves the old file and its log out \
                     of the way, and keeps them.",
         tests: &[elsewhere![
-            "saga-sqlite/tests/backup.rs": what_is_restored_is_not_changed_back_by_the_log_of_the_old_file,
-            "saga-sqlite/tests/backup.rs": a_backup_is_whole_while_others_write,
-            "saga-sqlite/tests/backup.rs": what_would_do_harm_is_refused_and_leaves_everything_as_it_was,
+            "saga-sqlite/tests/backup.rs": the_old_write_ahead_log_does_not_overwrite_a_restore,
+            "saga-sqlite/tests/backup.rs": a_backup_is_consistent_during_writes,
+            "saga-sqlite/tests/backup.rs": unsafe_backups_and_restores_are_refused_and_change_nothing,
         ]],
         needs: None,
     },

@@ -30,7 +30,7 @@ pub(crate) const FAULTS: &[Fault] = &[
         behaviour: "Text is truncated at a character boundary, and marked as truncated.",
         tests: &[
             here![long_message_is_truncated_at_a_character_boundary],
-            elsewhere!["saga-model/src/exchange/failure.rs": text_is_cut_on_a_character_boundary_with_a_mark],
+            elsewhere!["saga-model/src/exchange/failure.rs": truncates_on_a_character_boundary_and_appends_a_marker],
         ],
         needs: None,
     },
@@ -42,7 +42,7 @@ pub(crate) const FAULTS: &[Fault] = &[
         tests: &[elsewhere![
             "tests/tests/payloads/redaction.rs": redacted_values_are_masked_and_integers_keep_their_precision,
             "tests/tests/operators/client.rs": the_run_page_shows_contracts_and_attempts_and_masks_secrets,
-            "saga-cli/tests/command.rs": a_morning_on_a_file,
+            "saga-cli/tests/command.rs": reviews_are_resolved_on_sqlite,
         ]],
         needs: None,
     },
@@ -62,7 +62,7 @@ pub(crate) const FAULTS: &[Fault] = &[
         behaviour: "No state change depends on whether free text fits. Long text is truncated and marked.",
         tests: &[
             here![failure_with_a_huge_message_is_stored],
-            elsewhere!["saga-model/src/exchange/failure.rs": a_chain_of_sources_without_end_is_cut],
+            elsewhere!["saga-model/src/exchange/failure.rs": a_cyclic_source_chain_is_truncated],
         ],
         needs: None,
     },

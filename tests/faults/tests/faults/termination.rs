@@ -29,7 +29,7 @@ pub(crate) const FAULTS: &[Fault] = &[
                     reason, and lists the effects that remain.",
         tests: &[
             here![full_journal_opens_a_review_and_can_be_undone, abandoned_run_lists_its_remaining_effects],
-            elsewhere!["saga-cli/tests/command.rs": a_morning_on_a_file],
+            elsewhere!["saga-cli/tests/command.rs": reviews_are_resolved_on_sqlite],
         ],
         needs: None,
     },
@@ -52,7 +52,7 @@ pub(crate) const FAULTS: &[Fault] = &[
         symptom: "Retention deletes failed runs, along with the data that is needed to resume or undo them.",
         behaviour: "Only runs that need no further action can be purged, and each is purged as a whole.",
         tests: &[elsewhere![
-            "saga-sqlite/tests/incident.rs": forgetting_a_run_forgets_all_of_it,
+            "saga-sqlite/tests/schema_doc.rs": deleting_a_run_cascades_to_its_journal_inbox_and_reviews,
             "tests/tests/operators/client.rs": a_purge_removes_old_runs_and_keeps_their_audit_records,
         ]],
         needs: None,
