@@ -1,4 +1,5 @@
 //! The kernel on a backend with only the required methods, and the defaults for stores that have no kernel.
+#![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 
 use saga_model::decide::State;
 use saga_model::run::{RunId, Timestamp};

@@ -23,7 +23,7 @@ use tokio::task::JoinSet;
 /// The shards of so many runs are remembered: those of the largest batch, and as many again.
 const MOST_KNOWN: usize = 200_000;
 
-/// The stores of all shards as one, for an [`OperatorClient`](crate::OperatorClient) or a [`Client`](crate::Client). It runs no workers: start an
+/// The stores of all shards as one, for an [`OperatorClient`](crate::OperatorClient) or a [`Client`](saga_engine::Client). It runs no workers: start an
 /// engine on each store.
 ///
 /// Lists and counts ask every shard, and fail with the name of one that does not answer. The runs of the other shards can still be read and acted on.
