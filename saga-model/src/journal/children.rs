@@ -87,7 +87,8 @@ impl Run {
                 step.child = Some(ended);
             }
             ChildReport::Abandoned { by } => {
-                let report = abandoned_report(by, child.run);
+                let message = format!("the child (run {}) was abandoned by {by}", child.run);
+                let report = FailureReport::internal(Class::Unknown, "child_abandoned", message);
                 step.child = Some(ended);
                 if open {
                     step.forward.last = Some(Box::new((report.clone(), None)));
@@ -112,8 +113,4 @@ impl Run {
         self.held = Some(output.clone());
         Ok(())
     }
-}
-
-fn abandoned_report(by: &str, child: RunId) -> FailureReport {
-    FailureReport::internal(Class::Unknown, "child_abandoned", format!("the child (run {child}) was abandoned by {by}"))
 }

@@ -12,20 +12,19 @@ impl Run {
             self.inbox_taken.push(request);
             return Ok(());
         }
-        let Some(index) = self.reviews.iter().position(|review| review.number == number && review.open) else {
+        let Some(review) = self.reviews.iter_mut().find(|review| review.number == number && review.open) else {
             return Err("that review is not open");
         };
-        if !self.reviews[index].actions.contains(&decision.action()) {
+        if !review.actions.contains(&decision.action()) {
             return Err("that review does not offer this decision");
         }
         self.inbox_taken.push(request);
         if let Decision::Escalate { owner } = decision {
-            self.reviews[index].owner.clone_from(owner);
+            review.owner.clone_from(owner);
             return Ok(());
         }
-        self.reviews[index].open = false;
-        let call = self.reviews[index].call;
-        let Some(call) = call else { return Ok(()) };
+        review.open = false;
+        let Some(call) = review.call else { return Ok(()) };
         let step = self.step_mut(call)?;
         match decision {
             Decision::Retry => {
@@ -57,18 +56,14 @@ impl Run {
     }
 
     /// Validates the actions of a new review. Marking an outcome needs a step, and must not restate a known one.
-    pub(super) fn validate_actions(
-        &mut self,
-        call: Option<CallNumber>,
-        actions: &[Action],
-    ) -> Result<(), &'static str> {
+    pub(super) fn validate_actions(&self, call: Option<CallNumber>, actions: &[Action]) -> Result<(), &'static str> {
         let offers = |wanted: &[Action]| actions.iter().any(|action| wanted.contains(action));
         let offers_outcome = offers(&[Action::MarkApplied, Action::MarkNotApplied, Action::Verify]);
         let Some(call) = call else {
             let marks = offers_outcome || offers(&[Action::MarkUndone]);
             return if marks { Err("the review offers a mark but has no step") } else { Ok(()) };
         };
-        let step = self.step_mut(call)?;
+        let step = self.step(call).ok_or("there is no such step")?;
         if let Some(child) = step.child {
             let offers_attempt = offers(&[Action::Retry, Action::Verify, Action::Compensate]);
             let undone = offers(&[Action::MarkUndone]) && step.status == StepStatus::Open;

@@ -318,8 +318,7 @@ pub enum Entry {
         /// The time at which the wait elapses.
         until: Timestamp,
     },
-    /// A race was decided. The waits of the losing branches end, and their steps are settled and undone. Since journal
-    /// format 2.
+    /// A race was decided: the losers' waits end, and their steps are settled and undone. Since journal format 2.
     BranchesLost {
         /// The call that waits for the undos.
         call: CallNumber,
@@ -420,8 +419,7 @@ pub enum Entry {
         /// The operator who resumed the run.
         by: String,
     },
-    /// A rewind: all calls from `to` on are undone, and the body repeats them under new numbers. Since journal format
-    /// 3.
+    /// A rewind undoes all calls from `to` on, and the body repeats them under new numbers. Since journal format 3.
     WentBack {
         /// The call that waits for the undos.
         call: CallNumber,

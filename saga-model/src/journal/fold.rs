@@ -1,7 +1,8 @@
 //! Folds entries into the state of a run. An entry that the engine cannot have written is rejected with a reason.
 
+use super::amount::Amount;
 use super::entry::Entry;
-use super::entry_fields::{By, End, Look, PauseCause, Phase};
+use super::entry_fields::{By, End, Look, PauseCause, Phase, WaitKind};
 use super::error::Broken;
 use super::review::{Action, Review};
 use super::state::{
@@ -14,10 +15,7 @@ use crate::payload::Payload;
 use crate::run::{CallNumber, RunId, Timestamp};
 
 impl Run {
-    /// Creates a run from its first entry.
-    ///
-    /// # Errors
-    /// Fails if that entry is not `started`.
+    /// Creates a run from its first entry. Fails if that entry is not `started`.
     pub fn begin(id: RunId, first: &Entry, at: Timestamp) -> Result<Run, Broken> {
         let Entry::Started { saga, version, fingerprint, tenant, inputs, deadline, parent } = first else {
             return Err(Broken::NoBeginning);
@@ -57,10 +55,8 @@ impl Run {
         })
     }
 
-    /// Applies an entry that was written at `at`. On an error, the run is unchanged.
-    ///
-    /// # Errors
-    /// Fails if the entry cannot follow the previous ones.
+    /// Applies an entry that was written at `at`. An entry that cannot follow the previous ones is rejected, and leaves
+    /// the run unchanged.
     pub fn apply(&mut self, entry: &Entry, at: Timestamp) -> Result<(), Broken> {
         let sequence = self.length + 1;
         self.fold(entry, at).map_err(|why| Broken::Foreign { sequence, kind: entry.kind(), why })?;
@@ -129,20 +125,16 @@ impl Run {
         self.validate_for_child(entry)?;
         let forward = self.phase == RunPhase::Forward;
         match entry {
-            Entry::Started { .. } => Err("the run has already started"),
+            Entry::Started { .. } => return Err("the run has already started"),
             Entry::StartDelayed { .. } | Entry::TurnBegan { .. } if self.length > 1 => {
-                Err("it can only be the second entry")
+                return Err("it can only be the second entry");
             }
-            Entry::StartDelayed { delay } => {
-                self.delay(*delay, at);
-                Ok(())
-            }
+            Entry::StartDelayed { delay } => self.delay(*delay, at),
             Entry::TurnBegan { turn, previous, first_input } => {
                 self.previous_turn = Some(*previous);
                 (self.turn, self.first_input) = (*turn, Some(Box::new(first_input.clone())));
-                Ok(())
             }
-            Entry::BeganAgain { next, .. } => self.begin_again(*next),
+            Entry::BeganAgain { next, .. } => self.begin_again(*next)?,
             Entry::StepIntended { call, step, inputs, needs, consumes, pivot, transactional, child, key, .. } => {
                 if !forward {
                     return Err("no forward work may begin during an unwind");
@@ -174,11 +166,10 @@ impl Run {
                     undone: None,
                     kept: false,
                 })));
-                Ok(())
             }
-            Entry::StepQueued { call } => self.queue(*call),
+            Entry::StepQueued { call } => self.queue(*call)?,
             Entry::AttemptStarted { call, phase, attempt, .. } => {
-                self.attempt_started(*call, *phase, *attempt, self.goes_forward(*call))?;
+                self.attempt_started(*call, *phase, *attempt)?;
                 match phase {
                     Phase::Forward if *attempt > 1 => drop(self.rare().retries.insert(*call, at)),
                     // Time spent queued does not count against `within`, `until` or the lifetime of the key.
@@ -186,47 +177,21 @@ impl Run {
                     Phase::Undo => self.rare().undos.push((*call, at)),
                     Phase::Check => {}
                 }
-                Ok(())
             }
             Entry::AttemptFailed { call, phase, report, error, again_in } => {
                 self.running_mut(*call, *phase)?.attempts_mut(*phase).failed += 1;
                 self.attempt_ended(*call, *phase, (report, error), again_in.map(|duration| at.plus(duration)), at)?;
                 self.note_failed_attempt(*call, *phase, report.class);
-                Ok(())
             }
             Entry::AttemptDeferred { call, phase, report, error, again_in } => {
                 self.attempt_ended(*call, *phase, (report, error), Some(at.plus(*again_in)), at)?;
                 self.note_failed_attempt(*call, *phase, report.class);
-                Ok(())
             }
-            Entry::AttemptLost { call, phase } => {
-                let step = self.running_mut(*call, *phase)?;
-                let attempts = step.attempts_mut(*phase);
-                attempts.running = false;
-                attempts.lost += 1;
-                let report = lost();
-                attempts.last = Some(Box::new((report.clone(), None)));
-                attempts.urge = RetryCause::Repeat;
-                if *phase == Phase::Forward {
-                    step.start_doubt(at, report);
-                }
-                Ok(())
-            }
+            Entry::AttemptLost { call, phase } => self.attempt_dropped(*call, *phase, lost(), at)?.lost += 1,
             Entry::AttemptInterrupted { call, phase } => {
-                let step = self.running_mut(*call, *phase)?;
-                let attempts = step.attempts_mut(*phase);
-                attempts.running = false;
-                attempts.urge = RetryCause::Repeat;
-                let report = FailureReport::internal(
-                    Class::Unknown,
-                    "interrupted",
-                    "the worker was asked to stop before the step answered",
-                );
-                attempts.last = Some(Box::new((report.clone(), None)));
-                if *phase == Phase::Forward {
-                    step.start_doubt(at, report);
-                }
-                Ok(())
+                let message = "the worker was asked to stop before the step answered";
+                let report = FailureReport::internal(Class::Unknown, "interrupted", message);
+                self.attempt_dropped(*call, *phase, report, at)?;
             }
             Entry::Looked { call, found, again_in } => {
                 let step = self.running_mut(*call, Phase::Check)?;
@@ -240,9 +205,8 @@ impl Run {
                     step.doubt = None;
                     step.forward.urge = RetryCause::Resend;
                 }
-                Ok(())
             }
-            Entry::StepDone { call, output, by } => self.step_done(*call, output.clone(), *by),
+            Entry::StepDone { call, output, by } => self.step_done(*call, output.clone(), *by)?,
             Entry::StepFailed { call, error } => {
                 let sequence = self.length + 1;
                 let step = self.open(*call)?;
@@ -252,14 +216,12 @@ impl Run {
                 step.status = StepStatus::Failed { error: error.clone() };
                 step.settled = Some(sequence);
                 step.doubt = None;
-                Ok(())
             }
             Entry::Undone { call, by } => {
                 self.step_undone(*call, *by)?;
                 if *by == By::Person {
                     self.mark_undone(*call, at);
                 }
-                Ok(())
             }
             Entry::Kept { call } => {
                 let step = self.step_mut(*call)?;
@@ -268,78 +230,68 @@ impl Run {
                     return Err("only a confirmed effect can be kept");
                 }
                 step.kept = true;
-                Ok(())
             }
-            Entry::ChildRecalled { call } => self.recall_child(*call),
-            Entry::ChildReported { call, item, report } => self.apply_child_report(*call, *item, report, at),
-            Entry::Held { output } => self.hold(output),
+            Entry::ChildRecalled { call } => self.recall_child(*call)?,
+            Entry::ChildReported { call, item, report } => self.apply_child_report(*call, *item, report, at)?,
+            Entry::Held { output } => self.hold(output)?,
             Entry::Released { request } => {
                 self.inbox_taken.push(*request);
                 self.released = true;
-                Ok(())
             }
-            Entry::WaitStarted { call, wait } => self.begin_wait(*call, wait.clone(), wait.until(at)),
-            Entry::WaitStartedUntil { call, signal, until } => self.begin_wait_until(*call, signal.clone(), *until, at),
-            Entry::FirstTurn { run } => self.name_first_turn(*run),
-            Entry::StateCarriedOver { state } => self.carry_state_over(state),
-            Entry::UsesBlobs { owners } => {
-                self.rare().blob_owners.extend(owners);
-                Ok(())
+            Entry::WaitStarted { call, wait } => self.begin_wait(*call, wait.clone(), wait.until(at))?,
+            Entry::WaitStartedUntil { call, signal, until } => {
+                let kind = match signal {
+                    Some(name) => WaitKind::Signal { name: name.clone(), within: Some(until.since(at)) },
+                    None => WaitKind::Sleep { length: until.since(at) },
+                };
+                self.begin_wait(*call, kind, Some(*until))?;
             }
-            Entry::Labelled { name, value } => {
-                self.labels.push((name.clone(), value.clone()));
-                Ok(())
-            }
-            Entry::Traced { context } => {
-                self.trace = Some(Box::new(context.clone()));
-                Ok(())
-            }
-            Entry::Valued { call, amount } => self.set_amount(*call, amount),
+            Entry::FirstTurn { run } => self.name_first_turn(*run)?,
+            Entry::StateCarriedOver { state } => self.carry_state_over(state)?,
+            Entry::UsesBlobs { owners } => self.rare().blob_owners.extend(owners),
+            Entry::Labelled { name, value } => self.labels.push((name.clone(), value.clone())),
+            Entry::Traced { context } => self.trace = Some(Box::new(context.clone())),
+            Entry::Valued { call, amount } => self.set_amount(*call, amount)?,
             Entry::EffectReported { call, item, applied, .. } => {
-                self.take_report(*call, *applied).map(|()| self.inbox_taken.push(*item))
+                self.take_report(*call, *applied)?;
+                self.inbox_taken.push(*item);
             }
-            Entry::WentBack { call, to, item, .. } => self.rewind(*call, *to).map(|()| self.inbox_taken.push(*item)),
+            Entry::WentBack { call, to, item, .. } => {
+                self.rewind(*call, *to)?;
+                self.inbox_taken.push(*item);
+            }
             Entry::FailureIdentified { call, at, evidence } => {
                 self.rare().reported_failures.push((*call, *at, evidence.clone()));
-                Ok(())
             }
             Entry::Paused { item, by, why } => {
                 self.begin_pause(PauseCause::Operator { run: self.id, item: *item }, by, why, at);
                 self.inbox_taken.push(*item);
-                Ok(())
             }
             Entry::PausedWithFamily { item, cause, by, why, .. } => {
                 self.begin_pause(*cause, by, why, at);
                 self.inbox_taken.push(*item);
-                Ok(())
             }
             Entry::Resumed { item, .. } => {
                 let id = self.id;
                 self.end_pauses(|cause| cause.is_request_for(id));
                 self.inbox_taken.push(*item);
-                Ok(())
             }
             Entry::PauseEnded { item, cause, by, .. } => {
                 // The end of a pause can arrive before its start.
                 self.begin_pause(*cause, by, "", at);
                 self.end_pauses(|known| known == *cause);
                 self.inbox_taken.extend(item);
-                Ok(())
             }
-            Entry::DeadlineSet { until } => {
-                self.deadline = Some(*until);
-                Ok(())
-            }
-            Entry::StateShown { call, state } => self.show(*call, state),
-            Entry::RequestAnswered { call, request, .. } => self.answer(*call, *request),
-            Entry::BranchesLost { call, lost } => self.lose(*call, lost),
-            Entry::Detached { call, saga, run, .. } => self.detach(*call, saga, *run),
+            Entry::DeadlineSet { until } => self.deadline = Some(*until),
+            Entry::StateShown { call, state } => self.show(*call, state)?,
+            Entry::RequestAnswered { call, request, .. } => self.answer(*call, *request)?,
+            Entry::BranchesLost { call, lost } => self.lose(*call, lost)?,
+            Entry::Detached { call, saga, run, .. } => self.detach(*call, saga, *run)?,
             Entry::SignalReceived { call, signal, payload } => {
                 self.end_wait(*call, Some(payload.clone()))?;
                 self.inbox_taken.push(*signal);
-                Ok(())
             }
-            Entry::WaitElapsed { call } => self.end_wait(*call, None),
+            Entry::WaitElapsed { call } => self.end_wait(*call, None)?,
             Entry::ValueDrawn { call, kind, value } => {
                 self.is_next(*call)?;
                 let (kind, mut settled) = (ValueKind::parse(kind), Some(self.length + 1));
@@ -348,12 +300,10 @@ impl Run {
                     settled = None;
                 }
                 self.push_call(CallState::Value(Box::new(ValueState::new(kind, value.clone(), settled))));
-                Ok(())
             }
             Entry::CancelTaken { request, by, reason } => {
                 self.inbox_taken.push(*request);
                 self.cancel.get_or_insert_with(|| Box::new((by.clone(), reason.clone())));
-                Ok(())
             }
             Entry::UnwindStarted { cause } => {
                 if !forward {
@@ -365,7 +315,6 @@ impl Run {
                 self.cause = Some(Box::new(cause.clone()));
                 self.phase = RunPhase::Unwinding(cause.clone());
                 self.end_pauses(|_| true);
-                Ok(())
             }
             Entry::ReviewOpened { review, call, reason, owner, last, first, actions } => {
                 if *review as usize != self.reviews.len() + 1 {
@@ -388,12 +337,12 @@ impl Run {
                     actions: actions.clone(),
                     open: true,
                 });
-                Ok(())
             }
-            Entry::ReviewSettled { review, request, decision, .. } => self.settle_review(*review, *request, decision),
-            Entry::DecisionRefused { request, .. } | Entry::Dismissed { item: request, .. } => {
-                self.inbox_taken.push(*request);
-                Ok(())
+            Entry::ReviewSettled { review, request, decision, .. } => {
+                self.settle_review(*review, *request, decision)?
+            }
+            Entry::DecisionRefused { request: item, .. } | Entry::Dismissed { item, .. } => {
+                self.inbox_taken.push(*item)
             }
             Entry::Ended { end } => {
                 let legal = match end {
@@ -405,19 +354,32 @@ impl Run {
                     return Err("the run cannot end this way in its current phase");
                 }
                 self.phase = RunPhase::Ended(end.clone());
-                Ok(())
             }
         }
+        Ok(())
     }
 
-    fn attempt_started(
-        &mut self,
-        call: CallNumber,
-        phase: Phase,
-        attempt: u32,
-        forward: bool,
-    ) -> Result<(), &'static str> {
-        if phase == Phase::Forward && !forward {
+    /// Reverts the first attempt that `step_intended` implies, because the step still waits for a permit.
+    fn queue(&mut self, call: CallNumber) -> Result<(), &'static str> {
+        let is_last = call.0 as usize + 1 == self.calls.len();
+        let step = self.step_mut(call)?;
+        if !is_last || step.forward.started != 1 || !step.forward.running {
+            return Err("only a step that has just been intended can be queued");
+        }
+        step.forward = Attempts::default();
+        Ok(())
+    }
+
+    fn set_amount(&mut self, call: CallNumber, amount: &Amount) -> Result<(), &'static str> {
+        if call.0 as usize + 1 != self.calls.len() || self.step(call).is_none() || self.amount(call).is_some() {
+            return Err("only a step that has just begun gets an amount");
+        }
+        self.rare().amounts.push((call, amount.clone()));
+        Ok(())
+    }
+
+    fn attempt_started(&mut self, call: CallNumber, phase: Phase, attempt: u32) -> Result<(), &'static str> {
+        if phase == Phase::Forward && !self.goes_forward(call) {
             return Err("no forward work may begin during an unwind");
         }
         let step = self.step_mut(call)?;
@@ -480,6 +442,25 @@ impl Run {
             step.start_doubt(at, report.clone());
         }
         Ok(())
+    }
+
+    /// Records a lost or interrupted attempt, whose outcome is unknown. Returns the attempts of its phase.
+    fn attempt_dropped(
+        &mut self,
+        call: CallNumber,
+        phase: Phase,
+        report: FailureReport,
+        at: Timestamp,
+    ) -> Result<&mut Attempts, &'static str> {
+        let step = self.running_mut(call, phase)?;
+        let attempts = step.attempts_mut(phase);
+        attempts.running = false;
+        attempts.last = Some(Box::new((report.clone(), None)));
+        attempts.urge = RetryCause::Repeat;
+        if phase == Phase::Forward {
+            step.start_doubt(at, report);
+        }
+        Ok(step.attempts_mut(phase))
     }
 
     pub(super) fn is_next(&self, call: CallNumber) -> Result<(), &'static str> {

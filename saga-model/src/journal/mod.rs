@@ -5,7 +5,6 @@
 
 mod accessors;
 mod amount;
-mod call_amounts;
 mod children;
 mod decisions;
 pub mod describe;
@@ -19,7 +18,6 @@ mod label;
 pub(crate) mod micros;
 mod pauses;
 mod payloads;
-mod queued_steps;
 mod review;
 mod rewind;
 mod starts;

@@ -1,7 +1,7 @@
 //! The state of a run, as derived from its journal.
 
 use super::amount::Amount;
-use super::entry_fields::{By, Cause, End, Parent, PauseCause, Phase, WaitKind};
+use super::entry_fields::{By, Cause, End, Look, Parent, PauseCause, Phase, WaitKind};
 use super::label::LabelValue;
 use super::review::Review;
 use super::trace::TraceContext;
@@ -10,7 +10,7 @@ use crate::exchange::{FailureReport, StepErrorRecord};
 use crate::payload::Payload;
 use crate::run::{CallNumber, RunId, Timestamp};
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 /// The version of the engine's defaults that a run started with. An upgrade does not change the behaviour of open runs.
@@ -333,7 +333,7 @@ pub struct Attempts {
     /// The last failure and the step's own error. Boxed, because most calls have none.
     pub last: Option<Box<(FailureReport, Option<Payload>)>>,
     /// The last answer of a check.
-    pub look: Option<super::entry_fields::Look>,
+    pub look: Option<Look>,
     /// The reason why another attempt is due regardless of the retry policy.
     pub urge: RetryCause,
 }
@@ -388,6 +388,11 @@ impl StepState {
         self.settled.unwrap_or(u64::MAX)
     }
 
+    /// Returns whether the step has never been sent, because its first attempt waits for a permit.
+    pub(crate) fn is_queued(&self) -> bool {
+        self.status == StepStatus::Open && self.forward.started == 0 && self.child.is_none()
+    }
+
     /// Returns whether an unwind may still have to handle this step.
     #[doc(hidden)]
     pub fn is_unsettled(&self) -> bool {
@@ -420,13 +425,12 @@ impl StepState {
 /// A pause that has reached a run.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Pause {
-    #[doc(hidden)]
+    /// Identifies the pause in every run of the family.
     pub cause: PauseCause,
     pub(crate) by: String,
     pub(crate) why: String,
     pub(crate) since: Timestamp,
     /// The sequence number of the entry that ended it.
-    #[doc(hidden)]
     pub ended: Option<u64>,
 }
 
@@ -455,7 +459,7 @@ pub(super) struct Rare {
     /// The state that the previous turn published last.
     pub(super) carried_state: Option<Payload>,
     /// The other runs whose blobs this one was given.
-    pub(super) blob_owners: std::collections::BTreeSet<RunId>,
+    pub(super) blob_owners: BTreeSet<RunId>,
     /// The amounts of the effects, sorted by call.
     pub(super) amounts: Vec<(CallNumber, Amount)>,
 }
@@ -471,6 +475,12 @@ impl Run {
             Some(CallState::Step(step)) => Some(step),
             _ => None,
         }
+    }
+
+    /// Returns the amount of a call's effect, if its step declares one.
+    pub fn amount(&self, call: CallNumber) -> Option<&Amount> {
+        let amounts = &self.rare.as_ref()?.amounts;
+        amounts.binary_search_by_key(&call, |(call, _)| *call).ok().map(|index| &amounts[index].1)
     }
 
     /// Returns all steps, in call order.

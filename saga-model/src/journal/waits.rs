@@ -20,18 +20,6 @@ impl Run {
         Ok(())
     }
 
-    pub(super) fn begin_wait_until(
-        &mut self,
-        call: CallNumber,
-        signal: Option<String>,
-        until: Timestamp,
-        at: Timestamp,
-    ) -> Result<(), &'static str> {
-        let length = until.since(at);
-        let kind = signal.map_or(WaitKind::Sleep { length }, |name| WaitKind::Signal { name, within: Some(length) });
-        self.begin_wait(call, kind, Some(until))
-    }
-
     pub(super) fn end_wait(&mut self, call: CallNumber, signal: Option<Payload>) -> Result<(), &'static str> {
         let sequence = self.length + 1;
         match self.calls.get_mut(call.0 as usize) {
