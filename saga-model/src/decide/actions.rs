@@ -1,6 +1,7 @@
 //! The actions that a review offers. They follow from the step's contract, so an unsafe retry is never offered.
 
-use crate::contract::{Needs, Reversibility, StepContract};
+use super::undo::can_undo;
+use crate::contract::StepContract;
 use crate::journal::{Action, Reason, Run, RunPhase};
 use crate::run::CallNumber;
 
@@ -61,14 +62,9 @@ pub(super) fn available_actions(
         if forward && step.child.is_none() && (contract.may_be_sent_again() && !key_expired || step.doubt.is_none()) {
             actions.push(Action::Retry);
         }
-        let can_be_undone = match contract.reversibility {
-            Reversibility::Compensable { needs: Needs::Nothing } => true,
-            Reversibility::Compensable { needs: Needs::Output } => step.output().is_some(),
-            _ => false,
-        };
         // A transactional step that did not commit has no effect to undo or to mark as applied.
         let is_uncommitted = step.transactional && step.output().is_none();
-        if can_be_undone && !is_uncommitted && step.child.is_none() && !run.past_pivot() {
+        if can_undo(step, contract) && !is_uncommitted && step.child.is_none() && !run.past_pivot() {
             actions.push(Action::Compensate);
         }
         actions.extend((!is_uncommitted).then_some(Action::MarkApplied));

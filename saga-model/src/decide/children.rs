@@ -6,7 +6,7 @@
 use super::{ChildEffect, Command, Next, Situation};
 use crate::journal::{ChildReport, ChildState, End, Entry, Parent, Reason, RetryCause, Run, StepState, StepStatus};
 use crate::payload::Payload;
-use crate::run::{CallNumber, RunId};
+use crate::run::CallNumber;
 
 /// Decides the next action for a child that has not reported yet, while its parent goes forward.
 pub(super) fn forward(at: &Situation<'_>, call: CallNumber, step: &StepState) -> Next {
@@ -21,8 +21,7 @@ pub(super) fn forward(at: &Situation<'_>, call: CallNumber, step: &StepState) ->
     }
 }
 
-/// Decides the next action for a child during an unwind. The child has no pivot: starting such a child is the parent's
-/// own pivot.
+/// Decides the next action for a child during an unwind. It has no pivot, because that would be the parent's too.
 pub(super) fn unwind(at: &Situation<'_>, call: CallNumber, step: &StepState, child: ChildState) -> Option<Next> {
     if matches!(step.status, StepStatus::Failed { .. }) || !step.is_unsettled() {
         return None;
@@ -88,15 +87,13 @@ fn starts_and_ends(run: &Run, entry: &Entry) -> Vec<ChildEffect> {
             };
             let reason = run.cause.as_deref().map_or_else(|| fallback.to_owned(), super::summary::describe_cause);
             let recall = Command::Cancel { by: format!("its parent (run {})", run.id), reason };
-            child_of(run, *call).map(|child| ChildEffect::SendToChild(child.run, recall)).into_iter().collect()
+            let child = run.step(*call).and_then(|step| step.child);
+            child.map(|child| ChildEffect::SendToChild(child.run, recall)).into_iter().collect()
         }
         Entry::Held { output } => report_to_parent(run, ChildReport::Completed { output: output.clone() }),
-        Entry::BeganAgain { .. } => {
-            children_to_release(run).map(|child| ChildEffect::SendToChild(child, Command::Release)).collect()
-        }
+        Entry::BeganAgain { .. } => release_children(run),
         Entry::Ended { end } => {
-            let mut effects: Vec<ChildEffect> =
-                children_to_release(run).map(|child| ChildEffect::SendToChild(child, Command::Release)).collect();
+            let mut effects = release_children(run);
             // A held child has already reported its completion.
             if run.held.is_none() || !matches!(end, End::Completed { .. }) {
                 effects.extend(report_to_parent(run, report(run, end)));
@@ -107,19 +104,11 @@ fn starts_and_ends(run: &Run, entry: &Entry) -> Vec<ChildEffect> {
     }
 }
 
-fn child_of(run: &Run, call: CallNumber) -> Option<ChildState> {
-    run.step(call)?.child
-}
-
-/// Returns the children to release when `run` ends: those that are held, or would be on completion.
-fn children_to_release(run: &Run) -> impl Iterator<Item = RunId> {
+/// Returns the releases for the children of a run that ends: those that are held, or would be on completion.
+fn release_children(run: &Run) -> Vec<ChildEffect> {
     let needed = |step: &&StepState| !step.pivot && step.undone.is_none();
-    run.steps()
-        .map(|(_, step)| step)
-        .filter(needed)
-        .filter_map(|step| step.child)
-        .filter(|child| !child.gone)
-        .map(|child| child.run)
+    let children = run.steps().map(|(_, step)| step).filter(needed).filter_map(|step| step.child);
+    children.filter(|child| !child.gone).map(|child| ChildEffect::SendToChild(child.run, Command::Release)).collect()
 }
 
 fn report_to_parent(run: &Run, report: ChildReport) -> Vec<ChildEffect> {

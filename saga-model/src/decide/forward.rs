@@ -31,7 +31,11 @@ pub(super) fn next(at: &Situation<'_>) -> Next {
         return super::children::held(at.run, output);
     }
     if at.run.is_rewinding() {
-        return next_rewind_undo(at);
+        // A rewind undoes one step at a time, and the body is not polled until all of them are done.
+        return match at.run.open_undos().next().filter(|_| !attempting) {
+            Some((call, step)) => requested_undo(at, call, step).unwrap_or_else(|diverged| diverged),
+            None => SUSPEND,
+        };
     }
     let has_races = at.definition.has_races();
     let defer_review = |next: Next| if attempting && opens_review(&next) { SUSPEND } else { next };
@@ -54,15 +58,9 @@ pub(super) fn next(at: &Situation<'_>) -> Next {
             Err(diverged) => return diverged,
         }
     }
-    // Undos that the body requested use the same logic as an unwind.
     for (call, step) in at.run.open_undos().filter(|(_, step)| step.running().is_none()) {
-        match at.contract(step) {
-            // A consumed read-only step has nothing to undo, so it is recorded as kept.
-            Ok(contract) => {
-                branches.add(
-                    unwind::next_for_step(at, call, step, contract).unwrap_or(Next::Write(vec![Entry::Kept { call }])),
-                );
-            }
+        match requested_undo(at, call, step) {
+            Ok(next) => branches.add(next),
             Err(diverged) => return diverged,
         }
     }
@@ -93,36 +91,24 @@ pub(super) fn next(at: &Situation<'_>) -> Next {
         BodyState::Incompatible(reason) => Next::Diverged(reason.clone()),
         BodyState::Returned(Ok(output), _) => Next::Write(vec![super::children::output_entry(at.run, output)]),
         BodyState::Returned(Err((error, message)), _) if !at.run.past_pivot() => {
-            Next::Write(vec![Entry::UnwindStarted {
-                cause: Cause::Refused { error: error.clone(), message: message.clone() },
-            }])
+            let cause = Cause::Refused { error: error.clone(), message: message.clone() };
+            Next::Write(vec![Entry::UnwindStarted { cause }])
         }
-        BodyState::Returned(Err((_, message)), _) => at.review(
-            None,
-            Reason::ForwardExhausted,
-            FailureReport::internal(
-                Class::Refused,
-                "err_after_pivot",
-                format!("the body returned an error after its pivot: {message}"),
-            ),
-        ),
+        BodyState::Returned(Err((_, message)), _) => {
+            let message = format!("the body returned an error after its pivot: {message}");
+            let report = FailureReport::internal(Class::Refused, "err_after_pivot", message);
+            at.review(None, Reason::ForwardExhausted, report)
+        }
         BodyState::Stuck(reason) => {
             at.review(None, Reason::ForwardExhausted, FailureReport::internal(Class::Unknown, "body_stuck", reason))
         }
     }
 }
 
-/// Decides the next undo of a rewind. The body is not polled until all of them are done.
-fn next_rewind_undo(at: &Situation<'_>) -> Next {
-    match at.run.open_undos().next().filter(|_| !at.run.is_attempting()) {
-        Some((call, step)) => match at.contract(step) {
-            Ok(contract) => {
-                unwind::next_for_step(at, call, step, contract).unwrap_or(Next::Write(vec![Entry::Kept { call }]))
-            }
-            Err(diverged) => diverged,
-        },
-        None => SUSPEND,
-    }
+/// Decides the next action for an undo that the body or a rewind requested, with the same logic as an unwind.
+fn requested_undo(at: &Situation<'_>, call: CallNumber, step: &StepState) -> Result<Next, Next> {
+    // A consumed read-only step has nothing to undo, so it is recorded as kept.
+    Ok(unwind::next_for_step(at, call, step, at.contract(step)?).unwrap_or(Next::Write(vec![Entry::Kept { call }])))
 }
 
 /// Suspends the run until an attempt in flight ends.

@@ -11,8 +11,7 @@ use crate::run::CallNumber;
 
 const NOT_OFFERED: &str = "this review does not allow that action";
 
-/// Consumes the first pending cancel, decision, directive or release. Signals and child reports are left to their
-/// calls.
+/// Consumes the first pending cancel, decision, directive or release. Calls consume signals and child reports.
 pub(super) fn take(at: &Situation<'_>) -> Option<Next> {
     at.inbox.iter().find_map(|item| match &item.command {
         _ if item.is_directive() => take_directive(at, item.number, item.directive()).map(Next::Write),
@@ -29,8 +28,7 @@ pub(super) fn take(at: &Situation<'_>) -> Option<Next> {
     })
 }
 
-/// Returns the entries that consume a directive, or `None` while it has to wait. `directive` is `None` if it is
-/// unknown.
+/// Returns the entries that consume a directive, or `None` while it has to wait. `directive` is `None` if unknown.
 fn take_directive(at: &Situation<'_>, item: u64, directive: Option<Directive>) -> Option<Vec<Entry>> {
     let dismissed = |why: String| Entry::Dismissed { item, why };
     let moved = |calls: u32| (at.run.calls.len() != calls as usize).then(|| "it has moved on since the preview".into());
@@ -78,8 +76,7 @@ fn take_answer(at: &Situation<'_>, call: CallNumber, item: &Item) -> Vec<Entry> 
     vec![Entry::DecisionRefused { review: *review, request: item.number, by: by.clone(), why: reason.to_owned() }]
 }
 
-/// Returns whether, in a saga with races, another wait timed out or got its signal before the inbox item `item`
-/// arrived.
+/// Returns whether, in a saga with races, another wait timed out or got its signal before `item` arrived.
 fn another_wait_ended_before(at: &Situation<'_>, call: CallNumber, item: u64) -> bool {
     let arrived = at.arrival_of(item).unwrap_or(at.now);
     let has_signal = |wait: &str| {
@@ -138,8 +135,7 @@ pub fn left(run: &Run) -> Vec<CallNumber> {
     run.steps().filter(|(_, step)| step.may_have_an_effect()).map(|(call, _)| call).collect()
 }
 
-/// Returns the entry that follows `ReviewSettled`, if any. Retries, checks and undos need none: the fold schedules
-/// them.
+/// Returns the entry that follows `ReviewSettled`, if any. The fold itself schedules retries, checks and undos.
 fn consequence(at: &Situation<'_>, review: &Review, decision: &Decision, by: &str) -> Option<Entry> {
     match (decision, review.call) {
         (Decision::Abandon, _) => Some(Entry::Ended { end: End::Abandoned { by: by.to_owned(), left: left(at.run) } }),

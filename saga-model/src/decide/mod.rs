@@ -46,10 +46,10 @@ pub use requests::{check_open_call, recorded_answer};
 pub use summary::{RunSummary, State};
 pub use unknown_outcome::is_key_expired;
 
-use crate::contract::StepContract;
+use crate::contract::{Class, StepContract};
 use crate::definition::Definition;
 use crate::exchange::{Answer, FailureReport, Request, cut};
-use crate::journal::{Cause, End, Entry, Phase, Reason, Run, RunPhase, StepState};
+use crate::journal::{Cause, Entry, Phase, Reason, Run, RunPhase, StepState};
 use crate::payload::Payload;
 use crate::run::{CallNumber, Timestamp};
 use std::sync::Arc;
@@ -237,13 +237,11 @@ impl Situation<'_> {
         deadline.is_some_and(|deadline| deadline <= self.now).then_some(Cause::DeadlineExceeded)
     }
 
+    /// Returns the step's contract, or `Next::Diverged` if the definition does not have the step.
     fn contract(&self, step: &StepState) -> Result<&'static StepContract, Next> {
-        self.definition.step(&step.step).ok_or_else(|| {
-            Next::Diverged(format!(
-                "step `{}` of the journal is unknown in {} v{}",
-                step.step, self.definition.name, self.definition.version
-            ))
-        })
+        let Definition { name, version, .. } = self.definition;
+        let unknown = || Next::Diverged(format!("step `{}` of the journal is unknown in {name} v{version}", step.step));
+        self.definition.step(&step.step).ok_or_else(unknown)
     }
 
     /// Suspends the run until `instant` or an earlier deadline, or calls `proceed` if `instant` has passed.
@@ -295,21 +293,11 @@ impl Situation<'_> {
 
 /// Converts the cause of an unwind into a failure report, so that a review can show it next to the undo's failure.
 fn report_of(cause: &Cause) -> FailureReport {
-    use crate::contract::Class;
-    match cause {
-        Cause::Refused { message, .. } => FailureReport::internal(Class::Refused, "refused", message),
-        Cause::Cancelled { by, reason } => {
-            FailureReport::internal(Class::Refused, "cancelled", format!("cancelled by {by}: {reason}"))
-        }
-        Cause::DeadlineExceeded => FailureReport::internal(Class::Refused, "deadline", "the saga's deadline passed"),
-        Cause::Decided { by } => FailureReport::internal(Class::Refused, "decided", format!("{by} decided to unwind")),
-    }
-}
-
-/// Returns how a run ends once its unwind is complete.
-fn end_of(cause: &Cause) -> End {
-    match cause {
-        Cause::Refused { error, .. } => End::Refused { error: error.clone() },
-        _ => End::Cancelled,
-    }
+    let code = match cause {
+        Cause::Refused { .. } => "refused",
+        Cause::Cancelled { .. } => "cancelled",
+        Cause::DeadlineExceeded => "deadline",
+        Cause::Decided { .. } => "decided",
+    };
+    FailureReport::internal(Class::Refused, code, summary::describe_cause(cause))
 }

@@ -69,11 +69,8 @@ fn start_call(at: &Situation<'_>, request: &Request) -> Next {
             if let Some(step) = at.run.undone_evidence(inputs.needs.iter().chain(&inputs.consumes)) {
                 let message =
                     format!("`{name}` is given the result of `{}`, whose effect is undone or used up", step.step);
-                return at.review(
-                    None,
-                    Reason::ForwardExhausted,
-                    FailureReport::internal(Class::Unknown, "body_stuck", message),
-                );
+                let report = FailureReport::internal(Class::Unknown, "body_stuck", message);
+                return at.review(None, Reason::ForwardExhausted, report);
             }
             if contract.is_irreversible() && at.run.parent.is_some_and(|parent| parent.holds) && !at.run.released {
                 return Next::Diverged(format!(
@@ -140,11 +137,8 @@ fn record_value<T: crate::journaled::Journaled>(call: CallNumber, kind: ValueKin
 
 fn answer(request: &Request, known: &CallState) -> Next {
     let diverged = |has: String| {
-        Next::Diverged(format!(
-            "at call {} the journal has {has}, but the body asks for {}",
-            request.call,
-            describe_request(request)
-        ))
+        let (call, requested) = (request.call, describe_request(request));
+        Next::Diverged(format!("at call {call} the journal has {has}, but the body asks for {requested}"))
     };
     match (&request.kind, known) {
         (RequestKind::Step { name, inputs }, CallState::Step(step)) if step.step == **name => {

@@ -2,7 +2,7 @@
 
 use super::walk::{AFTER_PIVOT, BEFORE_PIVOT, PIVOTS, Script, Walk, refold, world};
 use super::*;
-use crate::contract::{Class, Idempotency, Needs, Reversibility};
+use crate::contract::{Idempotency, Needs, Reversibility};
 use crate::definition::{Fingerprint, Node, NodeKind};
 use crate::journal::{Action, RulesVersion, WaitKind};
 use crate::run::RunId;

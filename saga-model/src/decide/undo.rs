@@ -2,19 +2,14 @@
 
 use super::failures::{crash_loop, last_failure, undo_expired};
 use super::{CRASH_LIMIT, Next, Situation, start};
-use crate::contract::{Class, Needs, Reversibility, StepContract};
+use crate::contract::{Class, StepContract};
 use crate::journal::{Phase, Reason, RetryCause, StepState};
 use crate::run::{CallNumber, Timestamp};
 
 /// Decides the next action for the undo of one confirmed or possible effect.
 pub(super) fn undo(at: &Situation<'_>, call: CallNumber, step: &StepState, contract: &StepContract) -> Next {
     let last_report = step.undo.last.as_deref().map(|(report, _)| report.clone());
-    let can_undo = match contract.reversibility {
-        Reversibility::Compensable { needs: Needs::Nothing } => true,
-        Reversibility::Compensable { needs: Needs::Output } => step.output().is_some(),
-        _ => false,
-    };
-    if !can_undo {
+    if !can_undo(step, contract) {
         let report = last_report.unwrap_or_else(|| last_failure(step));
         return at.review(Some(call), Reason::UnknownOutcome, report);
     }
@@ -37,6 +32,11 @@ pub(super) fn undo(at: &Situation<'_>, call: CallNumber, step: &StepState, contr
         }
         (RetryCause::None, Some(report)) => at.review(Some(call), Reason::UndoFailed, report),
     }
+}
+
+/// Returns whether the step has an undo, and its output if the undo needs it.
+pub(super) fn can_undo(step: &StepState, contract: &StepContract) -> bool {
+    contract.undo_is_safe_when_absent() || contract.is_compensable() && step.output().is_some()
 }
 
 /// Returns when the step's undo window closes, if it has one. It counts from the intent, which precedes the effect.

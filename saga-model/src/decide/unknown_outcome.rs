@@ -74,11 +74,8 @@ fn give_up(at: &Situation<'_>, call: CallNumber, step: &StepState, contract: &St
             step.doubt.zip(contract.verification).map(|(doubt, verification)| doubt.plus(verification.settle));
         at.not_before(settled_at, || undo(at, call, step, contract))
     } else {
-        at.review(
-            Some(call),
-            Reason::UnknownOutcome,
-            step.check.last.as_deref().map_or_else(|| last_failure(step), |(report, _)| report.clone()),
-        )
+        let report = step.check.last.as_deref().map_or_else(|| last_failure(step), |(report, _)| report.clone());
+        at.review(Some(call), Reason::UnknownOutcome, report)
     }
 }
 

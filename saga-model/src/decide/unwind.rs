@@ -3,10 +3,10 @@
 use super::failures::step_error;
 use super::undo::undo;
 use super::unknown_outcome::resolve_doubt;
-use super::{Next, Situation, end_of};
+use super::{Next, Situation};
 use crate::contract::{Class, Reversibility, StepContract};
 use crate::exchange::FailureReport;
-use crate::journal::{Cause, Entry, Reason, StepState, StepStatus};
+use crate::journal::{Cause, End, Entry, Reason, StepState, StepStatus};
 use crate::run::CallNumber;
 
 pub(super) fn next(at: &Situation<'_>, cause: &Cause) -> Next {
@@ -19,7 +19,11 @@ pub(super) fn next(at: &Situation<'_>, cause: &Cause) -> Next {
             return next;
         }
     }
-    Next::Write(vec![Entry::Ended { end: end_of(cause) }])
+    let end = match cause {
+        Cause::Refused { error, .. } => End::Refused { error: error.clone() },
+        _ => End::Cancelled,
+    };
+    Next::Write(vec![Entry::Ended { end }])
 }
 
 /// Decides the next action for one step, or returns `None` if it needs none.

@@ -27,8 +27,7 @@ pub(super) fn open(at: &Situation<'_>, call: CallNumber, wait: &WaitState) -> Ne
     }
 }
 
-/// Decides the next action for the signals among the first `items` inbox items. Returns `None` if none can match the
-/// wait.
+/// Decides the next action for the signals among the first `items` inbox items, unless none can match the wait.
 fn received(at: &Situation<'_>, call: CallNumber, wait: &WaitState, name: &str, items: usize) -> Option<Next> {
     let in_time = |index| match (at.arrived.get(index), wait.until) {
         (Some(arrived), Some(until)) => *arrived < until,

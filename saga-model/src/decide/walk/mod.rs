@@ -16,9 +16,9 @@ pub use invariants::{ask, consistent};
 pub use world::{AFTER_PIVOT, BEFORE_PIVOT, PIVOTS, Script, world};
 
 use super::*;
-use crate::contract::{Class, Idempotency};
+use crate::contract::Idempotency;
 use crate::exchange::Found;
-use crate::journal::{Action, Decision, Parent, StepStatus};
+use crate::journal::{Action, Decision, End, Parent, StepStatus};
 use crate::run::RunId;
 use body::Body;
 use std::collections::BTreeMap;
