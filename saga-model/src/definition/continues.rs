@@ -3,7 +3,7 @@
 //! It walks both graphs in lockstep, and compares the calls that a journal records. It checks structure, not values:
 //! only a replay detects a condition that now chooses a different branch.
 
-use super::check::is_loop;
+use super::check::{Layout, is_loop};
 use super::const_str::{Text, same_text, starts_with};
 use super::markers::{AGAIN, BLOCK, SINCE};
 use super::node_set::{Follow, NodeSet, nodes_where};
@@ -61,8 +61,7 @@ impl Definition {
         append_name(text.and(&[" it may have reached "]), to).and(&[rest]).report()
     }
 
-    /// Fails compilation with `message` unless the signature of the earlier version contains `part`. Used by generated
-    /// code.
+    /// Fails compilation with `message` unless the earlier version's signature contains `part`. Used by generated code.
     #[doc(hidden)]
     #[track_caller]
     pub const fn signature_has(signature: &str, part: &str, message: &str) {
@@ -74,19 +73,31 @@ impl Definition {
         }
     }
 
+    /// Finds a child whose newer version would invalidate this saga's compile-time checks, and returns that version
+    /// with the reason. `serving` maps the child that this saga was compiled with to the version that continues it.
+    #[doc(hidden)]
+    pub fn broken_by_a_child(
+        &self,
+        serving: impl Fn(&'static Definition) -> Option<&'static Definition>,
+    ) -> Option<(&'static Definition, &'static str)> {
+        self.nodes.iter().enumerate().find_map(|(index, node)| {
+            let NodeKind::Child { definition, .. } = node.kind else { return None };
+            let new = serving(definition).filter(|_| !node.kind.is_detached())?;
+            let (before, after) = (definition.family(), new.family());
+            if after.has_pivot && !before.has_pivot {
+                return Some((new, "has an irreversible step, and the parent counts on undoing its child"));
+            }
+            let outlives = after.lasting.is_some() && Layout::of(self).revoking_scope(self, index).is_some();
+            outlives.then_some((new, "has an effect without an undo, and the parent's branch may lose a race"))
+        })
+    }
+
     /// Returns whether this definition calls a different step that has the same name as the step at `node`.
     const fn has_name_clash_with(&self, node: &NodeKind) -> bool {
         let NodeKind::Step(theirs) = node else { return false };
-        let mut state = 0;
-        while state < self.nodes.len() {
-            if let NodeKind::Step(ours) = self.nodes[state].kind
-                && same_text(ours.name, theirs.name)
-            {
-                return !same_text(ours.module, theirs.module);
-            }
-            state += 1;
-        }
-        false
+        let same_name = nodes_where!(self, NodeKind::Step(ours) if same_text(ours.name, theirs.name));
+        let Some(call) = same_name.first() else { return false };
+        matches!(self.nodes[call].kind, NodeKind::Step(ours) if !same_text(ours.module, theirs.module))
     }
 
     const fn compare<'a>(&self, old: &'a Definition) -> Comparison<'a> {
@@ -226,7 +237,6 @@ impl Traces {
                 NodeKind::Return(Returned::Err) => continue,
                 kind if matches!(kind, NodeKind::Return(_)) || kind.is_mark(AGAIN) => {
                     (traces.ends, traces.next[node]) = (traces.ends.with(node), NodeSet::one(node));
-                    traces.entering[node] = traces.next[node];
                     continue;
                 }
                 kind @ NodeKind::Value(_) => kind.is_mark(SINCE) || kind.is_mark(BLOCK),
@@ -241,8 +251,8 @@ impl Traces {
             } else {
                 (traces.calls, traces.next[node]) = (traces.calls.with(node), NodeSet::one(node));
             }
-            traces.entering[node] = traces.next[node];
         }
+        traces.entering = traces.next;
         let mut changed = true;
         while changed {
             changed = false;

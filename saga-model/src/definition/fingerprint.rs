@@ -4,7 +4,7 @@
 //! replayed against them. It does not cover settings that may be tuned while runs are open: timeouts, retry policies
 //! and owners.
 
-use super::{Definition, Edge, Node, NodeKind, Returned};
+use super::{Definition, Edge, NodeKind, Returned};
 use crate::contract::{Idempotency, Needs, Reversibility};
 use core::fmt;
 use serde::{Deserialize, Serialize};
@@ -33,7 +33,7 @@ impl Definition {
         let mut hash = text(0xcbf2_9ce4_8422_2325, self.name);
         let mut index = 0;
         while index < self.nodes.len() {
-            hash = node(hash, &self.nodes[index], self.next(index));
+            hash = node(hash, &self.nodes[index].kind, self.next(index));
             index += 1;
         }
         Fingerprint(hash)
@@ -42,7 +42,7 @@ impl Definition {
 
 /// Hashes one node without its edges.
 pub(super) const fn of_call(kind: &NodeKind) -> u64 {
-    node(0, &Node { kind: *kind, first: 0, edges: 0 }, &[])
+    node(0, kind, &[])
 }
 
 const fn byte(hash: u64, byte: u8) -> u64 {
@@ -57,30 +57,25 @@ pub(super) const fn text(mut hash: u64, text: &str) -> u64 {
     byte(hash, 0xff)
 }
 
-const fn node(mut hash: u64, node: &Node, next: &[Edge]) -> u64 {
-    hash = match node.kind {
+const fn node(mut hash: u64, kind: &NodeKind, next: &[Edge]) -> u64 {
+    hash = match *kind {
         NodeKind::Start => byte(hash, 1),
         NodeKind::Step(contract) => {
+            let reversibility = match contract.reversibility {
+                Reversibility::Compensable { needs: Needs::Nothing } => 1,
+                Reversibility::Compensable { needs: Needs::Output } => 2,
+                Reversibility::Kept => 3,
+                Reversibility::Irreversible => 4,
+                Reversibility::ReadOnly => 5,
+            };
+            let idempotency = match contract.idempotency {
+                Idempotency::Idempotent => 1,
+                Idempotency::ByKey => 2,
+                Idempotency::NotIdempotent => 3,
+                Idempotency::Transactional => 4,
+            };
             hash = text(byte(hash, 2), contract.name);
-            hash = byte(
-                hash,
-                match contract.reversibility {
-                    Reversibility::Compensable { needs: Needs::Nothing } => 1,
-                    Reversibility::Compensable { needs: Needs::Output } => 2,
-                    Reversibility::Kept => 3,
-                    Reversibility::Irreversible => 4,
-                    Reversibility::ReadOnly => 5,
-                },
-            );
-            hash = byte(
-                hash,
-                match contract.idempotency {
-                    Idempotency::Idempotent => 1,
-                    Idempotency::ByKey => 2,
-                    Idempotency::NotIdempotent => 3,
-                    Idempotency::Transactional => 4,
-                },
-            );
+            hash = byte(byte(hash, reversibility), idempotency);
             let mut inputs = contract.inputs;
             while let Some((input, rest)) = inputs.split_first() {
                 hash = text(hash, input);
@@ -88,7 +83,7 @@ const fn node(mut hash: u64, node: &Node, next: &[Edge]) -> u64 {
             }
             byte(byte(hash, contract.verification.is_some() as u8), contract.retriable as u8)
         }
-        NodeKind::Child { contract, .. } if node.kind.is_detached() => text(byte(hash, 13), contract.name),
+        NodeKind::Child { contract, .. } if kind.is_detached() => text(byte(hash, 13), contract.name),
         // A child's runs have their own fingerprint, so only its contract with this saga is hashed.
         NodeKind::Child { contract, .. } => byte(text(byte(hash, 12), contract.name), contract.is_irreversible() as u8),
         NodeKind::Signal { name, bounded } => byte(text(byte(hash, 3), name), bounded as u8),
@@ -98,14 +93,9 @@ const fn node(mut hash: u64, node: &Node, next: &[Edge]) -> u64 {
         NodeKind::Fork => byte(hash, 9),
         NodeKind::BranchEnd => byte(hash, 10),
         NodeKind::Joined => byte(hash, 11),
-        NodeKind::Return(returned) => byte(
-            byte(hash, 7),
-            match returned {
-                Returned::Ok => 1,
-                Returned::Err => 2,
-                Returned::Either => 3,
-            },
-        ),
+        NodeKind::Return(Returned::Ok) => byte(byte(hash, 7), 1),
+        NodeKind::Return(Returned::Err) => byte(byte(hash, 7), 2),
+        NodeKind::Return(Returned::Either) => byte(byte(hash, 7), 3),
         NodeKind::NotJournaled(name) => text(byte(hash, 8), name),
     };
     let mut edge = 0;

@@ -1,6 +1,7 @@
 //! Renders a definition as a Mermaid flowchart.
 
-use super::{Definition, NodeKind, On, Returned};
+use super::stored::stored_node;
+use super::{Definition, NodeKind, On};
 use crate::contract::{Idempotency, Needs, Reversibility, StepContract};
 use core::fmt;
 
@@ -9,23 +10,18 @@ impl fmt::Display for Definition {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         writeln!(f, "flowchart TD")?;
         for (index, node) in self.nodes.iter().enumerate() {
+            let text = stored_node(self, node).text;
             match node.kind {
-                NodeKind::Start => writeln!(f, "    n{index}([{} v{}])", self.name, self.version)?,
+                NodeKind::Start | NodeKind::Return(_) => writeln!(f, "    n{index}([{text}])")?,
                 NodeKind::Step(contract) => writeln!(f, "    {}", step(index, contract))?,
                 NodeKind::Child { contract, definition } => writeln!(f, "    {}", child(index, contract, definition))?,
-                NodeKind::Signal { name, .. } => {
-                    writeln!(f, "    n{index}{{{{{}}}}}", quoted(&format!("wait for {name}")))?;
-                }
-                NodeKind::Sleep => writeln!(f, "    n{index}{{{{sleep}}}}")?,
-                NodeKind::Value(_) => writeln!(f, "    n{index}[/{}/]", node.kind.value())?,
-                NodeKind::Branch(label) => writeln!(f, "    n{index}{{{}}}", quoted(label))?,
-                NodeKind::Return(Returned::Ok) => writeln!(f, "    n{index}([completed])")?,
-                NodeKind::Return(Returned::Err) => writeln!(f, "    n{index}([undone and refused])")?,
-                NodeKind::Return(Returned::Either) => writeln!(f, "    n{index}([completed, or undone and refused])")?,
-                NodeKind::Fork => writeln!(f, "    n{index}((side by side))")?,
+                NodeKind::Signal { .. } => writeln!(f, "    n{index}{{{{{}}}}}", quoted(&text))?,
+                NodeKind::Sleep => writeln!(f, "    n{index}{{{{{text}}}}}")?,
+                NodeKind::Value(_) => writeln!(f, "    n{index}[/{text}/]")?,
+                NodeKind::Branch(_) => writeln!(f, "    n{index}{{{}}}", quoted(&text))?,
+                NodeKind::Fork | NodeKind::Joined => writeln!(f, "    n{index}(({text}))")?,
                 NodeKind::BranchEnd => writeln!(f, "    n{index}(( ))")?,
-                NodeKind::Joined => writeln!(f, "    n{index}((all done))")?,
-                NodeKind::NotJournaled(name) => writeln!(f, "    n{index}[{}]", quoted(name))?,
+                NodeKind::NotJournaled(_) => writeln!(f, "    n{index}[{}]", quoted(&text))?,
             }
         }
         for index in 0..self.nodes.len() {

@@ -5,7 +5,6 @@
 
 mod check;
 pub(crate) mod const_str;
-mod continued_child;
 mod continues;
 mod family;
 mod fingerprint;
@@ -277,8 +276,7 @@ impl Definition {
         steps
     }
 
-    /// Returns how soon after the start of a run its undo must start, if one of its steps can be undone only for a
-    /// limited time.
+    /// Returns how soon after the start of a run its undo must start, if one of its steps has a limited undo window.
     pub const fn undone_within(&self) -> Option<Duration> {
         let (mut shortest, mut node): (Option<Duration>, usize) = (None, 0);
         while node < self.nodes.len() {

@@ -125,6 +125,14 @@ impl Definition {
         next
     }
 
+    pub(super) const fn successors_of(&self, mut nodes: NodeSet, follow: Follow) -> NodeSet {
+        let mut next = NodeSet::NONE;
+        while let Some(node) = nodes.pop() {
+            next = next.or(self.successors(node, follow));
+        }
+        next
+    }
+
     /// Returns `from` and all nodes that are reachable from it. Nodes in `stop` are included, but not expanded.
     pub(super) const fn reach(&self, from: NodeSet, stop: NodeSet, follow: Follow) -> NodeSet {
         let (mut reached, mut open) = (from, from.without(stop));
@@ -152,12 +160,8 @@ impl Definition {
     }
 
     /// Returns the nodes that are reachable from `nodes` by at least one edge. `follow` applies only to the first edge.
-    pub(super) const fn after(&self, mut nodes: NodeSet, follow: Follow) -> NodeSet {
-        let mut next = NodeSet::NONE;
-        while let Some(node) = nodes.pop() {
-            next = next.or(self.successors(node, follow));
-        }
-        self.reach(next, NodeSet::NONE, Follow::Possible)
+    pub(super) const fn after(&self, nodes: NodeSet, follow: Follow) -> NodeSet {
+        self.reach(self.successors_of(nodes, follow), NodeSet::NONE, Follow::Possible)
     }
 }
 

@@ -151,7 +151,7 @@ impl Promise {
     }
 }
 
-fn stored_node(definition: &Definition, node: &Node) -> StoredNode {
+pub(super) fn stored_node(definition: &Definition, node: &Node) -> StoredNode {
     let (shape, text) = match node.kind {
         NodeKind::Start => (Shape::Start, format!("{} v{}", definition.name, definition.version)),
         NodeKind::Step(contract) => (Shape::Step, contract.name.to_owned()),

@@ -1,8 +1,7 @@
 //! The metadata that is stored in the same JSON as a [`StoredDefinition`], mainly the shapes of a saga's external
 //! values: its input, its signals, and the step results that operators may enter.
 //!
-//! Unlike the definition, it can change without changing the fingerprint, so readers reload it before they reject
-//! input.
+//! It can change without changing the fingerprint, so readers reload it before they reject input.
 
 use super::{Lasting, StoredDefinition};
 use crate::contract::KeyMemory;
@@ -66,8 +65,7 @@ pub struct SignalNotes {
     pub two_people: bool,
     /// The field that waits match on.
     pub matching: Option<String>,
-    /// The doc comments of the type, its variants and its fields, in declaration order, each with its dot-separated
-    /// path.
+    /// The doc comments of the type, its variants and its fields, in declaration order, with their dotted paths.
     pub docs: Vec<(String, String)>,
 }
 

@@ -5,7 +5,7 @@ use super::required::{Cause, Missing};
 use super::rules::Violation;
 use crate::contract::StepName;
 use crate::definition::const_str::{Text, same_text};
-use crate::definition::node_set::{Follow, NodeSet};
+use crate::definition::node_set::{Follow, NodeSet, nodes_where};
 use crate::definition::notes::{Note, noted};
 use crate::definition::{Lasting, NodeKind};
 
@@ -130,18 +130,11 @@ impl Checked {
     }
 
     const fn continues_when_refused(&self, call: usize) -> bool {
-        let mut next = self.definition.successors(call, Follow::Refused);
-        while let Some(node) = next.pop() {
-            if !matches!(self.definition.nodes[node].kind, NodeKind::Return(_))
-                && self.definition.nodes[call].kind.can_be_refused()
-            {
-                return self
-                    .definition
-                    .reach(NodeSet::one(node), NodeSet::NONE, Follow::Done)
-                    .meets(self.analysis.layout.pivots);
-            }
-        }
-        false
+        let (definition, pivots) = (self.definition, self.analysis.layout.pivots);
+        let returns = nodes_where!(definition, NodeKind::Return(_));
+        let Some(next) = definition.successors(call, Follow::Refused).without(returns).first() else { return false };
+        definition.nodes[call].kind.can_be_refused()
+            && definition.reach(NodeSet::one(next), NodeSet::NONE, Follow::Done).meets(pivots)
     }
 
     const fn requires(&self, call: usize, other: usize) -> bool {

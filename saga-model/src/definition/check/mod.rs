@@ -1,5 +1,4 @@
-//! The compile-time checks of a definition. `#[saga]` evaluates [`Checked`] once, and queries it at each of the user's
-//! calls.
+//! The compile-time checks of a definition. `#[saga]` evaluates [`Checked`] once, and queries it at each call site.
 //!
 //! Everything here is a `const fn`. Constant evaluation is slow and has a budget, so each analysis is a few passes over
 //! the nodes, with bit sets as its values. `rules` finds errors, `messages` has their texts, and `warnings` finds code
@@ -57,7 +56,7 @@ impl Checked {
             (is_incomplete, rest) = (is_incomplete || matches!(note, Note::Incomplete), others);
         }
         let analysis = Analysis::of(definition, notes);
-        let (mut violating, mut turns, mut open_turns) = (NodeSet::NONE, NodeSet::NONE, NodeSet::NONE);
+        let (mut violating, mut turns) = (NodeSet::NONE, NodeSet::NONE);
         let (mut node, count) = (0, if is_incomplete { 0 } else { definition.nodes.len() });
         while node < count {
             if analysis.violation(definition, node).is_some() {
@@ -67,15 +66,18 @@ impl Checked {
             }
             node += 1;
         }
+        let mut checked =
+            Checked { definition, notes, written: None, analysis, violating, open_turns: NodeSet::NONE, is_incomplete };
         if !turns.is_empty() {
-            let search = Search::of_turn(definition, &analysis.layout, notes);
+            let (search, mut open_turns) = (Search::of_turn(&checked), NodeSet::NONE);
             while let Some(end) = turns.pop() {
                 if !search.open_undos(end).is_empty() {
                     open_turns = open_turns.with(end);
                 }
             }
+            checked.open_turns = open_turns;
         }
-        Checked { definition, notes, written: None, analysis, violating, open_turns, is_incomplete }
+        checked
     }
 
     /// Analyzes a definition whose parts have been inlined. `written` is the definition before inlining.
@@ -161,8 +163,7 @@ impl Checked {
     pub const fn turn_ends(&self, index: usize) {
         let end = self.node_range(index).0;
         if self.open_turns.has(end)
-            && let Some(call) =
-                Search::of_turn(self.definition, &self.analysis.layout, self.notes).open_undos(end).first()
+            && let Some(call) = Search::of_turn(self).open_undos(end).first()
         {
             self.open_undo_message(call).report()
         }
@@ -232,8 +233,7 @@ pub const fn required(node: NodeKind) -> StepName {
     }
 }
 
-/// Fails compilation if `requires(..)` does not name a step. `source` is the user's source text. Used by generated
-/// code.
+/// Fails compilation if `requires(..)` does not name a step. `source` is the user's text. Used by generated code.
 #[track_caller]
 pub const fn can_be_required(node: NodeKind, source: &str) {
     if !matches!(node, NodeKind::Step(_)) {

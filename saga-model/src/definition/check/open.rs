@@ -1,11 +1,12 @@
-//! Open effects: the calls whose effect may be neither undone nor consumed at the end of a turn, or after a compound
-//! has failed.
+//! Open effects: those that may be neither undone nor consumed at the end of a turn, or after a compound has failed.
 //!
 //! A compound is a part, `join!`, `all!` or `first!`. Unlike a step or a child, it can return `Err` and leave effects:
 //! those of its completed steps, both in the failing branch and in the branches that run to their end.
 
+use super::Checked;
 use super::layout::Layout;
 use super::required::failed_block;
+use crate::contract::StepContract;
 use crate::definition::markers::AGAIN;
 use crate::definition::node_set::{Follow, NodeSet};
 use crate::definition::notes::{Calls, Note};
@@ -73,7 +74,8 @@ pub(super) struct Search<'a> {
 }
 
 impl<'a> Search<'a> {
-    const fn new(definition: &'a Definition, layout: &'a Layout, notes: &'a [Note], mode: Mode) -> Search<'a> {
+    const fn new(checked: &'a Checked, mode: Mode) -> Search<'a> {
+        let (definition, layout, notes) = (checked.definition, &checked.analysis.layout, checked.notes);
         let (mut noted, mut rest) = (NodeSet::NONE, notes);
         while let [note, others @ ..] = rest {
             if let Note::Settles { from, .. } = note {
@@ -84,10 +86,10 @@ impl<'a> Search<'a> {
         Search { definition, layout, notes, noted, mode, reached: NodeSet::NONE, open: [Open::NONE; LONGEST_BODY] }
     }
 
-    pub(super) const fn of_turn(definition: &'a Definition, layout: &'a Layout, notes: &'a [Note]) -> Search<'a> {
-        let mut search = Search::new(definition, layout, notes, Mode::Turn);
+    pub(super) const fn of_turn(checked: &'a Checked) -> Search<'a> {
+        let mut search = Search::new(checked, Mode::Turn);
         search.reached = NodeSet::one(0);
-        search.run(0, definition.nodes.len() - 1);
+        search.run(0, checked.definition.nodes.len() - 1);
         search
     }
 
@@ -110,17 +112,11 @@ impl<'a> Search<'a> {
 
     /// Returns whether the body may keep or repeat an effect of a failed compound. An effect without an undo is meant
     /// to stay, so it counts only if it is repeated. `repeats` is whether a second call would redo the same work.
-    pub(super) const fn is_half_done(
-        definition: &'a Definition,
-        layout: &'a Layout,
-        notes: &'a [Note],
-        compound: &Compound,
-        repeats: bool,
-    ) -> bool {
-        let mut inside = Search::new(definition, layout, notes, Mode::Inside);
+    pub(super) const fn is_half_done(checked: &'a Checked, compound: &Compound, repeats: bool) -> bool {
+        let (definition, mut inside) = (checked.definition, Search::new(checked, Mode::Inside));
         inside.reached = NodeSet::one(compound.first);
         inside.run(compound.first, compound.last);
-        let mut after = Search::new(definition, layout, notes, Mode::AfterFailure(compound.first));
+        let mut after = Search::new(checked, Mode::AfterFailure(compound.first));
         let mut failing = compound.failing.and(inside.reached);
         while let Some(from) = failing.pop() {
             let node = &definition.nodes[from];
@@ -141,19 +137,13 @@ impl<'a> Search<'a> {
     }
 
     /// Returns the nodes, from `first` on, at which the effect of a completed call may still exist.
-    pub(super) const fn lasting(
-        definition: &'a Definition,
-        layout: &'a Layout,
-        notes: &'a [Note],
-        call: usize,
-        first: usize,
-    ) -> NodeSet {
-        let mut search = Search::new(definition, layout, notes, Mode::AfterFailure(call));
-        let mut next = definition.successors(call, Follow::Done);
+    pub(super) const fn lasting(checked: &'a Checked, call: usize, first: usize) -> NodeSet {
+        let mut search = Search::new(checked, Mode::AfterFailure(call));
+        let mut next = checked.definition.successors(call, Follow::Done);
         while let Some(node) = next.pop() {
             search.add(node, Open { any: NodeSet::one(call), several: NodeSet::NONE });
         }
-        search.run(first, definition.nodes.len() - 1);
+        search.run(first, checked.definition.nodes.len() - 1);
         search.reached
     }
 
@@ -230,22 +220,17 @@ impl<'a> Search<'a> {
     const fn on_edge(&self, from: usize, edge: usize) -> Option<Open> {
         let (to, on) = (self.definition.edges[edge].to as usize, self.definition.edges[edge].on);
         let (kind, before) = (&self.definition.nodes[from].kind, self.open[from]);
-        let mut open = match kind {
-            _ if matches!(on, On::Refused) && !kind.can_be_refused() => return None,
-            NodeKind::Step(_) | NodeKind::Child { .. } => match self.after_call(from, on) {
-                Some(open) => open,
-                None => return None,
-            },
-            NodeKind::BranchEnd if !matches!(self.mode, Mode::AfterFailure(_)) => match self.joined(from, to) {
-                Some(open) => open,
-                None => return None,
-            },
+        let after = match kind {
+            _ if matches!(on, On::Refused) && !kind.can_be_refused() => None,
+            NodeKind::Step(contract) | NodeKind::Child { contract, .. } => self.after_call(from, contract, on),
+            NodeKind::BranchEnd if !matches!(self.mode, Mode::AfterFailure(_)) => self.joined(from, to),
             NodeKind::Value(_) if let Some(block) = failed_block(self.layout, from) => {
                 let inside = self.layout.inside(block);
-                before.without(inside).or(self.open[block].only(inside))
+                Some(before.without(inside).or(self.open[block].only(inside)))
             }
-            _ => before,
+            _ => Some(before),
         };
+        let Some(mut open) = after else { return None };
         if self.noted.has(from) {
             open = self.settled(from, to, open);
         }
@@ -267,9 +252,8 @@ impl<'a> Search<'a> {
         }
     }
 
-    const fn after_call(&self, call: usize, on: On) -> Option<Open> {
+    const fn after_call(&self, call: usize, contract: &StepContract, on: On) -> Option<Open> {
         let (kind, mut open) = (&self.definition.nodes[call].kind, self.open[call]);
-        let Some(contract) = kind.contract() else { return Some(open) };
         let is_counted = match self.mode {
             Mode::Turn if contract.is_irreversible() => {
                 return if matches!(on, On::Done) || contract.retriable { None } else { Some(open) };
@@ -290,8 +274,7 @@ impl<'a> Search<'a> {
         Some(open)
     }
 
-    /// Returns the open effects after a join: those that any branch has made, and the earlier ones that none has
-    /// undone.
+    /// Returns the open effects after a join: those that any branch made, and the earlier ones that none has undone.
     const fn joined(&self, end: usize, joined: usize) -> Option<Open> {
         let Some(fork) = self.layout.scope_of(end) else { return Some(self.open[end]) };
         let (inside, mut ends) = (self.layout.inside(fork), self.layout.ends_of(fork));

@@ -68,8 +68,7 @@ impl Pivots {
                     {
                         after = pivots.concurrent[index];
                     }
-                    // The sentinels are greater than any node, so a pivot replaces `NO_PIVOT`, which replaces
-                    // `UNREACHED`.
+                    // The sentinels exceed any node, so a pivot replaces `NO_PIVOT`, which replaces `UNREACHED`.
                     if pivots.before[to] >= NO_PIVOT && after < pivots.before[to] {
                         pivots.before[to] = after;
                         changed |= to <= index && nodes[to].edges > 0;

@@ -141,13 +141,9 @@ impl Missing {
             (layout.calls_of(NodeSet::one(step), all), layout.concurrent_with(target, layout.forks));
         let before = definition.leading_to(NodeSet::one(target), NodeSet::range(0, target), Follow::Possible);
         if !before.meets(calls) {
-            return if concurrent.meets(calls.without(NodeSet::range(target, target)))
-                && !is_in_own_branch(layout, target, calls)
-            {
-                Cause::InAnotherBranch
-            } else {
-                Cause::CalledLater
-            };
+            let is_in_another_branch =
+                concurrent.meets(calls.without(NodeSet::one(target))) && !is_in_own_branch(layout, target, calls);
+            return if is_in_another_branch { Cause::InAnotherBranch } else { Cause::CalledLater };
         }
         let leading = definition.leading_to(calls, all.without(NodeSet::one(target)), Follow::Possible);
         let (mut on_a_path, mut node, mut cause) = (NodeSet::one(target), target, Cause::BranchFailed);

@@ -13,39 +13,28 @@ use crate::definition::{Definition, LONGEST_BODY, NodeKind, Returned};
 pub(in crate::definition) enum Violation {
     /// An awaited future is neither a step nor a wait.
     NotJournaled,
+    /// An endless saga runs as a child, so its earlier turns could not be undone.
     EndlessChild,
     /// An `undo` of a step that is not compensable. A part cannot detect this for evidence that its caller passes in.
-    NothingToUndo {
-        step: usize,
-        is_local: bool,
-    },
+    NothingToUndo { step: usize, is_local: bool },
+    /// A wait has neither `within` nor `forever`.
     EndlessWait,
+    /// Two different steps have the same name in the journal.
     SameName,
     /// The requirement with this index in the step's `requires` is not met.
-    Unmet {
-        requirement: usize,
-    },
+    Unmet { requirement: usize },
     /// The effect cannot be undone, and this race or block may undo its calls.
-    Outlives {
-        scope: usize,
-    },
+    Outlives { scope: usize },
     /// The body publishes a state or answers a request after this call, which its race or block may undo.
-    PublishedBeforeUndo {
-        scope: usize,
-        call: usize,
-    },
-    RefusedAfter {
-        pivot: usize,
-    },
-    UndoAfter {
-        pivot: usize,
-    },
-    ErrorAfter {
-        pivot: usize,
-    },
-    PerhapsErrorAfter {
-        pivot: usize,
-    },
+    PublishedBeforeUndo { scope: usize, call: usize },
+    /// A refusal of the call fails the saga, although this pivot may have completed.
+    RefusedAfter { pivot: usize },
+    /// An `undo` may follow this pivot.
+    UndoAfter { pivot: usize },
+    /// The body returns `Err` after this pivot.
+    ErrorAfter { pivot: usize },
+    /// The body returns an expression that may be an `Err` after this pivot.
+    PerhapsErrorAfter { pivot: usize },
     /// The effect can be undone only for a limited time, and the saga's deadline is later.
     UndoTooLate,
 }

@@ -5,12 +5,12 @@ use crate::definition::check::open::{Compound, Search};
 use crate::definition::node_set::{Follow, NodeSet, nodes_where};
 use crate::definition::{NodeKind, Returned};
 
+#[doc(hidden)]
 impl Checked {
     /// Returns whether the body may keep or repeat an effect that the part or fork at `index` made before it failed.
-    #[doc(hidden)]
     pub const fn is_half_done(&self, index: usize, repeats: bool) -> bool {
         let Some(compound) = self.compound(index) else { return false };
-        Search::is_half_done(self.definition, &self.analysis.layout, self.notes, &compound, repeats)
+        Search::is_half_done(self, &compound, repeats)
     }
 
     /// Returns whether a failed compound may leave the effect of this call behind.
@@ -52,17 +52,12 @@ impl Checked {
         while matches!(self.definition.nodes[end].kind, NodeKind::Joined) {
             end -= 1;
         }
-        Some(Compound {
-            first,
-            last,
-            failing: NodeSet::range(first, end),
-            handlers: NodeSet::ALL.without(layout.inside(first)),
-        })
+        let handlers = NodeSet::ALL.without(layout.inside(first));
+        Some(Compound { first, last, failing: NodeSet::range(first, end), handlers })
     }
 
     /// Returns whether the `undo_on_error!` block at `index` never fails after a step has completed, although a later
     /// step in it can be refused.
-    #[doc(hidden)]
     pub const fn never_undoes(&self, index: usize) -> bool {
         self.hides_a_refusal(self.node_range(index).0)
     }
@@ -88,7 +83,6 @@ impl Checked {
 
     /// Returns whether the block at `index` undoes an effect before it has made one of its own, and the saga may
     /// continue after the block fails.
-    #[doc(hidden)]
     pub const fn undoes_an_outer_effect(&self, index: usize) -> bool {
         let (definition, layout, block) = (self.definition, &self.analysis.layout, self.node_range(index).0);
         let (inside, ends) = (layout.inside(block), nodes_where!(definition, NodeKind::Return(Returned::Ok)));
@@ -104,9 +98,8 @@ impl Checked {
     }
 
     /// Returns whether `index` starts a detached saga with a final effect while this saga may still fail or time out.
-    #[doc(hidden)]
     pub const fn detaches_too_early(&self, index: usize) -> bool {
-        let (definition, pivots) = (self.definition, self.analysis.layout.pivots);
+        let (definition, layout) = (self.definition, &self.analysis.layout);
         let errors = nodes_where!(definition, NodeKind::Return(Returned::Err));
         // A saga that only reads and starts other sagas has nothing to leave half done.
         let compensable = nodes_where!(definition, NodeKind::Step(call) | NodeKind::Child { contract: call, .. } if call.is_compensable());
@@ -114,17 +107,15 @@ impl Checked {
         let mut nodes = self.nodes(index);
         while let Some(node) = nodes.pop() {
             if definition.nodes[node].kind.family().starts_a_final_effect {
-                let concurrent = self.analysis.layout.concurrent_with(node, self.analysis.layout.forks);
-                let later = definition.after(NodeSet::one(node), Follow::Done).or(definition.reach(
-                    concurrent,
-                    NodeSet::NONE,
-                    Follow::Possible,
-                ));
+                let concurrent = layout.concurrent_with(node, layout.forks);
+                let in_other_branches = definition.reach(concurrent, NodeSet::NONE, Follow::Possible);
+                let later = definition.after(NodeSet::one(node), Follow::Done).or(in_other_branches);
                 let may_time_out = definition.deadline.is_some()
                     && later.meets(waits)
                     && !compensable.is_empty()
                     && self.analysis.pivots.at(node).is_none();
-                if may_time_out || later.meets(errors) && (!compensable.is_empty() || later.meets(waits.or(pivots))) {
+                let leaves_work_half_done = !compensable.is_empty() || later.meets(waits.or(layout.pivots));
+                if may_time_out || later.meets(errors) && leaves_work_half_done {
                     return true;
                 }
             }

@@ -11,17 +11,17 @@ use crate::definition::node_set::{Follow, NodeSet, nodes_where};
 use crate::definition::notes::{Note, noted};
 use crate::definition::{NodeKind, Returned};
 
+#[doc(hidden)]
 impl Checked {
     /// Returns whether the body or a branch gives up at `index`, and keeps an effect that it made for the abandoned
     /// work. For a part, this checks whether it gives up with the effects of its caller.
-    #[doc(hidden)]
     pub const fn gives_up(&self, index: usize, names_a_failure: bool) -> bool {
         let (definition, layout, nodes) = (self.definition, &self.analysis.layout, self.nodes(index));
         let mut targets = noted!(self.notes, Note::GivesUp).and(nodes);
         if targets.is_empty() {
             return false;
         }
-        let search = Search::of_turn(definition, layout, self.notes);
+        let search = Search::of_turn(self);
         while let Some(target) = targets.pop() {
             let scope = layout.scope_of(target);
             // A block has a warning of its own, and a part reports its own branches.
@@ -57,23 +57,18 @@ impl Checked {
     }
 
     /// Returns whether the answer at `index` reports a failure, while an effect made for the same request stays.
-    #[doc(hidden)]
     pub const fn declines_a_request(&self, index: usize) -> bool {
         let target = self.node_range(index).0;
         let (mut requests, mut request) = (noted!(self.notes, Note::Request).and(NodeSet::range(0, target)), 0);
         while let Some(later) = requests.pop() {
             request = later;
         }
-        let open = Search::of_turn(self.definition, &self.analysis.layout, self.notes).open_undos(target);
+        let open = Search::of_turn(self).open_undos(target);
         let mut calls = latest(open.and(NodeSet::range(request, target)));
         let setbacks = self.setbacks(target, self.leading_to(target, Follow::Possible));
         while let Some(call) = calls.pop() {
-            if self
-                .ahead(call, Follow::Done, NodeSet::NONE, Follow::Possible)
-                .without(NodeSet::range(0, call))
-                .meets(setbacks)
-                && self.has_completed_at(call, target)
-            {
+            let later = self.ahead(call, Follow::Done, NodeSet::NONE, Follow::Possible);
+            if later.without(NodeSet::range(0, call)).meets(setbacks) && self.has_completed_at(call, target) {
                 return true;
             }
         }
@@ -81,7 +76,6 @@ impl Checked {
     }
 
     /// Returns whether a call at `index` always leads to a fallback if it is refused, and sometimes if it completes.
-    #[doc(hidden)]
     pub const fn falls_back_after_completion(&self, index: usize) -> bool {
         let (definition, layout, nodes) = (self.definition, &self.analysis.layout, self.nodes(index));
         let effects = nodes_where!(definition, kind if kind.has_an_undo());
@@ -100,7 +94,7 @@ impl Checked {
             {
                 continue;
             }
-            if Search::lasting(definition, layout, self.notes, call, call + 1).meets(fallbacks) {
+            if Search::lasting(self, call, call + 1).meets(fallbacks) {
                 return true;
             }
         }

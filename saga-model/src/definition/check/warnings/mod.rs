@@ -15,15 +15,14 @@ pub use summary::PartSummary;
 use crate::definition::check::Checked;
 use crate::definition::node_set::{Follow, NodeSet, nodes_where};
 
+#[doc(hidden)]
 impl Checked {
     /// Returns whether there is no error. Warnings are suppressed if there is one.
-    #[doc(hidden)]
     pub const fn may_warn(&self) -> bool {
         !self.is_incomplete && self.violating.or(self.open_turns).is_empty()
     }
 
     /// Returns whether the call, part or fork at `index` has an effect that no undo removes.
-    #[doc(hidden)]
     pub const fn stays(&self, index: usize) -> bool {
         let (first, last) = match self.compound(index) {
             Some(compound) => (compound.first, compound.last),
@@ -33,17 +32,8 @@ impl Checked {
     }
 
     /// Returns whether `undo_on_error!` could undo all effects at `index`.
-    #[doc(hidden)]
     pub const fn can_be_undone(&self, index: usize) -> bool {
         !self.stays(index)
-    }
-
-    const fn successors_of(&self, mut nodes: NodeSet) -> NodeSet {
-        let mut next = NodeSet::NONE;
-        while let Some(node) = nodes.pop() {
-            next = next.or(self.definition.successors(node, Follow::Done));
-        }
-        next
     }
 
     /// Returns the nodes that a run can reach if no call is refused.
@@ -51,7 +41,7 @@ impl Checked {
         let (definition, start) = (self.definition, NodeSet::one(0));
         // There is one `Joined` for each combination of branch outcomes.
         let ends = self.analysis.layout.branch_ends.without(definition.reach(start, NodeSet::NONE, Follow::Done));
-        let joined = self.successors_of(ends);
+        let joined = definition.successors_of(ends, Follow::Done);
         definition.reach(start, joined, Follow::Done).without(joined)
     }
 }

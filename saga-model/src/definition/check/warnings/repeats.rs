@@ -8,10 +8,10 @@ use crate::definition::markers::AGAIN;
 use crate::definition::node_set::{Follow, NodeSet, nodes_where};
 use crate::definition::{NodeKind, Returned};
 
+#[doc(hidden)]
 impl Checked {
     /// Returns whether a retry loop repeats a call at `index` that has completed. A loop is a retry loop if it iterates
     /// only after a refusal, or if the macro passes `is_a_retry`.
-    #[doc(hidden)]
     pub const fn is_retried_after_completion(&self, index: usize, is_a_retry: bool) -> bool {
         let effects =
             nodes_where!(self.definition, kind if kind.has_an_undo() || kind.is_detached() || kind.family().has_pivot);
@@ -22,7 +22,6 @@ impl Checked {
     ///
     /// Only steps that are always called count, because the analysis cannot know what a child or a race has found, or
     /// on which path a part has returned.
-    #[doc(hidden)]
     pub const fn is_kept_by_a_search(&self, index: usize) -> bool {
         let (definition, layout, nodes) = (self.definition, &self.analysis.layout, self.nodes(index));
         let (first, outside) = (NodeSet::one(self.node_range(index).0), NodeSet::ALL.without(nodes));
@@ -41,7 +40,6 @@ impl Checked {
 
     /// Returns whether a loop repeats an `all!` at `index` whose branches handle their own refusals. Without a signal,
     /// only their results can end the loop early, so it is a retry loop.
-    #[doc(hidden)]
     pub const fn retries_all_items(&self, index: usize) -> bool {
         let (definition, layout) = (self.definition, &self.analysis.layout);
         let signals = nodes_where!(definition, NodeKind::Signal { .. });
@@ -52,12 +50,8 @@ impl Checked {
             let branch = layout.concurrent_with(call, layout.per_item.without(layout.races));
             let refused = definition.successors(call, Follow::Refused).and(branch);
             let later_signals = definition.after(NodeSet::one(call), Follow::Possible).and(signals);
-            if definition
-                .reach(refused, NodeSet::ALL.without(branch), Follow::Done)
-                .and(branch)
-                .meets(layout.branch_ends)
-                && !definition.after(later_signals, Follow::Possible).has(call)
-            {
+            let in_branch = definition.reach(refused, NodeSet::ALL.without(branch), Follow::Done).and(branch);
+            if in_branch.meets(layout.branch_ends) && !definition.after(later_signals, Follow::Possible).has(call) {
                 handled = handled.with(call);
             }
         }
@@ -75,7 +69,7 @@ impl Checked {
             while let Some(head) = heads.pop() {
                 let stop = NodeSet::range(0, head).or(NodeSet::ALL.without(happy_path));
                 if (is_a_retry || !definition.reach(next, stop, Follow::Done).has(head))
-                    && Search::lasting(definition, &self.analysis.layout, self.notes, call, head).has(head)
+                    && Search::lasting(self, call, head).has(head)
                 {
                     return true;
                 }
@@ -86,25 +80,20 @@ impl Checked {
 
     /// Returns whether the turn ends at `index` only because of a refusal after an irreversible or kept step, and the
     /// next turn repeats that step: it has the same input, or no input avoids the step.
-    #[doc(hidden)]
     pub const fn retries_a_pivot(&self, index: usize, has_same_input: bool) -> bool {
-        let (definition, happy_path) = (self.definition, self.without_refusals());
+        let (definition, happy_path, nodes) = (self.definition, self.without_refusals(), self.nodes(index));
         let ends = nodes_where!(definition, kind if kind.is_mark(AGAIN));
         let kept = match ends.meets(happy_path) {
             true => NodeSet::NONE,
-            false => {
-                Search::of_turn(definition, &self.analysis.layout, self.notes).open_effects(self.node_range(index).0)
-            }
+            false => Search::of_turn(self).open_effects(self.node_range(index).0),
         };
         let mut pivots = self.analysis.layout.pivots.or(latest(kept)).and(happy_path);
         while let Some(pivot) = pivots.pop() {
             let next = definition.successors(pivot, Follow::Done);
-            if definition.reach(next, NodeSet::NONE, Follow::Possible).meets(self.nodes(index))
+            if definition.reach(next, NodeSet::NONE, Follow::Possible).meets(nodes)
                 && !definition.reach(next, NodeSet::ALL.without(happy_path), Follow::Done).meets(ends)
                 && (has_same_input
-                    || !definition
-                        .reach(NodeSet::one(0), NodeSet::one(pivot), Follow::Possible)
-                        .meets(self.nodes(index)))
+                    || !definition.reach(NodeSet::one(0), NodeSet::one(pivot), Follow::Possible).meets(nodes))
             {
                 return true;
             }
@@ -114,7 +103,6 @@ impl Checked {
 
     /// Returns whether a pivot is called for each item, and the body then either completes or ends its turn at `index`,
     /// whichever items have succeeded.
-    #[doc(hidden)]
     pub const fn repeats_all_items(&self, index: usize) -> bool {
         let (definition, layout) = (self.definition, &self.analysis.layout);
         let turn_ends = nodes_where!(definition, kind if kind.is_mark(AGAIN));
@@ -122,11 +110,10 @@ impl Checked {
         let ends = nodes_where!(definition, NodeKind::Return(Returned::Ok));
         let mut pivots = latest(layout.pivots.and(nodes_where!(definition, kind if kind.can_be_refused())));
         while let Some(pivot) = pivots.pop() {
+            let next = definition.successors(pivot, Follow::Done);
             if !layout.concurrent_with(pivot, layout.per_item).is_empty()
                 && definition.after(NodeSet::one(pivot), Follow::Refused).meets(self.nodes(index))
-                && definition
-                    .reach(definition.successors(pivot, Follow::Done), calls.or(turn_ends), Follow::Done)
-                    .meets(ends)
+                && definition.reach(next, calls.or(turn_ends), Follow::Done).meets(ends)
             {
                 return !self.retries_a_pivot(index, true);
             }
@@ -136,28 +123,22 @@ impl Checked {
 
     /// Returns whether the turn that ends at `index` has passed a pivot, and only its input determines whether the saga
     /// completes. The macro calls this if the next turn gets the same input.
-    #[doc(hidden)]
     pub const fn never_advances(&self, index: usize) -> bool {
         let definition = self.definition;
         let ends = nodes_where!(definition, NodeKind::Return(Returned::Ok | Returned::Either));
-        let observations = nodes_where!(
-            definition,
-            NodeKind::Step(_) | NodeKind::Child { .. } | NodeKind::Signal { .. } | NodeKind::Value(_)
-        )
-        .without(nodes_where!(definition, kind if kind.is_mark(AGAIN)));
         let turn_ends = nodes_where!(definition, kind if kind.is_mark(AGAIN));
-        definition.reach(NodeSet::one(0), observations.or(turn_ends), Follow::Done).meets(ends)
-            && !definition.reach(observations, turn_ends, Follow::Possible).meets(ends)
-            && !nodes_where!(definition, NodeKind::Signal { .. }).meets(observations)
+        let calls = nodes_where!(definition, NodeKind::Step(_) | NodeKind::Child { .. } | NodeKind::Value(_));
+        nodes_where!(definition, NodeKind::Signal { .. }).is_empty()
+            && definition.reach(NodeSet::one(0), calls, Follow::Done).meets(ends)
+            && !definition.reach(calls.without(turn_ends), turn_ends, Follow::Possible).meets(ends)
             && definition.reach(self.analysis.layout.pivots, turn_ends, Follow::Done).meets(self.nodes(index))
     }
 
     /// Returns whether every path to the turn's end at `index` has completed a lasting effect that also precedes the
     /// turn's end at `other`. The macro calls this if only `other` advances a counter.
-    #[doc(hidden)]
     pub const fn repeats_the_turn(&self, index: usize, other: usize) -> bool {
         let (definition, end) = (self.definition, self.node_range(index).0);
-        let kept = Search::of_turn(definition, &self.analysis.layout, self.notes).open_effects(end);
+        let kept = Search::of_turn(self).open_effects(end);
         let effects = nodes_where!(definition, kind if kind.is_detached()).or(self.analysis.layout.pivots).or(kept);
         let mut effects = latest(effects.and(NodeSet::range(0, end)));
         while let Some(effect) = effects.pop() {
@@ -171,7 +152,6 @@ impl Checked {
     }
 
     /// Returns whether every turn starts an endless saga at `index`, before any read-only step or signal.
-    #[doc(hidden)]
     pub const fn detaches_in_each_turn(&self, index: usize) -> bool {
         let (definition, start) = (self.definition, NodeSet::one(0));
         let ends = nodes_where!(definition, kind if kind.is_mark(AGAIN));
@@ -189,7 +169,6 @@ impl Checked {
 
     /// Returns whether the turn that ends at `index` can busy-loop: an identical turn, or an endless series of turns,
     /// follows it without a wait.
-    #[doc(hidden)]
     pub const fn spins(&self, index: usize, has_same_input: bool) -> bool {
         let (definition, end) = (self.definition, self.node_range(index).0);
         let ends = nodes_where!(definition, kind if kind.is_mark(AGAIN));

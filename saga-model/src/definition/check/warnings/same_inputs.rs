@@ -10,12 +10,12 @@ use crate::definition::node_set::{Follow, NodeSet, nodes_where};
 use crate::definition::notes::{Inputs, Note};
 use crate::definition::{NodeKind, Returned};
 
+#[doc(hidden)]
 impl Checked {
     /// Returns whether a call at `index` has the same step and inputs as an earlier call whose effect still exists.
     ///
     /// A call whose result is used may be intentional. It counts only with `is_a_copy`, which means that the whole part
     /// is called again with the same arguments.
-    #[doc(hidden)]
     pub const fn repeats_a_call(&self, index: usize, is_a_copy: bool) -> bool {
         let (layout, start) = (&self.analysis.layout, self.node_range(index).0);
         let mut calls = latest(self.effects_with_inputs(index, is_a_copy, false));
@@ -43,7 +43,6 @@ impl Checked {
 
     /// Returns whether a call at `index` is made for every item of a loop or an `all!`, with variables that do not
     /// depend on the item. A loop that waits is exempt, because instalments do have the same amount.
-    #[doc(hidden)]
     pub const fn repeats_for_each_item(&self, index: usize) -> bool {
         let definition = self.definition;
         let breaks = nodes_where!(definition, NodeKind::Signal { .. } | NodeKind::Sleep)
@@ -62,7 +61,6 @@ impl Checked {
 
     /// Returns whether both calls are made, one being a step with an effect and the other a saga that also calls that
     /// step. The macro calls this if the saga gets all inputs of the step.
-    #[doc(hidden)]
     pub const fn repeats_in_a_child(&self, index: usize, earlier: usize) -> bool {
         let (first, second, nodes) = (self.node_range(earlier).0, self.node_range(index).0, self.definition.nodes);
         let ((NodeKind::Step(step), NodeKind::Child { definition: child, .. })
@@ -76,7 +74,6 @@ impl Checked {
     }
 
     /// Returns whether the `after_undo` saga that starts at `index` may pay back what an undo has already refunded.
-    #[doc(hidden)]
     pub const fn may_refund_again(&self, index: usize) -> bool {
         matches!(self.definition.nodes[self.node_range(index).0].kind, NodeKind::Child { definition, .. } if definition.has_pivot())
             && !nodes_where!(self.definition, kind if kind.has_an_undo()).is_empty()
@@ -191,6 +188,6 @@ impl Checked {
             && nodes_where!(definition, kind if kind.is_mark(SINCE)).is_empty()
             && !definition.nodes[first].kind.is_detached();
         (if may_be_a_renewal { always_precedes && always_follows } else { always_precedes || always_follows })
-            && Search::lasting(definition, &self.analysis.layout, self.notes, first, first + 1).has(second)
+            && Search::lasting(self, first, first + 1).has(second)
     }
 }

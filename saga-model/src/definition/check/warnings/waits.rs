@@ -7,9 +7,9 @@ use crate::definition::markers::{AGAIN, ANSWERS};
 use crate::definition::node_set::{Follow, NodeSet, nodes_where};
 use crate::definition::notes::{Note, noted};
 
+#[doc(hidden)]
 impl Checked {
     /// Returns whether a branch of the `join!` at `index` never returns `Ok`, although calls follow the `join!`.
-    #[doc(hidden)]
     pub const fn never_joins(&self, index: usize) -> bool {
         self.has_an_endless_branch(self.node_range(index).0)
     }
@@ -17,16 +17,14 @@ impl Checked {
     const fn has_an_endless_branch(&self, fork: usize) -> bool {
         let (definition, layout) = (self.definition, &self.analysis.layout);
         let ends = layout.ends_of(fork);
-        let joins = self.successors_of(ends);
+        let joins = definition.successors_of(ends, Follow::Done);
         let calls = nodes_where!(definition, NodeKind::Step(_) | NodeKind::Child { .. });
         let unreached = ends.without(definition.reach(NodeSet::one(fork), ends, Follow::Possible));
-        self.successors_of(unreached).covers(joins)
+        definition.successors_of(unreached, Follow::Done).covers(joins)
             && definition.after(joins, Follow::Possible).without(layout.inside(fork)).meets(calls)
     }
 
-    /// Returns whether a branch of a `join!` at `index` can fail before its first wait, while another branch waits
-    /// forever.
-    #[doc(hidden)]
+    /// Returns whether a branch of a `join!` at `index` can fail before its first wait, while another waits forever.
     pub const fn waits_after_a_failure(&self, index: usize) -> bool {
         let (definition, layout) = (self.definition, &self.analysis.layout);
         let signals = nodes_where!(definition, NodeKind::Signal { .. });
@@ -50,7 +48,6 @@ impl Checked {
     }
 
     /// Returns whether a branch of an `all!` at `index` can fail on a signal for which every branch waits forever.
-    #[doc(hidden)]
     pub const fn waits_after_a_rejection(&self, index: usize) -> bool {
         let (definition, layout) = (self.definition, &self.analysis.layout);
         let calls = nodes_where!(definition, NodeKind::Step(_) | NodeKind::Child { .. });
@@ -68,7 +65,6 @@ impl Checked {
     }
 
     /// Returns whether a wait at `index` could consume a signal that is meant for another branch.
-    #[doc(hidden)]
     pub const fn shares_a_signal(&self, index: usize) -> bool {
         let (definition, layout, nodes) = (self.definition, &self.analysis.layout, self.nodes(index));
         let (waits, choosing) = (nodes_where!(definition, NodeKind::Signal { .. }), noted!(self.notes, Note::Chooses));
@@ -91,24 +87,18 @@ impl Checked {
     }
 
     /// Returns whether a wait at `index` matches a value that can only come from its arguments, or those of its part.
-    #[doc(hidden)]
     pub const fn matches_a_value(&self, index: usize) -> bool {
         let (definition, nodes) = (self.definition, self.nodes(index));
         let sources = nodes_where!(
             definition,
             NodeKind::Step(_) | NodeKind::Child { .. } | NodeKind::Signal { .. } | NodeKind::Value(_) | NodeKind::Fork
         );
-        let first = definition.reach(
-            NodeSet::one(self.node_range(index).0),
-            sources.or(NodeSet::ALL.without(nodes)),
-            Follow::Done,
-        );
-        first.and(nodes).meets(noted!(self.notes, Note::Matches))
+        let (start, stop) = (NodeSet::one(self.node_range(index).0), sources.or(NodeSet::ALL.without(nodes)));
+        definition.reach(start, stop, Follow::Done).and(nodes).meets(noted!(self.notes, Note::Matches))
     }
 
     /// Returns whether a branch of a race consumes a signal at `index` and may still lose, after which the saga waits
     /// for that signal again.
-    #[doc(hidden)]
     pub const fn may_lose_a_signal(&self, index: usize) -> bool {
         let (definition, layout, nodes) = (self.definition, &self.analysis.layout, self.nodes(index));
         let effects = nodes_where!(definition, NodeKind::Step(call) | NodeKind::Child { contract: call, .. } if call.is_compensable());
@@ -140,7 +130,6 @@ impl Checked {
     }
 
     /// Returns whether a request is received at `index`, and no path answers one afterwards.
-    #[doc(hidden)]
     pub const fn never_answers(&self, index: usize) -> bool {
         let mut requests = noted!(self.notes, Note::Request).and(self.nodes(index));
         while let Some(request) = requests.pop() {
