@@ -7,68 +7,53 @@ const MAX_DEPTH: usize = 128;
 
 /// Returns the JSON with sorted keys and no whitespace, or `None` if the text is not JSON.
 pub(crate) fn canonical(text: &[u8]) -> Option<Vec<u8>> {
-    let mut reader = Reader { text, position: 0 };
+    let mut reader = Reader { rest: text };
     let mut out = Vec::with_capacity(text.len());
     reader.value(&mut out, 0)?;
-    reader.skip_whitespace();
-    (reader.position == text.len()).then_some(out)
+    reader.peek().is_none().then_some(out)
 }
 
 struct Reader<'a> {
-    text: &'a [u8],
-    position: usize,
+    rest: &'a [u8],
 }
 
 impl<'a> Reader<'a> {
-    fn skip_whitespace(&mut self) {
-        while self.text.get(self.position).is_some_and(|byte| byte.is_ascii_whitespace()) {
-            self.position += 1;
-        }
+    /// Skips whitespace, and returns the next byte without consuming it.
+    fn peek(&mut self) -> Option<u8> {
+        self.rest = self.rest.trim_ascii_start();
+        self.rest.first().copied()
     }
 
+    /// Consumes the next byte if it is the expected one.
     fn expect_byte(&mut self, expected: u8) -> Option<()> {
-        self.skip_whitespace();
-        (self.text.get(self.position) == Some(&expected)).then(|| self.position += 1)
+        (self.peek()? == expected).then(|| self.rest = &self.rest[1..])
     }
 
     fn value(&mut self, out: &mut Vec<u8>, depth: usize) -> Option<()> {
-        if depth > MAX_DEPTH {
-            return None;
-        }
-        self.skip_whitespace();
-        match self.text.get(self.position)? {
+        match self.peek()? {
+            _ if depth > MAX_DEPTH => None,
             b'{' => self.object(out, depth),
             b'[' => self.array(out, depth),
-            b'"' => {
-                out.extend_from_slice(self.string()?);
-                Some(())
-            }
-            _ => {
-                let start = self.position;
-                while self
-                    .text
-                    .get(self.position)
-                    .is_some_and(|byte| byte.is_ascii_alphanumeric() || b"+-.".contains(byte))
-                {
-                    self.position += 1;
-                }
-                out.extend_from_slice(&self.text[start..self.position]);
-                (self.position > start).then_some(())
-            }
+            b'"' => self.string().map(|string| out.extend_from_slice(string)),
+            _ => self.literal().map(|literal| out.extend_from_slice(literal)),
         }
     }
 
+    /// Consumes a number, `true`, `false` or `null`, without validating it.
+    fn literal(&mut self) -> Option<&'a [u8]> {
+        let length = self.rest.iter().take_while(|byte| byte.is_ascii_alphanumeric() || b"+-.".contains(byte)).count();
+        self.rest.split_off(..length).filter(|literal| !literal.is_empty())
+    }
+
+    /// Consumes a string, and returns it with its quotes and escapes.
     fn string(&mut self) -> Option<&'a [u8]> {
-        let start = self.position;
-        self.position += 1;
+        self.peek().filter(|byte| *byte == b'"')?;
+        let mut end = 1;
         loop {
-            match self.text.get(self.position)? {
-                b'\\' => self.position += 2,
-                b'"' => {
-                    self.position += 1;
-                    return self.text.get(start..self.position);
-                }
-                _ => self.position += 1,
+            match self.rest.get(end)? {
+                b'"' => return self.rest.split_off(..=end),
+                b'\\' => end += 2,
+                _ => end += 1,
             }
         }
     }
@@ -76,40 +61,28 @@ impl<'a> Reader<'a> {
     fn array(&mut self, out: &mut Vec<u8>, depth: usize) -> Option<()> {
         self.expect_byte(b'[')?;
         out.push(b'[');
-        if self.expect_byte(b']').is_none() {
-            loop {
+        if self.peek()? != b']' {
+            self.value(out, depth + 1)?;
+            while self.expect_byte(b',').is_some() {
+                out.push(b',');
                 self.value(out, depth + 1)?;
-                if self.expect_byte(b',').is_some() {
-                    out.push(b',');
-                } else {
-                    self.expect_byte(b']')?;
-                    break;
-                }
             }
         }
         out.push(b']');
-        Some(())
+        self.expect_byte(b']')
     }
 
     fn object(&mut self, out: &mut Vec<u8>, depth: usize) -> Option<()> {
         self.expect_byte(b'{')?;
         let mut members: Vec<(&'a [u8], Vec<u8>)> = Vec::new();
-        if self.expect_byte(b'}').is_none() {
-            loop {
-                self.skip_whitespace();
-                if self.text.get(self.position) != Some(&b'"') {
-                    return None;
-                }
-                let key = self.string()?;
-                self.expect_byte(b':')?;
-                let mut value = Vec::new();
-                self.value(&mut value, depth + 1)?;
-                members.push((key, value));
-                if self.expect_byte(b',').is_none() {
-                    self.expect_byte(b'}')?;
-                    break;
-                }
+        while self.expect_byte(b'}').is_none() {
+            if !members.is_empty() {
+                self.expect_byte(b',')?;
             }
+            let (key, mut value) = (self.string()?, Vec::new());
+            self.expect_byte(b':')?;
+            self.value(&mut value, depth + 1)?;
+            members.push((key, value));
         }
         members.sort();
         out.push(b'{');
