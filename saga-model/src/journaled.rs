@@ -16,27 +16,15 @@ use serde::{Serialize, de::DeserializeOwned};
 )]
 pub trait Journaled: Sized {
     /// Serializes the value.
-    ///
-    /// # Errors
-    /// Returns an error if serialization fails.
     fn journal(&self) -> Result<Payload, PayloadError>;
 
     /// Serializes a slice as one payload.
-    ///
-    /// # Errors
-    /// Returns an error if serializing an item fails.
     fn journal_items(items: &[Self]) -> Result<Payload, PayloadError>;
 
-    /// Deserializes a value.
-    ///
-    /// # Errors
-    /// Returns an error if the bytes are not the JSON of this type.
+    /// Deserializes a value from JSON.
     fn recall(bytes: &[u8]) -> Result<Self, PayloadError>;
 
-    /// Deserializes a list of values.
-    ///
-    /// # Errors
-    /// Returns an error if the bytes are not a JSON list of this type.
+    /// Deserializes values from a JSON array.
     fn recall_items(bytes: &[u8]) -> Result<Vec<Self>, PayloadError>;
 
     /// Returns the shape of the type's JSON, which is used to validate operator input.
@@ -76,36 +64,26 @@ fn always_round_trips<T>() -> bool {
 }
 
 impl Payload {
-    /// Serializes a value.
-    ///
-    /// # Errors
-    /// Returns an error if serialization fails. The size is checked later, when the payload is stored.
+    /// Serializes a value. Its size is checked later, when the payload is stored.
     pub fn of<T: Journaled>(value: &T) -> Result<Payload, PayloadError> {
         value.journal()
     }
 
     /// Serializes a value, and verifies that it can be deserialized. Otherwise a lossy value, such as a NaN that is
     /// written as `null`, would only fail on the replay after a crash.
-    ///
-    /// # Errors
-    /// Fails like [`Payload::of`] and [`Payload::read`].
     #[doc(hidden)]
     pub fn round_tripped<T: Journaled>(value: &T) -> Result<Payload, PayloadError> {
         let payload = Payload::of(value)?;
         if !always_round_trips::<T>() && std::mem::discriminant(&payload.read::<T>()?) != std::mem::discriminant(value)
         {
             let why =
-                "it is read back as another variant: its JSON has to tell them apart, as it does without `untagged`"
-                    .to_owned();
-            return Err(PayloadError::Decode { what: std::any::type_name::<T>(), why });
+                "it is read back as another variant: its JSON has to tell them apart, as it does without `untagged`";
+            return Err(PayloadError::Decode { what: std::any::type_name::<T>(), why: why.to_owned() });
         }
         Ok(payload)
     }
 
-    /// Deserializes the value.
-    ///
-    /// # Errors
-    /// Returns an error if the JSON is not a `T`, or if the payload has not been decoded.
+    /// Deserializes the value. Fails if the JSON is not a `T`, or if the payload has not been decoded.
     pub fn read<T: Journaled>(&self) -> Result<T, PayloadError> {
         T::recall(self.plain()?)
     }

@@ -19,7 +19,6 @@ pub enum Action {
 pub enum Undo {
     /// The action was performed. Reverse it, in the same transaction.
     Undo,
-    /// The action never arrived, or was already reversed. Report success. If the action arrives later, it will be
-    /// rejected.
+    /// The action never arrived, or was already reversed. Report success. If the action arrives later, it is rejected.
     Nothing,
 }

@@ -3,8 +3,10 @@
 //! A payload is stored as JSON text, so that it is readable in the database, or as the output of the user's codec.
 //! Errors from this module never quote a value.
 
+use crate::canonical::canonical;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
+use serde::de::value::SeqAccessDeserializer;
 use serde::{Serialize, de::DeserializeOwned};
 use sha2::{Digest, Sha256};
 use std::fmt;
@@ -13,8 +15,7 @@ use std::sync::Arc;
 /// The maximum size of a payload as it is stored: 1 MiB. A larger one is rejected before anything is stored.
 pub const LARGEST_PAYLOAD: usize = 1 << 20;
 
-/// A journaled value: JSON text exactly as it was serialized. `Debug` shows only the size, to keep payloads out of
-/// logs.
+/// A journaled value: JSON text exactly as it was serialized. `Debug` shows only the size, to keep it out of logs.
 ///
 /// With a codec, it also holds the encoded bytes, which are stored instead of the JSON. A payload that was loaded but
 /// not yet decoded holds only those bytes, and one that was left in a blob store holds neither.
@@ -163,20 +164,14 @@ impl Payload {
     /// Returns a digest that does not depend on the order of object keys. Numbers compare by their digits: `10` and
     /// `10.0` differ.
     pub fn digest(&self) -> String {
-        let canonical = crate::canonical::canonical(self.bytes());
+        let canonical = canonical(self.bytes());
         let bytes = canonical.as_deref().unwrap_or(self.bytes());
         hex(&Sha256::digest(bytes))
     }
 
     /// Returns whether both payloads have the same bytes, or the same JSON apart from key order and whitespace.
     pub fn same_value(&self, other: &Payload) -> bool {
-        if self == other {
-            return true;
-        }
-        match (crate::canonical::canonical(self.bytes()), crate::canonical::canonical(other.bytes())) {
-            (Some(left), Some(right)) => left == right,
-            _ => false,
-        }
+        self == other || canonical(self.bytes()).is_some_and(|own| Some(own) == canonical(other.bytes()))
     }
 }
 
@@ -289,12 +284,8 @@ impl<'de> serde::Deserialize<'de> for Payload {
             fn visit_str<E>(self, text: &str) -> Result<Payload, E> {
                 Ok(Payload::from_bytes(text.as_bytes()))
             }
-            fn visit_seq<A: serde::de::SeqAccess<'de>>(self, mut sequence: A) -> Result<Payload, A::Error> {
-                let mut bytes = Vec::new();
-                while let Some(byte) = sequence.next_element::<u8>()? {
-                    bytes.push(byte);
-                }
-                Ok(Payload::from_bytes(bytes))
+            fn visit_seq<A: serde::de::SeqAccess<'de>>(self, bytes: A) -> Result<Payload, A::Error> {
+                <Vec<u8> as serde::Deserialize>::deserialize(SeqAccessDeserializer::new(bytes)).map(Payload::from_bytes)
             }
             fn visit_map<A: serde::de::MapAccess<'de>>(self, mut map: A) -> Result<Payload, A::Error> {
                 let invalid = || serde::de::Error::custom("expected an encoded payload");

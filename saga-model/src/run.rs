@@ -96,12 +96,9 @@ impl From<SystemTime> for Timestamp {
 /// Serializes and deserializes timestamps as RFC 3339 strings, for `#[serde(with = "..")]`.
 pub mod text {
     use super::Timestamp;
-    use serde::{Deserialize, Deserializer, Serializer, de::Error};
+    use serde::{Deserialize, Deserializer, de::Error};
 
-    /// Serializes a timestamp in RFC 3339.
-    pub fn serialize<S: Serializer>(at: &Timestamp, serializer: S) -> Result<S::Ok, S::Error> {
-        super::as_text(at, serializer)
-    }
+    pub use super::as_text as serialize;
 
     /// Deserializes exactly the format that [`serialize`] writes.
     pub fn deserialize<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Timestamp, D::Error> {

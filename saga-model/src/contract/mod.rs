@@ -45,8 +45,7 @@ pub struct StepContract {
     pub idempotency: Idempotency,
     /// The engine's first action after an unknown outcome.
     pub unknown: OnUnknown,
-    /// Whether the step is never refused: it succeeds eventually, or opens a review. Only such steps may follow a
-    /// pivot.
+    /// Whether the step is never refused: it succeeds eventually or opens a review. Only such steps may follow a pivot.
     pub retriable: bool,
     /// The retry policy of the step.
     pub retry: Retry,

@@ -21,16 +21,14 @@ pub struct Retry {
 
 impl Retry {
     /// A single attempt, without retries.
-    pub const ONCE: Retry =
-        Retry { times: 1, base: Duration::from_millis(200), factor: 2.0, cap: Duration::from_secs(30), jitter: false };
+    pub const ONCE: Retry = Retry { times: 1, jitter: false, ..Retry::DEFAULT };
 
     /// The default for steps: 5 attempts, 200 ms doubling up to 30 s, with jitter.
     pub const DEFAULT: Retry =
         Retry { times: 5, base: Duration::from_millis(200), factor: 2.0, cap: Duration::from_secs(30), jitter: true };
 
     /// The default for undos: 8 attempts, 200 ms doubling up to 60 s, with jitter.
-    pub const DEFAULT_UNDO: Retry =
-        Retry { times: 8, base: Duration::from_millis(200), factor: 2.0, cap: Duration::from_secs(60), jitter: true };
+    pub const DEFAULT_UNDO: Retry = Retry { times: 8, cap: Duration::from_secs(60), ..Retry::DEFAULT };
 
     /// Creates a policy with unlimited attempts, and delays that double from `base` up to `cap`.
     pub const fn doubling(base: Duration, cap: Duration) -> Retry {

@@ -32,9 +32,9 @@ pub struct Saga {
 /// A numbered request from a body to its driver.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Request {
-    #[doc(hidden)]
+    /// The number that the exchange assigned to the request.
     pub call: CallNumber,
-    #[doc(hidden)]
+    /// The requested operation.
     pub kind: RequestKind,
 }
 
@@ -193,16 +193,6 @@ pub struct RunHistory {
     pub withdrawn: Vec<Range<u32>>,
 }
 
-impl State {
-    /// Advances `next` past the withdrawn call numbers.
-    fn skip_withdrawn(&mut self) {
-        let withdrawn = self.history.as_ref().map_or(&[][..], |history| &history.withdrawn);
-        while let Some(calls) = withdrawn.iter().find(|calls| calls.contains(&self.next)) {
-            self.next = calls.end;
-        }
-    }
-}
-
 #[derive(Debug, Default)]
 struct State {
     next: u32,
@@ -213,6 +203,16 @@ struct State {
     fault: Option<Box<BodyFault>>,
     /// The calls of the parts and branches that have failed, and whose error the body has handled.
     failed: Vec<CallNumber>,
+}
+
+impl State {
+    /// Advances `next` past the withdrawn call numbers.
+    fn skip_withdrawn(&mut self) {
+        let withdrawn = self.history.as_ref().map_or(&[][..], |history| &history.withdrawn);
+        while let Some(calls) = withdrawn.iter().find(|calls| calls.contains(&self.next)) {
+            self.next = calls.end;
+        }
+    }
 }
 
 impl Saga {

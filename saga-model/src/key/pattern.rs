@@ -22,8 +22,7 @@ const MASKED_BITS: u32 = 59;
 /// do until the year 2109, and the prefix holds the next 42.
 const FROM_FIRST_BIT: u64 = 1 << (PREFIX_BITS - 1);
 
-/// The part of a run's ID that a key in the [UUID form](crate::key::KeyForm::Uuid) contains. See
-/// `Store::runs_matching`.
+/// The part of a run's ID that a key in the [UUID form](super::KeyForm::Uuid) contains. See `Store::runs_matching`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct RunIdPattern {

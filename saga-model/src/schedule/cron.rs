@@ -61,8 +61,7 @@ impl Cron {
         Ok(cron)
     }
 
-    /// Validates a new schedule. Stored schedules use the laxer `Cron::calendar`, because earlier releases accepted
-    /// more.
+    /// Validates a new schedule. Stored ones use the laxer `Cron::calendar`, because earlier releases accepted more.
     #[doc(hidden)]
     pub fn validated_calendar(&self) -> Result<Calendar, CronError> {
         let (Cron { text, zone, .. }, calendar) = (self, self.calendar()?);
@@ -95,29 +94,21 @@ impl Cron {
 
     /// Parses the bounds of a period: `2026-03-01`, `2026-03-01 14:30`, or RFC 3339. A time without an offset is in the
     /// schedule's zone, and a date includes the whole day.
-    ///
-    /// # Errors
-    /// Fails if a bound has none of these formats.
     pub fn period(&self, from: &str, to: &str) -> Result<(Timestamp, Timestamp), CronError> {
         let zone = self.calendar()?.zone;
         let parse_bound = |text: &str, is_end: bool| {
             let parse_local = |_| {
                 let local: DateTime = text.parse()?;
                 let is_date = !text.contains([' ', 'T', 't']);
-                let local = zone.to_ambiguous_timestamp(if is_end && is_date {
-                    local.date().to_datetime(Time::MAX)
-                } else {
-                    local
-                });
-                if is_end { local.later() } else { local.compatible() }
+                let local = if is_end && is_date { local.date().to_datetime(Time::MAX) } else { local };
+                let ambiguous = zone.to_ambiguous_timestamp(local);
+                if is_end { ambiguous.later() } else { ambiguous.compatible() }
             };
             let invalid = |_| {
                 CronError(format!("`{text}` is not a time: write 2026-03-01, 2026-03-01 14:30 or 2026-03-01T14:30:00Z"))
             };
-            text.parse()
-                .or_else(parse_local)
-                .map(|instant: jiff::Timestamp| Timestamp(instant.as_microsecond()))
-                .map_err(invalid)
+            let instant: jiff::Timestamp = text.parse().or_else(parse_local).map_err(invalid)?;
+            Ok(Timestamp(instant.as_microsecond()))
         };
         Ok((parse_bound(from.trim(), false)?, parse_bound(to.trim(), true)?))
     }
@@ -126,10 +117,8 @@ impl Cron {
         let Cron { text, zone, skipped, repeated } = self;
         let pattern = CronParser::builder().year(Year::Disallowed).build().parse(text).map_err(|error| {
             let fields = "write minute, hour, day, month and weekday, such as `30 2 * * MON-FRI`";
-            CronError(format!(
-                "`{text}` is not a valid cron expression ({error}): {}",
-                dialects::foreign_syntax(text).unwrap_or(fields)
-            ))
+            let advice = dialects::foreign_syntax(text).unwrap_or(fields);
+            CronError(format!("`{text}` is not a valid cron expression ({error}): {advice}"))
         })?;
         let zone =
             TimeZone::get(zone).or_else(|_| TimeZoneDatabase::bundled().get(zone)).map_err(|_| unknown_zone(zone))?;

@@ -155,31 +155,26 @@ impl Period {
 /// The stored state of a schedule: its declaration, its backlog and its pause.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Plan {
-    #[doc(hidden)]
+    /// The configuration that was declared last.
     pub declared: Declaration,
     /// Every time up to this one has been skipped, started or added to the backlog.
     seen_until: Timestamp,
     /// The times requested by [`ScheduleAction::RunNow`].
     requested: VecDeque<ScheduledTime>,
     backlog: VecDeque<Period>,
-    #[doc(hidden)]
+    /// The pause, while the schedule is paused.
     pub paused: Option<Pause>,
     /// The tenant and the key of the most recently started run.
-    #[doc(hidden)]
     pub last_run: Option<(String, String)>,
     /// The most recently skipped times, and the reason.
-    #[doc(hidden)]
     pub skipped: Option<String>,
     /// The reason that the last worker could not start a run.
-    #[doc(hidden)]
     pub problem: Option<String>,
     /// Whether no worker with the declared version has been seen yet, because its rollout is pending.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    #[doc(hidden)]
     pub awaits_rollout: bool,
     /// The number of times that the last action added to the backlog.
     #[serde(skip)]
-    #[doc(hidden)]
     pub added: usize,
 }
 
@@ -190,7 +185,6 @@ pub fn key(name: &str, time: Timestamp) -> String {
 
 impl Plan {
     /// Creates the state of a new schedule, which covers the times after `now`.
-    #[doc(hidden)]
     pub fn new(declared: Declaration, now: Timestamp) -> Plan {
         Plan {
             declared,
@@ -208,13 +202,11 @@ impl Plan {
 
     /// Returns whether the stored declaration takes precedence over one of `version`. `running` is the highest version
     /// of a live worker. If the stored version's workers have come and gone, it was rolled back and loses precedence.
-    #[doc(hidden)]
     pub fn outranks(&self, version: u32, running: Option<u32>) -> bool {
         version < self.declared.version && (self.awaits_rollout || running >= Some(self.declared.version))
     }
 
     /// Replaces the declaration. The backlog and any pause are kept.
-    #[doc(hidden)]
     pub fn declare(&mut self, declared: Declaration, running: Option<u32>) {
         let is_unseen = self.awaits_rollout || declared.version > self.declared.version;
         self.awaits_rollout = is_unseen && running < Some(declared.version);
@@ -226,25 +218,21 @@ impl Plan {
     }
 
     /// Returns the times that are not due yet.
-    #[doc(hidden)]
     pub fn upcoming(&self) -> impl Iterator<Item = ScheduledTime> {
         self.declared.cron.times_after(self.cursor()).take_while(|time| time.instant() <= self.declared.until)
     }
 
     /// Returns the due times that wait for a run, in the order in which they will start.
-    #[doc(hidden)]
     pub fn backlog(&self) -> impl Iterator<Item = ScheduledTime> {
         self.requested.iter().copied().chain(self.backlog.iter().flat_map(Period::times))
     }
 
     /// Returns whether a run should start as soon as the overlap policy allows.
-    #[doc(hidden)]
     pub fn has_work(&self) -> bool {
         !self.requested.is_empty() || self.paused.is_none() && !self.backlog.is_empty()
     }
 
     /// Queues or skips the times that are due at `now`. `is_busy` is whether the previous run is still open.
-    #[doc(hidden)]
     pub fn advance(&mut self, now: Timestamp, is_busy: bool) -> Result<(), CronError> {
         let calendar = self.declared.cron.calendar()?;
         let (after, until) = (self.cursor(), now.min(self.declared.until));
@@ -295,7 +283,6 @@ impl Plan {
     }
 
     /// Removes and returns the next time of the backlog, if its run may start now.
-    #[doc(hidden)]
     pub fn take(&mut self, is_busy: bool) -> Option<ScheduledTime> {
         if !self.has_work() || is_busy && self.declared.overlap != Overlap::SideBySide {
             return None;
@@ -310,7 +297,6 @@ impl Plan {
     }
 
     /// Applies an action to a plan that has been advanced to `now`. Returns `None` if the action deletes the schedule.
-    #[doc(hidden)]
     pub fn after(
         mut self,
         action: ScheduleAction,

@@ -41,9 +41,8 @@ impl ScheduledTime {
     /// Returns the input with [`ScheduledTime::EACH`] replaced by this time.
     #[doc(hidden)]
     pub fn put_into(self, inputs: &Payload) -> Payload {
-        Payload::from_bytes(
-            inputs.text().replace(&format!("{{\"{PLACEHOLDER}\":null}}"), &format!("\"{self}\"")).into_bytes(),
-        )
+        let placeholder = format!("{{\"{PLACEHOLDER}\":null}}");
+        Payload::from_bytes(inputs.text().replace(&placeholder, &format!("\"{self}\"")).into_bytes())
     }
 }
 
@@ -66,10 +65,8 @@ impl FromStr for ScheduledTime {
         let read = || {
             let instant: jiff::Timestamp = text.parse().ok()?;
             let local: DateTime = text.trim_end_matches(['Z', 'z']).parse().ok()?;
-            Some(ScheduledTime {
-                instant,
-                offset: Offset::try_from(local.duration_since(Offset::UTC.to_datetime(instant))).ok()?,
-            })
+            let offset = Offset::try_from(local.duration_since(Offset::UTC.to_datetime(instant))).ok()?;
+            Some(ScheduledTime { instant, offset })
         };
         read().ok_or_else(|| "write a time with its offset, such as 2026-03-29T03:00:00+02:00".to_owned())
     }

@@ -179,10 +179,8 @@ impl Field {
             FieldKind::Number => "a number such as 1.5, with a decimal point".to_owned(),
             FieldKind::YesOrNo => "yes or no".to_owned(),
             FieldKind::Choice(choices) => {
-                format!(
-                    "one of {}",
-                    choices.iter().map(|choice| choice.name.as_str()).collect::<Vec<&str>>().join(", ")
-                )
+                let names: Vec<&str> = choices.iter().map(|choice| choice.name.as_str()).collect();
+                format!("one of {}", names.join(", "))
             }
             FieldKind::Json(example) if example != "null" => format!("JSON such as {example}"),
             FieldKind::Json(_) => "JSON".to_owned(),

@@ -110,10 +110,9 @@ impl Explorer<'_> {
     }
 
     fn text(&self, request: &Request) -> Inferred {
-        let json = |text: &str| serde_json::Value::from(text).to_string();
-        let example = SAMPLE_STRINGS.iter().find(|text| self.try_deserialize(&json(text)).is_ok());
-        let special = example.filter(|text| **text != SAMPLE_STRINGS[0]).map(|text| (*text).to_owned());
-        Inferred { shape: JsonShape::Text(special), sample: example.filter(|_| request.direct).map(|text| json(text)) }
+        let example = SAMPLE_STRINGS.into_iter().find(|text| self.try_deserialize(&quoted(text)).is_ok());
+        let special = example.filter(|text| *text != SAMPLE_STRINGS[0]).map(str::to_owned);
+        Inferred { shape: JsonShape::Text(special), sample: example.filter(|_| request.direct).map(quoted) }
     }
 
     fn tuple(&mut self, length: usize, request: &Request) -> Inferred {

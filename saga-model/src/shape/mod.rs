@@ -200,14 +200,11 @@ impl fmt::Display for JsonShape {
             JsonShape::List(_) | JsonShape::Tuple(_) => write!(f, "a list, such as `{}`", self.example()),
             JsonShape::Map(_) | JsonShape::Object(_) => write!(f, "an object, such as `{}`", self.example()),
             JsonShape::OneOf(names) => {
-                let names: Vec<String> = names
-                    .iter()
-                    .map(|(name, shape)| match shape {
-                        None => format!("`{}`", Value::from(name.as_str())),
-                        Some(shape) => format!("`{{{}:{}}}`", Value::from(name.as_str()), shape.example()),
-                    })
-                    .collect();
-                write!(f, "one of {}", names.join(", "))
+                let describe = |(name, shape): (&String, &Option<JsonShape>)| match shape {
+                    None => format!("`{}`", Value::from(name.as_str())),
+                    Some(shape) => format!("`{{{}:{}}}`", Value::from(name.as_str()), shape.example()),
+                };
+                write!(f, "one of {}", names.iter().map(describe).collect::<Vec<_>>().join(", "))
             }
         }
     }

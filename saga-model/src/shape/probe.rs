@@ -101,16 +101,9 @@ struct Prober<'de> {
 }
 
 /// The error that aborts deserialization when the probe is finished.
-#[derive(Debug)]
+#[derive(Debug, thiserror::Error)]
+#[error("the probe has finished")]
 struct Stop;
-
-impl fmt::Display for Stop {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("the probe has finished")
-    }
-}
-
-impl std::error::Error for Stop {}
 
 impl de::Error for Stop {
     fn custom<T: fmt::Display>(_: T) -> Stop {
@@ -123,8 +116,14 @@ impl<'de> Prober<'de> {
         self.field.is_some_and(|field| field.is_empty() || field == output_type)
     }
 
-    fn descend(self, path: &'de [Segment], field: &'static str) -> Prober<'de> {
-        Prober { path, field: Some(unboxed(field)), maybe: None, ..self }
+    /// Moves to the rest of the path, whose type is not known yet.
+    fn descend(self, path: &'de [Segment]) -> Prober<'de> {
+        Prober { path, field: Some(""), maybe: None, ..self }
+    }
+
+    /// Probes the value of a field, an element or a variant.
+    fn probe_seed<S: DeserializeSeed<'de>>(self, seed: S) -> Result<S::Value, Stop> {
+        seed.deserialize(Prober { field: Some(unboxed(type_name::<S::Value>())), maybe: None, ..self })
     }
 
     /// Records the outcome if the path ends here, and aborts deserialization.
@@ -219,7 +218,7 @@ impl<'de> Deserializer<'de> for Prober<'de> {
     fn deserialize_seq<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Stop> {
         match self.path {
             [Segment::Item(before), path @ ..] => {
-                visitor.visit_seq(Items { before: before.iter(), last: Some(self.descend(path, "")) })
+                visitor.visit_seq(Items { before: before.iter(), last: Some(self.descend(path)) })
             }
             _ => self.record(Kind::List, visitor, |json, visitor| json.deserialize_seq(visitor)),
         }
@@ -244,7 +243,7 @@ impl<'de> Deserializer<'de> for Prober<'de> {
     fn deserialize_map<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Stop> {
         match self.path {
             [Segment::Field(name), path @ ..] => {
-                visitor.visit_map(Entry { name: Some(name), value: Some(self.descend(path, "")) })
+                visitor.visit_map(Entry { name: Some(name), value: Some(self.descend(path)) })
             }
             _ => self.record(Kind::Map, visitor, |json, visitor| json.deserialize_map(visitor)),
         }
@@ -270,7 +269,7 @@ impl<'de> Deserializer<'de> for Prober<'de> {
         visitor: V,
     ) -> Result<V::Value, Stop> {
         match self.path {
-            [Segment::Variant(name), path @ ..] => visitor.visit_enum(Content { name, value: self.descend(path, "") }),
+            [Segment::Variant(name), path @ ..] => visitor.visit_enum(Content { name, value: self.descend(path) }),
             _ => self
                 .record(Kind::Enum(variants), visitor, |json, visitor| json.deserialize_enum(name, variants, visitor)),
         }
@@ -290,9 +289,7 @@ impl<'de> SeqAccess<'de> for Items<'de> {
             let mut json = serde_json::Deserializer::from_slice(text.as_bytes());
             return seed.deserialize(&mut json).map(Some).map_err(|_| Stop);
         }
-        let Some(last) = self.last.take() else { return Ok(None) };
-        let path = last.path;
-        seed.deserialize(last.descend(path, type_name::<S::Value>())).map(Some)
+        self.last.take().map(|last| last.probe_seed(seed)).transpose()
     }
 }
 
@@ -309,9 +306,7 @@ impl<'de> MapAccess<'de> for Entry<'de> {
     }
 
     fn next_value_seed<S: DeserializeSeed<'de>>(&mut self, seed: S) -> Result<S::Value, Stop> {
-        let value = self.value.take().ok_or(Stop)?;
-        let path = value.path;
-        seed.deserialize(value.descend(path, type_name::<S::Value>()))
+        self.value.take().ok_or(Stop)?.probe_seed(seed)
     }
 }
 
@@ -337,8 +332,7 @@ impl<'de> VariantAccess<'de> for Prober<'de> {
     }
 
     fn newtype_variant_seed<S: DeserializeSeed<'de>>(self, seed: S) -> Result<S::Value, Stop> {
-        let path = self.path;
-        seed.deserialize(self.descend(path, type_name::<S::Value>()))
+        self.probe_seed(seed)
     }
 
     fn tuple_variant<V: Visitor<'de>>(self, length: usize, visitor: V) -> Result<V::Value, Stop> {
