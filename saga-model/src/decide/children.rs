@@ -81,7 +81,7 @@ fn starts_and_ends(run: &Run, entry: &Entry) -> Vec<ChildEffect> {
         }
         Entry::ChildRecalled { call } => {
             let fallback = if run.is_rewound(*call) {
-                "it goes back to an earlier step"
+                "it is rewinding to an earlier step"
             } else {
                 "another branch was first, or its block failed"
             };

@@ -51,7 +51,7 @@ fn take_directive(at: &Situation<'_>, item: u64, directive: Option<Directive>) -
         Some(Directive::CancelPaused { by, reason }) => return Some(pauses::cancel(at.run, item, &by, &reason)),
         Some(Directive::Rewind { to, calls, by, why }) => {
             match rewind::refusal(at.run, to, &UndoRules::of(at.definition)).or_else(|| moved(calls)) {
-                Some(reason) => dismissed(format!("{by} asked to go back to call {to}, and the run cannot: {reason}")),
+                Some(reason) => dismissed(format!("{by} asked to rewind to call {to}, and the run cannot: {reason}")),
                 None => Entry::WentBack { call: CallNumber(calls), to, item, by, why },
             }
         }

@@ -47,7 +47,7 @@ pub fn refusal(run: &Run, to: CallNumber, rules: &UndoRules) -> Option<String> {
     let mut earlier = after.steps().filter(|(call, _)| *call < to && !run.has_lost(*call));
     let changed = earlier.find_map(|(call, step)| {
         if run.was_undone_since(call, to) {
-            return Some(format!("it has undone an earlier step since: go back to that step, `{}`", step.step));
+            return Some(format!("it has undone an earlier step since: rewind to that step, `{}`", step.step));
         }
         step.consumed_by
             .filter(|consumer| *consumer >= to)

@@ -58,7 +58,7 @@ impl Run {
             () if earlier.iter().any(|call| call.settled().is_none())
                 || races.iter().any(|(first, decided)| *first < to && to <= *decided) =>
             {
-                "that step runs concurrently with an earlier call: go back to the first of the concurrent steps"
+                "that step runs concurrently with an earlier call: rewind to the first of the concurrent steps"
             }
             () => return None,
         })
