@@ -1,11 +1,11 @@
 //! The future that a call of a step returns.
 
-use super::evidence::{Done, recorded as evidence};
+use super::evidence::{Done, recorded};
 use super::inputs::InputWriter;
 use super::step::Step;
 use saga_model::exchange::{Answer, BodyFault, RequestKind, Saga, StepError, StepErrorRecord, Unanswered};
+use saga_model::journaled::Journaled;
 use saga_model::run::CallNumber;
-use std::future::Future;
 use std::marker::PhantomData;
 use std::pin::Pin;
 use std::task::{Context, Poll};
@@ -54,24 +54,20 @@ impl<'a, S: Step> Call<'a, S> {
         write(&mut inputs);
         Call { saga, state: CallState::Ready(inputs), step: PhantomData }
     }
+}
 
-    fn decode_answer(
-        &self,
-        call: CallNumber,
-        answer: Answer,
-    ) -> Result<Result<Done<S>, StepError<S::Error>>, BodyFault> {
-        let recorded = |source| BodyFault::Recorded { call, source };
-        match answer {
-            Answer::Done(output) => Ok(Ok(evidence(self.saga.exchange.run(), call, output.read().map_err(recorded)?))),
-            Answer::Failed(StepErrorRecord::Failed(error)) => {
-                Ok(Err(StepError::Failed(error.read().map_err(recorded)?)))
-            }
-            Answer::Failed(StepErrorRecord::Unanswered(message)) => {
-                Ok(Err(StepError::Unanswered(Unanswered { message })))
-            }
-            _ => Err(BodyFault::Mismatch { call }),
-        }
-    }
+/// Deserializes the answer to a call of a step or a child.
+pub(super) fn step_result<T: Journaled, E: Journaled>(
+    call: CallNumber,
+    answer: Answer,
+) -> Result<Result<T, StepError<E>>, BodyFault> {
+    let unreadable = |source| BodyFault::Recorded { call, source };
+    Ok(match answer {
+        Answer::Done(output) => Ok(output.read().map_err(unreadable)?),
+        Answer::Failed(StepErrorRecord::Failed(error)) => Err(StepError::Failed(error.read().map_err(unreadable)?)),
+        Answer::Failed(StepErrorRecord::Unanswered(message)) => Err(StepError::Unanswered(Unanswered { message })),
+        _ => return Err(BodyFault::Mismatch { call }),
+    })
 }
 
 impl<S: Step> Future for Call<'_, S> {
@@ -80,9 +76,9 @@ impl<S: Step> Future for Call<'_, S> {
     fn poll(mut self: Pin<&mut Self>, _: &mut Context<'_>) -> Poll<Self::Output> {
         let Call { saga, state, .. } = &mut *self;
         if let Some((call, answer)) = state.advance(saga, S::CONTRACT.name) {
-            match self.decode_answer(call, answer) {
-                Ok(result) => return Poll::Ready(result),
-                Err(fault) => self.saga.exchange.fail(fault),
+            match step_result(call, answer) {
+                Ok(result) => return Poll::Ready(result.map(|output| recorded(saga.exchange.run(), call, output))),
+                Err(fault) => saga.exchange.fail(fault),
             }
         }
         Poll::Pending

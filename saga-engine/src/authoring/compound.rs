@@ -65,9 +65,6 @@ impl Compound {
     }
 
     /// Returns `result` unchanged, and marks the collected calls as failed if it is an error.
-    ///
-    /// # Errors
-    /// Returns the error in `result`.
     pub fn end<T, E>(self, result: Result<T, E>) -> Result<T, E> {
         if result.is_err() {
             self.saga.exchange.note_failed(self.scope.take_calls());

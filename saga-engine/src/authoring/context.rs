@@ -138,7 +138,8 @@ pub struct AttemptCx {
     pub(crate) deadline: Instant,
     pub(crate) cancelled: Arc<CancelFlag>,
     pub(crate) span: tracing::Span,
-    pub(crate) store: StoreRef,
+    /// The engine's store. A transactional step compares it with the store in its environment.
+    pub(crate) store: Arc<dyn Any + Send + Sync>,
     /// The run's access to the blob store, if the engine has one.
     pub blobs: Option<Arc<BlobAccess>>,
 }
@@ -166,22 +167,6 @@ impl CancelFlag {
     pub(crate) fn set(&self) {
         self.is_set.store(true, Ordering::Release);
         self.notify.notify_waiters();
-    }
-}
-
-/// The engine's store, type-erased. A transactional step compares it with the store in its environment.
-#[derive(Clone)]
-pub(crate) struct StoreRef(pub(crate) Arc<dyn Any + Send + Sync>);
-
-impl StoreRef {
-    pub(crate) fn get(&self) -> &(dyn Any + Send + Sync) {
-        &*self.0
-    }
-}
-
-impl fmt::Debug for StoreRef {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("StoreRef")
     }
 }
 
@@ -297,8 +282,8 @@ impl<E> StepCx<E> {
         StepCx { undo: UndoCx { env, attempt } }
     }
 
-    pub(crate) fn store(&self) -> &StoreRef {
-        &self.undo.attempt.store
+    pub(crate) fn store(&self) -> &(dyn Any + Send + Sync) {
+        &*self.undo.attempt.store
     }
 
     /// Returns the step's environment: your clients, pools and settings.

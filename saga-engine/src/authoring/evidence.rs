@@ -20,7 +20,7 @@ use std::ops::Deref;
 /// ownership rules therefore enforce the order of steps, across branches too, and prevent use after consumption.
 pub struct Done<S: Step> {
     run: RunId,
-    call: CallNumber,
+    pub(super) call: CallNumber,
     output: S::Output,
 }
 
@@ -33,14 +33,6 @@ impl<S: Step> Done<S> {
     /// Returns the output and gives up the proof. The engine still undoes the step if the run is undone.
     pub fn into_inner(self) -> S::Output {
         self.output
-    }
-
-    pub(crate) fn run(&self) -> RunId {
-        self.run
-    }
-
-    pub(crate) fn call(&self) -> CallNumber {
-        self.call
     }
 }
 
@@ -109,30 +101,26 @@ impl InputWriter {
     /// Writes borrowed evidence.
     pub(super) fn needs<S: Step>(&mut self, name: &'static str, done: &Done<S>) {
         self.evidence(name, done);
-        self.needs.push(done.call());
+        self.needs.push(done.call);
     }
 
     /// Writes consumed evidence. Once this call is confirmed, the consumed step is no longer undone.
     pub(super) fn consumes<S: Step>(&mut self, name: &'static str, done: &Done<S>) {
         self.evidence(name, done);
-        self.consumes.push(done.call());
+        self.consumes.push(done.call);
     }
 
     fn evidence<S: Step>(&mut self, name: &'static str, done: &Done<S>) {
-        if done.run() != self.run {
-            return self.fail(EncodeError::ForeignEvidence { name, other: done.run() });
+        if done.run != self.run {
+            return self.fail(EncodeError::ForeignEvidence { name, other: done.run });
         }
-        self.value(name, &Reference { done: done.call() });
+        self.value(name, &Reference { done: done.call });
     }
 }
 
 impl InputReader<'_> {
-    pub(super) fn lent_done<S: Step>(&self, name: &'static str) -> Result<&Done<S>, DecodeError> {
-        self.lend(name, self.done::<S>(name)?)
-    }
-
     pub(super) fn done<S: Step>(&self, name: &'static str) -> Result<Done<S>, DecodeError> {
-        let Reference { done: call } = self.recalled(name, decoded)?;
+        let Reference { done: call } = self.deserialize(name, decoded)?;
         let (_, payload) =
             self.evidence.iter().find(|(known, _)| *known == call).ok_or(DecodeError::NoEvidence { name, call })?;
         let output = payload.read::<S::Output>().map_err(|source| DecodeError::Input { name, source })?;

@@ -2,6 +2,8 @@
 //!
 //! They are free functions because calling an associated function makes the user's compiler check its type again.
 
+#![allow(missing_docs, reason = "only generated code uses these items")]
+
 use super::arity::by_number_of_inputs;
 use super::call::Call;
 use super::inputs::{Input, InputReader};
@@ -15,7 +17,7 @@ use std::marker::PhantomData;
 /// Generates a function that calls a step or starts a saga. It takes each input's `Input` form, and then the values.
 macro_rules! with {
     ($name:ident ($($input:ident: $Input:ident),*) $Of:ident: $Kind:ident => $With:ty, $($saga:ident: $Saga:ty)?) => {
-        #[allow(clippy::too_many_arguments, missing_docs, non_snake_case, reason = "as many as the user's function has")]
+        #[allow(clippy::too_many_arguments, non_snake_case, reason = "as many as the user's function has")]
         #[allow(clippy::extra_unused_lifetimes, reason = "there may be no input, and a start borrows no saga")]
         pub fn $name<'a, 'i, $Of: $Kind, $($Input: Input<'i>),*>(
             $($saga: $Saga,)? $($input: $Input,)* $($Input: $Input::Given),*
@@ -40,7 +42,7 @@ by_number_of_inputs! {
 /// Generates a function that creates the future of a saga's body.
 macro_rules! begin {
     ($name:ident ($($input:ident: $Input:ident),*)) => {
-        #[allow(clippy::too_many_arguments, missing_docs, reason = "as many as the user's function has")]
+        #[allow(clippy::too_many_arguments, reason = "as many as the user's function has")]
         pub fn $name<'a, 'i, Of: SagaType, $($Input: Input<'i>,)* Future: Body<'a, Of::Output, Of::Error>>(
             saga: &'a mut Saga,
             _inputs: &'i InputReader<'i>,
@@ -67,9 +69,7 @@ by_number_of_inputs! {
     label = "says how it ends"
 )]
 pub trait Ended {
-    /// The `Ok` type.
     type Output;
-    /// The `Err` type.
     type Error;
 }
 
@@ -83,7 +83,6 @@ impl<T, E> Ended for Result<T, E> {
 pub struct Is<T>(PhantomData<fn() -> T>);
 
 /// The defaults for types that lack a property.
-#[allow(missing_docs)]
 pub trait IsNot {
     const BOOL: bool = false;
     const FAILURE: bool = false;
@@ -96,33 +95,27 @@ pub trait IsNot {
 
 impl<T> IsNot for Is<T> {}
 
-#[allow(missing_docs)]
 impl Is<bool> {
     pub const BOOL: bool = true;
 }
 
-#[allow(missing_docs)]
 impl<T: Failure> Is<T> {
     pub const FAILURE: bool = true;
 }
 
-#[allow(missing_docs)]
 impl<T: Signal> Is<T> {
     pub const SIGNAL: bool = true;
     pub const MAY_SAY_NO: bool = T::MAY_SAY_NO;
 }
 
-#[allow(missing_docs)]
 impl<T: Request> Is<T> {
     pub const REQUEST: bool = true;
 }
 
-#[allow(missing_docs)]
 impl<S: SagaType<Output = bool>> Is<S> {
     pub const GIVES_A_BOOL: bool = true;
 }
 
-#[allow(missing_docs)]
 impl<S: SagaType<Output: Signal>> Is<S> {
     pub const GIVES_A_SIGNAL: bool = true;
 }
@@ -143,7 +136,6 @@ pub const fn longest(micros: &[u64]) -> u64 {
 pub trait FollowsAnUndo<F, Impl> {
     /// `F`. If `Self` is not a saga, this type is unknown, which suppresses errors about the call's arguments.
     type Function;
-    /// Returns the function.
     fn function(function: F) -> Self::Function;
 }
 

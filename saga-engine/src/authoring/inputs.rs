@@ -3,8 +3,7 @@
 //! Evidence is stored as a reference to its call, so the output is looked up instead of copied.
 
 use saga_model::exchange::{DecodeError, EncodeError, WrittenInputs};
-use saga_model::journaled::Journaled;
-use saga_model::payload::{Payload, PayloadError, decoded, encoded, unreadable};
+use saga_model::payload::{Payload, PayloadError, encoded, unreadable};
 use saga_model::run::{CallNumber, RunId};
 use saga_model::shape::JsonShape;
 use serde::{Deserialize, Deserializer, Serialize, de};
@@ -133,7 +132,7 @@ impl<'a> InputReader<'a> {
     }
 
     /// Creates a reader that has no inputs and only collects their shapes.
-    pub(super) fn asking() -> Self {
+    pub(super) fn collecting_shapes() -> Self {
         InputReader {
             run: RunId(uuid::Uuid::nil()),
             members: Vec::new(),
@@ -154,33 +153,19 @@ impl<'a> InputReader<'a> {
         self.members.iter().rev().find(|member| member.name == name).ok_or(DecodeError::Missing(name))
     }
 
+    /// Keeps a deserialized input for as long as the reader, and returns a reference to it.
     pub(super) fn lend<T: Send + Sync + 'static>(&self, name: &'static str, value: T) -> Result<&T, DecodeError> {
         let lent = self.member(name)?.lent.get_or_init(|| Box::new(value));
         // Parameter names are distinct, so no value of another type is cached under this one.
         lent.downcast_ref().ok_or(DecodeError::Missing(name))
     }
 
-    pub(super) fn recalled<T>(
+    pub(super) fn deserialize<T>(
         &self,
         name: &'static str,
         read: impl FnOnce(&[u8]) -> Result<T, PayloadError>,
     ) -> Result<T, DecodeError> {
         read(self.member(name)?.text.get().as_bytes()).map_err(|source| DecodeError::Input { name, source })
-    }
-
-    pub(super) fn lent_text(&self, name: &'static str) -> Result<&str, DecodeError> {
-        self.lend(name, self.recalled(name, decoded::<String>)?).map(String::as_str)
-    }
-
-    pub(super) fn lent<T: Journaled + Send + Sync + 'static>(&self, name: &'static str) -> Result<&T, DecodeError> {
-        self.lend(name, self.recalled(name, T::recall)?)
-    }
-
-    pub(super) fn lent_items<T>(&self, name: &'static str) -> Result<&[T], DecodeError>
-    where
-        T: Journaled + Send + Sync + 'static,
-    {
-        self.lend(name, self.recalled(name, T::recall_items)?).map(Vec::as_slice)
     }
 }
 
@@ -192,10 +177,7 @@ pub trait Input<'a> {
     /// Serializes the input.
     fn write(self, inputs: &mut InputWriter, given: Self::Given);
 
-    /// Deserializes the input.
-    ///
-    /// # Errors
-    /// Fails if the journal was written by incompatible code.
+    /// Deserializes the input. Fails if incompatible code wrote the journal.
     fn read(self, inputs: &'a InputReader<'a>) -> Result<Self::Given, DecodeError>;
 
     /// Returns the input's name, and the JSON shape that a manually entered value must have.

@@ -3,9 +3,9 @@
 //! Every started branch runs to completion, and the first `Err` in source order becomes the result. Unlike completion
 //! order, source order is the same in the first execution and in a replay.
 
+use super::saga_type::BodyFuture;
 use saga_model::exchange::Saga;
 use std::fmt;
-use std::future::Future;
 use std::pin::Pin;
 use std::task::{Context, Poll};
 
@@ -21,15 +21,12 @@ use std::task::{Context, Poll};
 /// For a collection, use [`all!`](crate::all). The macro works only inside `#[saga]`.
 ///
 /// ```
-/// # use saga_core::{Failure, Saga, StepCx, StepError, saga, step, all, join, child};
-/// # use serde::{Deserialize, Serialize};
-/// # #[derive(Debug, thiserror::Error, Serialize, Deserialize, Failure)]
-/// # pub enum Full { #[failure(refused)] #[error("full")] Full }
+/// # use saga_core::{PlainFailure, Saga, StepCx, join, saga, step};
 /// # #[step(compensable(undo = cancel), idempotent)]
-/// # pub async fn book(_cx: &StepCx, _what: u32) -> Result<u64, Full> { Ok(1) }
-/// # pub async fn cancel(_: &StepCx, _what: u32, _made: Option<&u64>) -> Result<(), Full> { Ok(()) }
+/// # pub async fn book(_cx: &StepCx, _what: u32) -> Result<u64, PlainFailure> { Ok(1) }
+/// # pub async fn cancel(_: &StepCx, _what: u32, _made: Option<&u64>) -> Result<(), PlainFailure> { Ok(()) }
 /// #[saga(version = 1, owner = "travel")]
-/// pub async fn trip(cx: &mut Saga) -> Result<u64, StepError<Full>> {
+/// pub async fn trip(cx: &mut Saga) -> Result<u64, PlainFailure> {
 ///     let (flight, room) = join!(cx, { Ok(*book(cx, 1).await?) }, { Ok(*book(cx, 2).await?) }).await?;
 ///     Ok(flight + room)
 /// }
@@ -60,15 +57,12 @@ macro_rules! join {
 /// [`first!`](crate::first): their waits end and their steps are undone.
 ///
 /// ```
-/// # use saga_core::{Failure, Saga, StepCx, StepError, saga, step, all, join, child};
-/// # use serde::{Deserialize, Serialize};
-/// # #[derive(Debug, thiserror::Error, Serialize, Deserialize, Failure)]
-/// # pub enum Full { #[failure(refused)] #[error("full")] Full }
+/// # use saga_core::{PlainFailure, Saga, StepCx, all, saga, step};
 /// # #[step(compensable(undo = cancel), idempotent)]
-/// # pub async fn book(_cx: &StepCx, _what: u32) -> Result<u64, Full> { Ok(1) }
-/// # pub async fn cancel(_: &StepCx, _what: u32, _made: Option<&u64>) -> Result<(), Full> { Ok(()) }
+/// # pub async fn book(_cx: &StepCx, _what: u32) -> Result<u64, PlainFailure> { Ok(1) }
+/// # pub async fn cancel(_: &StepCx, _what: u32, _made: Option<&u64>) -> Result<(), PlainFailure> { Ok(()) }
 /// #[saga(version = 1, owner = "travel")]
-/// pub async fn tour(cx: &mut Saga, nights: Vec<u32>) -> Result<u64, StepError<Full>> {
+/// pub async fn tour(cx: &mut Saga, nights: Vec<u32>) -> Result<u64, PlainFailure> {
 ///     let rooms = all!(cx, night in nights, at most 3 => { Ok(*book(cx, night).await?) }).await?;
 ///     Ok(rooms.iter().sum())
 /// }
@@ -101,11 +95,9 @@ macro_rules! all {
     }};
 }
 
-type BranchFuture<'a, T, E> = Pin<Box<dyn Future<Output = Result<T, E>> + Send + 'a>>;
-
 /// One branch. Used by generated code.
 pub struct Branch<'a, T, E> {
-    in_flight: Option<BranchFuture<'a, T, E>>,
+    in_flight: Option<BodyFuture<'a, T, E>>,
     pub(super) ended: Option<Result<T, E>>,
 }
 

@@ -29,7 +29,6 @@ pub mod transaction;
 pub mod waits;
 
 pub use after_undo::{AfterUndo, AnyStart, UndoReason};
-pub(crate) use arity::{by_number_of_inputs, offer};
 pub use await_point::{NotAStep, Site, SiteOn, fallback};
 #[doc(hidden)]
 pub use await_point::{
@@ -38,9 +37,8 @@ pub use await_point::{
 };
 pub use call::Call;
 pub use compound::Compound;
-pub use context::AttemptCx;
-pub(crate) use context::{CancelFlag, EnvironmentOf, StoreRef};
-pub use context::{CheckContext, Fence, Made, StepCx, UndoContext, UndoCx, UndoOutput};
+pub use context::{AttemptCx, CheckContext, Fence, Made, StepCx, UndoContext, UndoCx, UndoOutput};
+pub(crate) use context::{CancelFlag, EnvironmentOf};
 pub use definition::{Machine, More, Order, Reading, Steps, StepsOn, nodes};
 pub use environment::{FindsEnvironment, NoEnvironment, ProvidedEnvironment, Provides};
 pub use evidence::Done;
@@ -53,12 +51,10 @@ pub use part::{Part, WithParts};
 pub use plain_failure::PlainFailure;
 pub use race::Race;
 pub use requests::{Answers, AskedOf, Reply, Request, Shows, answer_request, request, show_state};
-pub(crate) use saga_type::check_sent_to;
 pub use saga_type::{Awaits, Begun, Body, BodyFuture, RunsOn, SagaType, SentTo, SignalShape, Start, continued};
-pub(crate) use saga_type::{can_begin, shapes};
+pub(crate) use saga_type::{can_begin, check_sent_to, shapes};
 pub use signals::{Matching, Signal, SignalForm, compared};
 pub use step::{Attempt, Step, StoreFailure};
-pub(crate) use step::{Operation, OperationFuture, OperationResult, StepReply};
 pub use step_table::StepTable;
 pub use waits::{SignalWait, again, child, new_uuid, now, signal, since, sleep, sleep_until, start_detached, undo};
 

@@ -8,53 +8,33 @@ use super::inputs::{Input, InputReader, InputWriter};
 use super::step::Step;
 use saga_model::exchange::DecodeError;
 use saga_model::journaled::Journaled;
-use saga_model::payload::{Payload, PayloadError};
+use saga_model::payload::{Payload, PayloadError, decoded};
 use saga_model::shape::JsonShape;
-use std::fmt;
 use std::marker::PhantomData;
 
-macro_rules! forms {
-    ($($(#[$doc:meta])* $name:ident<$of:ident> { $($field:ident: $ty:ty,)* })*) => {$(
-        $(#[$doc])*
-        pub struct $name<$of> {
-            name: &'static str,
-            $($field: $ty,)*
-        }
-
-        impl<$of> fmt::Debug for $name<$of> {
-            fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-                f.write_str(self.name)
-            }
-        }
-    )*};
+/// An input passed by value.
+pub struct Owned<T> {
+    name: &'static str,
+    write: fn(&T) -> Result<Payload, PayloadError>,
+    read: fn(&[u8]) -> Result<T, PayloadError>,
+    shape: fn() -> JsonShape,
 }
 
-type Write<T> = fn(&T) -> Result<Payload, PayloadError>;
-type Shape = fn() -> JsonShape;
-
-forms! {
-    /// An input passed by value.
-    Owned<T> { write: Write<T>, read: fn(&[u8]) -> Result<T, PayloadError>, shape: Shape, }
-    /// An input passed by reference.
-    Lent<T> {
-        write: Write<T>,
-        read: for<'r> fn(&'r InputReader<'r>, &'static str) -> Result<&'r T, DecodeError>,
-        shape: Shape,
-    }
-    /// An input passed as a slice.
-    Items<T> {
-        write: fn(&[T]) -> Result<Payload, PayloadError>,
-        read: for<'r> fn(&'r InputReader<'r>, &'static str) -> Result<&'r [T], DecodeError>,
-        shape: Shape,
-    }
-    /// Borrowed evidence.
-    Needed<S> { step: PhantomData<fn() -> S>, }
-    /// Consumed evidence.
-    Consumed<S> { step: PhantomData<fn() -> S>, }
+/// An input passed by reference or as a slice.
+pub struct Lent<T: ?Sized> {
+    name: &'static str,
+    write: fn(&T) -> Result<Payload, PayloadError>,
+    read: for<'r> fn(&'r InputReader<'r>, &'static str) -> Result<&'r T, DecodeError>,
+    shape: fn() -> JsonShape,
 }
+
+/// Borrowed evidence.
+pub struct Needed<S>(&'static str, PhantomData<fn() -> S>);
+
+/// Consumed evidence.
+pub struct Consumed<S>(&'static str, PhantomData<fn() -> S>);
 
 /// An input passed as a `&str`.
-#[derive(Debug)]
 pub struct Text(&'static str);
 
 /// Describes a parameter of type `T`.
@@ -64,15 +44,20 @@ pub const fn owned<T: Journaled>(name: &'static str) -> Owned<T> {
 
 /// Describes a parameter of type `&T`.
 pub const fn lent<T: Journaled + Send + Sync + 'static>(name: &'static str) -> Lent<T> {
-    Lent { name, write: T::journal, read: |inputs, name| inputs.lent(name), shape: T::shape }
+    Lent {
+        name,
+        write: T::journal,
+        read: |inputs, name| inputs.lend(name, inputs.deserialize(name, T::recall)?),
+        shape: T::shape,
+    }
 }
 
 /// Describes a parameter of type `&[T]`.
-pub const fn items<T: Journaled + Send + Sync + 'static>(name: &'static str) -> Items<T> {
-    Items {
+pub const fn items<T: Journaled + Send + Sync + 'static>(name: &'static str) -> Lent<[T]> {
+    Lent {
         name,
         write: T::journal_items,
-        read: |inputs, name| inputs.lent_items(name),
+        read: |inputs, name| inputs.lend(name, inputs.deserialize(name, T::recall_items)?).map(Vec::as_slice),
         shape: || JsonShape::List(Box::new(T::shape())),
     }
 }
@@ -84,12 +69,12 @@ pub const fn text(name: &'static str) -> Text {
 
 /// Describes a parameter of type `&Done<S>`.
 pub const fn needed<S: Step>(name: &'static str) -> Needed<S> {
-    Needed { name, step: PhantomData }
+    Needed(name, PhantomData)
 }
 
 /// Describes a parameter of type `Done<S>`.
 pub const fn consumed<S: Step>(name: &'static str) -> Consumed<S> {
-    Consumed { name, step: PhantomData }
+    Consumed(name, PhantomData)
 }
 
 impl<T> Input<'_> for Owned<T> {
@@ -98,32 +83,19 @@ impl<T> Input<'_> for Owned<T> {
         inputs.payload(self.name, (self.write)(&given));
     }
     fn read(self, inputs: &InputReader<'_>) -> Result<T, DecodeError> {
-        inputs.recalled(self.name, self.read)
+        inputs.deserialize(self.name, self.read)
     }
     fn shape(&self) -> (&'static str, JsonShape) {
         (self.name, (self.shape)())
     }
 }
 
-impl<'a, T: 'static> Input<'a> for Lent<T> {
+impl<'a, T: ?Sized + 'static> Input<'a> for Lent<T> {
     type Given = &'a T;
     fn write(self, inputs: &mut InputWriter, given: &T) {
         inputs.payload(self.name, (self.write)(given));
     }
     fn read(self, inputs: &'a InputReader<'a>) -> Result<&'a T, DecodeError> {
-        (self.read)(inputs, self.name)
-    }
-    fn shape(&self) -> (&'static str, JsonShape) {
-        (self.name, (self.shape)())
-    }
-}
-
-impl<'a, T: 'static> Input<'a> for Items<T> {
-    type Given = &'a [T];
-    fn write(self, inputs: &mut InputWriter, given: &[T]) {
-        inputs.payload(self.name, (self.write)(given));
-    }
-    fn read(self, inputs: &'a InputReader<'a>) -> Result<&'a [T], DecodeError> {
         (self.read)(inputs, self.name)
     }
     fn shape(&self) -> (&'static str, JsonShape) {
@@ -137,7 +109,7 @@ impl<'a> Input<'a> for Text {
         inputs.value(self.0, given);
     }
     fn read(self, inputs: &'a InputReader<'a>) -> Result<&'a str, DecodeError> {
-        inputs.lent_text(self.0)
+        inputs.lend(self.0, inputs.deserialize(self.0, decoded::<String>)?).map(String::as_str)
     }
     fn shape(&self) -> (&'static str, JsonShape) {
         (self.0, JsonShape::Text(None))
@@ -147,25 +119,25 @@ impl<'a> Input<'a> for Text {
 impl<'a, S: Step> Input<'a> for Needed<S> {
     type Given = &'a Done<S>;
     fn write(self, inputs: &mut InputWriter, given: &Done<S>) {
-        inputs.needs(self.name, given);
+        inputs.needs(self.0, given);
     }
     fn read(self, inputs: &'a InputReader<'a>) -> Result<&'a Done<S>, DecodeError> {
-        inputs.lent_done(self.name)
+        inputs.lend(self.0, inputs.done(self.0)?)
     }
     fn shape(&self) -> (&'static str, JsonShape) {
-        (self.name, JsonShape::Any)
+        (self.0, JsonShape::Any)
     }
 }
 
 impl<S: Step> Input<'_> for Consumed<S> {
     type Given = Done<S>;
     fn write(self, inputs: &mut InputWriter, given: Done<S>) {
-        inputs.consumes(self.name, &given);
+        inputs.consumes(self.0, &given);
     }
     fn read(self, inputs: &InputReader<'_>) -> Result<Done<S>, DecodeError> {
-        inputs.done(self.name)
+        inputs.done(self.0)
     }
     fn shape(&self) -> (&'static str, JsonShape) {
-        (self.name, JsonShape::Any)
+        (self.0, JsonShape::Any)
     }
 }

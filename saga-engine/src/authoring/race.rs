@@ -196,9 +196,6 @@ impl<T> RaceOutput<T, ()> {
 impl<T, U, E> RaceOutput<T, Result<U, E>> {
     /// Requires the branch's output to be a `T`. This is a separate method because the compiler must know both types
     /// before it sees the bound, or it reports a plain mismatch.
-    ///
-    /// # Errors
-    /// Returns the branch's error.
     pub fn same_type(self) -> Result<T, E>
     where
         (): SameOutput<T, U>,

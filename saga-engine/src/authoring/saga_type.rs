@@ -14,7 +14,6 @@ use saga_model::payload::Payload;
 use saga_model::run::RunId;
 use saga_model::shape::JsonShape;
 use std::fmt;
-use std::future::Future;
 use std::marker::PhantomData;
 use std::pin::Pin;
 
@@ -59,12 +58,6 @@ impl<'a, T, E, F: Future<Output = Result<T, E>> + Send + 'a> Body<'a, T, E> for 
 /// The future of a body, or the error from deserializing its inputs. Used by generated code.
 pub struct Begun<'a, S: SagaType>(pub(super) Result<BodyFuture<'a, S::Output, S::Error>, DecodeError>);
 
-impl<S: SagaType> fmt::Debug for Begun<'_, S> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Begun").finish_non_exhaustive()
-    }
-}
-
 impl<'a, S: SagaType> Begun<'a, S> {
     /// Creates a run's body from its journaled inputs. Fails if incompatible code wrote them.
     pub(crate) fn body(
@@ -83,7 +76,7 @@ pub(crate) fn can_begin<S: SagaType>(run: RunId, inputs: &Payload) -> Result<(),
 
 /// Returns the name and shape of each of the saga's inputs.
 pub(crate) fn shapes<S: SagaType>() -> Vec<(&'static str, JsonShape)> {
-    let inputs = InputReader::asking();
+    let inputs = InputReader::collecting_shapes();
     drop(S::body(&mut Saga { exchange: Exchange::new(RunId(uuid::Uuid::nil())) }, &inputs));
     inputs.into_shapes()
 }

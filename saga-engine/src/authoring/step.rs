@@ -5,17 +5,15 @@
 use super::arity::{by_number_of_inputs, check, offer, undo};
 use super::context::{CheckContext, StepCx, UndoContext, UndoOutput};
 use super::inputs::{Input, InputReader};
-use saga_model::contract::StepContract;
+use saga_model::contract::{Class, StepContract};
+use saga_model::decide::Outcome;
 use saga_model::definition::notes::Evidence;
 use saga_model::exchange::{DecodeError, Failure, FailureReport, Found, catch_panic};
 use saga_model::journaled::Journaled;
 use saga_model::payload::{Payload, PayloadError};
 use saga_store::{Append, Refused, StoreFuture, Written};
-use std::fmt;
-use std::future::Future;
 use std::panic::Location;
 use std::pin::Pin;
-use std::time::Duration;
 
 /// A step. `#[step]` implements this trait for a marker type named after the function. Do not implement it by hand.
 #[diagnostic::on_unimplemented(
@@ -57,34 +55,25 @@ pub trait Step: Sized + 'static {
 pub type Commit = Box<dyn FnOnce(Append) -> StoreFuture<'static, Result<Written, Refused>> + Send>;
 
 /// A prepared attempt. `None` if the step has no such function, or if its undo needs an output that is unknown.
-pub(crate) type OperationFuture<'a> = Option<Pin<Box<dyn Future<Output = OperationResult> + Send + 'a>>>;
+pub(crate) type OperationFuture<'a> = Option<Pin<Box<dyn Future<Output = AttemptEnd> + Send + 'a>>>;
 
-/// The serialized result of an attempt.
-pub(crate) struct OperationResult {
-    pub(crate) reply: StepReply,
-    /// Commits the effect together with its journal entry. Set only for a transactional step.
-    pub(crate) commit: Option<Commit>,
+/// The result of an attempt. It is an error if the worker's code or environment does not match the run.
+pub type AttemptEnd = Result<AttemptResult, DecodeError>;
+
+/// The outcome of an attempt, and its transaction if it has one.
+pub struct AttemptResult {
+    /// The result of the step, check or undo.
+    pub outcome: Outcome,
+    /// Commits the open transaction of a transactional step. Dropping it rolls back.
+    pub commit: Option<Commit>,
+    /// Set if the failure was the store's and not the step's.
+    pub store_failed: Option<StoreFailure>,
 }
 
-impl fmt::Debug for OperationResult {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("OperationResult").field("reply", &self.reply).finish_non_exhaustive()
+impl From<Outcome> for AttemptResult {
+    fn from(outcome: Outcome) -> Self {
+        AttemptResult { outcome, commit: None, store_failed: None }
     }
-}
-
-#[derive(Debug)]
-pub(crate) enum StepReply {
-    Done(Payload),
-    Undone,
-    Found(Found<Payload>),
-    /// The report, the step's serialized error, and the retry delay that the error requests.
-    Failed(FailureReport, Option<Payload>, Option<Duration>),
-    /// The effect exists, but its output cannot be journaled.
-    Unrecordable(PayloadError),
-    /// The step's environment holds a different store than the engine.
-    OtherStore,
-    /// The store failed. This overrides the error that the step returned.
-    StoreFailed(StoreFailure, FailureReport, Option<Payload>),
 }
 
 /// The point at which the store failed during a transactional step. In both cases the step left no effect.
@@ -96,67 +85,74 @@ pub enum StoreFailure {
     Within,
 }
 
-/// Adapts the future of a step's function.
 pub(crate) fn adapt_step<'a, S: Step>(
     attempt: impl Future<Output = Result<S::Output, S::Error>> + Send + 'a,
 ) -> OperationFuture<'a> {
     Some(Box::pin(async move {
-        OperationResult::of(match attempt.await {
-            Ok(output) => serialize_output(&output, StepReply::Done),
-            Err(error) => StepReply::failed(&error),
-        })
+        Ok(AttemptResult::from(match attempt.await {
+            Ok(output) => serialize_output(&output, Outcome::Done),
+            Err(error) => step_failed(&error),
+        }))
     }))
 }
 
-/// Adapts the future of a check.
 pub(crate) fn adapt_check<'a, S: Step, E: Failure>(
     attempt: impl Future<Output = Result<Found<S::Output>, E>> + Send + 'a,
 ) -> OperationFuture<'a> {
     Some(Box::pin(async move {
-        OperationResult::of(match attempt.await {
-            Ok(Found::Applied(output)) => serialize_output(&output, |output| StepReply::Found(Found::Applied(output))),
-            Ok(Found::NotApplied) => StepReply::Found(Found::NotApplied),
-            Ok(Found::Pending) => StepReply::Found(Found::Pending),
-            Ok(Found::CannotTell) => StepReply::Found(Found::CannotTell),
-            Err(error) => StepReply::without_value(&error),
-        })
+        Ok(AttemptResult::from(match attempt.await {
+            Ok(Found::Applied(output)) => serialize_output(&output, |output| Outcome::Found(Found::Applied(output))),
+            Ok(Found::NotApplied) => Outcome::Found(Found::NotApplied),
+            Ok(Found::Pending) => Outcome::Found(Found::Pending),
+            Ok(Found::CannotTell) => Outcome::Found(Found::CannotTell),
+            Err(error) => failed(&error, None),
+        }))
     }))
 }
 
-/// Adapts the future of an undo.
 pub(crate) fn adapt_undo<'a, E: Failure>(
     attempt: impl Future<Output = Result<(), E>> + Send + 'a,
 ) -> OperationFuture<'a> {
     Some(Box::pin(async move {
-        OperationResult::of(match attempt.await {
-            Ok(()) => StepReply::Undone,
-            Err(error) => StepReply::without_value(&error),
-        })
+        Ok(AttemptResult::from(match attempt.await {
+            Ok(()) => Outcome::Undone,
+            Err(error) => failed(&error, None),
+        }))
     }))
 }
 
-fn serialize_output<T: Journaled>(output: &T, answer: impl FnOnce(Payload) -> StepReply) -> StepReply {
-    Payload::round_tripped(output).map_or_else(StepReply::Unrecordable, answer)
+fn serialize_output<T: Journaled>(output: &T, outcome: impl FnOnce(Payload) -> Outcome) -> Outcome {
+    Payload::round_tripped(output).map_or_else(|error| unrecordable(&error), outcome)
 }
 
-impl StepReply {
-    /// Creates the reply for a failed step. It includes the step's error if that can be journaled.
-    pub(crate) fn failed<E: Failure>(error: &E) -> StepReply {
-        let value = catch_panic(|| Payload::round_tripped(error).ok()).flatten();
-        StepReply::Failed(FailureReport::of(error), value, error.retry_after())
-    }
+/// Returns the outcome of a failed step. It includes the step's error if that can be journaled.
+pub(super) fn step_failed<E: Failure>(error: &E) -> Outcome {
+    failed(error, catch_panic(|| Payload::round_tripped(error).ok()).flatten())
+}
 
-    /// Creates the reply for a failed check or undo, whose error value is never read.
-    pub(crate) fn without_value<E: Failure>(error: &E) -> StepReply {
-        StepReply::Failed(FailureReport::of(error), None, error.retry_after())
+/// Returns the outcome of a failed attempt. A check or an undo has no `value`, because the body never sees its error.
+pub(super) fn failed<E: Failure>(error: &E, value: Option<Payload>) -> Outcome {
+    match (FailureReport::of(error), error.retry_after()) {
+        (report, Some(wait)) if report.class != Class::Refused => Outcome::Deferred(report, value, wait),
+        (report, _) => Outcome::Failed(report, value),
     }
 }
 
-impl OperationResult {
-    /// Creates a result that has no transaction to commit.
-    pub(crate) fn of(reply: StepReply) -> OperationResult {
-        OperationResult { reply, commit: None }
-    }
+/// The error code for an output that cannot be journaled.
+pub const UNRECORDABLE: &str = "unrecordable_output";
+
+/// Returns an unknown outcome: the effect exists, but the journal cannot prove it without the output.
+pub(crate) fn unrecordable(error: &PayloadError) -> Outcome {
+    let message = match error {
+        // The usual cause is an infinite number or a NaN, which JSON cannot represent.
+        PayloadError::Decode { .. } => {
+            let has_other_cause = ["field `", "variant"].iter().any(|word| error.to_string().contains(word));
+            let hint = if has_other_cause { "" } else { ", as an infinite number or a NaN cannot" };
+            format!("the step answered, but its output cannot be read back{hint}: {error}")
+        }
+        _ => format!("the step answered, but {error}"),
+    };
+    Outcome::Failed(FailureReport::internal(Class::Unknown, UNRECORDABLE, message), None)
 }
 
 /// The operation to perform on a step.
@@ -179,12 +175,6 @@ pub struct Attempt<'a, S: Step> {
     pub(crate) act: Operation<'a, S>,
     found: Result<OperationFuture<'a>, DecodeError>,
     location: Option<&'static Location<'static>>,
-}
-
-impl<S: Step> fmt::Debug for Attempt<'_, S> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Attempt").finish_non_exhaustive()
-    }
 }
 
 impl<'a, S: Step> Attempt<'a, S> {

@@ -1,20 +1,19 @@
 //! The type-erased steps that an engine can run.
 
-use super::step::Commit;
+use super::step::{AttemptEnd, Operation};
+pub use super::step::{AttemptResult, UNRECORDABLE};
 use super::{
-    Attempt, AttemptCx, DecodeError, EnvironmentOf, FailureReport, FindsEnvironment, InputReader, Operation,
-    OperationResult, Step, StepCx, StepReply, StoreFailure,
+    Attempt, AttemptCx, DecodeError, EnvironmentOf, FailureReport, FindsEnvironment, InputReader, Step, StepCx,
 };
 use saga_model::contract::{Class, StepContract};
 use saga_model::decide::Outcome;
 use saga_model::journal::Phase;
 use saga_model::journaled::Journaled;
 use saga_model::payload::{Payload, PayloadError};
-use saga_model::run::CallNumber;
+use saga_model::run::{CallNumber, RunId};
 use saga_model::shape::JsonShape;
 use std::collections::BTreeMap;
 use std::fmt;
-use std::future::Future;
 use std::marker::PhantomData;
 use std::panic::Location;
 use std::pin::Pin;
@@ -48,31 +47,15 @@ pub struct AttemptInput {
     pub made: Option<Payload>,
 }
 
-/// An attempt in flight. It fails if the journaled inputs cannot be deserialized.
-pub type AttemptFuture = Pin<Box<dyn Future<Output = Result<AttemptResult, DecodeError>> + Send>>;
-
-/// The outcome of an attempt, and its transaction if it has one.
-pub struct AttemptResult {
-    /// The result of the step, check or undo.
-    pub outcome: Outcome,
-    /// Commits the open transaction of a transactional step. Dropping it rolls back.
-    pub commit: Option<Commit>,
-    /// Set if the failure was the store's and not the step's.
-    pub store_failed: Option<StoreFailure>,
-}
-
-impl From<Outcome> for AttemptResult {
-    fn from(outcome: Outcome) -> Self {
-        AttemptResult { outcome, commit: None, store_failed: None }
-    }
-}
+/// An attempt in flight.
+pub type AttemptFuture = Pin<Box<dyn Future<Output = AttemptEnd> + Send>>;
 
 /// A type-erased step.
 pub trait AnyStep: Send + Sync {
     /// Returns the step's declaration.
     fn contract(&self) -> &'static StepContract;
     /// Checks that the inputs can be deserialized. Called before they are journaled.
-    fn can_read(&self, run: saga_model::run::RunId, input: &AttemptInput) -> Result<(), DecodeError>;
+    fn can_read(&self, run: RunId, input: &AttemptInput) -> Result<(), DecodeError>;
     /// Checks that a manually entered value is a valid output of this step.
     fn can_be_output(&self, output: &Payload) -> Result<(), PayloadError>;
     /// Prepares one attempt of the step, its check or its undo.
@@ -157,7 +140,7 @@ impl<S: Step<Lookup: FindsEnvironment<S::Env, P>>, P: Send + Sync + 'static> Any
         const { &S::CONTRACT }
     }
 
-    fn can_read(&self, run: saga_model::run::RunId, input: &AttemptInput) -> Result<(), DecodeError> {
+    fn can_read(&self, run: RunId, input: &AttemptInput) -> Result<(), DecodeError> {
         Attempt::<S>::prepared(&InputReader::new(run, &input.inputs, &input.evidence)?, Operation::Read).map(drop)
     }
 
@@ -171,73 +154,26 @@ impl<S: Step<Lookup: FindsEnvironment<S::Env, P>>, P: Send + Sync + 'static> Any
 
     fn place(&self) -> Option<&'static Location<'static>> {
         let empty = Payload::from_bytes(*b"{}");
-        let inputs = InputReader::new(saga_model::run::RunId(uuid::Uuid::nil()), &empty, &[]);
-        inputs.ok().and_then(|inputs| Attempt::<S>::location(&inputs))
+        Attempt::<S>::location(&InputReader::new(RunId(uuid::Uuid::nil()), &empty, &[]).ok()?)
     }
 
     fn attempt(&self, phase: Phase, cx: AttemptCx, input: AttemptInput) -> AttemptFuture {
         let cx = StepCx::new(Arc::new(Projection(self.0.clone(), S::Lookup::find)), cx);
         Box::pin(async move {
             let inputs = InputReader::new(cx.run(), &input.inputs, &input.evidence)?;
-            let made = match &input.made {
-                Some(made) if phase == Phase::Undo => Some(
-                    made.read::<S::Output>()
-                        .map_err(|source| DecodeError::Input { name: "the recorded output", source })?,
-                ),
-                _ => None,
-            };
+            let made = input.made.as_ref().filter(|_| phase == Phase::Undo).map(Payload::read::<S::Output>);
+            let made = made.transpose().map_err(|source| DecodeError::Input { name: "the recorded output", source })?;
             let act = match phase {
                 Phase::Forward => Operation::Run(&cx),
                 Phase::Check => Operation::Check(&cx),
                 Phase::Undo => Operation::Undo(&cx, made.as_ref()),
             };
             match Attempt::<S>::prepared(&inputs, act)? {
-                Some(attempt) => into_attempt_result(attempt.await),
+                Some(attempt) => attempt.await,
                 None => Ok(missing(phase).into()),
             }
         })
     }
-}
-
-fn into_attempt_result(OperationResult { reply, commit }: OperationResult) -> Result<AttemptResult, DecodeError> {
-    let store_failed = match &reply {
-        StepReply::StoreFailed(when, ..) => Some(*when),
-        _ => None,
-    };
-    let outcome = match reply {
-        StepReply::Done(output) => Outcome::Done(output),
-        StepReply::Undone => Outcome::Undone,
-        StepReply::Found(found) => Outcome::Found(found),
-        StepReply::Failed(report, error, Some(wait)) if report.class != Class::Refused => {
-            Outcome::Deferred(report, error, wait)
-        }
-        StepReply::Failed(report, error, _) | StepReply::StoreFailed(_, report, error) => {
-            Outcome::Failed(report, error)
-        }
-        StepReply::Unrecordable(error) => unrecordable(&error),
-        StepReply::OtherStore => return Err(DecodeError::OtherStore),
-    };
-    Ok(AttemptResult { outcome, commit, store_failed })
-}
-
-/// The error code for an output that cannot be journaled.
-pub const UNRECORDABLE: &str = "unrecordable_output";
-
-/// Returns an unknown outcome: the effect exists, but the journal cannot prove it without the output.
-pub(crate) fn unrecordable(error: &PayloadError) -> Outcome {
-    let message = match error {
-        // The usual cause is an infinite number or a NaN, which JSON cannot represent.
-        PayloadError::Decode { .. } => {
-            let hint = if ["field `", "variant"].iter().any(|word| error.to_string().contains(word)) {
-                ""
-            } else {
-                ", as an infinite number or a NaN cannot"
-            };
-            format!("the step answered, but its output cannot be read back{hint}: {error}")
-        }
-        _ => format!("the step answered, but {error}"),
-    };
-    Outcome::Failed(FailureReport::internal(Class::Unknown, UNRECORDABLE, message), None)
 }
 
 fn missing(phase: Phase) -> Outcome {

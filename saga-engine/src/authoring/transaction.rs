@@ -1,17 +1,14 @@
 //! Transactional steps, whose effect is committed in the same store transaction as its journal entry.
 //!
-//! An attempt yields either a reply with a pending commit, or a failure that left no effect.
+//! An attempt yields either an outcome with a pending commit, or a failure that left no effect.
 
-use super::step::Commit;
-use super::{
-    Attempt, Failure, FailureReport, Input, Operation, OperationFuture, OperationResult, Step, StepCx, StepReply,
-    StoreFailure, by_number_of_inputs, offer,
-};
+use super::arity::{by_number_of_inputs, offer};
+use super::step::{AttemptEnd, AttemptResult, Commit, Operation, OperationFuture, UNRECORDABLE, failed, step_failed};
+use super::{Attempt, DecodeError, Failure, FailureReport, Input, Step, StepCx, StoreFailure};
 use saga_model::contract::Class;
+use saga_model::decide::Outcome;
 use saga_model::payload::Payload;
 use saga_store::{Append, Refused, StoreError, StoreFuture, TransactionalStore, Written};
-use std::fmt;
-use std::future::Future;
 use std::ops::{Deref, DerefMut};
 use std::pin::Pin;
 
@@ -23,12 +20,6 @@ pub struct Open<T> {
     transaction: T,
     finish: Finish<T>,
     roll_back: RollBack<T>,
-}
-
-impl<T: fmt::Debug> fmt::Debug for Open<T> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Open").field("transaction", &self.transaction).finish_non_exhaustive()
-    }
 }
 
 impl<T> Deref for Open<T> {
@@ -65,7 +56,7 @@ where
     T: Send + 'static,
 {
     Box::pin(async move {
-        if !cx.store().get().downcast_ref::<E>().is_some_and(|own| own.is(cx.env())) {
+        if !cx.store().downcast_ref::<E>().is_some_and(|own| own.is(cx.env())) {
             return Err(NoTransaction::OtherStore);
         }
         // A timeout here counts as a failure of the store, not of the step.
@@ -85,68 +76,60 @@ where
 /// The result of a step's function, with its transaction. Used by generated code.
 pub type Worked<T, R> = Result<(Open<T>, R), NoTransaction>;
 
-/// Adapts the future of a transactional step. A failed attempt is rolled back.
 fn adapt_transactional_step<'a, S: Step, T: Send + 'static>(
     attempt: impl Future<Output = Worked<T, Result<S::Output, S::Error>>> + Send + 'a,
 ) -> OperationFuture<'a> {
     Some(Box::pin(async move {
         match attempt.await {
             Ok((open, Ok(output))) => match Payload::round_tripped(&output) {
-                Ok(output) => with_commit(open, StepReply::Done(output)),
+                Ok(output) => Ok(with_commit(open, Outcome::Done(output))),
                 Err(error) => {
                     let message = format!("the step answered, but {error}");
-                    let report = FailureReport::internal(Class::Refused, "unrecordable_output", message);
-                    OperationResult::of(StepReply::Failed(report, None, None))
+                    Ok(Outcome::Failed(FailureReport::internal(Class::Refused, UNRECORDABLE, message), None).into())
                 }
             },
-            Ok((open, Err(error))) => failed(open, StepReply::failed(&error)).await,
+            Ok((open, Err(error))) => Ok(roll_back(open, step_failed(&error)).await),
             Err(cause) => no_transaction(cause),
         }
     }))
 }
 
-/// Adapts the future of a transactional undo.
 fn adapt_transactional_undo<'a, T: Send + 'static, E: Failure>(
     attempt: impl Future<Output = Worked<T, Result<(), E>>> + Send + 'a,
 ) -> OperationFuture<'a> {
     Some(Box::pin(async move {
         match attempt.await {
-            Ok((open, Ok(()))) => with_commit(open, StepReply::Undone),
-            Ok((open, Err(error))) => failed(open, StepReply::without_value(&error)).await,
+            Ok((open, Ok(()))) => Ok(with_commit(open, Outcome::Undone)),
+            Ok((open, Err(error))) => Ok(roll_back(open, failed(&error, None)).await),
             Err(cause) => no_transaction(cause),
         }
     }))
 }
 
 /// Rolls back a failed attempt. If that fails too, the failure is attributed to the store instead of the step.
-async fn failed<T>(Open { transaction, roll_back, .. }: Open<T>, reply: StepReply) -> OperationResult {
-    OperationResult::of(match (roll_back(transaction).await, reply) {
-        (Err(error), StepReply::Failed(report, own, _)) => {
+async fn roll_back<T>(Open { transaction, roll_back, .. }: Open<T>, failure: Outcome) -> AttemptResult {
+    match (roll_back(transaction).await, failure) {
+        (Err(error), Outcome::Failed(report, own) | Outcome::Deferred(report, own, _)) => {
             tracing::debug!(target: "saga_core::saga::transaction", %error, "the store failed in the middle of a step");
-            StepReply::StoreFailed(StoreFailure::Within, report, own)
+            AttemptResult { store_failed: Some(StoreFailure::Within), ..Outcome::Failed(report, own).into() }
         }
-        (_, reply) => reply,
-    })
+        (_, failure) => failure.into(),
+    }
 }
 
-fn with_commit<T: Send + 'static>(Open { transaction, finish, .. }: Open<T>, reply: StepReply) -> OperationResult {
+fn with_commit<T: Send + 'static>(Open { transaction, finish, .. }: Open<T>, outcome: Outcome) -> AttemptResult {
     let commit: Commit = Box::new(move |append: Append| finish(transaction, append));
-    OperationResult { reply, commit: Some(commit) }
+    AttemptResult { outcome, commit: Some(commit), store_failed: None }
 }
 
-fn no_transaction(cause: NoTransaction) -> OperationResult {
-    OperationResult::of(match cause {
-        NoTransaction::OtherStore => StepReply::OtherStore,
-        NoTransaction::Store(error) => {
-            let report = FailureReport::internal(Class::Transient, "no_transaction", error.to_string());
-            match error {
-                StoreError::Unavailable(_) | StoreError::Replaced(_) => {
-                    StepReply::StoreFailed(StoreFailure::Before, report, None)
-                }
-                // Other errors are not outages, so waiting for the store would not help.
-                _ => StepReply::Failed(report, None, None),
-            }
-        }
+fn no_transaction(cause: NoTransaction) -> AttemptEnd {
+    let NoTransaction::Store(error) = cause else { return Err(DecodeError::OtherStore) };
+    let report = FailureReport::internal(Class::Transient, "no_transaction", error.to_string());
+    // Other errors are not outages, so waiting for the store would not help.
+    let is_outage = matches!(error, StoreError::Unavailable(_) | StoreError::Replaced(_));
+    Ok(AttemptResult {
+        store_failed: is_outage.then_some(StoreFailure::Before),
+        ..Outcome::Failed(report, None).into()
     })
 }
 

@@ -2,6 +2,7 @@
 //!
 //! All of them are journaled, so a replay sees the same results as the first execution.
 
+use super::call::step_result;
 use super::evidence::Done;
 use super::inputs::InputWriter;
 use super::saga_type::{SagaType, Start, can_begin};
@@ -9,14 +10,13 @@ use super::signals::{Matching, Signal, compared};
 use super::step::Step;
 use saga_model::contract::duration::LONGEST;
 use saga_model::exchange::{
-    Answer, BodyFault, DecodeError, EncodeError, Limit, RequestKind, Saga, SignalReader, StepError, StepErrorRecord,
-    Unanswered, WrittenInputs,
+    Answer, BodyFault, DecodeError, EncodeError, Limit, RequestKind, Saga, SignalReader, StepError, WrittenInputs,
 };
 use saga_model::payload::{Payload, PayloadError};
 use saga_model::run::{CallNumber, RunId, Timestamp};
 use serde::Serialize;
 use std::borrow::Borrow;
-use std::future::{Future, IntoFuture, poll_fn};
+use std::future::poll_fn;
 use std::pin::Pin;
 use std::task::Poll;
 use std::time::Duration;
@@ -169,41 +169,28 @@ fn sleep_for(saga: &mut Saga, limit: Limit) -> Wait<'_, ()> {
 ///   step from the moment it starts.
 ///
 /// ```
-/// # use saga_core::{Failure, Saga, StepCx, StepError, saga, step, all, join, child};
-/// # use serde::{Deserialize, Serialize};
-/// # #[derive(Debug, thiserror::Error, Serialize, Deserialize, Failure)]
-/// # pub enum Full { #[failure(refused)] #[error("full")] Full }
+/// # use saga_core::{PlainFailure, Saga, StepCx, StepError, child, saga, step};
 /// # #[step(compensable(undo = cancel), idempotent)]
-/// # pub async fn book(_cx: &StepCx, _what: u32) -> Result<u64, Full> { Ok(1) }
-/// # pub async fn cancel(_: &StepCx, _what: u32, _made: Option<&u64>) -> Result<(), Full> { Ok(()) }
+/// # pub async fn book(_cx: &StepCx, _what: u32) -> Result<u64, PlainFailure> { Ok(1) }
+/// # pub async fn cancel(_: &StepCx, _what: u32, _made: Option<&u64>) -> Result<(), PlainFailure> { Ok(()) }
 /// #[saga(version = 1, owner = "reception")]
-/// pub async fn stay(cx: &mut Saga, night: u32) -> Result<u64, StepError<Full>> {
+/// pub async fn stay(cx: &mut Saga, night: u32) -> Result<u64, PlainFailure> {
 ///     Ok(book(cx, night).await?.into_inner())
 /// }
 /// #[saga(version = 1, owner = "travel")]
-/// pub async fn trip(cx: &mut Saga) -> Result<u64, StepError<StepError<Full>>> {
+/// pub async fn trip(cx: &mut Saga) -> Result<u64, StepError<PlainFailure>> {
 ///     child(cx, stay(7)).await
 /// }
 /// ```
 pub fn child<S: SagaType>(saga: &mut Saga, start: Start<S>) -> Wait<'_, Result<S::Output, StepError<S::Error>>> {
     let name = S::DEFINITION.name;
-    let inputs = match start.inputs() {
-        Ok(payload) => WrittenInputs { payload, needs: Vec::new(), consumes: Vec::new() },
-        Err(source) => return cannot_ask(saga, name, source),
-    };
-    ask(saga, RequestKind::Step { name, inputs }, |call, answer| {
-        let recorded = |source| BodyFault::Recorded { call, source };
-        match answer {
-            Answer::Done(output) => output.read().map(Ok).map_err(recorded),
-            Answer::Failed(StepErrorRecord::Failed(error)) => {
-                error.read().map(|error| Err(StepError::Failed(error))).map_err(recorded)
-            }
-            Answer::Failed(StepErrorRecord::Unanswered(message)) => {
-                Ok(Err(StepError::Unanswered(Unanswered { message })))
-            }
-            _ => Err(BodyFault::Mismatch { call }),
+    match start.inputs() {
+        Ok(payload) => {
+            let inputs = WrittenInputs { payload, needs: Vec::new(), consumes: Vec::new() };
+            ask(saga, RequestKind::Step { name, inputs }, step_result)
         }
-    })
+        Err(source) => cannot_ask(saga, name, source),
+    }
 }
 
 /// Undoes one step and continues: `undo(cx, seat).await?`. Use it to clean up before trying an alternative.
@@ -217,15 +204,12 @@ pub fn child<S: SagaType>(saga: &mut Saga, start: Start<S>) -> Wait<'_, Result<S
 /// can report errors.
 ///
 /// ```
-/// # use saga_core::{Failure, Saga, StepCx, StepError, saga, step, undo};
-/// # use serde::{Deserialize, Serialize};
-/// # #[derive(Debug, thiserror::Error, Serialize, Deserialize, Failure)]
-/// # pub enum Full { #[failure(refused)] #[error("full")] Full }
+/// # use saga_core::{PlainFailure, Saga, StepCx, saga, step, undo};
 /// # #[step(compensable(undo = cancel), idempotent)]
-/// # pub async fn book(_cx: &StepCx, _what: u32) -> Result<u64, Full> { Ok(1) }
-/// # pub async fn cancel(_: &StepCx, _what: u32, _made: Option<&u64>) -> Result<(), Full> { Ok(()) }
+/// # pub async fn book(_cx: &StepCx, _what: u32) -> Result<u64, PlainFailure> { Ok(1) }
+/// # pub async fn cancel(_: &StepCx, _what: u32, _made: Option<&u64>) -> Result<(), PlainFailure> { Ok(()) }
 /// #[saga(version = 1, owner = "travel")]
-/// pub async fn trip(cx: &mut Saga) -> Result<u64, StepError<Full>> {
+/// pub async fn trip(cx: &mut Saga) -> Result<u64, PlainFailure> {
 ///     let flight = book(cx, 1).await?;
 ///     if let Ok(hotel) = book(cx, 2).await {
 ///         return Ok(*flight + *hotel);
@@ -238,10 +222,7 @@ pub fn undo<S: Step>(saga: &mut Saga, made: Done<S>) -> Wait<'_, Result<(), Step
     let mut written = InputWriter::new(saga.exchange.run());
     written.consumes("made", &made);
     match written.finish() {
-        Ok(_) => ask(saga, RequestKind::Undo { undone: made.call() }, |call, answer| match answer {
-            Answer::Nothing => Ok(Ok(())),
-            _ => Err(BodyFault::Mismatch { call }),
-        }),
+        Ok(_) => ask(saga, RequestKind::Undo { undone: made.call }, |call, answer| nothing(call, answer).map(Ok)),
         Err(source) => cannot_ask(saga, "undo", source),
     }
 }

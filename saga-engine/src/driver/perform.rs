@@ -5,9 +5,9 @@
 use super::attempts::{AttemptEnd, AttemptInfo, InFlight, StoreFailures};
 use super::execution::{key_of, perform};
 use super::{RunDriver, Stop};
-use crate::authoring::step::Commit;
-use crate::authoring::step_table::{AttemptInput, AttemptResult, unrecordable};
-use crate::authoring::{AttemptCx, CancelFlag, Fence, StoreFailure, StoreRef};
+use crate::authoring::step::{Commit, unrecordable};
+use crate::authoring::step_table::{AttemptInput, AttemptResult};
+use crate::authoring::{AttemptCx, CancelFlag, Fence, StoreFailure};
 use crate::runtime::shared::Shared;
 use crate::storage::encoding::Encoding;
 use crate::telemetry::spans::AttemptSpans;
@@ -116,7 +116,7 @@ impl RunDriver {
             key: own,
             effect_key: sent,
             attempt,
-            store: StoreRef(shared.store.clone()),
+            store: shared.store.clone(),
             blobs: shared.encoding.blob_access(self.id(), contract.is_transactional()),
             fence: Fence { epoch: self.lease.fence, deadline: self.lease.until().into_std() },
             deadline: Instant::now() + failures.backoff() + contract.timeout,
