@@ -72,7 +72,8 @@ pub type Sending<'a> = Pin<Box<dyn Future<Output = Result<(), ClientError>> + Se
 
 /// A handle to one run of the saga `S`. Use it to wait for the outcome, cancel the run or send it signals.
 ///
-/// A handle is cheap to clone.
+/// A handle is cheap to clone. Its methods fail with [`ClientError::Store`] if the store is unavailable, and with
+/// [`ClientError::Payload`] or [`ClientError::Journal`] if a stored value cannot be read.
 pub struct Handle<S> {
     pub(crate) untyped: UntypedHandle,
     saga: PhantomData<fn() -> S>,
@@ -149,25 +150,16 @@ impl<S: SagaType> Handle<S> {
     /// Waits until the run ends, and returns its outcome.
     ///
     /// It keeps waiting while a review is open. To return in that case too, use [`Handle::outcome_or_review`].
-    ///
-    /// # Errors
-    /// Fails if the store is unavailable or the result cannot be deserialized.
     pub async fn outcome(&self) -> Result<RunOutcome<S::Output, S::Error>, ClientError> {
         self.untyped.completion().await?.read()
     }
 
     /// Returns the run's state, and what it is waiting for.
-    ///
-    /// # Errors
-    /// Fails if the store is unavailable.
     pub async fn status(&self) -> Result<Status, ClientError> {
         self.untyped.status().await
     }
 
     /// Returns the run's steps so far, read from its journal. Values that are declared `redact` are masked.
-    ///
-    /// # Errors
-    /// Fails if the store is unavailable or the journal cannot be read.
     pub async fn steps(&self) -> Result<Vec<StepView>, ClientError> {
         self.untyped.steps().await
     }
@@ -177,7 +169,7 @@ impl<S: SagaType> Handle<S> {
     /// After [`CancelAnswer::Accepted`], the run can no longer complete.
     ///
     /// # Errors
-    /// Fails if the store is unavailable, or if `by` or `reason` is too long.
+    /// Fails if `by` or `reason` is too long.
     pub async fn cancel(&self, by: &str, reason: &str) -> Result<CancelAnswer, ClientError> {
         self.untyped.cancel(by, reason).await
     }

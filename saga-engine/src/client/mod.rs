@@ -2,7 +2,6 @@
 //! another process than the workers.
 
 pub mod amounts;
-mod decisions;
 mod deduplication;
 mod directives;
 pub mod error;
@@ -28,7 +27,7 @@ use crate::storage::codec;
 use crate::storage::encoding::{Encoding, PayloadCodec};
 use crate::storage::writer::Writer;
 use saga_model::decide::Command;
-use saga_model::journal::Run;
+use saga_model::journal::{Decision, QUARANTINE_REVIEW, Run};
 use saga_model::payload::Payload;
 use saga_model::run::RunId;
 use saga_store::blobs::{Blob, BlobError, BlobReader, Blobs};
@@ -41,7 +40,8 @@ use tokio::sync::Notify;
 
 /// Starts runs, finds them and decides their reviews.
 ///
-/// A client needs only a store, so it can run in a process without an engine. It is cheap to clone.
+/// A client needs only a store, so it can run in a process without an engine. It is cheap to clone. Any method that
+/// reaches the store can fail with [`ClientError::Store`].
 #[derive(Clone)]
 pub struct Client {
     pub(crate) store: Arc<dyn Store>,
@@ -116,11 +116,9 @@ impl Client {
         &self.store
     }
 
-    /// Lists runs, newest first: `client.runs(RunFilter::default().label(order::customer().is("C-17")),
-    /// Page::first(50))`.
+    /// Lists runs, newest first: `client.runs(RunFilter::default(), Page::first(50))`.
     ///
-    /// # Errors
-    /// Fails if the store is unavailable.
+    /// To search by label, pass `RunFilter::default().label(order::customer().is("C-17"))`.
     pub async fn runs(&self, filter: RunFilter, page: Page) -> Result<Vec<RunRow>, ClientError> {
         Ok(self.store.list(filter, page).await?)
     }
@@ -129,20 +127,43 @@ impl Client {
     ///
     /// Use [`Client::reviews_after`] for the next page. `page` is offset-based, so it skips rows once you have decided
     /// some reviews.
-    ///
-    /// # Errors
-    /// Fails if the store is unavailable.
     pub async fn reviews(&self, page: Page) -> Result<Vec<ReviewRow>, ClientError> {
         Ok(self.store.reviews(true, page).await?)
     }
 
     /// Lists up to `limit` open reviews after `last`, oldest first. `last` does not have to be open any more.
-    ///
-    /// # Errors
-    /// Fails if the store is unavailable.
     pub async fn reviews_after(&self, last: &ReviewRow, limit: u32) -> Result<Vec<ReviewRow>, ClientError> {
         let key = |row: &ReviewRow| (row.opened, row.run, row.review);
         Ok(after(|page| self.store.reviews(true, page), key, &key(last), limit).await?)
+    }
+
+    /// Decides a review. [`ReviewRow::actions`] lists the possible decisions.
+    ///
+    /// A worker applies the decision after this call returns. For a quarantined run (review [`QUARANTINE_REVIEW`]), the
+    /// store applies it before the call returns, because there may be no worker that can.
+    ///
+    /// # Errors
+    /// Fails with [`Refused::ReviewNotOpen`], or with [`Refused::AlreadyRequested`] if another decision is pending. For
+    /// a quarantined run it can also fail with [`Refused::NotOffered`] and [`Refused::NoEvidence`].
+    ///
+    /// [`ReviewRow::actions`]: saga_store::ReviewRow::actions
+    /// [`Refused::ReviewNotOpen`]: saga_store::Refused::ReviewNotOpen
+    /// [`Refused::AlreadyRequested`]: saga_store::Refused::AlreadyRequested
+    /// [`Refused::NotOffered`]: saga_store::Refused::NotOffered
+    /// [`Refused::NoEvidence`]: saga_store::Refused::NoEvidence
+    pub async fn decide(
+        &self,
+        run: RunId,
+        review: u32,
+        decision: Decision,
+        by: &str,
+        note: &str,
+    ) -> Result<(), ClientError> {
+        if review == QUARANTINE_REVIEW {
+            return quarantine::decide(self, run, decision, by, note).await;
+        }
+        let command = Command::Decide { review, decision, by: by.to_owned(), note: note.to_owned() };
+        self.post(self.item(run, InboxKind::Decision { review }, command, by, note)?).await.map(drop)
     }
 
     /// Returns the complete state of a run, folded from its journal. Intended for consoles and tests.
@@ -154,11 +175,6 @@ impl Client {
             return Err(Refused::NoSuchRun(run).into());
         }
         Ok(codec::load(&*self.store, &self.encoding, run).await?)
-    }
-
-    /// Posts a serialized signal without checking its type.
-    pub(crate) async fn send_untyped(&self, run: RunId, name: &str, payload: Payload) -> Result<(), ClientError> {
-        self.post(self.signal_item(run, name, payload, None)?).await.map(drop)
     }
 
     pub(crate) fn signal_item(
@@ -180,12 +196,11 @@ impl Client {
         &self,
         run: RunId,
         kind: InboxKind,
-        mut command: Command,
+        command: Command,
         by: &str,
         note: &str,
     ) -> Result<InboxPost, ClientError> {
-        let body = codec::encode_command(&mut command, &self.encoding)?;
-        Ok(InboxPost { run, kind, body, by: by.to_owned(), note: note.to_owned(), once: None })
+        Ok(InboxPost { note: note.to_owned(), ..codec::inbox_post(run, kind, command, by, &self.encoding)? })
     }
 
     /// Posts an item to a run's inbox, and returns its number.

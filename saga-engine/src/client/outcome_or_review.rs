@@ -25,9 +25,6 @@ pub enum OutcomeOrReview<T, E> {
 
 impl<S: SagaType> Handle<S> {
     /// Waits until the run ends **or** needs a person. [`Handle::outcome`] keeps waiting while a review is open.
-    ///
-    /// # Errors
-    /// Fails if the store is unavailable or the result cannot be deserialized.
     pub async fn outcome_or_review(&self) -> Result<OutcomeOrReview<S::Output, S::Error>, ClientError> {
         Ok(match self.untyped.completion_or_review().await? {
             Ok(completion) => OutcomeOrReview::Outcome(completion.read()?),

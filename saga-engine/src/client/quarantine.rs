@@ -27,12 +27,8 @@ pub(crate) async fn decide(
     let mut attempts = 1;
     loop {
         let (row, prepared) = prepare(client, run, &decision, by, note).await?;
-        let command = Command::Decide {
-            review: QUARANTINE_REVIEW,
-            decision: decision.clone(),
-            by: by.to_owned(),
-            note: note.to_owned(),
-        };
+        let (review, decided) = (QUARANTINE_REVIEW, decision.clone());
+        let command = Command::Decide { review, decision: decided, by: by.to_owned(), note: note.to_owned() };
         match client.post(client.item(run, InboxKind::Aside(prepared), command, by, note)?).await {
             Ok(_) if decision == Decision::Abandon => {
                 client.completions.ended(run, None);
@@ -69,13 +65,10 @@ pub async fn prepare(
 }
 
 async fn abandon(client: &Client, row: &RunRow, by: &str, note: &str) -> Result<QuarantineDecision, ClientError> {
-    let (run, left) = match codec::load(&*client.store, client.encoding(), row.run).await {
-        Ok(run) => {
-            let left = left(&run);
-            (Some(run), left)
-        }
+    let (left, run) = match codec::load(&*client.store, client.encoding(), row.run).await {
+        Ok(run) => (left(&run), Some(run)),
         Err(LoadError::Store(error)) => return Err(error.into()),
-        Err(_) => (None, possibly_left(&*client.store, row.run).await?),
+        Err(_) => (possibly_left(&*client.store, row.run).await?, None),
     };
     let mut settled = Entry::ReviewSettled {
         review: QUARANTINE_REVIEW,
@@ -84,7 +77,7 @@ async fn abandon(client: &Client, row: &RunRow, by: &str, note: &str) -> Result<
         by: by.to_owned(),
         note: note.to_owned(),
     };
-    let summary = RunSummary::abandoned(by, left.len(), row.past_pivot);
+    let head = RunSummary::abandoned(by, left.len(), row.past_pivot);
     let mut ended = Entry::Ended { end: End::Abandoned { by: by.to_owned(), left } };
     let encoded =
         |entry: &mut Entry| codec::encode(entry, run.as_ref(), client.encoding()).map_err(ClientError::Journal);
@@ -102,13 +95,7 @@ async fn abandon(client: &Client, row: &RunRow, by: &str, note: &str) -> Result<
         }
         None => Vec::new(),
     };
-    Ok(QuarantineDecision::Abandon {
-        length: row.length,
-        inbox_last: row.inbox_last,
-        entries,
-        head: summary,
-        relatives,
-    })
+    Ok(QuarantineDecision::Abandon { length: row.length, inbox_last: row.inbox_last, entries, head, relatives })
 }
 
 /// Returns the calls whose effects may remain, using only the kind and call number that are stored with each entry.

@@ -4,7 +4,7 @@
 
 use super::Client;
 use super::error::ClientError;
-use super::untyped_handle::UntypedHandle;
+use super::untyped_handle::{Origin, UntypedHandle};
 use crate::storage::codec::{self, LoadError};
 use crate::storage::encoding::Encoding;
 use saga_model::contract::duration::LONGEST;
@@ -20,26 +20,23 @@ pub(crate) struct StartRequest {
     pub(crate) delay: Option<Delay>,
 }
 
-/// The run that has the key of a start.
-pub(crate) struct Existing<'a> {
-    pub(crate) key: &'a str,
-    pub(crate) run: RunId,
-    pub(crate) is_cancelled: bool,
-    /// The first two entries of its journal.
-    pub(crate) entries: &'a [StoredEntry],
-}
-
 impl StartRequest {
-    /// Fails unless this start repeats the original one.
+    /// Fails unless this start repeats the one that created `run`, whose journal begins with the two `entries`.
     ///
     /// It compares the inputs themselves. With a codec, the store keeps no digest, which would let anyone test guesses.
-    pub(crate) fn check(&self, existing: Existing<'_>, encoding: &Encoding) -> Result<(), ClientError> {
-        let Existing { key, run, is_cancelled, entries } = existing;
+    pub(crate) fn check(
+        &self,
+        key: &str,
+        run: RunId,
+        origin: Origin,
+        entries: &[StoredEntry],
+        encoding: &Encoding,
+    ) -> Result<(), ClientError> {
         let taken = |other| Err(Refused::KeyTaken { key: key.to_owned(), run, other }.into());
         if codec::first_input_digest(run, entries, encoding)? != self.inputs.digest() {
             return taken("input");
         }
-        if !is_cancelled {
+        if origin != Origin::Cancelled {
             return Ok(());
         }
         let second =
@@ -81,11 +78,8 @@ impl Client {
             }
             Err(refused) => return Err(refused.into()),
         };
-        let entries = &self.encoding().read_journal(&*self.store, row.run, 0, 2).await?;
-        request.check(
-            Existing { key: &row.key, run: row.run, is_cancelled: row.is_cancelled(), entries },
-            self.encoding(),
-        )?;
+        let entries = self.encoding.read_journal(&*self.store, row.run, 0, 2).await?;
+        request.check(&row.key, row.run, Origin::of(&row), &entries, &self.encoding)?;
         self.handle(saga, row).await
     }
 }

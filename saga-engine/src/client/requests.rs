@@ -23,7 +23,7 @@ impl<S: SagaType> Handle<S> {
     /// has published nothing yet returns the state of the previous turn.
     ///
     /// # Errors
-    /// Fails if the store is unavailable or the state cannot be deserialized as `State`.
+    /// Fails if the state cannot be deserialized as `State`.
     pub fn shown_state<State: Journaled + 'static>(&self) -> Reading<'_, Option<State>>
     where
         S: Shows<State>,
@@ -41,12 +41,9 @@ impl<S: SagaType> Handle<S> {
         Box::pin(self.answer_to(request, None))
     }
 
-    /// Like [`Handle::ask`], but sends the request at most once per deduplication ID `once`.
+    /// Like [`Handle::ask`], but sends the request at most once per deduplication ID, as [`Handle::send_once`] does.
     ///
     /// A repeated call returns the answer to the first, so a caller can safely retry after a crash or a timeout.
-    ///
-    /// # Errors
-    /// Fails like [`Handle::ask`] and [`Handle::send_once`].
     pub fn ask_once<M: AskedOf<S>>(&self, once: &str, request: M) -> Reading<'_, M::Answer> {
         Box::pin(self.answer_to(request, Some(once.to_owned())))
     }
@@ -95,11 +92,8 @@ impl UntypedHandle {
                     Some(RequestResult::HandedTo(next)) => tracker = RequestTracker::at(next, number, may_be_old),
                     Some(RequestResult::Purged) => {
                         may_be_old = true;
-                        tracker = RequestTracker::at(
-                            client.find_receiving_turn(self.row().await?.run, number).await?,
-                            number,
-                            true,
-                        );
+                        let turn = client.find_receiving_turn(self.row().await?.run, number).await?;
+                        tracker = RequestTracker::at(turn, number, true);
                     }
                     None => poller.wait(|updates| updates.concerns(tracker.run)).await,
                 }
@@ -119,14 +113,9 @@ impl Client {
             // Read the inbox first, because an item moves from there to the journal.
             let is_unread = self.is_unread(run, number).await?;
             let turn = self.inspect(run).await?;
+            let is_here = is_unread || turn.inbox_taken.contains(&number);
             match turn.previous_turn {
-                Some(previous)
-                    if !is_unread
-                        && !turn.inbox_taken.contains(&number)
-                        && self.store.run(previous).await?.is_some() =>
-                {
-                    run = previous
-                }
+                Some(previous) if !is_here && self.store.run(previous).await?.is_some() => run = previous,
                 _ => return Ok(run),
             }
         }
@@ -186,12 +175,8 @@ impl RequestTracker {
                 let is_lost = was_taken && self.received.is_none();
                 let lost =
                     is_lost.then_some(RequestResult::Unanswered("the turn that received it has ended, and is removed"));
-                return Ok(self
-                    .answer
-                    .take()
-                    .map(|(_, answer)| RequestResult::Answered(answer))
-                    .or(self.end.take())
-                    .or(lost));
+                let answered = self.answer.take().map(|(_, answer)| RequestResult::Answered(answer));
+                return Ok(answered.or(self.end.take()).or(lost));
             }
         }
     }

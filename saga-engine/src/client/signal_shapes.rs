@@ -31,12 +31,11 @@ impl SignalShapeCache {
         signal: &str,
         payload: &Payload,
     ) -> Result<(), ClientError> {
-        if self.recent(definition).is_some_and(|signals| mismatch(&signals, definition, signal, payload).is_none()) {
+        if self.recent(definition).is_some_and(|signals| validate(&signals, definition, signal, payload).is_ok()) {
             return Ok(());
         }
         // Ignore a store error here: posting the signal reports it.
-        let text = store.described(definition).await.unwrap_or_default();
-        let signals = signals(text);
+        let signals = signals(store.described(definition).await.unwrap_or_default());
         let result = validate(&signals, definition, signal, payload);
         self.0.lock().unwrap_or_else(PoisonError::into_inner).insert(definition.clone(), (Instant::now(), signals));
         result
@@ -53,23 +52,21 @@ pub(crate) fn signals(described: Option<String>) -> Signals {
     Values::read(&described?)?.signals.map(Arc::new)
 }
 
+/// Fails if the workers are known to be unable to deserialize the signal.
 pub(crate) fn validate(
     signals: &Signals,
     definition: &DefinitionRow,
     signal: &str,
     payload: &Payload,
 ) -> Result<(), ClientError> {
-    mismatch(signals, definition, signal, payload)
-        .map_or(Ok(()), |why| Err(ClientError::Signal { signal: signal.to_owned(), why }))
-}
-
-/// Returns the reason that the workers cannot deserialize the signal, if one is known.
-fn mismatch(signals: &Signals, definition: &DefinitionRow, signal: &str, payload: &Payload) -> Option<String> {
-    let signals = signals.as_ref()?;
+    let Some(signals) = signals else { return Ok(()) };
     let DefinitionRow { saga, version, .. } = definition;
-    let Some(shape) = signals.get(signal) else {
-        return Some(format!("the run is of `{saga}` version {version}, which does not wait for it"));
+    let why = match signals.get(signal) {
+        None => format!("the run is of `{saga}` version {version}, which does not wait for it"),
+        Some(shape) => {
+            let Some(reason) = payload.plain().ok().and_then(|json| shape.refusal(json, "it")) else { return Ok(()) };
+            format!("{reason}. The workers were built with another version of the signal's type than this program")
+        }
     };
-    let reason = shape.refusal(payload.plain().ok()?, "it")?;
-    Some(format!("{reason}. The workers were built with another version of the signal's type than this program"))
+    Err(ClientError::Signal { signal: signal.to_owned(), why })
 }

@@ -15,7 +15,6 @@ use saga_model::journal::Delay;
 use saga_model::payload::Payload;
 use saga_model::run::{RunId, Timestamp};
 use saga_store::{DefinitionRow, Write, Written, limits};
-use std::future::IntoFuture;
 use std::pin::Pin;
 use std::time::Duration;
 

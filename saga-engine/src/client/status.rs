@@ -75,9 +75,6 @@ impl StatusContext {
 
 impl Status {
     /// Builds the status from a run's row.
-    ///
-    /// # Errors
-    /// Fails if the store is unavailable.
     pub async fn of(store: &dyn Store, row: RunRow) -> Result<Status, ClientError> {
         let needs_context = !row.state.is_terminal() && row.quarantined.is_none() && row.due.is_some();
         let context = if needs_context { Some(StatusContext::of(store).await?) } else { None };

@@ -256,7 +256,7 @@ impl UntypedAdoption {
         store.commit(vec![Write::Create(new.clone())]).await?.into_iter().collect::<Result<Vec<_>, _>>()?;
         let sandbox = sandbox.start().await.map_err(|error| ClientError::Journal(error.to_string()))?;
         for (name, payload) in &signals {
-            sandbox.send_untyped(id, name, payload.clone()).await?;
+            sandbox.post(sandbox.signal_item(id, name, payload.clone(), None)?).await?;
         }
         let entries = await_replay(&*store, id, &known, signals.len()).await;
         sandbox.stop(Duration::ZERO).await;

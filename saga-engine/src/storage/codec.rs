@@ -125,11 +125,8 @@ pub async fn load_many(
     rows: &[RunRow],
 ) -> Result<Vec<Option<Run>>, StoreError> {
     let (journals, encoding) = (journals(store, rows).await?, encoding.clone().lenient());
-    Ok(rows
-        .iter()
-        .zip(journals)
-        .map(|(row, journal)| fold(None, row.run, &journal, &encoding).ok().flatten())
-        .collect())
+    let load = |(row, journal): (&RunRow, Vec<_>)| fold(None, row.run, &journal, &encoding).ok().flatten();
+    Ok(rows.iter().zip(journals).map(load).collect())
 }
 
 /// Reads the last entry of a journal of this length.
@@ -158,6 +155,18 @@ pub fn encode_command(command: &mut Command, encoding: &Encoding) -> Result<Vec<
     serde_json::to_vec(command).map_err(|error| PayloadError::Encode { what: "a command", why: unwritable(&error) })
 }
 
+/// Returns the inbox post that delivers a command to `run`, without a note or a deduplication ID.
+pub(crate) fn inbox_post(
+    run: RunId,
+    kind: InboxKind,
+    mut command: Command,
+    by: &str,
+    encoding: &Encoding,
+) -> Result<InboxPost, PayloadError> {
+    let body = encode_command(&mut command, encoding)?;
+    Ok(InboxPost { run, kind, body, by: by.to_owned(), note: String::new(), once: None })
+}
+
 /// Returns the inbox post that delivers a directive to `run`.
 pub(crate) fn directive_post(
     run: RunId,
@@ -165,16 +174,8 @@ pub(crate) fn directive_post(
     by: &str,
     encoding: &Encoding,
 ) -> Result<InboxPost, PayloadError> {
-    let mut command = directive.to_command()?;
     let kind = InboxKind::Signal { name: Directive::SIGNAL_NAME.to_owned() };
-    Ok(InboxPost {
-        run,
-        kind,
-        body: encode_command(&mut command, encoding)?,
-        by: by.to_owned(),
-        note: String::new(),
-        once: None,
-    })
+    inbox_post(run, kind, directive.to_command()?, by, encoding)
 }
 
 /// Deserializes an inbox item, and decodes its payload.

@@ -10,7 +10,7 @@ use saga_model::decide::{ChildEffect, Command, child_effects};
 use saga_model::definition::Definition;
 use saga_model::journal::{Entry, Run};
 use saga_model::run::{RunId, Timestamp};
-use saga_store::{DefinitionRow, InboxKind, InboxPost, RelatedWrite};
+use saga_store::{DefinitionRow, InboxKind, RelatedWrite};
 
 /// Encodes an effect of a run that follows `definition`. A child has the tenant of its parent.
 pub(crate) fn related_write(
@@ -22,18 +22,9 @@ pub(crate) fn related_write(
 ) -> Result<RelatedWrite, String> {
     Ok(match effect {
         ChildEffect::Begin { child, key, saga, inputs, parent } => {
-            let child_definition =
-                definition.child(&saga).ok_or_else(|| format!("`{saga}` is no child of this saga"))?;
+            let definition = definition.child(&saga).ok_or_else(|| format!("`{saga}` is no child of this saga"))?;
             let names = RunNames { run: child, tenant: tenant.to_owned(), key };
-            let prepared = prepare_run(
-                child_definition,
-                row_of(child_definition),
-                names,
-                &inputs,
-                parent,
-                encoding,
-                Timestamp(0),
-            )?;
+            let prepared = prepare_run(definition, row_of(definition), names, &inputs, parent, encoding, Timestamp(0))?;
             let labels = labels_of(&prepared.new.definition);
             RelatedWrite::Begin(Box::new(prepared.with_metadata(labels, encoding)?.new))
         }
@@ -52,8 +43,8 @@ pub(crate) fn messages_at_end(run: &Run, end: &Entry, encoding: &Encoding) -> Re
     messages.collect()
 }
 
-fn message(run: RunId, kind: InboxKind, mut command: Command, encoding: &Encoding) -> Result<RelatedWrite, String> {
-    let by = if matches!(kind, InboxKind::Parent) { "its parent" } else { "its child" }.to_owned();
-    let body = codec::encode_command(&mut command, encoding).map_err(|error| error.to_string())?;
-    Ok(RelatedWrite::Tell(Box::new(InboxPost { run, kind, body, by, note: String::new(), once: None })))
+fn message(run: RunId, kind: InboxKind, command: Command, encoding: &Encoding) -> Result<RelatedWrite, String> {
+    let by = if matches!(kind, InboxKind::Parent) { "its parent" } else { "its child" };
+    let post = codec::inbox_post(run, kind, command, by, encoding).map_err(|error| error.to_string())?;
+    Ok(RelatedWrite::Tell(Box::new(post)))
 }

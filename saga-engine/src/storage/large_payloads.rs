@@ -57,15 +57,8 @@ impl Encoding {
         let Some(blobs) = self.blobs() else { return Ok(()) };
         let marker = marker();
         for entry in page.iter_mut().filter(|entry| find_value(marker.as_bytes(), &entry.body).is_some()) {
-            let sequence = entry.sequence;
-            let broken = |why| {
-                Broken::Undecodable {
-                    sequence,
-                    kind: "with a large payload",
-                    source: PayloadError::Undecodable { why },
-                }
-                .into()
-            };
+            let (sequence, kind) = (entry.sequence, "with a large payload");
+            let broken = |why| Broken::Undecodable { sequence, kind, source: PayloadError::Undecodable { why } }.into();
             Box::pin(restore(blobs, run, &mut entry.body)).await.map_err(|error| load_error(error, broken))?;
         }
         Ok(())

@@ -7,10 +7,8 @@ use saga_store::{ReviewChange, ReviewRow};
 
 /// Opens the review about a discrepancy of a step.
 pub fn discrepancy(run: &Run, call: CallNumber, review: u32, owner: &str, last: FailureReport) -> ReviewChange {
-    let step = run.step(call).map(|step| step.step.clone());
-    let actions = vec![Action::MarkUndone, Action::Escalate];
-    let base = signal_review(run, call, owner, last);
-    ReviewChange::Open(Box::new(ReviewRow { review, step, reason: Reason::Discrepancy, actions, ..base }))
+    let row = new_row(run, review, Some(call), Reason::Discrepancy, owner, last);
+    ReviewChange::Open(Box::new(ReviewRow { actions: vec![Action::MarkUndone, Action::Escalate], ..row }))
 }
 
 /// Opens the review that asks for the signal of a wait.
@@ -21,22 +19,32 @@ pub(crate) fn answer_wanted(
     owner: &str,
     last: FailureReport,
 ) -> ReviewChange {
-    ReviewChange::Open(Box::new(ReviewRow { step: Some(signal.to_owned()), ..signal_review(run, call, owner, last) }))
+    let row = new_row(run, ReviewKind::number_for_signal(call), Some(call), Reason::AnswerWanted, owner, last);
+    let actions = vec![Action::MarkApplied, Action::Escalate];
+    ReviewChange::Open(Box::new(ReviewRow { step: Some(signal.to_owned()), actions, ..row }))
 }
 
-fn signal_review(run: &Run, call: CallNumber, owner: &str, last: FailureReport) -> ReviewRow {
+/// Returns the row of a review that opens now. The caller adds its actions.
+fn new_row(
+    run: &Run,
+    review: u32,
+    call: Option<CallNumber>,
+    reason: Reason,
+    owner: &str,
+    last: FailureReport,
+) -> ReviewRow {
     ReviewRow {
         run: run.id,
         saga: run.saga.clone(),
-        review: ReviewKind::number_for_signal(call),
-        call: Some(call),
-        step: None,
-        reason: Reason::AnswerWanted,
+        review,
+        call,
+        step: call.and_then(|call| run.step(call)).map(|step| step.step.clone()),
+        reason,
         owner: owner.to_owned(),
         level: 0,
         last,
         first: None,
-        actions: vec![Action::MarkApplied, Action::Escalate],
+        actions: Vec::new(),
         opened: run.updated,
         requested: None,
         settled: None,
@@ -47,22 +55,8 @@ fn signal_review(run: &Run, call: CallNumber, owner: &str, last: FailureReport) 
 pub(crate) fn review_change(entry: &Entry, run: &Run) -> Option<ReviewChange> {
     match entry {
         Entry::ReviewOpened { review, call, reason, owner, last, first, actions } => {
-            Some(ReviewChange::Open(Box::new(ReviewRow {
-                run: run.id,
-                saga: run.saga.clone(),
-                review: *review,
-                call: *call,
-                step: call.and_then(|call| run.step(call)).map(|step| step.step.clone()),
-                reason: *reason,
-                owner: owner.clone(),
-                level: 0,
-                last: last.clone(),
-                first: first.clone(),
-                actions: actions.clone(),
-                opened: run.updated,
-                requested: None,
-                settled: None,
-            })))
+            let row = new_row(run, *review, *call, *reason, owner, last.clone());
+            Some(ReviewChange::Open(Box::new(ReviewRow { first: first.clone(), actions: actions.clone(), ..row })))
         }
         Entry::ReviewSettled { review, decision: Decision::Escalate { owner }, .. } => {
             Some(ReviewChange::Escalate { review: *review, owner: owner.clone() })

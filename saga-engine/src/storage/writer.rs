@@ -30,12 +30,6 @@ pub(crate) struct Writer {
     runtime: Handle,
 }
 
-impl std::fmt::Debug for Writer {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("Writer").finish_non_exhaustive()
-    }
-}
-
 impl Writer {
     /// Creates a writer whose commits run on the current runtime.
     pub(crate) fn start(store: Arc<dyn Store>) -> Writer {

@@ -37,13 +37,12 @@ impl<S: SagaType> StartRun<S> {
     ) -> Answer<'a, D, Uncommitted<S, D>> {
         let StartRun { client, start, options } = self;
         let delay = options.delay;
-        let operation = UntypedStart::of(start).prepare(options, client.encoding(), Timestamp(0)).map(
-            |PreparedRun { new, run, .. }| {
-                let (encoding, request) = (client.encoding().clone(), StartRequest { inputs: run.inputs, delay });
-                let then = Box::new(Uncommitted::finder(client, store, &new.tenant, &new.key));
-                Operation::Start { new: Box::new(new), request, encoding, then }
-            },
-        );
+        let prepared = UntypedStart::of(start).prepare(options, client.encoding(), Timestamp(0));
+        let operation = prepared.map(|PreparedRun { new, run, .. }| {
+            let (encoding, request) = (client.encoding().clone(), StartRequest { inputs: run.inputs, delay });
+            let then = Box::new(Uncommitted::finder(client, store, &new.tenant, &new.key));
+            Operation::Start { new: Box::new(new), request, encoding, then }
+        });
         store.perform_inside(tx, Request(operation))
     }
 }
@@ -60,10 +59,8 @@ impl<S: SagaType> FindRun<'_, S> {
     ) -> Answer<'a, D, Option<Uncommitted<S, D>>> {
         let found = Uncommitted::finder(self.client.clone(), store, self.tenant, self.key);
         let then = Box::new(move |known: Option<(KnownRun, Origin)>| known.map(found).transpose());
-        store.perform_inside(
-            tx,
-            Request(Ok(Operation::Find { tenant: self.tenant.to_owned(), key: self.key.to_owned(), then })),
-        )
+        let operation = Operation::Find { tenant: self.tenant.to_owned(), key: self.key.to_owned(), then };
+        store.perform_inside(tx, Request(Ok(operation)))
     }
 }
 
@@ -108,27 +105,17 @@ impl<S: SagaType, D: JoinsTransactions> Uncommitted<S, D> {
         self.handle.was_cancelled()
     }
 
-    /// Sends a signal in the transaction.
-    ///
-    /// # Errors
-    /// Fails like [`Handle::send`].
+    /// Like [`Handle::send`], but inside the transaction.
     pub fn send<'a, M: SentTo<S>>(&self, tx: D::Connection<'a>, message: M) -> Answer<'a, D, ()> {
         self.store.perform_inside(tx, Request(self.signal(&message, None)))
     }
 
-    /// Sends a signal in the transaction, unless it was sent before under the deduplication ID `once`.
-    ///
-    /// # Errors
-    /// Fails like [`Handle::send_once`].
+    /// Like [`Handle::send_once`], but inside the transaction.
     pub fn send_once<'a, M: SentTo<S>>(&self, tx: D::Connection<'a>, once: &str, message: M) -> Answer<'a, D, ()> {
         self.store.perform_inside(tx, Request(self.signal(&message, Some(once.to_owned()))))
     }
 
-    /// Cancels the run in the transaction. After [`CancelAnswer::Accepted`] and a successful commit, the run can no
-    /// longer complete.
-    ///
-    /// # Errors
-    /// Fails like [`Handle::cancel`].
+    /// Like [`Handle::cancel`], but inside the transaction. [`CancelAnswer::Accepted`] holds once you have committed.
     pub fn cancel<'a>(&self, tx: D::Connection<'a>, by: &str, reason: &str) -> Answer<'a, D, CancelAnswer> {
         let post = self.handle.untyped.client.cancel_item(self.run(), by, reason);
         let operation =

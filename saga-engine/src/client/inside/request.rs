@@ -3,7 +3,7 @@
 
 use crate::client::deduplication::Message;
 use crate::client::error::ClientError;
-use crate::client::repeated_start::{Existing, StartRequest};
+use crate::client::repeated_start::StartRequest;
 use crate::client::signal_shapes;
 use crate::client::untyped_handle::Origin;
 use crate::storage::encoding::Encoding;
@@ -111,9 +111,6 @@ impl<T> fmt::Debug for Request<T> {
 
 impl<T> Request<T> {
     /// Executes the request. It awaits only the methods of `open`.
-    ///
-    /// # Errors
-    /// Fails if the request is refused or the database returns an error.
     pub async fn perform(self, open: &mut impl OpenTransaction) -> Result<T, ClientError> {
         match self.0? {
             Operation::Start { new, request, encoding, then } => then(start(open, *new, &request, &encoding).await?),
@@ -141,8 +138,8 @@ async fn start(
     if definition.saga != saga {
         return Err(Refused::KeyTaken { key, run, other: "saga" }.into());
     }
-    let (origin, entries) = (origin(open, run).await?, &open.first_entries(run).await?);
-    request.check(Existing { key: &key, run, is_cancelled: origin == Origin::Cancelled, entries }, encoding)?;
+    let (origin, entries) = (origin(open, run).await?, open.first_entries(run).await?);
+    request.check(&key, run, origin, &entries, encoding)?;
     Ok(((run, definition), origin))
 }
 
@@ -154,12 +151,8 @@ async fn post(open: &mut impl OpenTransaction, item: Item) -> Result<(), ClientE
     let Item { tenant, key, definition, post, message, encoding } = item;
     limits::post(&post)?;
     if let Some(Message { name, payload, .. }) = &message {
-        signal_shapes::validate(
-            &signal_shapes::signals(open.described(&definition).await?),
-            &definition,
-            name,
-            payload,
-        )?;
+        let signals = signal_shapes::signals(open.described(&definition).await?);
+        signal_shapes::validate(&signals, &definition, name, payload)?;
     }
     let (run, once) = (post.run, post.once.clone());
     open.post(&tenant, &key, post).await?;

@@ -50,9 +50,6 @@ impl Client {
     }
 
     /// Finds the schedule with this name.
-    ///
-    /// # Errors
-    /// Fails if the store is unavailable.
     pub async fn find_schedule(&self, name: &str) -> Result<Option<Schedule>, ClientError> {
         Ok(find(&*self.store, name).await?.map(|row| Schedule { client: self.clone(), name: row.name }))
     }

@@ -73,15 +73,12 @@ impl LoadedSchedule {
     pub(crate) fn row(&self, name: &str, now: Timestamp) -> Result<ScheduleRow, ClientError> {
         let LoadedSchedule { plan, open, .. } = self;
         let waits_for = open.filter(|_| plan.has_work() && plan.declared.overlap != Overlap::SideBySide);
-        let next = plan
-            .upcoming()
-            .next()
-            .filter(|_| plan.paused.is_none())
-            .map(|time| time.instant().min(now.plus(MAX_CHECK_INTERVAL)));
+        let next = plan.upcoming().next().filter(|_| plan.paused.is_none());
+        let next_check = next.map(|time| time.instant().min(now.plus(MAX_CHECK_INTERVAL)));
         Ok(ScheduleRow {
             name: name.to_owned(),
             saga: plan.declared.saga.clone(),
-            due: if plan.has_work() && waits_for.is_none() { Some(now) } else { next },
+            due: if plan.has_work() && waits_for.is_none() { Some(now) } else { next_check },
             waits_for,
             plan: serde_json::to_string(plan).map_err(|error| refusal(name, error))?,
         })
@@ -98,11 +95,6 @@ impl LoadedSchedule {
 
 /// Returns the compare-and-swap write that replaces `before` with `row`.
 pub(crate) fn replace(name: &str, before: Option<ScheduleRow>, row: Option<ScheduleRow>) -> ScheduleWrite {
-    ScheduleWrite {
-        name: name.to_owned(),
-        expected: before.map(|before| before.plan),
-        row,
-        starts: Vec::new(),
-        record: None,
-    }
+    let expected = before.map(|before| before.plan);
+    ScheduleWrite { name: name.to_owned(), expected, row, starts: Vec::new(), record: None }
 }
