@@ -1,17 +1,15 @@
 //! A run's due and in-flight attempts. Branches can have several at once.
 
-use crate::authoring::step_table::AttemptResult;
+use crate::authoring::step::AttemptEnd;
+use crate::authoring::step_table::AttemptFuture;
 use crate::authoring::{CancelFlag, StoreFailure};
 use crate::runtime::leases::HeldLease;
 use crate::telemetry::blocked_threads::StepPolls;
 use crate::telemetry::spans::AttemptSpans;
 use saga_model::contract::StepContract;
 use saga_model::decide::{AttemptStart, CRASH_LIMIT};
-use saga_model::exchange::DecodeError;
 use saga_model::journal::Phase;
 use saga_model::run::{CallNumber, RunId, Timestamp};
-use std::future::Future;
-use std::pin::Pin;
 use std::sync::Arc;
 use std::task::Poll;
 use std::time::Duration;
@@ -19,13 +17,10 @@ use std::time::Duration;
 /// The most outcomes recorded at once. They must fit into one append, including the first append after a reload.
 const MAX_OUTCOMES: usize = 128;
 
-/// The result of an attempt, or the error from deserializing its inputs.
-pub(super) type AttemptEnd = Result<AttemptResult, DecodeError>;
-
 #[derive(Default)]
 pub(super) struct Attempts {
     /// Attempts whose start is in the journal buffer. They all begin after the next commit.
-    due: Vec<AttemptStart>,
+    pub(super) due: Vec<AttemptStart>,
     in_flight: Vec<InFlight>,
     /// A reusable buffer for [`Attempts::busy`].
     busy: Vec<CallNumber>,
@@ -44,22 +39,13 @@ pub(super) struct AttemptInfo {
 pub(super) struct InFlight {
     pub(super) info: AttemptInfo,
     pub(super) cancelled: Arc<CancelFlag>,
-    pub(super) future: Pin<Box<dyn Future<Output = AttemptEnd> + Send>>,
+    pub(super) future: AttemptFuture,
 }
 
 impl Attempts {
-    /// Adds an attempt whose start has been written to the journal buffer.
-    pub(super) fn schedule(&mut self, start: AttemptStart) {
-        self.due.push(start);
-    }
-
-    pub(super) fn has_due(&self) -> bool {
-        !self.due.is_empty()
-    }
-
     /// Returns whether any attempt is due or in flight.
     pub(super) fn has_any(&self) -> bool {
-        self.has_due() || !self.in_flight.is_empty()
+        !self.due.is_empty() || !self.in_flight.is_empty()
     }
 
     pub(super) fn is_due(&self, call: CallNumber) -> bool {
@@ -72,15 +58,6 @@ impl Attempts {
 
     pub(super) fn has_transaction(&self) -> bool {
         self.in_flight.iter().any(|attempt| attempt.info.contract.is_transactional())
-    }
-
-    pub(super) fn take_due(&mut self) -> Vec<AttemptStart> {
-        std::mem::take(&mut self.due)
-    }
-
-    /// Drops the due attempts, before a reload.
-    pub(super) fn forget_due(&mut self) {
-        self.due.clear();
     }
 
     /// Returns the sorted calls that have an attempt due or in flight.
@@ -163,7 +140,6 @@ pub(super) struct StoreFailures {
 }
 
 impl StoreFailures {
-    /// The maximum backoff.
     const MAX_BACKOFF: Duration = Duration::from_secs(2);
 
     /// Counts a failure. Returns `false` if the store has failed mid-transaction so often that the step is to blame.

@@ -9,7 +9,7 @@ use saga_model::run::CallNumber;
 
 pub(super) struct BodyDriver {
     body: Option<Body>,
-    state: BodyState,
+    pub(super) state: BodyState,
 }
 
 impl Default for BodyDriver {
@@ -19,14 +19,6 @@ impl Default for BodyDriver {
 }
 
 impl BodyDriver {
-    pub(super) fn state(&self) -> &BodyState {
-        &self.state
-    }
-
-    pub(super) fn set_stuck(&mut self, reason: String) {
-        self.state = BodyState::Stuck(reason);
-    }
-
     pub(super) fn answer(&mut self, call: CallNumber, answer: Answer) {
         if let Some(body) = &mut self.body {
             body.answer(call, answer);
@@ -39,7 +31,7 @@ impl BodyDriver {
         match &mut self.state {
             BodyState::Returned(Ok(payload), _) => {
                 if let Err(error) = encoding.encode("the value", payload) {
-                    self.set_stuck(format!("what the body returned: {error}"));
+                    self.state = BodyState::Stuck(format!("what the body returned: {error}"));
                 }
             }
             BodyState::Returned(Err((payload, message)), _) => {

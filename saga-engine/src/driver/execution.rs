@@ -1,19 +1,18 @@
 //! Executes one attempt, with its timeout and panic handling. All effects happen here.
 
 use crate::authoring::AttemptCx;
-use crate::authoring::step_table::{AnyStep, AttemptFuture, AttemptInput, AttemptResult};
+use crate::authoring::step::AttemptEnd;
+use crate::authoring::step_table::{AnyStep, AttemptFuture, AttemptInput};
 use crate::runtime::body::catch_async_panic;
 use saga_model::contract::duration::LONGEST;
 use saga_model::contract::{Class, StepContract};
 use saga_model::decide::Outcome;
-use saga_model::exchange::{BLOB_STORE_FAILED, DecodeError, FailureReport};
+use saga_model::exchange::{BLOB_STORE_FAILED, FailureReport};
 use saga_model::journal::Phase;
 use saga_model::run::{CallNumber, RunId};
 use saga_store::blobs::BlobAccess;
 use std::fmt::Write as _;
-use std::future::Future;
 use std::sync::Arc;
-use std::time::Duration;
 use tokio::time::Instant;
 use tracing::Instrument;
 
@@ -23,16 +22,11 @@ pub(crate) fn perform(
     phase: Phase,
     cx: AttemptCx,
     input: AttemptInput,
-) -> impl Future<Output = Result<AttemptResult, DecodeError>> + Send + use<> {
+) -> impl Future<Output = AttemptEnd> + Send + use<> {
     let (contract, span, blobs) = (step.contract(), cx.span.clone(), cx.blobs.clone());
     // Move the inputs into the attempt first, so that this future does not hold a second copy.
     let attempt = step.attempt(phase, cx, input);
     run_with_timeout(contract, phase, attempt, blobs).instrument(span)
-}
-
-/// Returns the step's timeout, capped to a duration that the timer supports.
-fn attempt_timeout(contract: &StepContract) -> Duration {
-    contract.timeout.min(LONGEST)
 }
 
 async fn run_with_timeout(
@@ -40,9 +34,10 @@ async fn run_with_timeout(
     phase: Phase,
     attempt: AttemptFuture,
     blobs: Option<Arc<BlobAccess>>,
-) -> Result<AttemptResult, DecodeError> {
-    let started = Instant::now();
-    let mut outcome = match tokio::time::timeout(attempt_timeout(contract), catch_async_panic(attempt)).await {
+) -> AttemptEnd {
+    // The timer does not support longer durations.
+    let (started, timeout) = (Instant::now(), contract.timeout.min(LONGEST));
+    let mut outcome = match tokio::time::timeout(timeout, catch_async_panic(attempt)).await {
         Ok(Ok(outcome)) => outcome,
         Ok(Err(message)) => {
             let function = match phase {
@@ -54,11 +49,7 @@ async fn run_with_timeout(
             Ok(Outcome::Failed(report, None).into())
         }
         Err(_) => {
-            let report = FailureReport::internal(
-                Class::Unknown,
-                "timed_out",
-                format!("no answer within {:?}", attempt_timeout(contract)),
-            );
+            let report = FailureReport::internal(Class::Unknown, "timed_out", format!("no answer within {timeout:?}"));
             Ok(Outcome::Failed(report, None).into())
         }
     };

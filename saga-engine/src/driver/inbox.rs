@@ -40,14 +40,12 @@ impl Inbox {
         for request in requests.iter() {
             let RequestKind::Signal { name, reads, .. } = &request.kind else { continue };
             self.retain(|item| match &item.command {
-                Command::Signal { name: signal, payload } if signal == name => reads.0(payload).map_or_else(
-                    |error| {
-                        metrics::counter!("saga_signals_skipped_total", "signal" => *name).increment(1);
-                        warn!(%run, signal = name, number = item.number, %error, "skipped a signal that the saga cannot read: send it again in the right form");
-                        false
-                    },
-                    |_| true,
-                ),
+                Command::Signal { name: signal, payload } if signal == name => {
+                    let Err(error) = reads.0(payload) else { return true };
+                    metrics::counter!("saga_signals_skipped_total", "signal" => *name).increment(1);
+                    warn!(%run, signal = name, number = item.number, %error, "skipped a signal that the saga cannot read: send it again in the right form");
+                    false
+                }
                 _ => true,
             });
         }

@@ -64,7 +64,6 @@ impl JournalBuffer {
         self.stored
     }
 
-    /// Marks all buffered entries as facts.
     pub(super) fn mark_as_facts(&mut self) {
         self.facts = self.entries.len();
     }
@@ -82,8 +81,9 @@ impl JournalBuffer {
         !self.facts().is_empty() && !self.decisions().is_empty()
     }
 
-    /// Builds the append for all buffered entries.
     pub(super) fn append(&mut self, run: &Run, fence: u64, inbox_seen: Option<u64>, then: LeaseAction) -> Append {
+        let reviews = self.entries.iter().filter_map(|entry| reviews::review_change(entry, run));
+        let reviews = reviews.chain(self.review_changes.iter().cloned()).collect();
         Append {
             run: run.id,
             fence,
@@ -93,12 +93,7 @@ impl JournalBuffer {
             inbox_seen,
             inbox_taken: self.entries.iter().filter_map(Entry::inbox_item).collect(),
             relatives: self.relatives.clone(),
-            reviews: self
-                .entries
-                .iter()
-                .filter_map(|entry| reviews::review_change(entry, run))
-                .chain(self.review_changes.iter().cloned())
-                .collect(),
+            reviews,
             then,
         }
     }
@@ -127,8 +122,8 @@ impl JournalBuffer {
 
     /// Clears the buffer after a commit. `at` is the commit time, if the store returned one.
     pub(super) fn mark_stored(&mut self, run: &mut Run, at: Option<Timestamp>) {
-        for (entry, at) in self.entries.iter().zip(std::iter::repeat(at)) {
-            at.into_iter().for_each(|at| run.written(entry, at));
+        if let Some(at) = at {
+            self.entries.iter().for_each(|entry| run.written(entry, at));
         }
         // Free the memory instead of reusing it, because the next step may take a long time.
         *self = JournalBuffer::after(run.length);

@@ -3,8 +3,8 @@
 //! A run that only waits gives up its slot. It keeps its lease, which is cheaper, unless its tenant has a limit: stores
 //! count leases against that. Such a run waits in the store, and its tickets stay in the worker's queues.
 
-use super::attempts::AttemptEnd;
 use super::{RunDriver, Stop};
+use crate::authoring::step_table::AttemptFuture;
 use crate::runtime::leases::HeldLease;
 use crate::runtime::limit_queue::{ParkedTickets, RunTickets, Ticket};
 use crate::runtime::run_waker::RunWaker;
@@ -15,7 +15,6 @@ use saga_model::journal::Phase;
 use saga_model::run::{CallNumber, RunId, Timestamp};
 use saga_store::{Due, LeaseAction, Store, StoreError};
 use std::collections::BTreeMap;
-use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::Instant;
@@ -34,8 +33,6 @@ const RESERVED: Duration = Duration::from_secs(1);
 
 /// How often the worker checks during that time whether another worker has claimed the run.
 const RESERVATION_POLL: Duration = Duration::from_millis(50);
-
-type PendingAttempt = Pin<Box<dyn Future<Output = AttemptEnd> + Send>>;
 
 /// A run's tickets in the queues of its limits.
 #[derive(Default)]
@@ -104,12 +101,7 @@ impl RunDriver {
     }
 
     /// Makes an attempt count against its limit from when it is sent.
-    pub(super) fn with_ticket(
-        &mut self,
-        shared: &Shared,
-        start: AttemptStart,
-        future: PendingAttempt,
-    ) -> PendingAttempt {
+    pub(super) fn with_ticket(&mut self, shared: &Shared, start: AttemptStart, future: AttemptFuture) -> AttemptFuture {
         let Some(tickets) = &mut self.tickets else { return future };
         let is_for = |attempt: &LimitedCall, _: &mut Ticket| {
             attempt.call == start.call && attempt.is_undo == (start.phase == Phase::Undo)
@@ -217,7 +209,7 @@ impl RunDriver {
 
     /// Releases the lease. The tickets keep their places, and a grant wakes the run.
     async fn wait_in_store(&mut self, shared: &Shared, until: Option<Timestamp>) -> Result<(), Stop> {
-        let recheck = shared.clock.now().plus(RECHECK.mul_f64(0.5 + shared.jitter() / 2.0));
+        let recheck = shared.clock.now().plus(RECHECK.mul_f64(0.5 + shared.random.jitter() / 2.0));
         let due = until.map_or(recheck, |until| until.min(recheck));
         shared.paused_time.note_due(due);
         // Park the tickets before releasing the lease, because the next claim can follow immediately.

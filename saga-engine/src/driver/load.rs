@@ -138,7 +138,7 @@ impl RunDriver {
         self.journal = JournalBuffer::after(self.run.length);
         self.derive_non_blocking_reviews();
         self.body = BodyDriver::default();
-        self.attempts.forget_due();
+        self.attempts.due.clear();
         self.inbox = Inbox::default();
         self.read_inbox(shared).await?;
         for fact in facts {

@@ -37,9 +37,12 @@ use crate::runtime::leases::HeldLease;
 use crate::runtime::registry::RegisteredSaga;
 use crate::runtime::shared::Shared;
 use crate::storage::codec::{self, LoadError};
+use crate::storage::{family, metadata};
 use crate::telemetry::metrics::count_reviews;
+use crate::telemetry::{spans, terminal, trace};
 use saga_model::decide::{
-    Blocker, JOURNAL_LIMIT, JOURNAL_NOTICE, JOURNAL_WARNING, Next, Permits, Situation, child_effects, next, to_perform,
+    Blocker, BodyState, JOURNAL_LIMIT, JOURNAL_NOTICE, JOURNAL_WARNING, Next, Permits, Situation, child_effects, next,
+    to_perform,
 };
 use saga_model::journal::{CallState, Entry, Reason, Run};
 use saga_model::run::{CallNumber, RunId, Timestamp};
@@ -84,14 +87,6 @@ pub enum CreateResult {
     Existing(Box<RunRow>),
     /// The store or the driver rejected the run.
     Refused(Refused),
-}
-
-/// The result of [`RunDriver::drive`].
-pub(crate) enum Exit {
-    /// The run is suspended in the store. The driver may be cached for its next claim.
-    Parked(Box<RunDriver>),
-    /// The run has ended, was lost or handed over to another worker, or was never created.
-    Gone,
 }
 
 /// The event that a run has to wait for.
@@ -146,7 +141,9 @@ impl RunDriver {
     }
 
     /// Drives the run until it is suspended, ends, or passes to another worker.
-    pub(crate) async fn drive(mut self: Box<Self>, shared: &Shared) -> Exit {
+    ///
+    /// Returns the driver of a suspended run, which may be cached for the next claim.
+    pub(crate) async fn drive(mut self: Box<Self>, shared: &Shared) -> Option<Box<Self>> {
         self.resume_tickets(shared);
         let mut startup = self.record_metadata(shared).and_then(|()| self.record_unsent(shared));
         loop {
@@ -158,14 +155,14 @@ impl RunDriver {
                 Ok(()) => continue,
                 Err(Stop::Parked) => {
                     self.tickets = None;
-                    return Exit::Parked(self);
+                    return Some(self);
                 }
-                Err(Stop::Gone) => return Exit::Gone,
+                Err(Stop::Gone) => return None,
                 Err(stop) => stop,
             };
             // Boxed, so that this rare path does not enlarge the future of every run.
             if !Box::pin(self.recover(shared, stop)).await {
-                return Exit::Gone;
+                return None;
             }
         }
     }
@@ -173,7 +170,7 @@ impl RunDriver {
     /// Writes the labels and other metadata that the run's start could not write.
     fn record_metadata(&mut self, shared: &Shared) -> Result<(), Stop> {
         if self.run.open_review().is_none() && self.run.ended().is_none() {
-            for entry in crate::storage::metadata::missing(&self.run, self.registered.labels) {
+            for entry in metadata::missing(&self.run, self.registered.labels) {
                 self.write(shared, entry)?;
             }
         }
@@ -229,7 +226,7 @@ impl RunDriver {
         let Some(wait_for) = self.decide_and_apply(shared)? else { return Ok(()) };
         match wait_for {
             WaitFor::Create => self.persist(shared, LeaseAction::Keep, false).await,
-            WaitFor::Until(_) | WaitFor::Permit(_) if self.attempts.has_due() => self.begin(shared).await,
+            WaitFor::Until(_) | WaitFor::Permit(_) if !self.attempts.due.is_empty() => self.begin(shared).await,
             WaitFor::Until(until) | WaitFor::Permit(until) if self.attempts.has_any() => {
                 self.persist_and_wait(shared, until).await
             }
@@ -276,7 +273,7 @@ impl RunDriver {
                     }
                     if let Some(start) = start {
                         if !is_queued {
-                            self.attempts.schedule(start);
+                            self.attempts.due.push(start);
                         }
                         if let Some(valued) = is_first.then(|| self.amount_entry(start.call)).flatten() {
                             self.write(shared, valued)?;
@@ -324,7 +321,7 @@ impl RunDriver {
     }
 
     fn decide(&mut self, shared: &Shared) -> Next {
-        self.inbox.skip_unreadable(self.run.id, self.body.state());
+        self.inbox.skip_unreadable(self.run.id, &self.body.state);
         let granted = self.granted(shared);
         // A simulation that skips limits has no queues.
         let limited = if shared.limits.is_empty() { &[] } else { self.registered.limited.as_slice() };
@@ -333,7 +330,7 @@ impl RunDriver {
             permits: Permits { limited, granted: &granted, lacks_key: self.lacks_key(), endless_holder },
             run: &self.run,
             definition: self.registered.definition,
-            body: self.body.state(),
+            body: &self.body.state,
             inbox: &self.inbox.items,
             arrived: &self.inbox.arrived,
             now: shared.clock.now(),
@@ -345,8 +342,7 @@ impl RunDriver {
     }
 
     fn poll(&mut self, shared: &Shared) {
-        let (registered, run) = (&self.registered, &self.run);
-        self.body.poll(|| registered.body(run), &shared.encoding);
+        self.body.poll(|| self.registered.body(&self.run), &shared.encoding);
     }
 
     /// Applies an entry to the run and buffers it. If it cannot be journaled, marks the body stuck and returns `false`.
@@ -356,12 +352,10 @@ impl RunDriver {
             *run = shared.random.run_id(*run);
         }
         if let Some(problem) = self.journaling_error(shared, &mut entry) {
-            self.body.set_stuck(problem);
+            self.body.state = BodyState::Stuck(problem);
             return Ok(false);
         }
-        if let Some(note) =
-            shared.encoding.blobs().and_then(|_| crate::storage::metadata::blobs_in(&self.run, &mut entry))
-        {
+        if let Some(note) = shared.encoding.blobs().and_then(|_| metadata::blobs_in(&self.run, &mut entry)) {
             self.write(shared, note)?;
         }
         let waits_with_reviews = self.waits_with_reviews();
@@ -369,15 +363,8 @@ impl RunDriver {
         let encoded = codec::encode(&mut entry, Some(&self.run), &shared.encoding).map_err(broken)?;
         let effects = child_effects(&self.run, &entry).into_iter();
         let labels = |child: &_| shared.registry.get(child)?.labels;
-        let relative = |effect| {
-            crate::storage::family::related_write(
-                self.registered.definition,
-                &self.run.tenant,
-                effect,
-                labels,
-                &shared.encoding,
-            )
-        };
+        let (definition, tenant) = (self.registered.definition, &self.run.tenant);
+        let relative = |effect| family::related_write(definition, tenant, effect, labels, &shared.encoding);
         let relatives: Vec<_> = effects.map(relative).collect::<Result<_, _>>().map_err(broken)?;
         self.log_entry(&entry);
         if self.may_have_signal_reviews() || matches!(entry, Entry::EffectReported { .. }) {
@@ -405,11 +392,7 @@ impl RunDriver {
         if let Entry::ReviewOpened { reason, owner, last, .. } = entry {
             count_reviews(*reason, 1);
             warn!(run = %self.id(), saga = self.run.saga, reason = reason.name(), owner, "a review was opened: a person must decide");
-            crate::telemetry::terminal::print_review(
-                owner,
-                self.id(),
-                &format!("{}, {:?}", reason.name(), last.message),
-            );
+            terminal::print_review(owner, self.id(), &format!("{}, {:?}", reason.name(), last.message));
         }
         if self.run.length == JOURNAL_NOTICE {
             warn!(run = %self.id(), saga = self.run.saga, limit = JOURNAL_LIMIT, "a quarter of the journal is used: a saga without an end has to call `again`");
@@ -442,8 +425,8 @@ impl RunDriver {
 
     /// Returns the span that covers the run while this driver holds it. `key` is the run's idempotency key.
     pub(crate) fn span(&self, key: &str) -> tracing::Span {
-        let span = crate::telemetry::spans::of_run(&self.run, key);
-        crate::telemetry::trace::join(&span, self.run.trace.as_deref());
+        let span = spans::of_run(&self.run, key);
+        trace::join(&span, self.run.trace.as_deref());
         span
     }
 }

@@ -94,13 +94,8 @@ impl RunDriver {
             Some(description) => format!("{description} ({wait})"),
             None => format!("the run waits for {wait}"),
         };
-        Some(answer_wanted(
-            &self.run,
-            call,
-            name,
-            form.ask?,
-            FailureReport::internal(Class::Transient, Reason::AnswerWanted.name(), message),
-        ))
+        let last = FailureReport::internal(Class::Transient, Reason::AnswerWanted.name(), message);
+        Some(answer_wanted(&self.run, call, name, form.ask?, last))
     }
 
     fn discrepancy_review(&self, entry: &Entry) -> Option<ReviewChange> {

@@ -2,11 +2,11 @@
 //!
 //! An attempt is sent only when its start is durable and the lease is still valid.
 
-use super::attempts::{AttemptEnd, AttemptInfo, InFlight, StoreFailures};
+use super::attempts::{AttemptInfo, InFlight, StoreFailures};
 use super::execution::{key_of, perform};
 use super::{RunDriver, Stop};
-use crate::authoring::step::{Commit, unrecordable};
-use crate::authoring::step_table::{AttemptInput, AttemptResult};
+use crate::authoring::step::{AttemptEnd, AttemptResult, Commit, unrecordable};
+use crate::authoring::step_table::{AttemptFuture, AttemptInput};
 use crate::authoring::{AttemptCx, CancelFlag, Fence, StoreFailure};
 use crate::runtime::shared::Shared;
 use crate::storage::encoding::Encoding;
@@ -18,8 +18,6 @@ use saga_model::exchange::{FailureReport, Found};
 use saga_model::journal::{Entry, Phase, Reason};
 use saga_model::run::Timestamp;
 use saga_store::{LeaseAction, Refused};
-use std::future::Future;
-use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::Instant;
@@ -30,7 +28,7 @@ type Uncommitted = (AttemptInfo, Outcome, Commit);
 impl RunDriver {
     /// Commits the starts of the due attempts, and then sends them.
     pub(super) async fn begin(&mut self, shared: &Shared) -> Result<(), Stop> {
-        let due = self.attempts.take_due();
+        let due = std::mem::take(&mut self.attempts.due);
         // A new inbox item need not delay an undo or a check, unless the commit has a decision that it could change.
         let is_independent = |entry: &Entry| match entry {
             Entry::AttemptStarted { phase, .. } => *phase != Phase::Forward,
@@ -81,7 +79,7 @@ impl RunDriver {
             let report = FailureReport::internal(Class::Transient, "not_sent", reason);
             let unsent = Outcome::Deferred(report, None, Duration::ZERO);
             let started_at = shared.clock.now();
-            for entry in outcome(&self.run, contract, call, phase, unsent, started_at, shared.jitter()) {
+            for entry in outcome(&self.run, contract, call, phase, unsent, started_at, shared.random.jitter()) {
                 self.write(shared, entry)?;
             }
         }
@@ -125,7 +123,7 @@ impl RunDriver {
         };
         let started_at = shared.clock.now();
         let future = perform(&*step, phase, cx, input);
-        let future: Pin<Box<dyn Future<Output = AttemptEnd> + Send>> = match failures.backoff() {
+        let future: AttemptFuture = match failures.backoff() {
             Duration::ZERO => Box::pin(future),
             backoff => Box::pin(async move {
                 tokio::time::sleep(backoff).await;
@@ -254,7 +252,7 @@ impl RunDriver {
     fn record(&mut self, shared: &Shared, ended: &AttemptInfo, result: Outcome) -> Result<(), Stop> {
         let AttemptInfo { call, phase, contract, started_at, .. } = *ended;
         ended.spans.record(&result);
-        for entry in outcome(&self.run, contract, call, phase, result, started_at, shared.jitter()) {
+        for entry in outcome(&self.run, contract, call, phase, result, started_at, shared.random.jitter()) {
             self.write(shared, entry)?;
         }
         Ok(())

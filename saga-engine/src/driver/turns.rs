@@ -36,14 +36,15 @@ impl RunDriver {
         // Keep the digest of the first input, so that a repeated start still finds its run.
         let digest = run.first_input_digest();
         let first_input = Payload::from_bytes(digest.as_bytes());
-        turn.add(
-            Entry::TurnBegan { turn: run.turn.saturating_add(1), previous: run.id, first_input },
-            &shared.encoding,
-        )?;
+        let began = Entry::TurnBegan { turn: run.turn.saturating_add(1), previous: run.id, first_input };
+        turn.add(began, &shared.encoding)?;
         if let Some(first) = run.first_turn() {
             turn.add(Entry::first_turn(first), &shared.encoding)?;
         }
-        let turn = turn.after_turn(run, saga.labels, &shared.encoding)?;
+        if let Some(state) = run.shown_state() {
+            turn.add(Entry::StateCarriedOver { state: state.clone() }, &shared.encoding)?;
+        }
+        let turn = turn.with_labels(saga.labels, &shared.encoding)?;
         Ok(if shared.encoding.has_codec() { turn.new } else { NewRun { input_digest: digest, ..turn.new } })
     }
 }

@@ -5,11 +5,10 @@ use crate::authoring::InputReader;
 use crate::authoring::step_table::AttemptInput;
 use crate::runtime::registry::RegisteredSaga;
 use crate::runtime::shared::Shared;
-use saga_model::exchange::catch_panic;
+use saga_model::exchange::{catch_panic, cut};
 use saga_model::journal::{Amount, Decision, Entry, ReviewKind};
-use saga_model::payload::Payload;
+use saga_model::payload::{Payload, PayloadError};
 use saga_model::run::CallNumber;
-use std::sync::Arc;
 
 /// The length in bytes to which a currency name is truncated.
 const MAX_CURRENCY_LEN: usize = 32;
@@ -31,14 +30,14 @@ impl RunDriver {
         if let Err(error) = shared.encoding.encode("all inputs together", inputs) {
             return Some(format!("the inputs of `{step}` cannot be journaled: {error}"));
         }
-        if let Some(child) = self.child(shared, step) {
-            let error = child.can_begin(self.id(), inputs).err()?;
-            return Some(format!("the inputs of `{step}` do not survive being journaled: {error}"));
-        }
-        let registered = self.registered.steps.get(step)?;
-        let evidence = self.evidence(needs.iter().chain(&*consumes));
-        let input = AttemptInput { inputs: inputs.clone(), evidence, made: None };
-        let error = registered.can_read(self.id(), &input).err()?;
+        let error = match self.child(shared, step) {
+            Some(child) => (child.can_begin)(self.id(), inputs).err()?,
+            None => {
+                let evidence = self.evidence(needs.iter().chain(&*consumes));
+                let input = AttemptInput { inputs: inputs.clone(), evidence, made: None };
+                self.registered.steps.get(step)?.can_read(self.id(), &input).err()?
+            }
+        };
         Some(format!("the inputs of `{step}` do not survive being journaled: {error}"))
     }
 
@@ -49,25 +48,21 @@ impl RunDriver {
         else {
             return entries;
         };
-        if let ReviewKind::Signal(call) = ReviewKind::of(*review) {
-            let Some(why) = self.answer_mismatch(call, output) else { return entries };
-            let why = saga_model::exchange::cut(&why);
-            return vec![Entry::DecisionRefused { review: *review, request: *request, by: by.clone(), why }];
-        }
-        let step = self.run.open_review().and_then(|review| review.call).and_then(|call| self.run.step(call));
-        let registered = step.and_then(|step| self.registered.steps.get(&step.step));
-        let child = step.and_then(|step| self.child(shared, &step.step));
-        let readable = |output: &Payload| match (child, registered) {
-            (Some(child), _) => child.can_be_output(output),
-            (None, registered) => registered.map_or(Ok(()), |registered| registered.can_be_output(output)),
+        let mismatch = match ReviewKind::of(*review) {
+            ReviewKind::Signal(call) => self.answer_mismatch(call, output),
+            _ => self.check_output(shared, output).err().map(|error| error.to_string()),
         };
-        let encoded = shared.encoding.encode("the output", output);
-        match encoded.and_then(|()| readable(output)) {
-            Err(error) => {
-                let why = saga_model::exchange::cut(&error.to_string());
-                vec![Entry::DecisionRefused { review: *review, request: *request, by: by.clone(), why }]
-            }
-            Ok(()) => entries,
+        let Some(why) = mismatch else { return entries };
+        vec![Entry::DecisionRefused { review: *review, request: *request, by: by.clone(), why: cut(&why) }]
+    }
+
+    /// Encodes an output that a person has entered, and checks that it fits the step or child under review.
+    fn check_output(&self, shared: &Shared, output: &mut Payload) -> Result<(), PayloadError> {
+        shared.encoding.encode("the output", output)?;
+        let Some(step) = self.run.open_review().and_then(|review| self.run.step(review.call?)) else { return Ok(()) };
+        match self.child(shared, &step.step) {
+            Some(child) => (child.can_be_output)(output),
+            None => self.registered.steps.get(&step.step).map_or(Ok(()), |step| step.can_be_output(output)),
         }
     }
 
@@ -87,9 +82,8 @@ impl RunDriver {
     }
 
     /// Returns the child saga that a call with this name starts, if any.
-    fn child<'a>(&self, shared: &'a Shared, name: &str) -> Option<&'a Arc<RegisteredSaga>> {
-        let definition = self.registered.definition.child(name)?;
-        shared.registry.get(&crate::storage::new_run::row_of(definition))
+    fn child<'a>(&self, shared: &'a Shared, name: &str) -> Option<&'a RegisteredSaga> {
+        shared.registry.serving(self.registered.definition.child(name)?)
     }
 
     pub(super) fn evidence<'a>(&self, calls: impl Iterator<Item = &'a CallNumber>) -> Vec<(CallNumber, Payload)> {

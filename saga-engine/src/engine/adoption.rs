@@ -10,13 +10,14 @@ use crate::authoring::{AttemptCx, DecodeError, RunsOn, SentTo, Signal, Start, St
 use crate::client::error::{ClientError, ClientFuture};
 use crate::client::start::{StartOptions, UntypedStart};
 use crate::client::step_view::{self, StepView};
-use crate::storage::codec;
+use crate::storage::encoding::Encoding;
+use crate::storage::{codec, new_run};
 use saga_model::decide::{Item, Outcome, RunSummary, State};
 use saga_model::definition::StoredDefinition;
 use saga_model::journal::{By, Entry, Phase, Run};
 use saga_model::payload::{Payload, PayloadError};
 use saga_model::run::{RunId, Timestamp};
-use saga_store::{Due, LeaseAction, MemoryStore, NewRun, Refused, Store, Write, limits};
+use saga_store::{Due, LeaseAction, MemoryStore, NewRun, Refused, Store, StoredEntry, Write, limits};
 use std::collections::VecDeque;
 use std::fmt;
 use std::marker::PhantomData;
@@ -108,11 +109,8 @@ impl<P: Send + Sync + 'static> Engine<P> {
     ///
     /// Waits and the saga's deadline count from the adoption.
     pub fn adopt<S: RunsOn<P>>(&self, start: Start<S>) -> Adoption<'_, P, S> {
-        Adoption {
-            engine: self,
-            untyped: UntypedAdoption::new(UntypedStart::of(start), StartOptions::default()),
-            saga: PhantomData,
-        }
+        let untyped = UntypedAdoption::new(UntypedStart::of(start), StartOptions::default());
+        Adoption { engine: self, untyped, saga: PhantomData }
     }
 }
 
@@ -247,20 +245,20 @@ impl UntypedAdoption {
     async fn replay_evidence(self, engine: UntypedEngine<'_>) -> Result<(NewRun, Run, String), ClientError> {
         let UntypedAdoption { start, options, known, signals } = self;
         let known = known?;
-        let prepared = start.prepare(options, &Default::default(), Timestamp(0))?;
-        let (new, inputs) = (prepared.new, prepared.run.inputs);
+        let prepared = start.prepare(options, &Encoding::default(), Timestamp(0))?;
+        let (new, mut inputs) = (prepared.new, prepared.run.inputs);
         let (id, store) = (new.run, Arc::new(MemoryStore::new()));
-        let remaining = Arc::new(RemainingEvidence { left: Mutex::new(known.iter().cloned().collect()) });
+        let remaining = Arc::new(Mutex::new(VecDeque::from(known.clone())));
         let sandbox =
             engine.sandbox(store.clone(), &|step| Arc::new(EvidenceStep { step, remaining: remaining.clone() }));
         store.commit(vec![Write::Create(new.clone())]).await?.into_iter().collect::<Result<Vec<_>, _>>()?;
-        let sandbox = sandbox.start().await.map_err(|error| ClientError::Journal(error.to_string()))?;
+        let sandbox = sandbox.start().await.map_err(journal_error)?;
         for (name, payload) in &signals {
             sandbox.post(sandbox.signal_item(id, name, payload.clone(), None)?).await?;
         }
         let entries = await_replay(&*store, id, &known, signals.len()).await;
         sandbox.stop(Duration::ZERO).await;
-        let encoding = &engine.client.encoding();
+        let encoding = engine.client.encoding();
         let mut adopted: Option<Run> = None;
         let mut encoded = Vec::new();
         let (mut remaining, mut received) = (known.iter(), 0);
@@ -291,27 +289,23 @@ impl UntypedAdoption {
                 _ => {}
             }
             match &mut adopted {
-                Some(run) => run.apply(&entry, at).map_err(|broken| ClientError::Journal(broken.to_string()))?,
-                None => {
-                    adopted =
-                        Some(Run::begin(id, &entry, at).map_err(|broken| ClientError::Journal(broken.to_string()))?)
-                }
+                Some(run) => run.apply(&entry, at).map_err(journal_error)?,
+                None => adopted = Some(Run::begin(id, &entry, at).map_err(journal_error)?),
             }
             encoded.push(codec::encode(&mut entry, adopted.as_ref(), encoding).map_err(ClientError::Journal)?);
         }
         if let Some(unused) = remaining.next().map(|known| known.step).or(signals.get(received).map(|(name, _)| *name))
         {
-            return Err(ClientError::Journal(format!(
+            return Err(journal_error(format!(
                 "`{unused}` comes after a call that cannot be adopted: a child, a detached start, the next turn, or a step \
                  without evidence"
             )));
         }
-        let run = adopted.ok_or_else(|| ClientError::Journal("the saga does not begin".to_owned()))?;
-        let mut inputs = inputs;
+        let run = adopted.ok_or_else(|| journal_error("the saga does not begin"))?;
         encoding.encode("the input", &mut inputs)?;
         let new = NewRun {
-            input_digest: crate::storage::new_run::input_digest(encoding, &inputs),
-            input_size: crate::storage::encoding::Encoding::stored_size(&inputs),
+            input_digest: new_run::input_digest(encoding, &inputs),
+            input_size: Encoding::stored_size(&inputs),
             entries: encoded,
             head: RunSummary::of(&run),
             then: LeaseAction::Release(Due::Now),
@@ -321,6 +315,10 @@ impl UntypedAdoption {
             known.iter().map(|known| format!("{} ({}): {}", known.step, known.key, known.evidence)).collect();
         Ok((new, run, evidence.join("; ")))
     }
+}
+
+fn journal_error(error: impl ToString) -> ClientError {
+    ClientError::Journal(error.to_string())
 }
 
 /// Waits until all evidence is in the sandbox's journal and the journal has stopped growing.
@@ -335,10 +333,9 @@ async fn await_replay(
     loop {
         let row = store.run(id).await?;
         let stored = store.journal(id, 0, limits::LONGEST_BATCH).await?;
-        let entries: Result<Vec<(Timestamp, Entry)>, _> =
-            stored.iter().map(|stored| Ok((stored.at, codec::decode(stored, &Default::default())?))).collect();
-        let entries =
-            entries.map_err(|broken: saga_model::journal::Broken| ClientError::Journal(broken.to_string()))?;
+        let decode = |stored: &StoredEntry| codec::decode(stored, &Encoding::default()).map(|entry| (stored.at, entry));
+        let entries: Vec<(Timestamp, Entry)> =
+            stored.iter().map(decode).collect::<Result<_, _>>().map_err(journal_error)?;
         let count = |is: &dyn Fn(&Entry) -> bool| entries.iter().filter(|(_, entry)| is(entry)).count();
         let called = entries.iter().filter_map(|(_, entry)| match entry {
             Entry::StepIntended { step, .. } => Some(step),
@@ -381,16 +378,11 @@ async fn await_replay(
     }
 }
 
-/// The evidence that no step has consumed yet.
-#[derive(Debug)]
-struct RemainingEvidence {
-    left: Mutex<VecDeque<StepEvidence>>,
-}
-
 /// Replaces a step in the sandbox, and returns its evidence.
 struct EvidenceStep {
     step: Arc<dyn AnyStep>,
-    remaining: Arc<RemainingEvidence>,
+    /// The evidence that no step has consumed yet.
+    remaining: Arc<Mutex<VecDeque<StepEvidence>>>,
 }
 
 impl AnyStep for EvidenceStep {
@@ -407,7 +399,7 @@ impl AnyStep for EvidenceStep {
     }
 
     fn attempt(&self, phase: Phase, _cx: AttemptCx, _input: AttemptInput) -> AttemptFuture {
-        let mut left = self.remaining.left.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut left = self.remaining.lock().unwrap_or_else(PoisonError::into_inner);
         let is_next = phase == Phase::Forward && left.front().is_some_and(|known| known.step == self.contract().name);
         let output = if is_next { left.pop_front().and_then(|known| known.output) } else { None };
         drop(left);

@@ -15,10 +15,9 @@ use crate::runtime::slots::Slots;
 use crate::storage::encoding::{Encoding, PayloadCodec};
 use crate::storage::writer::Writer;
 use crate::telemetry::claim_stats::ClaimStats;
-use crate::worker::notify::{AnyNotifier, Notifier, notify_loop};
-use crate::worker::{
-    Worker, amounts_loop, claim_loop, clean_loop, limit_loop, open_reviews_loop, renew_loop, sweep_loop, wake_continued,
-};
+use crate::worker::Worker;
+use crate::worker::notify::{AnyNotifier, Notifier};
+use saga_model::definition::Definition;
 use saga_store::blobs::Blobs;
 use saga_store::{Capability, Store, StoreError, WorkerId, limits, rules};
 use std::fmt;
@@ -130,7 +129,7 @@ impl<P> fmt::Debug for EngineBuilder<P> {
 impl<P: Send + Sync + 'static> EngineBuilder<P> {
     /// Registers a saga with this worker. Compiles only if the environment provides what the saga's steps need.
     pub fn saga<S: RunsOn<P>>(mut self) -> Self {
-        if !self.registry.add::<S, P>(&self.environment) {
+        if !self.registry.add(RegisteredSaga::of::<S, P>(&self.environment), &S::continued()) {
             self.duplicate = Some((S::DEFINITION.name, S::DEFINITION.version));
         }
         self
@@ -220,18 +219,14 @@ impl EngineBuilder<()> {
     /// Fails if a registered saga needs `capability` and the store lacks it. This covers children and detached runs,
     /// because their sagas must be registered too.
     async fn require(&self, capability: Capability, needs: fn(&RegisteredSaga) -> bool) -> Result<(), BuildError> {
-        let Some(definition) = self.registry.find(needs) else { return Ok(()) };
+        let Some(&Definition { name: saga, version, .. }) = self.registry.find(needs) else { return Ok(()) };
         // An error is no evidence: a store that implements the method may fail on the probe. If the store is down, the
         // next request reports that.
         let is_missing = matches!(self.store.supports(capability).await, Ok(false))
             // A wrapper may forward `supports` but not `registers`. Its limits and keys would be ignored.
             || (capability == Capability::Registers && self.store.registers().is_none());
         if is_missing {
-            return Err(BuildError::CapabilityMissing {
-                saga: definition.name,
-                version: definition.version,
-                capability,
-            });
+            return Err(BuildError::CapabilityMissing { saga, version, capability });
         }
         Ok(())
     }
@@ -309,23 +304,8 @@ impl EngineBuilder<()> {
             signal_shapes: Arc::default(),
             encoding: shared.encoding.clone(),
         };
-        let worker = Worker::new(shared.clone());
-        let mut loops = vec![tokio::spawn(claim_loop(worker.clone())), tokio::spawn(renew_loop(shared.clone()))];
-        loops.extend(shared.limits.values().map(|queue| tokio::spawn(limit_loop(shared.clone(), queue.clone()))));
-        if !shared.random.is_simulated() {
-            shared.leases.polls.watch();
-            loops.push(tokio::spawn(open_reviews_loop(shared.clone())));
-            let sagas = shared.registry.with_amounts().into_iter();
-            loops.extend(sagas.map(|saga| tokio::spawn(amounts_loop(shared.clone(), saga))));
-            loops.extend(shared.encoding.blobs().map(|blobs| tokio::spawn(clean_loop(shared.clone(), blobs.clone()))));
-            #[cfg(feature = "schedules")]
-            loops.push(tokio::spawn(crate::worker::schedules::schedule_loop(shared.clone())));
-        }
-        // A simulation has every definition, so there is nothing to sweep.
-        loops.extend((!shared.random.is_simulated()).then(|| tokio::spawn(sweep_loop(shared.clone()))));
-        let to_wake = shared.registry.to_wake().into_iter();
-        loops.extend(to_wake.map(|(old, version)| tokio::spawn(wake_continued(client.clone(), old, version))));
-        loops.extend(self.notifier.map(|notifier| tokio::spawn(notify_loop(shared.clone(), notifier))));
+        let worker = Worker::new(shared);
+        let loops = worker.spawn_loops(&client, self.notifier);
         Ok((worker, client, loops))
     }
 }
@@ -367,7 +347,7 @@ impl Engine<()> {
         EngineBuilder {
             store,
             environment: Arc::new(environment),
-            registry: Registry::new(),
+            registry: Registry::default(),
             duplicate: None,
             settings: Settings::default(),
             notifier: None,

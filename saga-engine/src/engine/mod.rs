@@ -53,48 +53,6 @@ impl<P: Send + Sync + 'static> Engine<P> {
         UntypedEngine { worker: &self.worker, client: &self.client }
     }
 
-    /// Returns the descriptions that a real worker would store for its definitions.
-    #[cfg(feature = "simulate")]
-    #[doc(hidden)]
-    pub fn described(&self) -> Vec<(saga_store::DefinitionRow, String)> {
-        self.worker.shared.registry.described(false)
-    }
-
-    /// Refreshes the paused sagas without waiting for the next lease renewal.
-    #[cfg(feature = "simulate")]
-    #[doc(hidden)]
-    pub async fn read_paused_sagas(&self) {
-        crate::worker::read_paused(&self.worker.shared).await;
-    }
-
-    /// Polls for due runs immediately.
-    #[cfg(feature = "simulate")]
-    #[doc(hidden)]
-    pub fn poll_now(&self) {
-        self.worker.shared.due.notify_one();
-    }
-
-    /// Makes the worker drop all its runs, as if its leases had expired.
-    #[cfg(feature = "simulate")]
-    #[doc(hidden)]
-    pub fn lose_leases(&self) {
-        self.worker.shared.leases.lose_all();
-    }
-
-    /// Renews the leases now, even if the worker holds no run.
-    #[cfg(feature = "simulate")]
-    #[doc(hidden)]
-    pub fn renew_now(&self) {
-        self.worker.shared.leases.taken.notify_one();
-    }
-
-    /// Starts the runs of the schedules that are due now.
-    #[cfg(all(feature = "simulate", feature = "schedules"))]
-    #[doc(hidden)]
-    pub async fn start_scheduled(&self) -> bool {
-        crate::worker::schedules::start_due(&self.worker.shared, Duration::ZERO).await.is_ok()
-    }
-
     /// Returns the ID of this worker.
     pub fn worker(&self) -> &WorkerId {
         &self.worker.shared.worker
@@ -114,19 +72,57 @@ impl<P: Send + Sync + 'static> Engine<P> {
         if let Err(error) = self.worker.shared.store.leave(&self.worker.shared.worker).await {
             warn!(%error, "the worker could not sign off from the store: other workers take over when its leases end");
         }
-        let loops = std::mem::take(&mut *self.loops.lock().unwrap_or_else(std::sync::PoisonError::into_inner));
-        for task in loops {
-            task.abort();
-        }
+        self.abort_loops();
         crate::worker::release_shares(&self.worker.shared).await;
         handed_over
     }
 }
 
+impl<P> Engine<P> {
+    fn abort_loops(&self) {
+        let loops = std::mem::take(&mut *self.loops.lock().unwrap_or_else(std::sync::PoisonError::into_inner));
+        loops.iter().for_each(JoinHandle::abort);
+    }
+}
+
 impl<P> Drop for Engine<P> {
     fn drop(&mut self) {
-        for task in self.loops.lock().unwrap_or_else(std::sync::PoisonError::into_inner).drain(..) {
-            task.abort();
-        }
+        self.abort_loops();
+    }
+}
+
+/// Hooks for the simulator.
+#[cfg(feature = "simulate")]
+#[doc(hidden)]
+impl<P> Engine<P> {
+    /// Returns the descriptions that a real worker would store for its definitions.
+    pub fn described(&self) -> Vec<(saga_store::DefinitionRow, String)> {
+        self.worker.shared.registry.described(false)
+    }
+
+    /// Refreshes the paused sagas without waiting for the next lease renewal.
+    pub async fn read_paused_sagas(&self) {
+        crate::worker::read_paused(&self.worker.shared).await;
+    }
+
+    /// Polls for due runs immediately.
+    pub fn poll_now(&self) {
+        self.worker.shared.due.notify_one();
+    }
+
+    /// Makes the worker drop all its runs, as if its leases had expired.
+    pub fn lose_leases(&self) {
+        self.worker.shared.leases.lose_all();
+    }
+
+    /// Renews the leases now, even if the worker holds no run.
+    pub fn renew_now(&self) {
+        self.worker.shared.leases.taken.notify_one();
+    }
+
+    /// Starts the runs of the schedules that are due now.
+    #[cfg(feature = "schedules")]
+    pub async fn start_scheduled(&self) -> bool {
+        crate::worker::schedules::start_due(&self.worker.shared, Duration::ZERO).await.is_ok()
     }
 }

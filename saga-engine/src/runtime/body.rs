@@ -10,7 +10,6 @@ use saga_model::journaled::Journaled;
 use saga_model::payload::{Payload, PayloadError};
 use saga_model::run::{CallNumber, RunId};
 use std::fmt::Display;
-use std::future::Future;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::pin::Pin;
 use std::sync::Arc;
@@ -50,7 +49,7 @@ impl Body {
     pub fn of<S: SagaType>(run: RunId, inputs: Payload) -> Body {
         let exchange = Exchange::new(run);
         let mut saga = Saga { exchange: exchange.clone() };
-        let future: Pin<Box<dyn Future<Output = Returned> + Send>> = Box::pin(async move {
+        let future = Box::pin(async move {
             let body = Begun::<S>::body(&mut saga, run, &inputs).map_err(PayloadFailure::Inputs)?;
             let returned = match body.await {
                 Ok(output) => Payload::round_tripped(&output).map(Ok),
@@ -151,12 +150,6 @@ impl Drop for Body {
     }
 }
 
-impl std::fmt::Debug for Body {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("Body").finish_non_exhaustive()
-    }
-}
-
 /// Wraps a future so that a panic becomes an `Err` with the panic's message.
 pub fn catch_async_panic<F: Future + Unpin>(mut future: F) -> impl Future<Output = Result<F::Output, String>> {
     std::future::poll_fn(move |context| match catch_unwind(AssertUnwindSafe(|| Pin::new(&mut future).poll(context))) {
@@ -165,7 +158,7 @@ pub fn catch_async_panic<F: Future + Unpin>(mut future: F) -> impl Future<Output
     })
 }
 
-pub(crate) fn panic_message(panic: &(dyn std::any::Any + Send)) -> String {
+fn panic_message(panic: &(dyn std::any::Any + Send)) -> String {
     let text = panic.downcast_ref::<&str>().copied().or_else(|| panic.downcast_ref::<String>().map(String::as_str));
     cut(text.unwrap_or("a panic without words"))
 }

@@ -52,11 +52,8 @@ struct Subscription {
 
 impl Subscription {
     fn new() -> Subscription {
-        Subscription {
-            result: watch::Sender::default(),
-            interval: FIRST_INTERVAL,
-            next: Instant::now() + FIRST_INTERVAL,
-        }
+        let next = Instant::now() + FIRST_INTERVAL;
+        Subscription { result: watch::Sender::default(), interval: FIRST_INTERVAL, next }
     }
 }
 

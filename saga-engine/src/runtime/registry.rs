@@ -3,6 +3,7 @@
 use super::body::Body;
 use crate::authoring::step_table::{AnyStep, BoundSteps, StepTable};
 use crate::authoring::{self, AfterUndo, Alone, Extras, Labels, RunsOn, SagaType, SignalShape, can_begin};
+use crate::storage::new_run;
 use saga_model::contract::{KeyMemory, Limit};
 use saga_model::definition::{Definition, SignalNotes, StepNotes, StoredDefinition, Values};
 use saga_model::exchange::DecodeError;
@@ -33,12 +34,13 @@ pub(crate) struct RegisteredSaga {
     /// The signals that declare `ask`.
     pub(crate) asked: Vec<SignalShape>,
     build: fn(RunId, Payload) -> Body,
-    check_inputs: fn(RunId, &Payload) -> Result<(), DecodeError>,
-    output: fn(&Payload) -> Result<(), PayloadError>,
+    /// Checks that the saga can deserialize these inputs.
+    pub(crate) can_begin: fn(RunId, &Payload) -> Result<(), DecodeError>,
+    /// Checks that the payload deserializes as the saga's output.
+    pub(crate) can_be_output: fn(&Payload) -> Result<(), PayloadError>,
     /// The shapes of its inputs, by name.
     input_shapes: fn() -> Vec<(&'static str, JsonShape)>,
     output_shape: fn() -> JsonShape,
-    /// The signals that it waits for.
     pub(crate) signals: Vec<SignalShape>,
     /// Distinguishes two sagas with the same name, version and graph.
     saga: TypeId,
@@ -58,8 +60,8 @@ impl RegisteredSaga {
             after_undo: S::AFTER_UNDO,
             labels: S::LABELS,
             build: Body::of::<S>,
-            check_inputs: can_begin::<S>,
-            output: |output| output.read::<S::Output>().map(drop),
+            can_begin: can_begin::<S>,
+            can_be_output: |output| output.read::<S::Output>().map(drop),
             input_shapes: authoring::shapes::<S>,
             output_shape: S::Output::shape,
             asked: asked(&signals),
@@ -69,16 +71,6 @@ impl RegisteredSaga {
             inherits_alone: false,
             saga: TypeId::of::<S>(),
         }
-    }
-
-    /// Checks that the payload deserializes as the saga's output.
-    pub(crate) fn can_be_output(&self, output: &Payload) -> Result<(), PayloadError> {
-        (self.output)(output)
-    }
-
-    /// Checks that the saga can deserialize these inputs.
-    pub(crate) fn can_begin(&self, run: RunId, inputs: &Payload) -> Result<(), DecodeError> {
-        (self.check_inputs)(run, inputs)
     }
 
     pub(crate) fn body(&self, run: &Run) -> Body {
@@ -134,44 +126,30 @@ pub(crate) fn row_of<S: SagaType>() -> DefinitionRow {
     }
 }
 
+#[derive(Default)]
 pub(crate) struct Registry {
     sagas: HashMap<DefinitionRow, Arc<RegisteredSaga>>,
 }
 
 impl Registry {
-    pub(crate) fn new() -> Self {
-        Registry { sagas: HashMap::new() }
-    }
-
-    /// Adds a saga. Returns `false` if another saga has the same name and version.
-    pub(crate) fn add<S: RunsOn<P>, P>(&mut self, environment: &Arc<P>) -> bool {
-        self.insert(&S::continued(), &|| RegisteredSaga::of::<S, P>(environment))
-    }
-
-    fn insert(&mut self, continued: &[&'static Definition], saga: &dyn Fn() -> RegisteredSaga) -> bool {
-        let registered = saga();
+    /// Adds a saga that continues the versions in `continued`. Returns `false` if another saga has its name and version.
+    pub(crate) fn add(&mut self, registered: RegisteredSaga, continued: &[&'static Definition]) -> bool {
         let definition = registered.definition;
         for old in continued {
-            let row = crate::storage::new_run::row_of(old);
+            let row = new_run::row_of(old);
             // An earlier version that is registered itself keeps its runs. Otherwise the newest version takes them.
-            if self
-                .sagas
-                .get(&row)
-                .is_none_or(|existing| existing.is_continued() && existing.definition.version < definition.version)
-            {
-                self.sagas.insert(row.clone(), Arc::new(RegisteredSaga { row, ..saga() }));
+            let yields = |other: &RegisteredSaga| other.is_continued() && other.definition.version < definition.version;
+            if self.sagas.get(&row).is_none_or(|other| yields(other)) {
+                self.sagas.insert(row.clone(), Arc::new(RegisteredSaga { row, ..registered.clone() }));
             }
         }
-        let clashes = self.sagas.keys().any(|existing| {
-            (&existing.saga, existing.version) == (&registered.row.saga, registered.row.version)
-                && *existing != registered.row
-        }) || self
-            .sagas
-            .get(&registered.row)
-            .is_some_and(|existing| existing.saga != registered.saga && !existing.is_continued());
-        self.sagas.insert(registered.row.clone(), Arc::new(registered));
+        let row = &registered.row;
+        let has_other_graph =
+            self.sagas.keys().any(|other| (&other.saga, other.version) == (&row.saga, row.version) && other != row);
+        let has_other_type = self.get(row).is_some_and(|other| other.saga != registered.saga && !other.is_continued());
+        self.sagas.insert(row.clone(), Arc::new(registered));
         self.inherit_alone(definition.name);
-        !clashes
+        !has_other_graph && !has_other_type
     }
 
     /// Gives the versions of a saga that predate its `alone` the key of a later version, so that their open runs count.
@@ -223,6 +201,18 @@ impl Registry {
         self.sagas.get(row)
     }
 
+    /// Returns the saga that executes the runs of a definition: its own, or a later version that continues it.
+    pub(crate) fn serving(&self, definition: &'static Definition) -> Option<&RegisteredSaga> {
+        self.get(&new_run::row_of(definition)).map(Arc::as_ref)
+    }
+
+    /// Returns all sagas, ordered by name and version.
+    pub(crate) fn sorted(&self) -> impl Iterator<Item = &RegisteredSaga> {
+        let mut sagas: Vec<&RegisteredSaga> = self.sagas.values().map(Arc::as_ref).collect();
+        sagas.sort_by_key(|saga| (&saga.row.saga, saga.row.version));
+        sagas.into_iter()
+    }
+
     /// Returns the definition of the first matching saga, by name and version.
     pub(crate) fn find(&self, matches: fn(&RegisteredSaga) -> bool) -> Option<&'static Definition> {
         let matching = self.sagas.values().filter(|saga| matches(saga));
@@ -231,15 +221,13 @@ impl Registry {
 
     /// Returns the highest version of a saga, `min_version` or later, that can deserialize these inputs.
     pub(crate) fn newest(&self, name: &str, min_version: u32, inputs: &Payload) -> Result<&RegisteredSaga, String> {
-        let mut versions: Vec<_> = self
-            .sagas
-            .values()
-            .filter(|saga| saga.row.saga == name && saga.row.version >= min_version && !saga.is_continued())
-            .collect();
+        let is_candidate = |saga: &&Arc<RegisteredSaga>| saga.row.saga == name && saga.row.version >= min_version;
+        let mut versions: Vec<_> =
+            self.sagas.values().filter(is_candidate).filter(|saga| !saga.is_continued()).collect();
         versions.sort_by_key(|saga| std::cmp::Reverse(saga.row.version));
         let mut reason = format!("a worker has only versions of `{name}` before v{min_version}");
         for saga in versions {
-            match saga.can_begin(RunId(uuid::Uuid::nil()), inputs) {
+            match (saga.can_begin)(RunId(uuid::Uuid::nil()), inputs) {
                 Ok(()) => return Ok(saga),
                 Err(error) => reason = format!("`{name}` v{} cannot read the input: {error}", saga.row.version),
             }
@@ -251,30 +239,23 @@ impl Registry {
     pub(crate) fn missing_child(&self) -> Option<(&'static Definition, &'static Definition)> {
         let mut parents: Vec<&'static Definition> = self.sagas.values().map(|saga| saga.definition).collect();
         parents.sort_by_key(|parent| (parent.name, parent.version));
-        parents.into_iter().find_map(|parent| {
-            let missing =
-                |child: &&'static Definition| !self.sagas.contains_key(&crate::storage::new_run::row_of(child));
-            parent.children().find(missing).map(|child| (parent, child))
-        })
+        let is_missing = |child: &&'static Definition| self.serving(child).is_none();
+        parents.into_iter().find_map(|parent| Some((parent, parent.children().find(is_missing)?)))
     }
 
     /// Returns a parent, the incompatible later version that would run its child, and the reason.
     pub(crate) fn unfit_child(&self) -> Option<(&'static Definition, &'static Definition, &'static str)> {
-        let serving =
-            |child| self.sagas.get(&crate::storage::new_run::row_of(child)).filter(|saga| saga.is_continued());
-        self.rows().iter().filter_map(|row| self.sagas.get(row)).find_map(|parent| {
-            let (child, reason) = parent.definition.broken_by_a_child(|child| Some(serving(child)?.definition))?;
+        let successor = |child| Some(self.serving(child).filter(|saga| saga.is_continued())?.definition);
+        self.sorted().find_map(|parent| {
+            let (child, reason) = parent.definition.broken_by_a_child(successor)?;
             Some((parent.definition, child, reason))
         })
     }
 
     /// Returns the earlier versions whose waiting runs must be loaded after a deploy, each with its continuing version.
     pub(crate) fn to_wake(&self) -> Vec<(DefinitionRow, u32)> {
-        let is_affected = |saga: &&Arc<RegisteredSaga>| {
-            saga.is_continued() && (saga.definition.deadline.is_some() || !saga.asked.is_empty())
-        };
-        let rows = self.rows();
-        let affected = rows.iter().filter_map(|row| self.sagas.get(row)).filter(is_affected);
+        let continued = self.sorted().filter(|saga| saga.is_continued());
+        let affected = continued.filter(|saga| saga.definition.deadline.is_some() || !saga.asked.is_empty());
         affected.map(|saga| (saga.row.clone(), saga.definition.version)).collect()
     }
 
@@ -291,10 +272,7 @@ impl Registry {
     fn values(&self, saga: &RegisteredSaga) -> Values {
         let input: Vec<(String, JsonShape)> =
             (saga.input_shapes)().into_iter().map(|(name, shape)| (name.to_owned(), shape)).collect();
-        let child = |child: &'static Definition| {
-            let existing = self.sagas.get(&crate::storage::new_run::row_of(child))?;
-            Some((child.name.to_owned(), (existing.output_shape)()))
-        };
+        let child = |child: &'static Definition| Some((child.name.to_owned(), (self.serving(child)?.output_shape)()));
         let children = saga.definition.children().filter_map(child);
         let signals = saga.signals.iter().map(|signal| (signal.name.to_owned(), (signal.shape)()));
         let signal_notes = |SignalShape { name, form, .. }: &SignalShape| {
@@ -307,6 +285,7 @@ impl Registry {
             ((*name).to_owned(), StepNotes { has_worth, two_people_above: extras.two_people_above, link })
         };
         let approvals = saga.definition.calls().filter(|(_, family)| family.has_approval);
+        let keys = saga.definition.steps().into_iter();
         Values {
             parameters: input.iter().map(|(name, _)| name.clone()).collect(),
             labels: saga.label_names.iter().map(|&name| name.to_owned()).collect(),
@@ -321,12 +300,7 @@ impl Registry {
             outputs: saga.steps.shapes().chain(children).collect(),
             signals: Some(signals.collect()),
             started: Entry::started_template(saga.definition, saga.row.version, saga.row.fingerprint),
-            keys: saga
-                .definition
-                .steps()
-                .into_iter()
-                .filter_map(|step| Some((step.name.to_owned(), KeyMemory::of(step)?)))
-                .collect(),
+            keys: keys.filter_map(|step| Some((step.name.to_owned(), KeyMemory::of(step)?))).collect(),
         }
     }
 
@@ -348,8 +322,6 @@ impl Registry {
     }
 
     pub(crate) fn rows(&self) -> Vec<DefinitionRow> {
-        let mut rows: Vec<DefinitionRow> = self.sagas.keys().cloned().collect();
-        rows.sort_by(|left, right| (&left.saga, left.version).cmp(&(&right.saga, right.version)));
-        rows
+        self.sorted().map(|saga| saga.row.clone()).collect()
     }
 }

@@ -29,9 +29,6 @@ use tokio::time::Instant;
 /// How long a quarantined run waits before it is tried again, in case it was repaired.
 const QUARANTINE_RETRY: Duration = Duration::from_secs(30);
 
-/// Holds the end of the grace period once a stop is requested. Until then, checking it takes no lock.
-pub(crate) type Stopping = SetOnce<Mutex<Instant>>;
-
 /// The services of one worker. Each guards its own state; the state of a run is in its driver.
 pub(crate) struct Shared {
     pub(crate) store: Arc<dyn Store>,
@@ -41,7 +38,8 @@ pub(crate) struct Shared {
     pub(crate) settings: Settings,
     pub(crate) clock: StoreClock,
     pub(crate) leases: Arc<HeldLeases>,
-    pub(crate) stopping: Stopping,
+    /// Holds the end of the grace period once a stop is requested. Until then, checking it takes no lock.
+    pub(crate) stopping: SetOnce<Mutex<Instant>>,
     /// Notified when a run may be due, because it was created or an inbox item arrived.
     pub(crate) due: Arc<Notify>,
     pub(crate) completions: Arc<CompletionWaiters>,
@@ -110,10 +108,6 @@ impl Shared {
         self.leases.wake_all();
     }
 
-    pub(crate) fn jitter(&self) -> f64 {
-        self.random.jitter()
-    }
-
     /// Reports a run's end and wakes its waiters. Call it once the end is durable.
     pub(crate) fn ended(&self, run: &Run, lease: &HeldLease) {
         let RunSummary { state, error, .. } = RunSummary::of(run);
@@ -124,10 +118,8 @@ impl Shared {
         info!(run = %run.id, saga = run.saga, state = state.name(), "run ended");
         // Remove the lease first, so that a later waiter reads the store instead of waiting for a past announcement.
         self.leases.remove(run.id, lease);
-        self.completions.ended(
-            run.id,
-            run.ended().filter(|_| run.next_turn.is_none()).map(|end| Completion { end: end.clone(), error }),
-        );
+        let end = run.ended().filter(|_| run.next_turn.is_none());
+        self.completions.ended(run.id, end.map(|end| Completion { end: end.clone(), error }));
     }
 
     /// Counts and logs a quarantine, and triggers the notification of the run's owner.

@@ -69,19 +69,6 @@ impl PreparedRun {
         Ok(self)
     }
 
-    /// Carries over the state of the `previous` turn and adds the labels, so that both are in the first commit.
-    pub(crate) fn after_turn(
-        mut self,
-        previous: &Run,
-        labels: Option<Labels>,
-        encoding: &Encoding,
-    ) -> Result<PreparedRun, String> {
-        if let Some(state) = previous.shown_state() {
-            self.add(Entry::StateCarriedOver { state: state.clone() }, encoding)?;
-        }
-        self.with_labels(labels, encoding)
-    }
-
     /// Adds an entry that is stored together with the first.
     pub(crate) fn add(&mut self, mut entry: Entry, encoding: &Encoding) -> Result<(), String> {
         self.run.apply(&entry, self.run.started).map_err(|broken| broken.to_string())?;

@@ -86,7 +86,7 @@ pub(crate) async fn claim_loop(worker: Worker) {
             let poll = match shared.random.is_simulated() {
                 true => LONGEST,
                 false => {
-                    let poll = shared.settings.poll.mul_f64(0.75 + 0.5 * shared.jitter());
+                    let poll = shared.settings.poll.mul_f64(0.75 + 0.5 * shared.random.jitter());
                     shared.paused_time.adjust(poll, shared.clock.now())
                 }
             };

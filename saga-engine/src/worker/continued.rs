@@ -22,11 +22,9 @@ pub(crate) async fn wake_continued(client: Client, old: DefinitionRow, version: 
 async fn wake_all(client: &Client, old: &DefinitionRow, version: u32) -> Result<(), ClientError> {
     let (states, saga) = (vec![State::Waiting], Some(old.saga.clone()));
     let mut runs = RunWalk::new(RunFilter { states, saga, version: Some(old.version), ..RunFilter::default() });
-    loop {
-        let page = runs.next(&*client.store).await?;
-        if page.is_empty() {
-            return Ok(());
-        }
+    while let page = runs.next(&*client.store).await?
+        && !page.is_empty()
+    {
         for row in page {
             let item = client.directive_item(row.run, &Directive::Continued { version }, "a deploy")?;
             // Each run is woken once, however many workers start.
@@ -37,4 +35,5 @@ async fn wake_all(client: &Client, old: &DefinitionRow, version: u32) -> Result<
             }
         }
     }
+    Ok(())
 }

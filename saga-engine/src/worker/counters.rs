@@ -23,7 +23,7 @@ pub(crate) fn register_metrics(registry: &Registry) {
     counter!("saga_commits_total").increment(0);
     counter!("saga_leases_lost_total").increment(0);
     counter!("saga_runs_taken_over_total").increment(0);
-    registry.rows().iter().filter_map(|row| registry.get(row)).for_each(|saga| register_saga(saga));
+    registry.sorted().for_each(register_saga);
 }
 
 fn register_saga(saga: &RegisteredSaga) {

@@ -14,23 +14,20 @@ mod renew;
 pub(super) mod schedules;
 mod sweep;
 
-pub(super) use amounts::amounts_loop;
-pub(super) use claim::claim_loop;
-pub(super) use continued::wake_continued;
 pub(super) use counters::register_metrics;
-pub(super) use limits::{limit_loop, release_shares};
-pub(super) use open_reviews::open_reviews_loop;
+pub(super) use limits::release_shares;
 #[cfg(feature = "simulate")]
 pub(super) use renew::read_paused;
-pub(super) use renew::renew_loop;
-pub(super) use sweep::{clean_loop, sweep_loop};
 
+use self::notify::AnyNotifier;
 use self::parked::ParkedRuns;
-use crate::driver::{Exit, RunDriver};
+use crate::client::Client;
+use crate::driver::RunDriver;
 use crate::runtime::shared::Shared;
 use saga_store::{StoreError, StoreFuture};
 use std::sync::Arc;
 use std::time::Duration;
+use tokio::task::JoinHandle;
 use tokio::time::Instant;
 use tracing::Instrument;
 
@@ -46,13 +43,36 @@ impl Worker {
         let parked = Arc::new(ParkedRuns::with_capacity(shared.settings.keep_in_memory));
         Worker { shared, parked }
     }
+
+    /// Spawns the background loops.
+    pub(super) fn spawn_loops(&self, client: &Client, notifier: Option<Arc<dyn AnyNotifier>>) -> Vec<JoinHandle<()>> {
+        use tokio::spawn;
+        let shared = &self.shared;
+        let mut loops = vec![spawn(claim::claim_loop(self.clone())), spawn(renew::renew_loop(shared.clone()))];
+        loops.extend(shared.limits.values().map(|queue| spawn(limits::limit_loop(shared.clone(), queue.clone()))));
+        if !shared.random.is_simulated() {
+            shared.leases.polls.watch();
+            loops.push(spawn(open_reviews::open_reviews_loop(shared.clone())));
+            let sagas = shared.registry.with_amounts().into_iter();
+            loops.extend(sagas.map(|saga| spawn(amounts::amounts_loop(shared.clone(), saga))));
+            loops.extend(shared.encoding.blobs().map(|blobs| spawn(sweep::clean_loop(shared.clone(), blobs.clone()))));
+            #[cfg(feature = "schedules")]
+            loops.push(spawn(schedules::schedule_loop(shared.clone())));
+            // A simulation has every definition, so there is nothing to sweep.
+            loops.push(spawn(sweep::sweep_loop(shared.clone())));
+        }
+        let to_wake = shared.registry.to_wake().into_iter();
+        loops.extend(to_wake.map(|(old, version)| spawn(continued::wake_continued(client.clone(), old, version))));
+        loops.extend(notifier.map(|notifier| spawn(notify::notify_loop(shared.clone(), notifier))));
+        loops
+    }
 }
 
 /// Drives a run, and caches its driver if the run is suspended.
 pub(super) async fn drive_run(worker: &Worker, driver: Box<RunDriver>, key: String) {
     let span = driver.span(&key);
     drop(key);
-    if let Exit::Parked(driver) = driver.drive(&worker.shared).instrument(span).await {
+    if let Some(driver) = driver.drive(&worker.shared).instrument(span).await {
         worker.parked.keep(driver);
     }
 }

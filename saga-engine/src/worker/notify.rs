@@ -9,7 +9,6 @@ use crate::runtime::shared::Shared;
 use saga_model::definition::Values;
 use saga_model::journal::Reason;
 use saga_store::{Notice, Store, StoreError};
-use std::future::Future;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Duration;
@@ -39,10 +38,7 @@ pub type NotifyError = Box<dyn std::error::Error + Send + Sync>;
 /// }
 /// ```
 pub trait Notifier: Send + Sync + 'static {
-    /// Notifies `notice.owner`.
-    ///
-    /// # Errors
-    /// Returns an error if the notice was not delivered. The engine retries with exponential backoff.
+    /// Notifies `notice.owner`. After an error, the engine retries with exponential backoff.
     fn notify(&self, notice: &Notice) -> impl Future<Output = Result<(), NotifyError>> + Send;
 
     /// Returns whether a notice raises an alert that stays open until [`Notifier::resolve`] closes it.
@@ -55,10 +51,7 @@ pub trait Notifier: Send + Sync + 'static {
     /// Closes the alert of a notice whose review has ended. The engine calls it only if [`Notifier::resolves`] is true.
     ///
     /// It is called at least once after the last attempt of each notice, even if that attempt failed. It must accept an
-    /// alert that is already closed or was never raised.
-    ///
-    /// # Errors
-    /// Returns an error if the alert was not closed. The engine retries with exponential backoff.
+    /// alert that is already closed or was never raised. After an error, the engine retries with exponential backoff.
     fn resolve(&self, resolution: &Resolution) -> impl Future<Output = Result<(), NotifyError>> + Send {
         let _ = resolution;
         async { Ok(()) }
@@ -109,7 +102,7 @@ pub(crate) async fn notify_loop(shared: Arc<Shared>, notifier: Arc<dyn AnyNotifi
 }
 
 fn poll_interval(shared: &Shared) -> Duration {
-    (shared.settings.notify_within / 2).min(MAX_POLL_INTERVAL).mul_f64(0.75 + 0.5 * shared.jitter())
+    (shared.settings.notify_within / 2).min(MAX_POLL_INTERVAL).mul_f64(0.75 + 0.5 * shared.random.jitter())
 }
 
 async fn resolve_loop(shared: Arc<Shared>, notifier: Arc<dyn AnyNotifier>) {
@@ -228,20 +221,14 @@ async fn send_notice(shared: &Shared, notifier: &dyn AnyNotifier, mut notice: No
     let outcome = if failure.is_none() { "told" } else { "failed" };
     metrics::counter!("saga_notifications_total", "outcome" => outcome).increment(1);
     let (run, review, owner, attempt) = (notice.run, notice.review, &notice.owner, notice.attempt);
-    match failure {
-        Some(error) => {
-            warn!(%run, review, owner, attempt, error, "could not notify the owner; the engine tries again");
-        }
-        None => {
-            let stored = match period {
-                Some(period) => {
-                    shared.store.remind(notice, notice.opened.plus(period.saturating_mul(notice.reminder + 1)))
-                }
-                None => shared.store.notified(notice),
-            };
-            if let Err(error) = stored.await {
-                warn!(%run, review, owner, %error, "could not store that the owner was notified: the owner gets the notice again");
-            }
-        }
+    if let Some(error) = failure {
+        return warn!(%run, review, owner, attempt, error, "could not notify the owner; the engine tries again");
+    }
+    let stored = match period {
+        Some(period) => shared.store.remind(notice, notice.opened.plus(period.saturating_mul(notice.reminder + 1))),
+        None => shared.store.notified(notice),
+    };
+    if let Err(error) = stored.await {
+        warn!(%run, review, owner, %error, "could not store that the owner was notified: the owner gets the notice again");
     }
 }

@@ -40,13 +40,8 @@ pub(super) async fn applicant(shared: &Shared, key: String, run: &Run) -> Result
     let (mut ancestors, mut parent, encoding) = (Vec::new(), run.parent, shared.encoding.clone().lenient());
     while let Some(ancestor) = parent.filter(|parent| !ancestors.contains(&parent.run)) {
         ancestors.insert(0, ancestor.run);
-        parent = match shared
-            .store
-            .journal(ancestor.run, 0, 1)
-            .await?
-            .first()
-            .map(|entry| codec::decode(entry, &encoding))
-        {
+        let first = shared.store.journal(ancestor.run, 0, 1).await?;
+        parent = match first.first().map(|entry| codec::decode(entry, &encoding)) {
             Some(Ok(Entry::Started { parent, .. })) => parent,
             _ => None,
         };

@@ -65,7 +65,7 @@ fn next_exchange(shared: &Shared, usage: &Usage, reply: &Reply) -> Option<Durati
         // Other workers rely on a recent report to bound the time at which an attempt can have been sent.
         return usage.has_unsent().then_some(REPEAT);
     }
-    let poll = if shared.random.is_simulated() { REPEAT } else { POLL.mul_f64(0.5 + shared.jitter()) };
+    let poll = if shared.random.is_simulated() { REPEAT } else { POLL.mul_f64(0.5 + shared.random.jitter()) };
     // Report again before the rate has capacity, so that other workers reserve this worker's part.
     let exhausted = reply.exhausted_until.map(|until| until.since(shared.clock.now()).saturating_sub(2 * REPEAT));
     Some(exhausted.map_or(poll, |exhausted| exhausted.max(poll)))
