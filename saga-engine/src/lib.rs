@@ -27,6 +27,7 @@ mod engine;
 pub mod replay;
 pub mod runtime;
 pub mod storage;
+mod sync;
 pub mod telemetry;
 mod worker;
 

@@ -49,8 +49,8 @@ macro_rules! begin {
             function: impl FnOnce(&'a mut Saga $(, $Input::Given)*) -> Future
             $(, $input: $Input)*
         ) -> Begun<'a, Of> {
-            if let Some(_shapes) = _inputs.shapes() {
-                $(_shapes.add($input.shape());)*
+            if let Some(_shapes) = &_inputs.shapes {
+                $(_shapes.lock().push($input.shape());)*
                 return Begun(Err(DecodeError::NotAnObject("only the shapes were requested".to_owned())));
             }
             let body = || Ok(function(saga $(, $input.read(_inputs)?)*).boxed());

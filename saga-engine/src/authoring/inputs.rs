@@ -2,6 +2,7 @@
 //!
 //! Evidence is stored as a reference to its call, so the output is looked up instead of copied.
 
+use crate::sync::Mutex;
 use saga_model::exchange::{DecodeError, EncodeError, WrittenInputs};
 use saga_model::payload::{Payload, PayloadError, encoded, unreadable};
 use saga_model::run::{CallNumber, RunId};
@@ -11,7 +12,7 @@ use serde_json::value::RawValue;
 use std::any::Any;
 use std::borrow::Cow;
 use std::fmt;
-use std::sync::{Mutex, OnceLock, PoisonError};
+use std::sync::OnceLock;
 
 /// Collects the inputs of one call. Used by generated code.
 #[derive(Debug)]
@@ -108,18 +109,8 @@ pub struct InputReader<'a> {
     pub(super) run: RunId,
     members: Vec<Member<'a>>,
     pub(super) evidence: &'a [(CallNumber, Payload)],
-    /// Set if the reader only collects the shapes of the inputs.
-    shapes: Option<Shapes>,
-}
-
-/// The shapes of inputs, by name.
-#[derive(Debug, Default)]
-pub(super) struct Shapes(Mutex<Vec<(&'static str, JsonShape)>>);
-
-impl Shapes {
-    pub(super) fn add(&self, shape: (&'static str, JsonShape)) {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).push(shape);
-    }
+    /// Set if the reader only collects the names and shapes of the inputs.
+    pub(super) shapes: Option<Mutex<Vec<(&'static str, JsonShape)>>>,
 }
 
 impl<'a> InputReader<'a> {
@@ -131,22 +122,12 @@ impl<'a> InputReader<'a> {
         Ok(InputReader { run, members, evidence, shapes: None })
     }
 
-    /// Creates a reader that has no inputs and only collects their shapes.
-    pub(super) fn collecting_shapes() -> Self {
-        InputReader {
-            run: RunId(uuid::Uuid::nil()),
-            members: Vec::new(),
-            evidence: &[],
-            shapes: Some(Shapes::default()),
-        }
-    }
-
-    pub(super) fn shapes(&self) -> Option<&Shapes> {
-        self.shapes.as_ref()
-    }
-
-    pub(super) fn into_shapes(self) -> Vec<(&'static str, JsonShape)> {
-        self.shapes.map_or_else(Vec::new, |shapes| shapes.0.into_inner().unwrap_or_else(PoisonError::into_inner))
+    /// Calls `read` with a reader that has no inputs, and returns the shapes that it records there.
+    pub(super) fn collect_shapes(read: impl FnOnce(&InputReader<'_>)) -> Vec<(&'static str, JsonShape)> {
+        let run = RunId(uuid::Uuid::nil());
+        let reader = InputReader { run, members: Vec::new(), evidence: &[], shapes: Some(Mutex::default()) };
+        read(&reader);
+        reader.shapes.map_or_else(Vec::new, |shapes| std::mem::take(&mut shapes.lock()))
     }
 
     fn member(&self, name: &'static str) -> Result<&Member<'a>, DecodeError> {

@@ -76,9 +76,8 @@ pub(crate) fn can_begin<S: SagaType>(run: RunId, inputs: &Payload) -> Result<(),
 
 /// Returns the name and shape of each of the saga's inputs.
 pub(crate) fn shapes<S: SagaType>() -> Vec<(&'static str, JsonShape)> {
-    let inputs = InputReader::collecting_shapes();
-    drop(S::body(&mut Saga { exchange: Exchange::new(RunId(uuid::Uuid::nil())) }, &inputs));
-    inputs.into_shapes()
+    let mut saga = Saga { exchange: Exchange::new(RunId(uuid::Uuid::nil())) };
+    InputReader::collect_shapes(|inputs| drop(S::body(&mut saga, inputs)))
 }
 
 /// A saga. `#[saga]` implements this trait for a marker type named after the function. Do not implement it by hand.

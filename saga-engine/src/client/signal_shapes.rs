@@ -3,12 +3,13 @@
 //! A signal is rejected only after a fresh read of the store, and never because the shape is unknown.
 
 use super::error::ClientError;
+use crate::sync::Mutex;
 use saga_model::definition::Values;
 use saga_model::payload::Payload;
 use saga_model::shape::JsonShape;
 use saga_store::{DefinitionRow, Store};
 use std::collections::{BTreeMap, HashMap};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::Instant;
 
@@ -37,12 +38,12 @@ impl SignalShapeCache {
         // Ignore a store error here: posting the signal reports it.
         let signals = signals(store.described(definition).await.unwrap_or_default());
         let result = validate(&signals, definition, signal, payload);
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).insert(definition.clone(), (Instant::now(), signals));
+        self.0.lock().insert(definition.clone(), (Instant::now(), signals));
         result
     }
 
     fn recent(&self, definition: &DefinitionRow) -> Option<Signals> {
-        let cache = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let cache = self.0.lock();
         cache.get(definition).filter(|(at, _)| at.elapsed() < CACHE_TTL).map(|(_, signals)| signals.clone())
     }
 }

@@ -12,6 +12,7 @@ use crate::client::start::{StartOptions, UntypedStart};
 use crate::client::step_view::{self, StepView};
 use crate::storage::encoding::Encoding;
 use crate::storage::{codec, new_run};
+use crate::sync::Mutex;
 use saga_model::decide::{Item, Outcome, RunSummary, State};
 use saga_model::definition::StoredDefinition;
 use saga_model::journal::{By, Entry, Phase, Run};
@@ -22,7 +23,7 @@ use std::collections::VecDeque;
 use std::fmt;
 use std::marker::PhantomData;
 use std::ops::Deref;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::Instant;
 
@@ -399,7 +400,7 @@ impl AnyStep for EvidenceStep {
     }
 
     fn attempt(&self, phase: Phase, _cx: AttemptCx, _input: AttemptInput) -> AttemptFuture {
-        let mut left = self.remaining.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut left = self.remaining.lock();
         let is_next = phase == Phase::Forward && left.front().is_some_and(|known| known.step == self.contract().name);
         let output = if is_next { left.pop_front().and_then(|known| known.output) } else { None };
         drop(left);

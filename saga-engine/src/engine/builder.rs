@@ -8,12 +8,13 @@ use crate::runtime::crash_throttle::CrashThrottle;
 use crate::runtime::leases::StoreClock;
 use crate::runtime::limit_queue::Queue;
 use crate::runtime::random::Random;
-use crate::runtime::registry::{RegisteredSaga, Registry};
+use crate::runtime::registry::{RegisteredSaga, Registry, describe};
 use crate::runtime::settings::Settings;
 use crate::runtime::shared::{PausedSagas, Shared};
 use crate::runtime::slots::Slots;
 use crate::storage::encoding::{Encoding, PayloadCodec};
 use crate::storage::writer::Writer;
+use crate::sync::Mutex;
 use crate::telemetry::claim_stats::ClaimStats;
 use crate::worker::Worker;
 use crate::worker::notify::{AnyNotifier, Notifier};
@@ -22,8 +23,8 @@ use saga_store::blobs::Blobs;
 use saga_store::{Capability, Store, StoreError, WorkerId, limits, rules};
 use std::fmt;
 use std::pin::Pin;
+use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
-use std::sync::{Arc, Mutex};
 use std::time::Duration;
 use tokio::sync::{Notify, SetOnce};
 use tokio::task::JoinHandle;
@@ -264,8 +265,7 @@ impl EngineBuilder<()> {
         }
         // The simulator stores the descriptions itself, so that it renders them only once.
         if !self.random.is_simulated() {
-            crate::runtime::registry::describe(&*self.store, self.registry.described(self.encoding.has_codec()))
-                .await?;
+            describe(&*self.store, self.registry.described(self.encoding.has_codec())).await?;
         }
         let now = self.store.now().await?;
         let paused = PausedSagas::default();

@@ -5,12 +5,13 @@ pub(crate) mod builder;
 pub(crate) mod local_start;
 
 use crate::client::Client;
+use crate::sync::Mutex;
 use crate::worker::{Worker, drained};
 use saga_model::contract::duration::LONGEST;
 use saga_store::WorkerId;
 use std::fmt;
 use std::ops::Deref;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 use tokio::task::JoinHandle;
 use tokio::time::Instant;
@@ -80,7 +81,7 @@ impl<P: Send + Sync + 'static> Engine<P> {
 
 impl<P> Engine<P> {
     fn abort_loops(&self) {
-        let loops = std::mem::take(&mut *self.loops.lock().unwrap_or_else(std::sync::PoisonError::into_inner));
+        let loops = std::mem::take(&mut *self.loops.lock());
         loops.iter().for_each(JoinHandle::abort);
     }
 }

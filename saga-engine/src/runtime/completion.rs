@@ -4,11 +4,11 @@
 //! another takes over when the first has its result.
 
 use super::polling::{FIRST_INTERVAL, MAX_INTERVAL_WITHOUT_UPDATES, StorePoller};
+use crate::sync::Mutex;
 use saga_model::journal::End;
 use saga_model::run::RunId;
 use saga_store::{Heard, Store, StoreError};
 use std::collections::HashMap;
-use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 use tokio::sync::{Notify, watch};
 use tokio::time::Instant;
@@ -93,7 +93,7 @@ impl Awaited {
 
 impl CompletionWaiters {
     fn with<T>(&self, f: impl FnOnce(&mut Awaited) -> T) -> T {
-        f(&mut self.awaited.lock().unwrap_or_else(PoisonError::into_inner))
+        f(&mut self.awaited.lock())
     }
 
     /// Waits for a run to end after this call. The caller must then check whether it has ended already.

@@ -3,8 +3,8 @@
 //! One of them may be crashing the process, while the others merely ran beside it. Running fewer at a time isolates the
 //! culprit, so that a review is opened only for that one.
 
+use crate::sync::Mutex;
 use saga_model::run::RunId;
-use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 use tokio::time::Instant;
 
@@ -48,7 +48,7 @@ impl CrashThrottle {
             return true;
         }
         let now = Instant::now();
-        let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut state = self.state.lock();
         state.in_flight.retain(|suspect| suspect.until > now && suspect.run != run);
         state.waiting = state.waiting.filter(|suspect| suspect.until > now && suspect.run != run);
         let is_outranked = state.waiting.is_some_and(|first| first.lost > lost);
@@ -67,7 +67,7 @@ impl CrashThrottle {
 
     /// Frees the place of a run whose attempt has ended.
     pub(crate) fn ended(&self, run: RunId) {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner).in_flight.retain(|suspect| suspect.run != run);
+        self.state.lock().in_flight.retain(|suspect| suspect.run != run);
     }
 
     /// Returns how many throttled attempts may run concurrently if one of them has `lost` losses.

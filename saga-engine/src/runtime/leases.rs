@@ -3,12 +3,13 @@
 //! A lease is timed on the process's monotonic clock from before the request that acquired it, so it expires here
 //! before it expires in the store.
 
+use crate::sync::Mutex;
 use crate::telemetry::blocked_threads::StepPolls;
 use saga_model::run::{RunId, Timestamp};
 use saga_store::Lease;
 use std::collections::{BTreeSet, HashMap};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicI64, AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 use tokio::sync::{Notify, OwnedSemaphorePermit, SetOnce};
 use tokio::time::Instant;
@@ -65,24 +66,21 @@ impl HeldLease {
     }
 
     pub(crate) fn until(&self) -> Instant {
-        *self.until.lock().unwrap_or_else(PoisonError::into_inner)
+        *self.until.lock()
     }
 
     /// Records that the claim is durable.
     pub(crate) fn confirm(&self) {
-        self.confirmed_at.lock().unwrap_or_else(PoisonError::into_inner).get_or_insert_with(Instant::now);
+        self.confirmed_at.lock().get_or_insert_with(Instant::now);
     }
 
     /// Holds `slot` until it is released or the lease is removed.
     pub(crate) fn hold_slot(&self, slot: OwnedSemaphorePermit) {
-        *self.slot.lock().unwrap_or_else(PoisonError::into_inner) = Some(slot);
+        *self.slot.lock() = Some(slot);
     }
 
     fn confirmed_before(&self, requested_at: Instant) -> bool {
-        self.confirmed_at
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner)
-            .is_some_and(|confirmed_at| confirmed_at < requested_at)
+        self.confirmed_at.lock().is_some_and(|confirmed_at| confirmed_at < requested_at)
     }
 }
 
@@ -99,7 +97,7 @@ pub(crate) struct HeldLeases {
 
 impl HeldLeases {
     fn with<T>(&self, f: impl FnOnce(&mut HashMap<RunId, Arc<HeldLease>>) -> T) -> T {
-        f(&mut self.runs.lock().unwrap_or_else(PoisonError::into_inner))
+        f(&mut self.runs.lock())
     }
 
     /// Adds the lease of a claim that was requested at `requested_at`. Call [`HeldLease::confirm`] once the claim is
@@ -151,7 +149,7 @@ impl HeldLeases {
     }
 
     pub(crate) fn release_slot(&self, lease: &HeldLease) {
-        if let Some(slot) = lease.slot.lock().unwrap_or_else(PoisonError::into_inner).take() {
+        if let Some(slot) = lease.slot.lock().take() {
             drop(slot);
             self.freed.notify_one();
         }
@@ -200,7 +198,7 @@ impl HeldLeases {
         for (run, lease) in self.with(|runs| runs.clone()) {
             match held.get(&run).filter(|renewed| renewed.fence == lease.fence) {
                 Some(renewed) => {
-                    *lease.until.lock().unwrap_or_else(PoisonError::into_inner) = requested_at + length;
+                    *lease.until.lock() = requested_at + length;
                     if lease.inbox_last.fetch_max(renewed.inbox_last, Ordering::AcqRel) < renewed.inbox_last {
                         lease.changed.notify_one();
                     }

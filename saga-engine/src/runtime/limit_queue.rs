@@ -3,13 +3,14 @@
 //! `worker/limits` decides how many attempts the worker may admit.
 
 use super::leases::HeldLease;
+use crate::sync::Mutex;
 use saga_model::contract::Limit;
 use saga_model::decide::LimitedCall;
 use saga_model::run::{RunId, Timestamp};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, VecDeque};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use tokio::sync::Notify;
 use tokio::time::Instant;
 
@@ -89,10 +90,6 @@ impl Queue {
         Arc::new(Queue { limit, state: Mutex::default(), changed: Notify::new() })
     }
 
-    fn state(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Returns the most attempts that the limit can admit at once.
     pub(crate) fn burst(&self) -> usize {
         self.limit.at_once.into_iter().chain(self.limit.rate.map(|(max, _)| max)).min().unwrap_or(1) as usize
@@ -100,7 +97,7 @@ impl Queue {
 
     /// Queues an attempt that has been waiting `since` then.
     pub(crate) fn join(self: &Arc<Queue>, is_undo: bool, since: Timestamp, run: Arc<HeldLease>) -> Ticket {
-        let (mut state, lane) = (self.state(), usize::from(!is_undo));
+        let (mut state, lane) = (self.state.lock(), usize::from(!is_undo));
         let position = (since, state.next);
         state.next += 1;
         state.waiting[lane].insert(position, run);
@@ -109,7 +106,7 @@ impl Queue {
     }
 
     pub(crate) fn snapshot(&self) -> Snapshot {
-        let (mut state, now) = (self.state(), Instant::now());
+        let (mut state, now) = (self.state.lock(), Instant::now());
         while state.sent.pop_front_if(|(until, _)| *until <= now).is_some() {}
         let count = |length: usize| u32::try_from(length).unwrap_or(u32::MAX);
         let (sent, group) = (state.sent.len(), state.sent.len().div_ceil(MAX_EXPIRIES).max(1));
@@ -128,7 +125,7 @@ impl Queue {
 
     /// Admits up to `attempts` waiting attempts, and notifies the snapshot's other attempts that they must wait.
     pub(crate) fn admit(&self, attempts: u32, snapshot: &Snapshot) {
-        let state = &mut *self.state();
+        let state = &mut *self.state.lock();
         for _ in 0..attempts {
             let Some((_, run)) = state.waiting.iter_mut().find_map(BTreeMap::pop_first) else { break };
             state.under_way += 1;
@@ -150,30 +147,30 @@ impl Ticket {
     }
 
     pub(crate) fn is_granted(&self) -> bool {
-        !self.queue.state().waiting[self.lane].contains_key(&self.position)
+        !self.queue.state.lock().waiting[self.lane].contains_key(&self.position)
     }
 
     /// Returns whether this attempt has been compared with the free capacity at least once.
     pub(crate) fn is_answered(&self) -> bool {
-        self.position.1 < self.queue.state().answered
+        self.position.1 < self.queue.state.lock().answered
     }
 
     /// Returns whether this is not an undo and at least `others` attempts wait ahead of it.
     pub(crate) fn is_preceded_by(&self, others: usize) -> bool {
-        let lane = &self.queue.state().waiting[1];
+        let lane = &self.queue.state.lock().waiting[1];
         self.lane == 1 && lane.len() > others && lane.range(..self.position).take(others).count() == others
     }
 
     /// Sets the lease through which a grant wakes the run.
     fn set_lease(&self, run: &Arc<HeldLease>) {
-        if let Some(before) = self.queue.state().waiting[self.lane].get_mut(&self.position) {
+        if let Some(before) = self.queue.state.lock().waiting[self.lane].get_mut(&self.position) {
             *before = run.clone();
         }
     }
 
     /// Records that the attempt is sent. `now` is the time by the store's clock.
     pub(crate) fn send(&self, now: Timestamp) {
-        let mut state = self.queue.state();
+        let mut state = self.queue.state.lock();
         state.unsent -= u32::from(!self.is_sent.swap(true, Ordering::Relaxed));
         if let Some((_, period)) = self.queue.limit.rate {
             state.sent.push_back((Instant::now() + period, now.plus(period)));
@@ -184,7 +181,7 @@ impl Ticket {
 
 impl Drop for Ticket {
     fn drop(&mut self) {
-        let mut state = self.queue.state();
+        let mut state = self.queue.state.lock();
         if state.waiting[self.lane].remove(&self.position).is_none() {
             state.under_way -= 1;
             state.unsent -= u32::from(!*self.is_sent.get_mut());
@@ -201,37 +198,33 @@ pub(crate) type RunTickets = BTreeMap<LimitedCall, Ticket>;
 pub(crate) struct ParkedTickets(Mutex<BTreeMap<RunId, (u64, RunTickets)>>);
 
 impl ParkedTickets {
-    fn runs(&self) -> MutexGuard<'_, BTreeMap<RunId, (u64, RunTickets)>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     pub(crate) fn park(&self, run: RunId, fence: u64, tickets: RunTickets) {
-        self.runs().insert(run, (fence, tickets));
+        self.0.lock().insert(run, (fence, tickets));
     }
 
     /// Returns the tickets of a run that this worker has claimed again.
     pub(crate) fn resume(&self, run: RunId, lease: &Arc<HeldLease>) -> Option<RunTickets> {
-        let (_, tickets) = self.runs().remove(&run)?;
+        let (_, tickets) = self.0.lock().remove(&run)?;
         tickets.values().for_each(|ticket| ticket.set_lease(lease));
         Some(tickets)
     }
 
     /// Returns whether any ticket that was parked under this fence is granted, or `None` if they are gone.
     pub(crate) fn is_granted(&self, run: RunId, fence: u64) -> Option<bool> {
-        let runs = self.runs();
+        let runs = self.0.lock();
         let (_, tickets) = runs.get(&run).filter(|(parked, _)| *parked == fence)?;
         Some(tickets.values().any(Ticket::is_granted))
     }
 
     /// Drops the tickets that were parked under this fence.
     pub(crate) fn discard(&self, run: RunId, fence: u64) {
-        let mut runs = self.runs();
+        let mut runs = self.0.lock();
         if runs.get(&run).is_some_and(|(parked, _)| *parked == fence) {
             runs.remove(&run);
         }
     }
 
     pub(crate) fn clear(&self) {
-        self.runs().clear();
+        self.0.lock().clear();
     }
 }

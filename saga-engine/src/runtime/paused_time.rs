@@ -3,11 +3,11 @@
 //! If the store's clock follows the runtime's, the worker polls rarely, and exactly when one of its runs is due. If it
 //! does not, the worker lets real time pass between polls, to avoid a busy loop.
 
+use crate::sync::Mutex;
 use saga_model::run::Timestamp;
 use saga_store::Store;
 use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 /// The interval of polls and idle renewals in paused time, unless the settings make it longer.
@@ -24,7 +24,7 @@ impl PausedTime {
     /// Records that a suspended run is due at `until`.
     pub(crate) fn note_due(&self, until: Timestamp) {
         if self.is_paused.load(Ordering::Relaxed) {
-            self.due.lock().unwrap_or_else(PoisonError::into_inner).insert(until);
+            self.due.lock().insert(until);
         }
     }
 
@@ -33,7 +33,7 @@ impl PausedTime {
         if !self.is_paused.load(Ordering::Relaxed) {
             return interval;
         }
-        let mut due = self.due.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut due = self.due.lock();
         *due = due.split_off(&now.plus(Duration::from_micros(1)));
         let longest = IDLE_INTERVAL.max(interval);
         due.first().map_or(longest, |next| next.since(now).min(longest))

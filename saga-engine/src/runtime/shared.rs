@@ -13,6 +13,7 @@ use super::slots::Slots;
 use super::unsent::Unsent;
 use crate::storage::encoding::Encoding;
 use crate::storage::writer::Writer;
+use crate::sync::Mutex;
 use crate::telemetry::claim_stats::ClaimStats;
 use saga_model::decide::RunSummary;
 use saga_model::exchange::cut;
@@ -20,8 +21,8 @@ use saga_model::journal::{Reason, Run};
 use saga_model::run::RunId;
 use saga_store::{DefinitionRow, PausedRow, QuarantineRequest, Store, WorkerId};
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 use tokio::sync::{Notify, SetOnce};
 use tokio::time::Instant;
@@ -68,7 +69,7 @@ pub(crate) struct PausedSagas(Mutex<Vec<PausedRow>>);
 impl PausedSagas {
     /// Replaces the list, and returns whether it has shrunk.
     pub(crate) fn replace(&self, rows: Vec<PausedRow>) -> bool {
-        let mut paused = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut paused = self.0.lock();
         let fewer = rows.len() < paused.len();
         *paused = rows;
         fewer
@@ -76,7 +77,7 @@ impl PausedSagas {
 
     pub(crate) fn has(&self, definition: &DefinitionRow) -> bool {
         let matches = |paused: &PausedRow| (&paused.saga, paused.version) == (&definition.saga, definition.version);
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).iter().any(matches)
+        self.0.lock().iter().any(matches)
     }
 }
 
@@ -97,13 +98,13 @@ impl Shared {
 
     /// Returns the end of the grace period, if a stop was requested.
     pub(crate) fn grace(&self) -> Option<Instant> {
-        self.stopping.get().map(|until| *until.lock().unwrap_or_else(PoisonError::into_inner))
+        self.stopping.get().map(|until| *until.lock())
     }
 
     /// Requests a stop. A later call replaces the end of the grace period.
     pub(crate) fn stop(&self, until: Instant) {
         if let (Err(_), Some(before)) = (self.stopping.set(Mutex::new(until)), self.stopping.get()) {
-            *before.lock().unwrap_or_else(PoisonError::into_inner) = until;
+            *before.lock() = until;
         }
         self.leases.wake_all();
     }

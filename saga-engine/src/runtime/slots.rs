@@ -4,8 +4,9 @@
 //! every due run. The other slots are first come, first served. While runs are being started here, claims are kept
 //! small, because claimed runs share each commit with new runs whose callers are waiting.
 
+use crate::sync::Mutex;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 const RESERVE_ONE_IN: usize = 8;
@@ -41,7 +42,7 @@ impl Slots {
     /// Tries to acquire a slot for a run that is started on this worker.
     pub(crate) fn acquire_for_start(&self) -> Option<OwnedSemaphorePermit> {
         {
-            let mut owed = self.owed.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut owed = self.owed.lock();
             if *owed > 0 {
                 let free = self.for_all.forget_permits(*owed);
                 self.for_starts.add_permits(free);

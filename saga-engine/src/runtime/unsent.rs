@@ -2,10 +2,10 @@
 //!
 //! In the journal they look like attempts that were lost with their worker. Only this process knows the difference.
 
+use crate::sync::Mutex;
 use saga_model::decide::AttemptStart;
 use saga_model::run::RunId;
 use std::collections::HashMap;
-use std::sync::{Mutex, PoisonError};
 
 /// The most runs to remember. Only a long outage of the store produces more.
 const MAX_RUNS: usize = 100_000;
@@ -17,7 +17,7 @@ pub(crate) struct Unsent(Mutex<HashMap<RunId, (u64, Vec<AttemptStart>)>>);
 impl Unsent {
     /// Records unsent attempts. Nothing may be sent under this `fence` afterwards.
     pub(crate) fn remember(&self, run: RunId, fence: u64, attempts: Vec<AttemptStart>) {
-        let mut unsent = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut unsent = self.0.lock();
         if unsent.len() < MAX_RUNS && !attempts.is_empty() {
             unsent.insert(run, (fence, attempts));
         }
@@ -28,7 +28,7 @@ impl Unsent {
     /// Older ones are dropped. If their start never reached the store, a lease in between may have sent attempts with
     /// the same numbers.
     pub(crate) fn take(&self, run: RunId, fence: u64) -> Vec<AttemptStart> {
-        let mut unsent = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut unsent = self.0.lock();
         let remembered = if unsent.is_empty() { None } else { unsent.remove(&run) };
         remembered.filter(|(ended, _)| ended + 1 == fence).map(|(_, attempts)| attempts).unwrap_or_default()
     }

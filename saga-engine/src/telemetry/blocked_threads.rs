@@ -2,9 +2,10 @@
 //!
 //! The watchdog has its own thread, because all of the runtime's threads may be blocked.
 
+use crate::sync::Mutex;
 use saga_model::run::RunId;
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError, Weak};
+use std::sync::{Arc, Weak};
 use std::time::{Duration, Instant};
 
 /// A single poll of a step that takes this long counts as blocking.
@@ -29,38 +30,31 @@ struct Poll {
 }
 
 impl StepPolls {
-    fn with<T>(&self, f: impl FnOnce(&mut Running) -> T) -> T {
-        f(&mut self.0.lock().unwrap_or_else(PoisonError::into_inner))
-    }
-
     /// Tracks one poll of a step for the duration of `call`.
     pub(crate) fn track<T>(&self, run: RunId, step: &'static str, call: impl FnOnce() -> T) -> T {
-        let number = self.with(|running| {
-            running.next += 1;
-            running.polls.insert(running.next, Poll { run, step, since: Instant::now(), is_reported: false });
-            running.next
-        });
+        let number = {
+            let Running { next, polls } = &mut *self.0.lock();
+            *next += 1;
+            polls.insert(*next, Poll { run, step, since: Instant::now(), is_reported: false });
+            *next
+        };
         let result = call();
-        self.with(|running| running.polls.remove(&number));
+        self.0.lock().polls.remove(&number);
         result
     }
 
     /// Returns a status message if one of the run's steps is blocking its thread.
     pub(crate) fn blocked_by(&self, run: RunId) -> Option<String> {
-        self.with(|running| {
-            let blocked = running.polls.values().find(|poll| poll.run == run && poll.since.elapsed() >= BLOCKED)?;
-            Some(message(blocked))
-        })
+        self.0.lock().polls.values().find(|poll| poll.run == run && poll.since.elapsed() >= BLOCKED).map(message)
     }
 
     fn warn_of_blocked(&self) {
-        self.with(|running| {
-            for poll in running.polls.values_mut().filter(|poll| !poll.is_reported && poll.since.elapsed() >= BLOCKED) {
-                poll.is_reported = true;
-                metrics::counter!("saga_threads_blocked_total", "step" => poll.step).increment(1);
-                warn!(run = %poll.run, step = poll.step, "{}", message(poll));
-            }
-        });
+        let mut running = self.0.lock();
+        for poll in running.polls.values_mut().filter(|poll| !poll.is_reported && poll.since.elapsed() >= BLOCKED) {
+            poll.is_reported = true;
+            metrics::counter!("saga_threads_blocked_total", "step" => poll.step).increment(1);
+            warn!(run = %poll.run, step = poll.step, "{}", message(poll));
+        }
     }
 
     /// Spawns the watchdog thread, which exits when the last `Arc` is dropped.
@@ -73,8 +67,7 @@ impl StepPolls {
                 std::thread::sleep(BLOCKED / 2);
             }
         };
-        let watching = std::thread::Builder::new().name("saga-watch".to_owned()).spawn(watch);
-        if let Err(error) = watching {
+        if let Err(error) = std::thread::Builder::new().name("saga-watch".to_owned()).spawn(watch) {
             warn!(%error, "could not begin to watch for steps that block their thread");
         }
     }

@@ -2,8 +2,8 @@
 //!
 //! They are published with [`saga_store::Store::report`].
 
+use crate::sync::Mutex;
 use saga_store::{ClaimFigures, Claimed};
-use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 use tokio::time::Instant;
 
@@ -33,7 +33,7 @@ impl ClaimStats {
     pub(crate) fn record(&self, claimed: &Claimed) {
         let waited = claimed.at.since(claimed.due);
         metrics::histogram!("saga_claim_wait_seconds").record(waited.as_secs_f64());
-        let mut counters = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut counters = self.0.lock();
         counters.waited = counters.waited.max(waited);
         if let Some(worker) = &claimed.lost_by {
             metrics::counter!("saga_runs_taken_over_total").increment(1);
@@ -44,7 +44,7 @@ impl ClaimStats {
 
     /// Returns the current figures if they differ from those last reported.
     pub(crate) fn changed_figures(&self) -> Option<ClaimFigures> {
-        let mut counters = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut counters = self.0.lock();
         if counters.since.elapsed() >= WINDOW {
             counters.waited_before = std::mem::take(&mut counters.waited);
             counters.since = Instant::now();
@@ -57,6 +57,6 @@ impl ClaimStats {
 
     /// Makes the next call of [`ClaimStats::changed_figures`] report again.
     pub(crate) fn report_failed(&self) {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).reported = None;
+        self.0.lock().reported = None;
     }
 }

@@ -1,9 +1,9 @@
 //! A size-limited cache of the drivers of suspended runs, so that they resume without rereading their journals.
 
 use crate::driver::RunDriver;
+use crate::sync::Mutex;
 use saga_model::run::RunId;
 use std::collections::HashMap;
-use std::sync::{Mutex, PoisonError};
 
 pub(super) struct ParkedRuns {
     max_bytes: usize,
@@ -30,7 +30,7 @@ impl ParkedRuns {
     }
 
     pub(super) fn take(&self, run: RunId) -> Option<Box<RunDriver>> {
-        self.cache.lock().unwrap_or_else(PoisonError::into_inner).take(run)
+        self.cache.lock().take(run)
     }
 
     pub(super) fn keep(&self, driver: Box<RunDriver>) {
@@ -39,7 +39,7 @@ impl ParkedRuns {
             return;
         }
         let mut evicted = Vec::new();
-        let mut cache = self.cache.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut cache = self.cache.lock();
         while cache.bytes > self.max_bytes - size
             && let Some(any) = cache.runs.keys().next().copied()
         {

@@ -162,7 +162,7 @@ impl NewSchedule {
             let (before, now) = (find(store, name).await?, store.now().await?);
             let mut loaded = match &before {
                 Some(row) => LoadedSchedule::of(store, row, now).await?,
-                None => LoadedSchedule::new(Plan::new(declared.clone(), now)),
+                None => LoadedSchedule { plan: Plan::new(declared.clone(), now), open: None, has_skipped: false },
             };
             let Declaration { saga, tenant, .. } = &loaded.plan.declared;
             if (saga, tenant) != (&declared.saga, &declared.tenant) {

@@ -47,10 +47,6 @@ pub struct LoadedSchedule {
 }
 
 impl LoadedSchedule {
-    pub(crate) fn new(plan: Plan) -> LoadedSchedule {
-        LoadedSchedule { plan, open: None, has_skipped: false }
-    }
-
     pub(crate) async fn of(
         store: &dyn Store,
         row: &ScheduleRow,
