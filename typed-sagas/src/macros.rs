@@ -156,9 +156,10 @@
 ///
 /// # Retries and timeouts
 ///
-/// `retry(times, base, factor, cap, jitter)` retries transient failures with exponential backoff. The defaults are 5 attempts, 200 ms, 2.0, 30 s, and jitter.
-/// `retry = CONSTANT` names a [`Retry`](crate::contract::Retry) that several steps share. `timeout` limits one
-/// attempt (default: 30 s), and `within` limits all attempts together. A `retriable` step is never finally refused: in every saga that calls it, it is retried until it succeeds or a person decides.
+/// `retry(times, base, factor, cap, jitter)` retries transient failures with exponential backoff. The defaults are 5
+/// attempts, 200 ms, 2.0, 30 s, and jitter. `retry = CONSTANT` names a [`Retry`](crate::contract::Retry) that several
+/// steps share. `timeout` limits one attempt (default: 30 s), and `within` limits all attempts together. A `retriable`
+/// step is never finally refused: in every saga that calls it, it is retried until it succeeds or a person decides.
 /// ```
 /// # use typed_sagas::{PlainFailure, StepCx, step};
 /// #[step(
@@ -236,13 +237,16 @@ pub use saga_macros::typed_step as step;
 
 /// Declares a saga: an `async fn` whose control flow is checked at compile time, and that resumes after a crash.
 ///
-/// The function takes [`&mut Saga`](crate::Saga) and up to 12 inputs, and returns `Result<T, E>`. It may await steps, [`signal`](crate::signal()),
-/// [`sleep`](crate::sleep()), [`now`](crate::now()), [`new_uuid`](crate::new_uuid()), [`child`](crate::child()), [`undo`](crate::undo()),
-/// [`sleep_until`](crate::sleep_until()), [`start_detached`](crate::start_detached()), [`again`](crate::again()), [`join!`](crate::join), [`all`](crate::all),
-/// [`first!`](crate::first), [`request`](crate::request()), [`answer_request`](crate::answer_request()), [`show_state`](crate::show_state()),
-/// [`since`](crate::since()), [`undo_on_error!`](crate::undo_on_error) and [parts](macro@part), and nothing else. If the body returns `Err`, the engine undoes
-/// the completed steps in reverse order. Calling the function from ordinary code returns a [`Start`](crate::Start) for [`Client::start`](crate::Client::start).
-/// An `.await` may be an argument of `vec!`, `format!` and `matches!`. For other macros, await into a variable first.
+/// The function takes [`&mut Saga`](crate::Saga) and up to 12 inputs, and returns `Result<T, E>`. It may await steps,
+/// [`signal`](crate::signal()), [`sleep`](crate::sleep()), [`now`](crate::now()), [`new_uuid`](crate::new_uuid()),
+/// [`child`](crate::child()), [`undo`](crate::undo()), [`sleep_until`](crate::sleep_until()),
+/// [`start_detached`](crate::start_detached()), [`again`](crate::again()), [`join!`](crate::join), [`all`](crate::all),
+/// [`first!`](crate::first), [`request`](crate::request()), [`answer_request`](crate::answer_request()),
+/// [`show_state`](crate::show_state()), [`since`](crate::since()), [`undo_on_error!`](crate::undo_on_error) and
+/// [parts](macro@part), and nothing else. If the body returns `Err`, the engine undoes the completed steps in reverse
+/// order. Calling the function from ordinary code returns a [`Start`](crate::Start) for
+/// [`Client::start`](crate::Client::start). An `.await` may be an argument of `vec!`, `format!` and `matches!`. For
+/// other macros, await into a variable first.
 ///
 /// | property | means |
 /// | --- | --- |
@@ -265,7 +269,7 @@ pub use saga_macros::typed_step as step;
 /// # async fn release(_cx: &UndoCx, _city: &str, _seat: Made<'_, u32>) -> Result<(), PlainFailure> { Ok(()) }
 /// # #[step(irreversible, idempotent)]
 /// # async fn confirm(_cx: &StepCx, seat: Done<reserve>) -> Result<u32, PlainFailure> { Ok(*seat) }
-/// #[saga(version = 1, owner = "travel desk", deadline = "7d", crate = inner::library)]
+/// #[saga(version = 1, owner = "travel", deadline = "7d", crate = inner::library)]
 /// async fn trip(cx: &mut Saga, city: String) -> Result<u32, StepError<PlainFailure>> {
 ///     let seat = reserve(cx, &city).await?;
 ///     Ok(confirm(cx, seat).await?.into_inner())
@@ -273,12 +277,15 @@ pub use saga_macros::typed_step as step;
 /// ```
 pub use saga_macros::typed_saga as saga;
 
-/// Declares a part: an `async fn` of steps and waits that several sagas share. The compiler checks it as if it were inlined into each saga.
+/// Declares a part: an `async fn` of steps and waits that several sagas share. The compiler checks it as if it were
+/// inlined into each saga.
 ///
-/// A part takes [`&mut Saga`](crate::Saga) and any other parameters, and returns a `Result`. It may borrow, and it may take and return evidence. A saga or
-/// part that calls it must list it in `parts(..)`. `#[part(allow(half_done, ..))]` turns off the named warnings.
+/// A part takes [`&mut Saga`](crate::Saga) and any other parameters, and returns a `Result`. It may borrow, and it may
+/// take and return evidence. A saga or part that calls it must list it in `parts(..)`. `#[part(allow(half_done, ..))]`
+/// turns off the named warnings.
 ///
-/// If a part returns `Err`, its completed steps keep their effects. Wrap the call in [`undo_on_error!`](crate::undo_on_error) before you retry it or try an alternative.
+/// If a part returns `Err`, its completed steps keep their effects. Wrap the call in
+/// [`undo_on_error!`](crate::undo_on_error) before you retry it or try an alternative.
 ///
 /// ```
 /// # use typed_sagas::{Done, Made, PlainFailure, Saga, StepCx, StepError, UndoCx, part, saga, step};
@@ -290,14 +297,15 @@ pub use saga_macros::typed_saga as saga;
 ///     Ok([reserve(cx, city).await?, reserve(cx, "home").await?])
 /// }
 ///
-/// #[saga(version = 1, owner = "travel desk", parts(there_and_back))]
+/// #[saga(version = 1, owner = "travel", parts(there_and_back))]
 /// async fn trip(cx: &mut Saga, city: String) -> Result<u32, StepError<PlainFailure>> {
 ///     let [there, _back] = there_and_back(cx, &city).await?;
 ///     Ok(*there)
 /// }
 /// ```
 ///
-/// Sending a signal that neither the saga nor its parts wait for is an error in `cargo build`, but not in `cargo check`:
+/// Sending a signal that neither the saga nor its parts wait for is an error in `cargo build`, but not in `cargo
+/// check`:
 ///
 /// ```compile_fail,E0080
 /// # use typed_sagas::{Handle, PlainFailure, Saga, Signal, now, part, saga};
@@ -305,7 +313,7 @@ pub use saga_macros::typed_saga as saga;
 /// # struct Paid;
 /// # #[part]
 /// # async fn look(cx: &mut Saga) -> Result<(), PlainFailure> { now(cx).await; Ok(()) }
-/// # #[saga(version = 1, owner = "travel desk", parts(look))]
+/// # #[saga(version = 1, owner = "travel", parts(look))]
 /// # async fn trip(cx: &mut Saga) -> Result<(), PlainFailure> { look(cx).await }
 /// # let run: Option<Handle<trip>> = None;
 /// # typed_sagas::__private::block_on(async { if let Some(run) = run {
@@ -314,7 +322,8 @@ pub use saga_macros::typed_saga as saga;
 /// ```
 pub use saga_macros::typed_part as part;
 
-/// Classifies each variant of a step's error by what it proves about the effect. A variant without a class does not compile.
+/// Classifies each variant of a step's error by what it proves about the effect. A variant without a class does not
+/// compile.
 ///
 /// | attribute | means |
 /// | --- | --- |
@@ -349,9 +358,10 @@ pub use saga_macros::TypedFailure as Failure;
 
 /// Makes a type a message that a saga can wait for.
 ///
-/// `#[signal(name = "..")]` overrides its name, which defaults to the type's. `#[signal(crate = path)]` gives the path of the library.
-/// `#[signal(answer = Type)]` makes it a request: the saga receives it with [`request`](crate::request()), and the sender waits for the answer.
-/// `#[signal(allow(skipped_field))]` turns off the named warning.
+/// `#[signal(name = "..")]` overrides its name, which defaults to the type's. `#[signal(crate = path)]` gives the path
+/// of the library. `#[signal(answer = Type)]` makes it a request: the saga receives it with
+/// [`request`](crate::request()), and the sender waits for the answer. `#[signal(allow(skipped_field))]` turns off the
+/// named warning.
 ///
 /// | property | means |
 /// | --- | --- |
