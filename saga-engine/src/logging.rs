@@ -5,7 +5,6 @@
 
 pub(crate) const PREFIX: &str = "saga_core::engine";
 
-/// Returns the length of the target of a module.
 pub(crate) const fn target_len(module: &str) -> usize {
     PREFIX.len() + module.len() - env!("CARGO_CRATE_NAME").len()
 }

@@ -155,7 +155,6 @@ pub(crate) fn unrecordable(error: &PayloadError) -> Outcome {
     Outcome::Failed(FailureReport::internal(Class::Unknown, UNRECORDABLE, message), None)
 }
 
-/// The operation to perform on a step.
 pub(crate) enum Operation<'a, S: Step> {
     /// Only deserialize the inputs.
     Read,

@@ -145,12 +145,6 @@ impl Client {
     /// # Errors
     /// Fails with [`Refused::ReviewNotOpen`], or with [`Refused::AlreadyRequested`] if another decision is pending. For
     /// a quarantined run it can also fail with [`Refused::NotOffered`] and [`Refused::NoEvidence`].
-    ///
-    /// [`ReviewRow::actions`]: saga_store::ReviewRow::actions
-    /// [`Refused::ReviewNotOpen`]: saga_store::Refused::ReviewNotOpen
-    /// [`Refused::AlreadyRequested`]: saga_store::Refused::AlreadyRequested
-    /// [`Refused::NotOffered`]: saga_store::Refused::NotOffered
-    /// [`Refused::NoEvidence`]: saga_store::Refused::NoEvidence
     pub async fn decide(
         &self,
         run: RunId,

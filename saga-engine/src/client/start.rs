@@ -93,7 +93,6 @@ impl<S: SagaType> IntoFuture for StartRun<S> {
     }
 }
 
-/// Converts the handle that a start returns to a typed one.
 pub(crate) fn typed<S: SagaType>(started: ClientFuture<'_, UntypedHandle>) -> ClientFuture<'_, Handle<S>> {
     Box::pin(async move { started.await.map(Handle::new) })
 }

@@ -135,7 +135,6 @@ pub(super) fn notifies_owner(entry: &Entry) -> bool {
     matches!(entry, Entry::ReviewOpened { .. } | Entry::ReviewSettled { decision: Decision::Escalate { .. }, .. })
 }
 
-/// Returns whether the entry starts another run.
 pub(super) fn starts_run(entry: &Entry) -> bool {
     matches!(entry, Entry::StepIntended { child: Some(_), .. } | Entry::BeganAgain { .. } | Entry::Detached { .. })
 }

@@ -44,7 +44,6 @@ pub(super) struct Tickets {
     woken: Option<Timestamp>,
 }
 
-/// The result of waiting in memory.
 enum WaitResult {
     /// There is something to decide.
     Decide,

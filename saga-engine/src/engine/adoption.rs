@@ -297,7 +297,7 @@ impl UntypedAdoption {
         }
         if let Some(unused) = remaining.next().map(|known| known.step).or(signals.get(received).map(|(name, _)| *name))
         {
-            return Err(journal_error(format!(
+            return Err(ClientError::Journal(format!(
                 "`{unused}` comes after a call that cannot be adopted: a child, a detached start, the next turn, or a step \
                  without evidence"
             )));

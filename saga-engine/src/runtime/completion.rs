@@ -30,7 +30,6 @@ pub(crate) struct CompletionWaiters {
     awaited: Mutex<Awaited>,
     /// The holder of this lock polls for all waiters. The poller buffers updates while the lock is free.
     poller: tokio::sync::Mutex<Option<StorePoller>>,
-    /// Notified when a waiter subscribes.
     subscribed: Notify,
 }
 

@@ -38,7 +38,6 @@ pub(crate) struct RegisteredSaga {
     pub(crate) can_begin: fn(RunId, &Payload) -> Result<(), DecodeError>,
     /// Checks that the payload deserializes as the saga's output.
     pub(crate) can_be_output: fn(&Payload) -> Result<(), PayloadError>,
-    /// The shapes of its inputs, by name.
     input_shapes: fn() -> Vec<(&'static str, JsonShape)>,
     output_shape: fn() -> JsonShape,
     pub(crate) signals: Vec<SignalShape>,
@@ -132,7 +131,8 @@ pub(crate) struct Registry {
 }
 
 impl Registry {
-    /// Adds a saga that continues the versions in `continued`. Returns `false` if another saga has its name and version.
+    /// Adds a saga that continues the versions in `continued`. Returns `false` if another saga has its name and
+    /// version.
     pub(crate) fn add(&mut self, registered: RegisteredSaga, continued: &[&'static Definition]) -> bool {
         let definition = registered.definition;
         for old in continued {

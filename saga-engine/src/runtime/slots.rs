@@ -23,7 +23,6 @@ pub(crate) struct Slots {
     for_starts: Arc<Semaphore>,
     /// The number of slots that have yet to be moved to `for_starts`.
     owed: Mutex<usize>,
-    /// The size of a small claim.
     small_claim: usize,
     small_claims_left: AtomicUsize,
 }

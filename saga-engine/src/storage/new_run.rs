@@ -28,7 +28,6 @@ pub(crate) fn row_of(definition: &'static Definition) -> DefinitionRow {
     }
 }
 
-/// The identifiers of a new run.
 pub(crate) struct RunNames {
     pub(crate) run: RunId,
     pub(crate) tenant: String,
@@ -57,7 +56,6 @@ impl PreparedRun {
         Ok(self)
     }
 
-    /// Adds the metadata entries.
     pub(crate) fn with_metadata(mut self, labels: Option<Labels>, encoding: &Encoding) -> Result<PreparedRun, String> {
         super::metadata::missing(&self.run, labels).into_iter().try_for_each(|entry| self.add(entry, encoding))?;
         Ok(self)

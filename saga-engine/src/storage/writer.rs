@@ -18,7 +18,6 @@ const MAX_YIELDS: usize = 4;
 
 type WriteResult = Result<Result<Written, Refused>, StoreError>;
 
-/// A write, and the channel for its result.
 type Job = (Write, oneshot::Sender<WriteResult>);
 
 /// The write path that all runs of a worker or a client share.

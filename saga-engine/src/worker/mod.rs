@@ -44,7 +44,6 @@ impl Worker {
         Worker { shared, parked }
     }
 
-    /// Spawns the background loops.
     pub(super) fn spawn_loops(&self, client: &Client, notifier: Option<Arc<dyn AnyNotifier>>) -> Vec<JoinHandle<()>> {
         use tokio::spawn;
         let shared = &self.shared;

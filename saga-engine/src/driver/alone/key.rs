@@ -49,14 +49,12 @@ impl Applicant {
     }
 }
 
-/// A run in a queue.
 struct Waiter {
     member: Member,
     /// `None` if an earlier release has queued the run.
     since: Option<Timestamp>,
 }
 
-/// The result of an attempt to take a key.
 pub(super) enum Acquired {
     Yes,
     /// The run must wait for `blocker`. `is_next` is set if no other run waits ahead of it.
