@@ -2,9 +2,9 @@
 //!
 //! Evidence is stored as a reference to its call, so the output is looked up instead of copied.
 
+use crate::sync::Mutex;
 use saga_model::exchange::{DecodeError, EncodeError, WrittenInputs};
-use saga_model::journaled::Journaled;
-use saga_model::payload::{Payload, PayloadError, decoded, encoded, unreadable};
+use saga_model::payload::{Payload, PayloadError, encoded, unreadable};
 use saga_model::run::{CallNumber, RunId};
 use saga_model::shape::JsonShape;
 use serde::{Deserialize, Deserializer, Serialize, de};
@@ -12,7 +12,7 @@ use serde_json::value::RawValue;
 use std::any::Any;
 use std::borrow::Cow;
 use std::fmt;
-use std::sync::{Mutex, OnceLock, PoisonError};
+use std::sync::OnceLock;
 
 /// Collects the inputs of one call. Used by generated code.
 #[derive(Debug)]
@@ -109,18 +109,8 @@ pub struct InputReader<'a> {
     pub(super) run: RunId,
     members: Vec<Member<'a>>,
     pub(super) evidence: &'a [(CallNumber, Payload)],
-    /// Set if the reader only collects the shapes of the inputs.
-    shapes: Option<Shapes>,
-}
-
-/// The shapes of inputs, by name.
-#[derive(Debug, Default)]
-pub(super) struct Shapes(Mutex<Vec<(&'static str, JsonShape)>>);
-
-impl Shapes {
-    pub(super) fn add(&self, shape: (&'static str, JsonShape)) {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).push(shape);
-    }
+    /// Set if the reader only collects the names and shapes of the inputs.
+    pub(super) shapes: Option<Mutex<Vec<(&'static str, JsonShape)>>>,
 }
 
 impl<'a> InputReader<'a> {
@@ -132,55 +122,31 @@ impl<'a> InputReader<'a> {
         Ok(InputReader { run, members, evidence, shapes: None })
     }
 
-    /// Creates a reader that has no inputs and only collects their shapes.
-    pub(super) fn asking() -> Self {
-        InputReader {
-            run: RunId(uuid::Uuid::nil()),
-            members: Vec::new(),
-            evidence: &[],
-            shapes: Some(Shapes::default()),
-        }
-    }
-
-    pub(super) fn shapes(&self) -> Option<&Shapes> {
-        self.shapes.as_ref()
-    }
-
-    pub(super) fn into_shapes(self) -> Vec<(&'static str, JsonShape)> {
-        self.shapes.map_or_else(Vec::new, |shapes| shapes.0.into_inner().unwrap_or_else(PoisonError::into_inner))
+    /// Calls `read` with a reader that has no inputs, and returns the shapes that it records there.
+    pub(super) fn collect_shapes(read: impl FnOnce(&InputReader<'_>)) -> Vec<(&'static str, JsonShape)> {
+        let run = RunId(uuid::Uuid::nil());
+        let reader = InputReader { run, members: Vec::new(), evidence: &[], shapes: Some(Mutex::default()) };
+        read(&reader);
+        reader.shapes.map_or_else(Vec::new, |shapes| std::mem::take(&mut shapes.lock()))
     }
 
     fn member(&self, name: &'static str) -> Result<&Member<'a>, DecodeError> {
         self.members.iter().rev().find(|member| member.name == name).ok_or(DecodeError::Missing(name))
     }
 
+    /// Keeps a deserialized input for as long as the reader, and returns a reference to it.
     pub(super) fn lend<T: Send + Sync + 'static>(&self, name: &'static str, value: T) -> Result<&T, DecodeError> {
         let lent = self.member(name)?.lent.get_or_init(|| Box::new(value));
         // Parameter names are distinct, so no value of another type is cached under this one.
         lent.downcast_ref().ok_or(DecodeError::Missing(name))
     }
 
-    pub(super) fn recalled<T>(
+    pub(super) fn deserialize<T>(
         &self,
         name: &'static str,
         read: impl FnOnce(&[u8]) -> Result<T, PayloadError>,
     ) -> Result<T, DecodeError> {
         read(self.member(name)?.text.get().as_bytes()).map_err(|source| DecodeError::Input { name, source })
-    }
-
-    pub(super) fn lent_text(&self, name: &'static str) -> Result<&str, DecodeError> {
-        self.lend(name, self.recalled(name, decoded::<String>)?).map(String::as_str)
-    }
-
-    pub(super) fn lent<T: Journaled + Send + Sync + 'static>(&self, name: &'static str) -> Result<&T, DecodeError> {
-        self.lend(name, self.recalled(name, T::recall)?)
-    }
-
-    pub(super) fn lent_items<T>(&self, name: &'static str) -> Result<&[T], DecodeError>
-    where
-        T: Journaled + Send + Sync + 'static,
-    {
-        self.lend(name, self.recalled(name, T::recall_items)?).map(Vec::as_slice)
     }
 }
 
@@ -192,10 +158,7 @@ pub trait Input<'a> {
     /// Serializes the input.
     fn write(self, inputs: &mut InputWriter, given: Self::Given);
 
-    /// Deserializes the input.
-    ///
-    /// # Errors
-    /// Fails if the journal was written by incompatible code.
+    /// Deserializes the input. Fails if incompatible code wrote the journal.
     fn read(self, inputs: &'a InputReader<'a>) -> Result<Self::Given, DecodeError>;
 
     /// Returns the input's name, and the JSON shape that a manually entered value must have.

@@ -15,7 +15,6 @@ use saga_model::journal::Delay;
 use saga_model::payload::Payload;
 use saga_model::run::{RunId, Timestamp};
 use saga_store::{DefinitionRow, Write, Written, limits};
-use std::future::IntoFuture;
 use std::pin::Pin;
 use std::time::Duration;
 
@@ -94,7 +93,6 @@ impl<S: SagaType> IntoFuture for StartRun<S> {
     }
 }
 
-/// Converts the handle that a start returns to a typed one.
 pub(crate) fn typed<S: SagaType>(started: ClientFuture<'_, UntypedHandle>) -> ClientFuture<'_, Handle<S>> {
     Box::pin(async move { started.await.map(Handle::new) })
 }

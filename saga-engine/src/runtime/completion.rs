@@ -4,11 +4,11 @@
 //! another takes over when the first has its result.
 
 use super::polling::{FIRST_INTERVAL, MAX_INTERVAL_WITHOUT_UPDATES, StorePoller};
+use crate::sync::Mutex;
 use saga_model::journal::End;
 use saga_model::run::RunId;
 use saga_store::{Heard, Store, StoreError};
 use std::collections::HashMap;
-use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 use tokio::sync::{Notify, watch};
 use tokio::time::Instant;
@@ -30,7 +30,6 @@ pub(crate) struct CompletionWaiters {
     awaited: Mutex<Awaited>,
     /// The holder of this lock polls for all waiters. The poller buffers updates while the lock is free.
     poller: tokio::sync::Mutex<Option<StorePoller>>,
-    /// Notified when a waiter subscribes.
     subscribed: Notify,
 }
 
@@ -52,11 +51,8 @@ struct Subscription {
 
 impl Subscription {
     fn new() -> Subscription {
-        Subscription {
-            result: watch::Sender::default(),
-            interval: FIRST_INTERVAL,
-            next: Instant::now() + FIRST_INTERVAL,
-        }
+        let next = Instant::now() + FIRST_INTERVAL;
+        Subscription { result: watch::Sender::default(), interval: FIRST_INTERVAL, next }
     }
 }
 
@@ -96,7 +92,7 @@ impl Awaited {
 
 impl CompletionWaiters {
     fn with<T>(&self, f: impl FnOnce(&mut Awaited) -> T) -> T {
-        f(&mut self.awaited.lock().unwrap_or_else(PoisonError::into_inner))
+        f(&mut self.awaited.lock())
     }
 
     /// Waits for a run to end after this call. The caller must then check whether it has ended already.

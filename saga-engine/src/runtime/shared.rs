@@ -13,6 +13,7 @@ use super::slots::Slots;
 use super::unsent::Unsent;
 use crate::storage::encoding::Encoding;
 use crate::storage::writer::Writer;
+use crate::sync::Mutex;
 use crate::telemetry::claim_stats::ClaimStats;
 use saga_model::decide::RunSummary;
 use saga_model::exchange::cut;
@@ -20,17 +21,14 @@ use saga_model::journal::{Reason, Run};
 use saga_model::run::RunId;
 use saga_store::{DefinitionRow, PausedRow, QuarantineRequest, Store, WorkerId};
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 use tokio::sync::{Notify, SetOnce};
 use tokio::time::Instant;
 
 /// How long a quarantined run waits before it is tried again, in case it was repaired.
 const QUARANTINE_RETRY: Duration = Duration::from_secs(30);
-
-/// Holds the end of the grace period once a stop is requested. Until then, checking it takes no lock.
-pub(crate) type Stopping = SetOnce<Mutex<Instant>>;
 
 /// The services of one worker. Each guards its own state; the state of a run is in its driver.
 pub(crate) struct Shared {
@@ -41,7 +39,8 @@ pub(crate) struct Shared {
     pub(crate) settings: Settings,
     pub(crate) clock: StoreClock,
     pub(crate) leases: Arc<HeldLeases>,
-    pub(crate) stopping: Stopping,
+    /// Holds the end of the grace period once a stop is requested. Until then, checking it takes no lock.
+    pub(crate) stopping: SetOnce<Mutex<Instant>>,
     /// Notified when a run may be due, because it was created or an inbox item arrived.
     pub(crate) due: Arc<Notify>,
     pub(crate) completions: Arc<CompletionWaiters>,
@@ -70,7 +69,7 @@ pub(crate) struct PausedSagas(Mutex<Vec<PausedRow>>);
 impl PausedSagas {
     /// Replaces the list, and returns whether it has shrunk.
     pub(crate) fn replace(&self, rows: Vec<PausedRow>) -> bool {
-        let mut paused = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut paused = self.0.lock();
         let fewer = rows.len() < paused.len();
         *paused = rows;
         fewer
@@ -78,7 +77,7 @@ impl PausedSagas {
 
     pub(crate) fn has(&self, definition: &DefinitionRow) -> bool {
         let matches = |paused: &PausedRow| (&paused.saga, paused.version) == (&definition.saga, definition.version);
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).iter().any(matches)
+        self.0.lock().iter().any(matches)
     }
 }
 
@@ -99,19 +98,15 @@ impl Shared {
 
     /// Returns the end of the grace period, if a stop was requested.
     pub(crate) fn grace(&self) -> Option<Instant> {
-        self.stopping.get().map(|until| *until.lock().unwrap_or_else(PoisonError::into_inner))
+        self.stopping.get().map(|until| *until.lock())
     }
 
     /// Requests a stop. A later call replaces the end of the grace period.
     pub(crate) fn stop(&self, until: Instant) {
         if let (Err(_), Some(before)) = (self.stopping.set(Mutex::new(until)), self.stopping.get()) {
-            *before.lock().unwrap_or_else(PoisonError::into_inner) = until;
+            *before.lock() = until;
         }
         self.leases.wake_all();
-    }
-
-    pub(crate) fn jitter(&self) -> f64 {
-        self.random.jitter()
     }
 
     /// Reports a run's end and wakes its waiters. Call it once the end is durable.
@@ -124,10 +119,8 @@ impl Shared {
         info!(run = %run.id, saga = run.saga, state = state.name(), "run ended");
         // Remove the lease first, so that a later waiter reads the store instead of waiting for a past announcement.
         self.leases.remove(run.id, lease);
-        self.completions.ended(
-            run.id,
-            run.ended().filter(|_| run.next_turn.is_none()).map(|end| Completion { end: end.clone(), error }),
-        );
+        let end = run.ended().filter(|_| run.next_turn.is_none());
+        self.completions.ended(run.id, end.map(|end| Completion { end: end.clone(), error }));
     }
 
     /// Counts and logs a quarantine, and triggers the notification of the run's owner.

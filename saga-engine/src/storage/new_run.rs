@@ -28,7 +28,6 @@ pub(crate) fn row_of(definition: &'static Definition) -> DefinitionRow {
     }
 }
 
-/// The identifiers of a new run.
 pub(crate) struct RunNames {
     pub(crate) run: RunId,
     pub(crate) tenant: String,
@@ -57,7 +56,6 @@ impl PreparedRun {
         Ok(self)
     }
 
-    /// Adds the metadata entries.
     pub(crate) fn with_metadata(mut self, labels: Option<Labels>, encoding: &Encoding) -> Result<PreparedRun, String> {
         super::metadata::missing(&self.run, labels).into_iter().try_for_each(|entry| self.add(entry, encoding))?;
         Ok(self)
@@ -67,19 +65,6 @@ impl PreparedRun {
     pub(crate) fn with_labels(mut self, labels: Option<Labels>, encoding: &Encoding) -> Result<PreparedRun, String> {
         super::metadata::from_inputs(&self.run, labels).into_iter().try_for_each(|entry| self.add(entry, encoding))?;
         Ok(self)
-    }
-
-    /// Carries over the state of the `previous` turn and adds the labels, so that both are in the first commit.
-    pub(crate) fn after_turn(
-        mut self,
-        previous: &Run,
-        labels: Option<Labels>,
-        encoding: &Encoding,
-    ) -> Result<PreparedRun, String> {
-        if let Some(state) = previous.shown_state() {
-            self.add(Entry::StateCarriedOver { state: state.clone() }, encoding)?;
-        }
-        self.with_labels(labels, encoding)
     }
 
     /// Adds an entry that is stored together with the first.

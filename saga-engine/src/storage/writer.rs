@@ -18,7 +18,6 @@ const MAX_YIELDS: usize = 4;
 
 type WriteResult = Result<Result<Written, Refused>, StoreError>;
 
-/// A write, and the channel for its result.
 type Job = (Write, oneshot::Sender<WriteResult>);
 
 /// The write path that all runs of a worker or a client share.
@@ -28,12 +27,6 @@ pub(crate) struct Writer {
     queue: Arc<CommitQueue<Job>>,
     /// The runtime that commits run on. The task that submitted a write may be dropped before its commit ends.
     runtime: Handle,
-}
-
-impl std::fmt::Debug for Writer {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("Writer").finish_non_exhaustive()
-    }
 }
 
 impl Writer {
