@@ -18,6 +18,7 @@ mod messages;
 mod model;
 mod parse;
 mod source;
+mod syntax;
 mod table;
 #[cfg(test)]
 #[allow(clippy::unwrap_used, clippy::panic)]
@@ -57,12 +58,9 @@ fn attribute(
     code: fn(parse::FunctionItem, parse::Settings, &mut Errors) -> TokenStream,
 ) -> TokenStream {
     let mut errors = Errors::default();
-    let mut item = match parse::FunctionItem::read(tokens.clone()) {
-        Ok(item) => item,
-        Err(_) => {
-            errors.at(tokens.clone().into_iter().next(), messages::NOT_A_FUNCTION);
-            return [tokens, errors.into_tokens()].into_iter().collect();
-        }
+    let Ok(mut item) = parse::FunctionItem::read(tokens.clone()) else {
+        errors.at(tokens.clone().into_iter().next(), messages::NOT_A_FUNCTION);
+        return errors.put_behind(tokens);
     };
     errors.under(&item.attributes.everywhere);
     let extra = parse::take_repeated_attributes(&mut item, name, &mut errors);

@@ -85,7 +85,6 @@ const fn row(place: Place, name: &'static str, takes: Takes, example: &'static s
     Property { place, name, takes, example }
 }
 
-/// All properties.
 pub(crate) static PROPERTIES: &[Property] = &[
     row(Place::Step, "compensable", Takes::MaybeInside(Place::Compensable), "compensable(undo = release)"),
     row(Place::Step, "verifiable", Takes::MaybeInside(Place::Verifiable), "verifiable(check = find)"),
@@ -147,7 +146,6 @@ pub(crate) static PROPERTIES: &[Property] = &[
     row(Place::Saga, "crate", Takes::Path, "crate = path::to::typed_sagas"),
 ];
 
-/// Looks up a property by place and name.
 pub(crate) fn find(place: Place, name: &str) -> Option<&'static Property> {
     PROPERTIES.iter().find(|property| property.place == place && property.name == name)
 }

@@ -2,15 +2,15 @@
 
 use crate::errors::Errors;
 use crate::messages;
-use crate::model::{StepModel, mentions};
-use quote::ToTokens;
+use crate::model::StepModel;
+use crate::syntax::mentions;
 use syn::{Expr, ExprLit, Lit};
 
 pub(super) fn check(step: &StepModel, errors: &mut Errors) {
     let settings = &step.settings;
     if let (Some(at), Some(worth)) = (settings.get("worth"), settings.inside("worth")) {
         let values: Vec<&Expr> = ["amount", "currency"].into_iter().filter_map(|name| worth.expression(name)).collect();
-        if settings.get("read_only").is_some() {
+        if settings.has("read_only") {
             errors.at(at, messages::READ_ONLY_WORTH);
         } else if values.len() < 2 && !worth.has_unread() {
             errors.at(at, messages::WORTH_INCOMPLETE);
@@ -24,13 +24,13 @@ pub(super) fn check(step: &StepModel, errors: &mut Errors) {
             errors.at(lit, messages::BAD_CURRENCY);
         }
         for name in settings.names("redact").into_iter().flatten().map(ToString::to_string) {
-            if let Some(value) = values.iter().find(|value| mentions(value.to_token_stream(), &name)) {
+            if let Some(value) = values.iter().find(|value| mentions(value, &name)) {
                 errors.at(value, messages::worth_is_redacted(&name));
             }
         }
     }
-    if let Some(above) = settings.inside("approval").and_then(|approval| approval.get("above"))
-        && settings.get("worth").is_none()
+    if let Some(above) = settings.get_inside("approval", "above")
+        && !settings.has("worth")
         && !settings.mentioned("worth")
     {
         errors.at(above, messages::ABOVE_WITHOUT_WORTH);
@@ -52,11 +52,8 @@ fn link_error(link: &str) -> Option<&'static str> {
         Some(messages::LINK_WITH_VARIABLE_HOST)
     } else {
         let known = ["{key}", "{short_key}", "{uuid_key}", "{reference}"];
-        known
-            .iter()
-            .fold(path.to_owned(), |path, name| path.replace(name, ""))
-            .contains(['{', '}'])
-            .then_some(messages::LINK_PLACEHOLDER)
+        let rest = known.iter().fold(path.to_owned(), |path, name| path.replace(name, ""));
+        rest.contains(['{', '}']).then_some(messages::LINK_PLACEHOLDER)
     }
 }
 

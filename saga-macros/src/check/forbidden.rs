@@ -6,33 +6,21 @@
 //! receiver may be any type.
 
 use crate::errors::Errors;
-use crate::messages::{self, ENVIRONMENT, ORDER, Replayed, TIME};
+use crate::messages::{self, ENVIRONMENT, ORDER, TIME};
 use crate::model::{all_names, names};
 use crate::source::{Imports, segments, substitute};
+use crate::syntax::{as_ident, as_path, ends_in, is_one_of, last_ident, type_ident, typed_inputs};
 use proc_macro2::{TokenStream, TokenTree};
 use syn::visit::{self, Visit};
-use syn::{Block, Expr, ExprPath, FnArg, Macro, Signature, Stmt, Type};
-
-/// Returns the problem with a type, if it is forbidden.
-fn forbidden_type(ty: &syn::TypePath) -> Option<&'static Replayed> {
-    let last = ty.path.segments.last()?.ident.to_string();
-    ["HashMap", "HashSet"].contains(&&*last).then_some(&ORDER)
-}
-
-/// Strips the generic arguments from a path.
-fn without_generics(path: &syn::Path) -> TokenStream {
-    let names = path.segments.iter().map(|segment| &segment.ident);
-    quote::quote!(#(#names)::*)
-}
+use syn::{Block, Expr, ExprPath, Macro, Signature, Stmt, Type};
 
 /// Reports all nondeterminism in a body, including its closures.
 pub(crate) fn check(signature: &Signature, body: &Block, errors: &mut Errors) {
     let imports = Imports::around(&signature.ident);
-    let typed =
-        || signature.inputs.iter().filter_map(|input| if let FnArg::Typed(input) = input { Some(input) } else { None });
-    let is_time = |ty: &Type| matches!(ty, Type::Path(ty) if ty.path.segments.last().is_some_and(|last| last.ident == "SystemTime"));
-    let times = typed().filter(|input| is_time(&input.ty)).flat_map(|input| names(&input.pat)).collect();
-    let inputs = typed().flat_map(|input| names(&input.pat));
+    let is_time = |ty: &Type| type_ident(ty).is_some_and(|name| name == "SystemTime");
+    let times =
+        typed_inputs(signature).filter(|input| is_time(&input.ty)).flat_map(|input| names(&input.pat)).collect();
+    let inputs = typed_inputs(signature).flat_map(|input| names(&input.pat));
     let bound = inputs.chain(all_names(body)).collect();
     Finder { errors, imports, bound, times }.visit_block(body);
 }
@@ -70,36 +58,30 @@ impl Visit<'_> for Finder<'_> {
     fn visit_expr_await(&mut self, wait: &syn::ExprAwait) {
         match &*wait.base {
             // The model already reports an awaited function that is not a step.
-            Expr::Call(call) if matches!(&*call.func, Expr::Path(path) if path.path.get_ident().is_some()) => {
+            Expr::Call(call) if as_ident(&call.func).is_some() => {
                 call.args.iter().for_each(|argument| self.visit_expr(argument));
             }
             _ => visit::visit_expr_await(self, wait),
         }
     }
     fn visit_expr_method_call(&mut self, call: &syn::ExprMethodCall) {
-        let is_time = |path: &ExprPath| {
-            path.path
-                .segments
-                .last()
-                .is_some_and(|last| last.ident == "UNIX_EPOCH" || self.times.iter().any(|name| last.ident == name))
-        };
-        if call.method == "elapsed" && matches!(&*call.receiver, Expr::Path(path) if is_time(path)) {
-            let receiver = &call.receiver;
+        let (receiver, method) = (&call.receiver, &call.method);
+        let is_time = |name: &syn::Ident| name == "UNIX_EPOCH" || self.times.iter().any(|time| name == time);
+        if method == "elapsed" && as_path(receiver).and_then(last_ident).is_some_and(is_time) {
             self.errors.at(call, messages::forbidden(&quote::quote!(#receiver.elapsed()), &TIME));
         }
         if is_counter_update(call) {
-            let receiver = &call.receiver;
-            let method = &call.method;
             let message = messages::forbidden(&quote::quote!(#receiver.#method(..)), &ENVIRONMENT);
             self.errors.warn(call.method.span(), crate::lint::Lint::Nondeterministic.formatted(message));
         }
         visit::visit_expr_method_call(self, call);
     }
     fn visit_type_path(&mut self, ty: &syn::TypePath) {
-        match forbidden_type(ty) {
-            Some(substitute) => self.errors.at(&ty.path, messages::forbidden(&without_generics(&ty.path), substitute)),
-            None => visit::visit_type_path(self, ty),
+        if !ends_in(&ty.path, &["HashMap", "HashSet"]) {
+            return visit::visit_type_path(self, ty);
         }
+        let names = ty.path.segments.iter().map(|segment| &segment.ident);
+        self.errors.at(&ty.path, messages::forbidden(&quote::quote!(#(#names)::*), &ORDER));
     }
     fn visit_macro(&mut self, mac: &Macro) {
         check_tokens(mac.tokens.clone(), self.errors);
@@ -109,7 +91,7 @@ impl Visit<'_> for Finder<'_> {
 
 /// Matches `COUNTER.fetch_add(1, ..)` and similar calls, which return another number on every replay.
 fn is_counter_update(call: &syn::ExprMethodCall) -> bool {
-    ["fetch_add", "fetch_sub", "fetch_update"].iter().any(|name| call.method == name)
+    is_one_of(&call.method, &["fetch_add", "fetch_sub", "fetch_update"])
 }
 
 /// Checks the paths in the arguments of a macro. A name after a dot is a field or a method.
@@ -118,10 +100,7 @@ fn check_tokens(tokens: TokenStream, errors: &mut Errors) {
     for tree in tokens {
         match &tree {
             TokenTree::Punct(colon) if colon.as_char() == ':' && !path.names.is_empty() => path.colons.push(tree),
-            TokenTree::Ident(name) if path.continues() => {
-                let name = name.to_string();
-                path.push(name, tree);
-            }
+            TokenTree::Ident(name) if path.continues() => path.push(name.to_string(), tree),
             // Skips the `>` of `<SystemTime>::now`.
             TokenTree::Punct(angle) if angle.as_char() == '>' => {}
             _ => {

@@ -15,11 +15,11 @@ use crate::errors::Errors;
 use crate::messages;
 use crate::model::Parameter;
 use crate::parse::LONGEST_NAME;
+use crate::syntax::Nodes;
 use proc_macro2::TokenStream;
 use quote::{ToTokens, quote};
 use syn::spanned::Spanned;
-use syn::visit::{self, Visit};
-use syn::{Ident, Type, TypePath};
+use syn::{Ident, Type};
 
 pub(crate) use saga::{check as check_saga, check_part};
 pub(crate) use step::check as check_step;
@@ -35,17 +35,12 @@ pub(crate) fn is(krate: &impl ToTokens, ty: &impl ToTokens, property: &TokenStre
 
 /// Warns about map keys that JSON cannot represent. At run time, that fails only once the map has an entry.
 fn map_keys(ty: &Type, errors: &mut Errors) {
-    struct Finder<'a>(&'a mut Errors);
-    impl Visit<'_> for Finder<'_> {
-        fn visit_type_path(&mut self, ty: &TypePath) {
-            let keys = crate::model::arguments(&Type::Path(ty.clone()), "BTreeMap");
-            if let Some([key @ (Type::Tuple(_) | Type::Array(_)), ..]) = keys.as_deref() {
-                self.0.warn(key.span(), messages::MAP_KEY);
-            }
-            visit::visit_type_path(self, ty);
+    for ty in Nodes::in_type(ty).types {
+        if let Some([key @ (Type::Tuple(_) | Type::Array(_)), ..]) = crate::model::arguments(ty, "BTreeMap").as_deref()
+        {
+            errors.warn(key.span(), messages::MAP_KEY);
         }
     }
-    Finder(errors).visit_type(ty);
 }
 
 /// Checks that the names of a function and its inputs fit the length limit of the stores, and checks the inputs' map

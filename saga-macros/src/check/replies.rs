@@ -6,20 +6,16 @@
 
 use crate::errors::Errors;
 use crate::messages;
-use crate::model::{Branches, called, is_request, mentions, starts_a_run};
+use crate::model::{Branches, branch_blocks, called, is_request, starts_a_run};
+use crate::syntax::{Nodes, as_ident, as_path, is_named, mentions, typed_inputs};
 use quote::ToTokens;
 use syn::visit::{self, Visit};
-use syn::{Block, Expr, ExprCall, FnArg, Ident, Macro, Pat, PatIdent, Signature, Stmt, Type};
+use syn::{Block, Expr, ExprCall, Ident, Macro, Pat, PatIdent, Signature, Stmt, Type};
 
 pub(super) fn check(handle: &Ident, signature: &Signature, body: &Block, errors: &mut Errors) {
     let mut requests = Requests { handle, errors };
-    for input in &signature.inputs {
-        match input {
-            FnArg::Typed(input) if is_reply(&input.ty) => {
-                requests.bound(&input.pat, |paths| paths.statements(&body.stmts));
-            }
-            _ => {}
-        }
+    for input in typed_inputs(signature).filter(|input| is_reply(&input.ty)) {
+        requests.bound(&input.pat, |paths| paths.statements(&body.stmts));
     }
     requests.visit_block(body);
 }
@@ -68,13 +64,11 @@ impl Requests<'_> {
     /// Checks the variables of a pattern that its scope passes to `answer_request`, such as a reply that has left
     /// `first!` in an enum.
     fn check_unpacked(&mut self, pat: &Pat, scope: &[Stmt]) {
-        let mut names = Names::default();
-        names.visit_pat(pat);
-        for name in std::mem::take(&mut names.bound) {
+        for &name in &Nodes::in_pat(pat).bindings {
             let mut later = Names::default();
             scope.iter().for_each(|statement| later.visit_stmt(statement));
             if later.answered.contains(&name.ident) {
-                self.bound(&Pat::Ident(name), |paths| paths.statements(scope));
+                self.bound(&Pat::Ident(name.clone()), |paths| paths.statements(scope));
             }
         }
     }
@@ -83,22 +77,20 @@ impl Requests<'_> {
 /// Collects the names that patterns bind, and the outer names that are passed to `answer_request`.
 #[derive(Default)]
 struct Names {
-    bound: Vec<PatIdent>,
+    bound: Vec<Ident>,
     answered: Vec<Ident>,
 }
 
 impl Visit<'_> for Names {
     fn visit_pat_ident(&mut self, pat: &PatIdent) {
-        self.bound.push(pat.clone());
+        self.bound.push(pat.ident.clone());
         visit::visit_pat_ident(self, pat);
     }
 
     fn visit_expr_call(&mut self, call: &ExprCall) {
-        if let (Expr::Path(function), Some(Expr::Path(reply))) = (&*call.func, call.args.get(1))
-            && function.path.segments.last().is_some_and(|last| last.ident == "answer_request")
-        {
-            let is_outer = |name: &&Ident| !self.bound.iter().any(|inner| inner.ident == **name);
-            self.answered.extend(reply.path.get_ident().filter(is_outer).cloned());
+        if is_named(&call.func, &["answer_request"]) {
+            let is_outer = |name: &&Ident| !self.bound.contains(name);
+            self.answered.extend(call.args.get(1).and_then(as_ident).filter(is_outer).cloned());
         }
         visit::visit_expr_call(self, call);
     }
@@ -137,10 +129,9 @@ impl Visit<'_> for Requests<'_> {
                 }
             }
             Expr::Match(choice) => {
-                choice
-                    .arms
-                    .iter()
-                    .for_each(|arm| self.check_unpacked(&arm.pat, &[Stmt::Expr((*arm.body).clone(), None)]));
+                for arm in &choice.arms {
+                    self.check_unpacked(&arm.pat, &[Stmt::Expr((*arm.body).clone(), None)]);
+                }
             }
             _ => {}
         }
@@ -148,9 +139,7 @@ impl Visit<'_> for Requests<'_> {
     }
 
     fn visit_macro(&mut self, mac: &Macro) {
-        if let Some(Ok(branches)) = Branches::of(mac, &self.handle.to_string()) {
-            branches.blocks().iter().for_each(|block| self.visit_block(block));
-        }
+        branch_blocks(mac, self.handle).iter().for_each(|block| self.visit_block(block));
     }
 }
 
@@ -167,10 +156,16 @@ pub(super) fn gives_a_request(expr: &Expr) -> bool {
                 base = &limit.receiver;
             }
             let Expr::Call(call) = base else { return false };
-            matches!(&*call.func, Expr::Path(path) if path.path.segments.last().is_some_and(|last| is_request(&last.ident, &last.arguments)))
+            let function = as_path(&call.func).and_then(|path| path.segments.last());
+            function.is_some_and(|last| is_request(&last.ident, &last.arguments))
         }
         _ => false,
     }
+}
+
+fn starts_the_next_turn(wait: &syn::ExprAwait) -> bool {
+    called(wait)
+        .is_some_and(|(path, call)| path.get_ident().is_some_and(|name| name == "again" && starts_a_run(name, call)))
 }
 
 /// Follows one reply through its scope.
@@ -217,7 +212,7 @@ impl Paths<'_> {
             }
             Expr::Loop(syn::ExprLoop { body, .. }) | Expr::Block(syn::ExprBlock { block: body, .. }) => {
                 self.walk_loop(body);
-                mentions(body.to_token_stream(), &self.reply.to_string())
+                mentions(body, &self.reply.to_string())
             }
             Expr::While(syn::ExprWhile { body, .. }) | Expr::ForLoop(syn::ExprForLoop { body, .. }) => {
                 self.walk_loop(body);
@@ -226,15 +221,9 @@ impl Paths<'_> {
             Expr::Break(_) | Expr::Continue(_) if self.loops > 0 => true,
             Expr::Return(_) | Expr::Break(_) | Expr::Continue(_) => self.subexpressions(expr) || self.report_exit(expr),
             Expr::Try(try_expr) => self.expr(&try_expr.expr) || self.report_exit(try_expr.question_token),
-            Expr::Await(wait)
-                if called(wait).is_some_and(|(name, call)| {
-                    name.get_ident().is_some_and(|name| name == "again" && starts_a_run(name, call))
-                }) =>
-            {
-                self.report_exit(expr)
-            }
+            Expr::Await(wait) if starts_the_next_turn(wait) => self.report_exit(expr),
             Expr::Macro(call) => self.is_used_in_macro(&call.mac),
-            Expr::Closure(_) => mentions(expr.to_token_stream(), &self.reply.to_string()),
+            Expr::Closure(_) => mentions(expr, &self.reply.to_string()),
             _ => self.subexpressions(expr),
         }
     }
@@ -264,8 +253,8 @@ impl Paths<'_> {
         branches.blocks().iter().any(|block| {
             let mut names = Names::default();
             names.visit_block(block);
-            let is_own = names.bound.iter().any(|own| own.ident == *self.reply) && !names.answered.contains(self.reply);
-            if is_own || !mentions(block.to_token_stream(), &self.reply.to_string()) {
+            let is_own = names.bound.contains(self.reply) && !names.answered.contains(self.reply);
+            if is_own || !mentions(block, &self.reply.to_string()) {
                 return false;
             }
             if branches.race(mac) {

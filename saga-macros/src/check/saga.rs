@@ -4,6 +4,7 @@ use super::{forbidden, is, lints, replies, since};
 use crate::errors::Errors;
 use crate::messages;
 use crate::model::{Kind, PartFacts, SagaModel, Site};
+use crate::syntax::typed_inputs;
 use quote::quote;
 use syn::spanned::Spanned;
 
@@ -20,7 +21,7 @@ pub(crate) fn check(saga: &SagaModel, errors: &mut Errors) {
     if let Some(clause) = &signature.generics.where_clause {
         errors.at(clause, messages::SAGA_GENERIC);
     }
-    let missing = |name: &str| saga.settings.get(name).is_none() && !saga.settings.mentioned(name);
+    let missing = |name: &str| !saga.settings.has(name) && !saga.settings.mentioned(name);
     if missing("version") {
         errors.at(&signature.ident, messages::no_version(&signature.ident));
     }
@@ -41,10 +42,8 @@ pub(crate) fn check(saga: &SagaModel, errors: &mut Errors) {
 
 /// Reports all errors and warnings of a part. Returns the facts that the lints of its callers need.
 pub(crate) fn check_part(part: &SagaModel, errors: &mut Errors) -> PartFacts {
-    for input in &part.item.signature.inputs {
-        if let syn::FnArg::Typed(input) = input {
-            forbidden::check_input(&input.ty, errors);
-        }
+    for input in typed_inputs(&part.item.signature) {
+        forbidden::check_input(&input.ty, errors);
     }
     body(part, errors)
 }

@@ -8,10 +8,8 @@ use quote::quote;
 use syn::spanned::Spanned;
 
 pub(super) fn check(saga: &SagaModel, errors: &mut Errors) {
-    let (Some(&version), krate, name) = (saga.settings.number("version"), &saga.krate, &saga.item.signature.ident)
-    else {
-        return;
-    };
+    let Some(&version) = saga.settings.number("version") else { return };
+    let (krate, name) = (&saga.krate, &saga.item.signature.ident);
     let Some(earlier) = saga.settings.path("continues") else {
         if !saga.settings.mentioned("continues") {
             saga.graph.since.iter().for_each(|(_, at)| errors.warn(*at, messages::SINCE_ALWAYS_TRUE));
@@ -33,10 +31,7 @@ pub(super) fn check(saga: &SagaModel, errors: &mut Errors) {
         }
     }
     for part in saga.parts().iter().filter(|_| version > 2) {
-        errors.warn_of_flow(
-            part.span(),
-            &is_stale(quote!(<#part as #krate::__private::Part>::SINCE)),
-            &messages::stale_since(version),
-        );
+        let calls = quote!(<#part as #krate::__private::Part>::SINCE);
+        errors.warn_of_flow(part.span(), &is_stale(calls), &messages::stale_since(version));
     }
 }

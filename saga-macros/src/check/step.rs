@@ -6,8 +6,9 @@ use super::lints::key_usage::{self, Key};
 use super::lints::{companions, shortened_keys, varying};
 use crate::errors::Errors;
 use crate::messages;
-use crate::model::{Evidence, Passed, StepModel, arguments, mentions, names};
+use crate::model::{Evidence, Passed, StepModel, arguments, names};
 use crate::parse::Settings;
+use crate::syntax::mentions;
 use proc_macro2::{Span, TokenStream, TokenTree};
 use quote::quote;
 use syn::spanned::Spanned;
@@ -37,33 +38,24 @@ pub(crate) fn check(step: &StepModel, errors: &mut Errors) {
     {
         errors.warn(at.span(), messages::BASE_ABOVE_DEFAULT_CAP);
     }
-    for nested in ["compensable", "verifiable"] {
-        if let Some(inside) = settings.inside(nested) {
-            policy(inside, errors);
+    for inside in ["compensable", "verifiable"].into_iter().filter_map(|group| settings.inside(group)) {
+        policy(inside, errors);
+    }
+    if let (Some(at), Some(within)) = (settings.get("within"), settings.micros("within")) {
+        match settings.micros("timeout") {
+            Some(timeout) if within < timeout => errors.at(at, messages::WITHIN_SHORTER_THAN_TIMEOUT),
+            None if *within < DEFAULT_TIMEOUT_MICROS => errors.at(at, messages::WITHIN_SHORTER_THAN_DEFAULT_TIMEOUT),
+            _ => {}
+        }
+        if let Some(retry) = settings.inside("retry")
+            && retry.micros("base").is_some_and(|base| base >= within)
+            && retry.number("times") != Some(&1)
+        {
+            errors.warn(at.span(), messages::NO_TIME_FOR_A_SECOND_ATTEMPT);
         }
     }
-    if let (Some(at), Some(within), Some(timeout)) =
-        (settings.get("within"), settings.micros("within"), settings.micros("timeout"))
-        && within < timeout
-    {
-        errors.at(at, messages::WITHIN_SHORTER_THAN_TIMEOUT);
-    }
-    if let (Some(at), None, Some(within)) = (settings.get("within"), settings.get("timeout"), settings.micros("within"))
-        && *within < DEFAULT_TIMEOUT_MICROS
-    {
-        errors.at(at, messages::WITHIN_SHORTER_THAN_DEFAULT_TIMEOUT);
-    }
-    if let (Some(at), Some(within), Some(retry)) =
-        (settings.get("within"), settings.micros("within"), settings.inside("retry"))
-        && retry.micros("base").is_some_and(|base| base >= within)
-        && retry.number("times") != Some(&1)
-    {
-        errors.warn(at.span(), messages::NO_TIME_FOR_A_SECOND_ATTEMPT);
-    }
-    if let Some(names) = settings.paths("requires")
-        && let Some(itself) = names.iter().find(|name| name.is_ident(&step.item.signature.ident))
-    {
-        errors.at(itself, messages::requires_itself(&step.item.signature.ident));
+    if let Some(itself) = settings.paths("requires").into_iter().flatten().find(|path| path.is_ident(name)) {
+        errors.at(itself, messages::requires_itself(name));
     }
     if let (Some(_), Some(syn::FnArg::Typed(transaction))) =
         (&step.transaction, step.item.signature.inputs.iter().nth(1))
@@ -128,19 +120,15 @@ fn reversibility(step: &StepModel, errors: &mut Errors) {
     let declared: Vec<_> = CLASSES.into_iter().filter_map(|name| settings.get(name)).collect();
     let unread = CLASSES.into_iter().chain(["verifiable", "undo", "check"]).any(|name| settings.mentioned(name));
     match declared.as_slice() {
-        [] if settings.get("verifiable").is_none() && !unread => {
+        [] if !settings.has("verifiable") && !unread => {
             errors.at(&step.item.signature.ident, messages::no_reversibility(&step.item.signature.ident));
         }
-        [first, others @ ..] => {
-            for other in others {
-                errors.at(other, messages::contradiction(first, other));
-            }
-        }
+        [first, others @ ..] => others.iter().for_each(|other| errors.at(other, messages::contradiction(first, other))),
         [] => {}
     }
     let consumed = step.inputs.iter().find(|input| matches!(input.passed, Passed::Evidence(Evidence::Consumed)));
     // A `may_stay` step may consume evidence only if it is also `verifiable`.
-    let keeps = settings.get("may_stay").filter(|_| settings.get("verifiable").is_none());
+    let keeps = settings.get("may_stay").filter(|_| !settings.has("verifiable"));
     if let (Some(class), Some(input)) = (settings.get("read_only").or(keeps), consumed) {
         errors.at(&input.ty, messages::consumes_evidence(class, &input.ty));
     }
@@ -151,34 +139,32 @@ fn reversibility(step: &StepModel, errors: &mut Errors) {
         let can_be_undone = quote!(<#of as #krate::Step>::CONTRACT.is_compensable());
         errors.warn_if(input.ty.span(), &can_be_undone, messages::consumes_without_undo(&input.ty));
     }
-    if let (Some(_), Some(verifiable)) = (settings.get("read_only"), settings.get("verifiable")) {
-        errors.at(verifiable, messages::READ_ONLY_VERIFIABLE);
-    }
-    if let (Some(_), Some(approval)) = (settings.get("read_only"), settings.get("approval")) {
-        errors.at(approval, messages::READ_ONLY_APPROVAL);
-    }
-    if let (Some(_), Some(unknown)) = (settings.get("read_only"), settings.get("unknown")) {
-        errors.at(unknown, messages::READ_ONLY_UNKNOWN);
+    if settings.has("read_only") {
+        reject(settings, "verifiable", messages::READ_ONLY_VERIFIABLE, errors);
+        reject(settings, "approval", messages::READ_ONLY_APPROVAL, errors);
+        reject(settings, "unknown", messages::READ_ONLY_UNKNOWN, errors);
     }
     for (outer, inner, message) in
         [("compensable", "undo", messages::NO_UNDO), ("verifiable", "check", messages::NO_CHECK)]
     {
         // A malformed or misplaced property has already been reported.
-        let given = settings.inside(outer).is_some_and(|inside| inside.get(inner).is_some() || inside.has_unread())
+        let given = settings.inside(outer).is_some_and(|inside| inside.has(inner) || inside.has_unread())
             || settings.mentioned(inner);
-        if let Some(at) = settings.get(outer)
-            && !given
-        {
-            errors.at(at, message);
+        if !given {
+            reject(settings, outer, message, errors);
         }
     }
-    if let Some(inside) = settings.inside("compensable")
-        && let Some(needs) = inside.get("needs")
-        && settings.get("verifiable").is_none()
-        && settings.get("unknown").is_none()
-        && settings.get("transactional").is_none()
+    if let Some(needs) = settings.get_inside("compensable", "needs")
+        && !["verifiable", "unknown", "transactional"].iter().any(|name| settings.has(name))
     {
         errors.at(needs, messages::NEEDS_OUTPUT);
+    }
+}
+
+/// Reports an error at the property, if it was given.
+fn reject(settings: &Settings, name: &str, message: &str, errors: &mut Errors) {
+    if let Some(at) = settings.get(name) {
+        errors.at(at, message);
     }
 }
 
@@ -188,15 +174,9 @@ fn idempotency(step: &StepModel, errors: &mut Errors) {
         for other in ["idempotent", "not_idempotent"].into_iter().filter_map(|name| settings.get(name)) {
             errors.at(other, messages::contradiction(at, other));
         }
-        for (name, message) in [
-            ("verifiable", messages::TRANSACTIONAL_VERIFIABLE),
-            ("unknown", messages::TRANSACTIONAL_UNKNOWN),
-            ("read_only", messages::TRANSACTIONAL_READ_ONLY),
-        ] {
-            if let Some(other) = settings.get(name) {
-                errors.at(other, message);
-            }
-        }
+        reject(settings, "verifiable", messages::TRANSACTIONAL_VERIFIABLE, errors);
+        reject(settings, "unknown", messages::TRANSACTIONAL_UNKNOWN, errors);
+        reject(settings, "read_only", messages::TRANSACTIONAL_READ_ONLY, errors);
         return;
     }
     let unread = ["idempotent", "not_idempotent", "transactional"].map(|name| settings.mentioned(name));
@@ -206,11 +186,11 @@ fn idempotency(step: &StepModel, errors: &mut Errors) {
         }
         (Some(first), Some(other)) => errors.at(other, messages::contradiction(first, other)),
         (None, Some(at)) => {
-            let reviewed = settings.get("unknown").is_some();
+            let reviewed = settings.has("unknown");
             // A read can safely be sent again.
-            let verified = settings.get("verifiable").is_some() || settings.get("read_only").is_some();
+            let verified = settings.has("verifiable") || settings.has("read_only");
             // The outcome of a `may_stay` step does not have to be known.
-            let may_stay = settings.get("may_stay").is_some();
+            let may_stay = settings.has("may_stay");
             if !reviewed && !verified && !may_stay {
                 errors.at(at, messages::NOT_IDEMPOTENT_UNVERIFIED);
             }
@@ -218,7 +198,7 @@ fn idempotency(step: &StepModel, errors: &mut Errors) {
                 errors.at(retriable, messages::MAY_STAY_RETRIABLE);
             }
             if let (Some(lookup), Some(inside)) = (settings.get("verifiable"), settings.inside("verifiable"))
-                && inside.get("settle").is_none()
+                && !inside.has("settle")
                 && !inside.mentioned("settle")
             {
                 errors.warn(lookup.span(), messages::SETTLE_MISSING);
@@ -226,7 +206,7 @@ fn idempotency(step: &StepModel, errors: &mut Errors) {
         }
         _ => {}
     }
-    if settings.get("idempotent").is_some() && !step.sends_its_key() && settings.get("read_only").is_none() {
+    if settings.has("idempotent") && !step.sends_its_key() && !settings.has("read_only") {
         if let Some(at) = step.context.as_ref().and_then(|context| varying::varying_name(&step.item.body, context)) {
             errors.warn(at, messages::VALUE_VARIES);
         }
@@ -234,9 +214,8 @@ fn idempotency(step: &StepModel, errors: &mut Errors) {
             errors.warn(at, messages::OLD_VALUE);
         }
     }
-    let inside = settings.inside("idempotent");
-    let Some(key) = inside.and_then(|inside| inside.get("key")) else {
-        if let Some(at) = inside.and_then(|inside| inside.get("remembered")) {
+    let Some(key) = settings.get_inside("idempotent", "key") else {
+        if let Some(at) = settings.get_inside("idempotent", "remembered") {
             errors.at(at, messages::REMEMBERED_WITHOUT_KEY);
         }
         return;
@@ -261,12 +240,8 @@ fn policy(settings: &Settings, errors: &mut Errors) {
     {
         errors.at(at, messages::CAP_BELOW_BASE);
     }
-    if retry.number("times") == Some(&1) {
-        for name in ["base", "factor", "cap", "jitter"] {
-            if let Some(at) = retry.get(name) {
-                errors.warn(at.span(), messages::DELAY_OF_ONE_ATTEMPT);
-                return;
-            }
-        }
+    let delay = ["base", "factor", "cap", "jitter"].into_iter().find_map(|name| retry.get(name));
+    if let (Some(at), Some(1)) = (delay, retry.number("times")) {
+        errors.warn(at.span(), messages::DELAY_OF_ONE_ATTEMPT);
     }
 }

@@ -1,12 +1,12 @@
 //! `#[derive(Environment)]`: implements `Provides` for the type of each field of a struct.
 
-use super::krate;
+use super::{krate, members};
 use crate::errors::Errors;
 use crate::library::Library;
 use crate::messages;
 use proc_macro2::TokenStream;
 use quote::quote;
-use syn::{Data, DeriveInput, Index, Member, Type};
+use syn::{Data, DeriveInput, Type};
 
 pub(crate) fn expand(input: &DeriveInput, library: Library, errors: &mut Errors) -> TokenStream {
     let krate = krate(library, "environment", &input.attrs);
@@ -23,17 +23,13 @@ pub(crate) fn expand(input: &DeriveInput, library: Library, errors: &mut Errors)
     }
     let mut provided: Vec<&Type> = Vec::new();
     let mut implementations = TokenStream::new();
-    for (index, field) in data.fields.iter().enumerate() {
+    for (field, member) in data.fields.iter().zip(members(&data.fields)) {
         let ty = &field.ty;
         if provided.contains(&ty) {
             errors.at(ty, messages::two_fields(&quote!(#ty)));
             continue;
         }
         provided.push(ty);
-        let member = match &field.ident {
-            Some(name) => Member::Named(name.clone()),
-            None => Member::Unnamed(Index::from(index)),
-        };
         implementations.extend(quote! {
             impl #krate::Provides<#ty> for #name {
                 fn provide(&self) -> &#ty { &self.#member }

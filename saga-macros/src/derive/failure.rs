@@ -1,13 +1,14 @@
 //! `#[derive(Failure)]`: classifies each variant of an error by what it proves about the effect. A variant without a
 //! class is a compile error.
 
-use super::{allowed, field, krate, members, text};
+use super::{allowed, field, krate, members, named_field, text};
 use crate::check::is;
 use crate::errors::Errors;
 use crate::library::Library;
 use crate::lint::Lint;
 use crate::messages;
 use crate::model::arguments;
+use crate::syntax::{mentions_any, type_ident};
 use proc_macro2::{Ident, TokenStream};
 use quote::{ToTokens, format_ident, quote};
 use syn::{Attribute, Data, DeriveInput, Field, Fields, LitStr, Member, Type};
@@ -96,12 +97,8 @@ pub(crate) fn expand(input: &DeriveInput, library: Library, errors: &mut Errors)
                 input.attrs.iter().filter(|attribute| classifies(attribute)).cloned().collect();
             for variant in &data.variants {
                 let ident = &variant.ident;
-                let has_own_class = variant.attrs.iter().any(classifies) || defaults.is_empty();
-                let attributes = if has_own_class {
-                    variant.attrs.clone()
-                } else {
-                    [variant.attrs.clone(), defaults.clone()].concat()
-                };
+                let inherited = if variant.attrs.iter().any(classifies) { &[] } else { defaults.as_slice() };
+                let attributes = [variant.attrs.as_slice(), inherited].concat();
                 add_variant(quote!(Self::#ident), ident, &attributes, &variant.fields);
             }
         }
@@ -115,30 +112,19 @@ pub(crate) fn expand(input: &DeriveInput, library: Library, errors: &mut Errors)
         true => quote!(match *self {}),
         false => quote!(match self { #(#classes)* }),
     };
-    let code = (!codes.is_empty()).then(|| {
-        quote! {
-            #[allow(unreachable_patterns)]
-            fn code(&self) -> ::core::option::Option<&str> {
-                match self { #(#codes)* _ => ::core::option::Option::None }
+    let optional_method = |name: TokenStream, value: TokenStream, arms: &[TokenStream]| {
+        (!arms.is_empty()).then(|| {
+            quote! {
+                #[allow(unreachable_patterns)]
+                fn #name(&self) -> ::core::option::Option<#value> {
+                    match self { #(#arms)* _ => ::core::option::Option::None }
+                }
             }
-        }
-    });
-    let reference = (!references.is_empty()).then(|| {
-        quote! {
-            #[allow(unreachable_patterns)]
-            fn reference(&self) -> ::core::option::Option<::std::string::String> {
-                match self { #(#references)* _ => ::core::option::Option::None }
-            }
-        }
-    });
-    let retry_after = (!waits.is_empty()).then(|| {
-        quote! {
-            #[allow(unreachable_patterns)]
-            fn retry_after(&self) -> ::core::option::Option<::core::time::Duration> {
-                match self { #(#waits)* _ => ::core::option::Option::None }
-            }
-        }
-    });
+        })
+    };
+    let code = optional_method(quote!(code), quote!(&str), &codes);
+    let reference = optional_method(quote!(reference), quote!(::std::string::String), &references);
+    let retry_after = optional_method(quote!(retry_after), quote!(::core::time::Duration), &waits);
     quote! {
         impl #generics #krate::Failure for #name #types #clause {
             fn class(&self) -> #krate::contract::Class { #class }
@@ -162,45 +148,35 @@ fn declared(attributes: &[Attribute], fields: &Fields, at: &dyn ToTokens, errors
     for attribute in attributes.iter().filter(|attribute| attribute.path().is_ident("failure")) {
         let parsed = attribute.parse_nested_meta(|meta| {
             let class = ["transient", "refused", "unknown"].into_iter().find(|class| meta.path.is_ident(class));
+            if declared.class.is_some() && (class.is_some() || meta.path.is_ident("inner")) {
+                return Err(meta.error(messages::TWO_CLASSES));
+            }
             if let Some(class) = class {
-                if declared.class.is_some() {
-                    return Err(meta.error(messages::TWO_CLASSES));
-                }
                 let mut variant = class.to_owned();
                 variant[..1].make_ascii_uppercase();
                 let at = syn::spanned::Spanned::span(&meta.path);
                 declared.class = Some(Class::Fixed(Ident::new(&variant, at)));
-                Ok(())
             } else if meta.path.is_ident("inner") {
-                if declared.class.is_some() {
-                    return Err(meta.error(messages::TWO_CLASSES));
-                }
                 let inner = inner(fields).ok_or_else(|| meta.error(messages::NO_INNER_FAILURE))?;
                 declared.class = Some(Class::Inner(inner));
-                Ok(())
             } else if meta.path.is_ident("code") {
                 declared.code = Some(text(&meta, "code")?);
-                Ok(())
-            } else if meta.path.is_ident("reference") || meta.path.is_ident("retry_after") {
-                let member: Member = meta.value()?.parse()?;
-                let Some(named) = field(fields, &member) else {
-                    return Err(syn::Error::new_spanned(&member, messages::no_such_field(&meta.path, &member)));
-                };
-                if meta.path.is_ident("retry_after") && is_number(&named.ty) {
-                    return Err(syn::Error::new_spanned(&named.ty, messages::WAIT_NO_DURATION));
+            } else if meta.path.is_ident("reference") {
+                declared.reference = Some(named_field(&meta, meta.value()?.parse()?, fields)?.0);
+            } else if meta.path.is_ident("retry_after") {
+                let (member, ty) = named_field(&meta, meta.value()?.parse()?, fields)?;
+                if is_number(ty) {
+                    return Err(syn::Error::new_spanned(ty, messages::WAIT_NO_DURATION));
                 }
-                let slot =
-                    if meta.path.is_ident("reference") { &mut declared.reference } else { &mut declared.retry_after };
-                *slot = Some(member);
-                Ok(())
+                declared.retry_after = Some(member);
             } else if meta.path.is_ident("allow") {
                 declared.allows_its_class = allowed(&meta)?.iter().any(|name| name == Lint::OverriddenClass.name());
-                Ok(())
             } else if meta.path.is_ident("crate") {
-                meta.value()?.parse::<syn::Path>().map(drop)
+                meta.value()?.parse::<syn::Path>()?;
             } else {
-                Err(meta.error(messages::FAILURE_FORM))
+                return Err(meta.error(messages::FAILURE_FORM));
             }
+            Ok(())
         });
         if let Err(error) = parsed {
             failed = true;
@@ -220,8 +196,7 @@ fn declared(attributes: &[Attribute], fields: &Fields, at: &dyn ToTokens, errors
 
 /// Returns whether the attribute declares a class.
 fn classifies(attribute: &Attribute) -> bool {
-    let has = |word: &str| crate::model::mentions(attribute.meta.to_token_stream(), word);
-    attribute.path().is_ident("failure") && ["transient", "refused", "unknown", "inner"].into_iter().any(has)
+    attribute.path().is_ident("failure") && mentions_any(&attribute.meta, &["transient", "refused", "unknown", "inner"])
 }
 
 /// Returns the field that holds a variant's inner error: the one marked as the source, or else the only one.
@@ -244,8 +219,5 @@ fn unboxed(ty: &Type) -> Option<Type> {
 }
 
 fn is_option(fields: &Fields, member: &Member) -> bool {
-    match field(fields, member).map(|field| &field.ty) {
-        Some(Type::Path(path)) => path.path.segments.last().is_some_and(|last| last.ident == "Option"),
-        _ => false,
-    }
+    field(fields, member).and_then(|field| type_ident(&field.ty)).is_some_and(|name| name == "Option")
 }

@@ -1,12 +1,13 @@
 //! The part of `#[derive(Signal)]` that describes a form: the team to ask, and the doc comments that become its labels.
 
 use crate::errors::Errors;
+use crate::expand::{micros, option};
 use crate::messages;
-use crate::model::mentions;
 use crate::parse::{Value, literal};
+use crate::syntax::mentions_any;
 use crate::table::Takes;
 use proc_macro2::{Span, TokenStream};
-use quote::{ToTokens, quote};
+use quote::quote;
 use syn::ext::IdentExt;
 use syn::meta::ParseNestedMeta;
 use syn::spanned::Spanned;
@@ -58,12 +59,6 @@ impl FormSettings {
 
     /// Generates `Signal::FORM`.
     pub(super) fn form(&self, krate: &TokenStream, input: &DeriveInput, matching: Option<&Member>) -> TokenStream {
-        let some = |value: Option<TokenStream>| {
-            value.map_or_else(
-                || quote!(::core::option::Option::None),
-                |value| quote!(::core::option::Option::Some(#value)),
-            )
-        };
         let mut docs = vec![(String::new(), doc(&input.attrs))];
         let mut matching_field = None;
         match &input.data {
@@ -83,9 +78,8 @@ impl FormSettings {
             Data::Union(_) => {}
         }
         let docs = docs.iter().map(|(path, doc)| quote!((#path, #doc)));
-        let (ask, two_people) = (some(self.ask.as_ref().map(ToTokens::to_token_stream)), self.two_people);
-        let remind = some(self.remind.map(|micros| quote!(::core::time::Duration::from_micros(#micros))));
-        let matching = some(matching_field.map(|name| quote!(#name)));
+        let (ask, two_people) = (option(self.ask.as_ref()), self.two_people);
+        let (remind, matching) = (option(self.remind.map(micros)), option(matching_field));
         quote! {
             const FORM: #krate::__private::SignalForm =
                 #krate::__private::SignalForm { ask: #ask, remind: #remind, two_people: #two_people, matching: #matching, docs: &[#(#docs),*] };
@@ -129,8 +123,7 @@ struct RejectUntraceable<'a>(&'a mut Errors);
 
 impl Visit<'_> for RejectUntraceable<'_> {
     fn visit_attribute(&mut self, attribute: &Attribute) {
-        let has = |word: &str| mentions(attribute.meta.to_token_stream(), word);
-        if attribute.path().is_ident("serde") && ["untagged", "tag", "flatten"].into_iter().any(has) {
+        if attribute.path().is_ident("serde") && mentions_any(&attribute.meta, &["untagged", "tag", "flatten"]) {
             self.0.at(attribute, messages::NO_FORM);
         }
     }

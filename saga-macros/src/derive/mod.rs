@@ -10,7 +10,8 @@ use crate::library::Library;
 use crate::messages;
 use proc_macro2::{Ident, Span, TokenStream};
 use quote::quote;
-use syn::{Attribute, DeriveInput, Field, Fields, Index, LitStr, Member, Path};
+use syn::meta::ParseNestedMeta;
+use syn::{Attribute, DeriveInput, Field, Fields, Index, LitStr, Member, Path, Type};
 
 /// Runs a derive, and returns its code followed by its errors.
 pub(crate) fn run(
@@ -52,19 +53,27 @@ fn krate(library: Library, helper: &str, attributes: &[Attribute]) -> TokenStrea
 }
 
 /// Parses the lint names in `allow(..)`.
-fn allowed(meta: &syn::meta::ParseNestedMeta<'_>) -> syn::Result<Vec<Ident>> {
+fn allowed(meta: &ParseNestedMeta<'_>) -> syn::Result<Vec<Ident>> {
     let names;
     syn::parenthesized!(names in meta.input);
     Ok(names.parse_terminated(<Ident as syn::parse::Parse>::parse, syn::Token![,])?.into_iter().collect())
 }
 
 /// Parses `= "text"`, and rejects a blank string.
-fn text(meta: &syn::meta::ParseNestedMeta<'_>, name: &str) -> syn::Result<LitStr> {
+fn text(meta: &ParseNestedMeta<'_>, name: &str) -> syn::Result<LitStr> {
     let text: LitStr = meta.value()?.parse()?;
     if text.value().trim().is_empty() {
         return Err(syn::Error::new(text.span(), messages::empty_attribute(name)));
     }
     Ok(text)
+}
+
+/// Returns the member that a setting names, with its type. Fails if there is no such field.
+fn named_field<'a>(meta: &ParseNestedMeta<'_>, member: Member, fields: &'a Fields) -> syn::Result<(Member, &'a Type)> {
+    match field(fields, &member) {
+        Some(field) => Ok((member, &field.ty)),
+        None => Err(syn::Error::new_spanned(&member, messages::no_such_field(&meta.path, &member))),
+    }
 }
 
 fn members(fields: &Fields) -> impl Iterator<Item = Member> {

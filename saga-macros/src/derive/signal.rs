@@ -1,12 +1,13 @@
 //! `#[derive(Signal)]`: makes a type a message that a run can wait for.
 
-use super::{allowed, field, krate, text};
+use super::{allowed, krate, named_field, text};
 use crate::errors::Errors;
 use crate::library::Library;
 use crate::messages;
-use crate::model::{mentions, names_a_failure, names_a_verdict};
+use crate::model::{names_a_failure, names_a_verdict};
+use crate::syntax::mentions_any;
 use proc_macro2::TokenStream;
-use quote::{ToTokens, quote};
+use quote::quote;
 use syn::spanned::Spanned;
 use syn::visit::{self, Visit};
 use syn::{Data, DeriveInput, Field, Member, Type, parse_quote};
@@ -14,19 +15,17 @@ use syn::{Data, DeriveInput, Field, Member, Type, parse_quote};
 pub(crate) fn expand(input: &DeriveInput, library: Library, errors: &mut Errors) -> TokenStream {
     let krate = krate(library, "signal", &input.attrs);
     let name = &input.ident;
-    if !input.generics.params.is_empty() {
-        errors.at(&input.generics.params, messages::SIGNAL_GENERIC);
-    }
     let mut generics = input.generics.clone();
     if !generics.params.is_empty() {
-        // Generics have been reported. These bounds prevent follow-up errors where the signal is used.
+        errors.at(&generics.params, messages::SIGNAL_GENERIC);
+        // These bounds prevent follow-up errors where the signal is used.
         generics
             .make_where_clause()
             .predicates
             .push(parse_quote!(Self: #krate::Journaled + ::core::marker::Send + ::core::marker::Sync + 'static));
     }
     let (generics, types, clause) = generics.split_for_impl();
-    let mut matching_field: Option<(Member, Type)> = None;
+    let mut matching_field: Option<(Member, &Type)> = None;
     let mut answer: Option<Type> = None;
     let mut allows = Vec::new();
     let mut form_settings = super::form::FormSettings::default();
@@ -35,30 +34,20 @@ pub(crate) fn expand(input: &DeriveInput, library: Library, errors: &mut Errors)
         let parsed = attribute.parse_nested_meta(|meta| {
             if meta.path.is_ident("name") {
                 signal_name = text(&meta, "name")?.value();
-                Ok(())
             } else if meta.path.is_ident("matching") {
-                let member: Member = meta.value()?.parse()?;
-                let fields = match &input.data {
-                    Data::Struct(data) => &data.fields,
-                    _ => return Err(meta.error(messages::MATCHING_NO_STRUCT)),
-                };
-                let field = field(fields, &member);
-                let field = field
-                    .ok_or_else(|| syn::Error::new_spanned(&member, messages::no_such_field(&meta.path, &member)))?;
-                matching_field = Some((member, field.ty.clone()));
-                Ok(())
+                let member = meta.value()?.parse()?;
+                let Data::Struct(data) = &input.data else { return Err(meta.error(messages::MATCHING_NO_STRUCT)) };
+                matching_field = Some(named_field(&meta, member, &data.fields)?);
             } else if meta.path.is_ident("answer") {
                 answer = Some(meta.value()?.parse()?);
-                Ok(())
             } else if meta.path.is_ident("crate") {
-                meta.value()?.parse::<syn::Path>().map(drop)
+                meta.value()?.parse::<syn::Path>()?;
             } else if meta.path.is_ident("allow") {
-                allowed(&meta).map(|names| allows.extend(names))
-            } else if form_settings.read(&meta)? {
-                Ok(())
-            } else {
-                Err(meta.error(messages::SIGNAL_FORM))
+                allows.extend(allowed(&meta)?);
+            } else if !form_settings.read(&meta)? {
+                return Err(meta.error(messages::SIGNAL_FORM));
             }
+            Ok(())
         });
         if let Err(error) = parsed {
             errors.push(error);
@@ -67,8 +56,7 @@ pub(crate) fn expand(input: &DeriveInput, library: Library, errors: &mut Errors)
     errors.allow("signal", &allows);
     form_settings.check(input, answer.is_some(), errors);
     let form = form_settings.form(&krate, input, matching_field.as_ref().map(|(member, _)| member));
-    let mut skipped = SkippedFields { errors };
-    skipped.visit_derive_input(input);
+    SkippedFields(errors).visit_derive_input(input);
     let chosen_by = matching_field.as_ref().map(|(member, _)| {
         quote! {
             fn chosen_by(&self) -> ::core::option::Option<::std::string::String> {
@@ -112,18 +100,16 @@ fn may_reject(data: &Data) -> bool {
 }
 
 /// Warns about fields that serde skips, because their values never reach the run.
-struct SkippedFields<'a> {
-    errors: &'a mut Errors,
-}
+struct SkippedFields<'a>(&'a mut Errors);
 
 impl Visit<'_> for SkippedFields<'_> {
     fn visit_field(&mut self, field: &Field) {
         let skips = |attribute: &&syn::Attribute| {
             let keys = ["skip", "skip_serializing", "skip_deserializing"];
-            attribute.path().is_ident("serde") && keys.iter().any(|key| mentions(attribute.meta.to_token_stream(), key))
+            attribute.path().is_ident("serde") && mentions_any(&attribute.meta, &keys)
         };
         if let Some(attribute) = field.attrs.iter().find(skips) {
-            self.errors.warn(attribute.span(), messages::SIGNAL_FIELD_SKIPPED);
+            self.0.warn(attribute.span(), messages::SIGNAL_FIELD_SKIPPED);
         }
         visit::visit_field(self, field);
     }

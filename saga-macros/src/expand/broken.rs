@@ -5,6 +5,7 @@
 use super::inputs::journal_name;
 use crate::errors::Errors;
 use crate::model::{SagaModel, StepModel};
+use crate::parse::FunctionItem;
 use proc_macro2::TokenStream;
 use quote::quote;
 use syn::FnArg;
@@ -22,7 +23,7 @@ pub(super) fn step(step: &StepModel, errors: &mut Errors) -> TokenStream {
     let contract = super::step::contract(step);
     let outline = super::text::code(&step.settings, &super::step::outline(step));
     let error_type = quote!(<#name as #krate::Step>::Output);
-    let callee = callee(&item.visibility, name, everywhere, &error_type);
+    let callee = callee(item, &error_type);
     quote! {
         #marker
         #(#everywhere)*
@@ -54,7 +55,7 @@ pub(super) fn saga(saga: &SagaModel, errors: &mut Errors) -> TokenStream {
     let name = &item.signature.ident;
     let everywhere = &item.attributes.everywhere;
     let error_type = quote!(<#name as #krate::SagaType>::Output);
-    let callee = callee(&item.visibility, name, everywhere, &error_type);
+    let callee = callee(item, &error_type);
     let text = super::outline::text(["", &journal_name(name), "1", "", "", "", "", ""]);
     let site = super::text::code(&saga.settings, &super::saga::site(name));
     quote! {
@@ -85,12 +86,8 @@ pub(super) fn saga(saga: &SagaModel, errors: &mut Errors) -> TokenStream {
 
 /// Generates the item that users call. It is a constant of the error type, because a function would also cause argument
 /// mismatch errors.
-fn callee(
-    visibility: &syn::Visibility,
-    name: &syn::Ident,
-    everywhere: &[syn::Attribute],
-    error_type: &TokenStream,
-) -> TokenStream {
+fn callee(item: &FunctionItem, error_type: &TokenStream) -> TokenStream {
+    let (visibility, name, everywhere) = (&item.visibility, &item.signature.ident, &item.attributes.everywhere);
     quote! {
         #(#everywhere)*
         #[allow(non_upper_case_globals, missing_docs, dead_code, unreachable_pub)]

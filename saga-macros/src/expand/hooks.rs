@@ -2,8 +2,9 @@
 //! `worth`.
 
 use super::inputs;
+use super::text::option;
 use crate::model::{Parameter, Passed, SagaModel, StepModel, krate_span};
-use proc_macro2::{TokenStream, TokenTree};
+use proc_macro2::TokenStream;
 use quote::{ToTokens, quote, quote_spanned};
 use syn::Path;
 use syn::spanned::Spanned;
@@ -46,8 +47,7 @@ pub(super) fn extras(step: &StepModel) -> Option<TokenStream> {
     });
     let fields = [worth, above, limit, settings.text("link").map(ToTokens::to_token_stream)];
     fields.iter().any(Option::is_some).then(|| {
-        let [worth, above, limit, link] =
-            fields.map(|field| field.map_or_else(|| quote!(::core::option::Option::None), |field| quote!(::core::option::Option::Some(#field))));
+        let [worth, above, limit, link] = fields.map(option);
         quote! {
             #[allow(unused_parens)]
             const EXTRAS: ::core::option::Option<#krate::__private::Extras> =
@@ -57,14 +57,14 @@ pub(super) fn extras(step: &StepModel) -> Option<TokenStream> {
 }
 
 fn labels(saga: &SagaModel) -> Option<TokenStream> {
-    let (krate, inputs) =
-        (&saga.krate, saga.settings.labels("labels").map(|_| read_inputs(&saga.krate, &saga.inputs))?);
-    let values = saga.settings.labels("labels")?.iter().map(|label| {
+    let (krate, labels) = (&saga.krate, saga.settings.labels("labels")?);
+    let inputs = read_inputs(krate, &saga.inputs);
+    let values = labels.iter().map(|label| {
         let (name, ty, value) = (inputs::journal_name(&label.name), &label.ty, &label.value);
         let value = quote_spanned!(value.span()=> &(#value));
         quote!((#name, <#ty as #krate::Labelled>::value(#value)))
     });
-    let names = saga.settings.labels("labels")?.iter().map(|label| inputs::journal_name(&label.name));
+    let names = labels.iter().map(|label| inputs::journal_name(&label.name));
     Some(quote! {
         const LABEL_NAMES: &'static [&'static str] = &[#(#names),*];
         #[allow(unused_parens)]
@@ -87,21 +87,9 @@ pub(super) fn label_functions(saga: &SagaModel) -> Option<TokenStream> {
     Some(quote!(#[allow(dead_code, unreachable_pub)] impl #marker { #(#functions)* }))
 }
 
-/// Returns every identifier in an expression, including field names.
-pub(super) fn names_in(tokens: TokenStream) -> Vec<String> {
-    let names = |tree| match tree {
-        TokenTree::Ident(name) => vec![inputs::journal_name(&name)],
-        TokenTree::Group(group) => names_in(group.stream()),
-        _ => Vec::new(),
-    };
-    tokens.into_iter().flat_map(names).collect()
-}
-
 fn after_undo(saga: &SagaModel) -> Option<TokenStream> {
-    let (krate, next) = (
-        &saga.krate,
-        saga.settings.start("after_undo").filter(|next| !next.saga.is_ident(&saga.item.signature.ident))?,
-    );
+    let krate = &saga.krate;
+    let next = saga.settings.start("after_undo").filter(|next| !next.saga.is_ident(&saga.item.signature.ident))?;
     let reason = next.parameter.as_ref().map_or_else(|| quote!(_), ToTokens::to_token_stream);
     let (inputs, path, arguments) = (read_inputs(krate, &saga.inputs), &next.saga, &next.call.args);
     let at = krate_span(krate, path.span());

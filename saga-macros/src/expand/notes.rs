@@ -1,10 +1,9 @@
 //! Generates `saga_core::__private::notes`: facts about a body that its graph does not contain.
 
 use super::inputs::journal_name;
-use crate::model::{CallInputs, Extent, Graph, Inputs, Kind, SagaModel, Site, Source, alias};
+use crate::model::{CallInputs, Extent, Graph, Inputs, Kind, SagaModel, Source};
 use proc_macro2::{Literal, TokenStream};
 use quote::quote;
-use syn::spanned::Spanned;
 
 /// Returns the notes as source text for the elements of an array.
 pub(super) fn elements(saga: &SagaModel, graph: &Graph) -> String {
@@ -29,11 +28,10 @@ pub(super) fn elements(saga: &SagaModel, graph: &Graph) -> String {
         }
     }
     for (call, CallInputs { inputs, is_unused, .. }) in &graph.inputs {
-        let is_part = matches!(&graph.nodes[*call].kind, Kind::Site(site) if site.is_part);
         for (position, Inputs { terms, is_invariant }) in inputs.iter().enumerate() {
             let inputs =
                 format!("::saga_core::__private::notes::Inputs {{ terms: {terms:?}, is_invariant: {is_invariant} }}");
-            notes.push(match is_part {
+            notes.push(match graph.is_part(*call) {
                 true => format!("Argument {{ call: {call}, position: {position}, inputs: {inputs} }}"),
                 false => format!("Call {{ call: {call}, inputs: {inputs}, is_unused: {is_unused} }}"),
             });
@@ -53,12 +51,9 @@ pub(super) fn elements(saga: &SagaModel, graph: &Graph) -> String {
 /// Generates the constants `NOTES` and `NOTES_OF_PARTS` of a reading.
 pub(super) fn constants(saga: &SagaModel, graph: &Graph) -> TokenStream {
     let (krate, own) = (&saga.krate, elements(saga, graph));
-    let of_parts = graph.nodes.iter().enumerate().filter_map(|(node, kind)| match &kind.kind {
-        Kind::Site(Site { undone: Some(path), .. }) if saga.parts().contains(&graph.paths[*path]) => {
-            let part = alias(*path, graph.paths[*path].span());
-            Some((node, quote!(<#part as #krate::__private::Part>::EVIDENCE)))
-        }
-        _ => None,
+    let of_parts = graph.sites().filter_map(|(node, site)| {
+        let part = graph.alias(site.undone.filter(|path| saga.parts().contains(&graph.paths[*path]))?);
+        Some((node, quote!(<#part as #krate::__private::Part>::EVIDENCE)))
     });
     let of_parameters =
         graph.undone_parameters.iter().map(|(node, step)| (*node, quote!(<#step as #krate::Step>::EVIDENCE)));
@@ -71,11 +66,8 @@ pub(super) fn constants(saga: &SagaModel, graph: &Graph) -> TokenStream {
         let own = super::text::code(&saga.settings, &own);
         quote!(const NOTES: &'static [#krate::__private::notes::Note] = &[#own #undos];)
     });
-    let calls = graph.nodes.iter().filter_map(|node| match &node.kind {
-        Kind::Site(site) if site.is_part => Some(alias(site.path, graph.paths[site.path].span())),
-        _ => None,
-    });
-    let calls: Vec<_> = calls.collect();
+    let calls: Vec<_> =
+        graph.sites().filter(|(_, site)| site.is_part).map(|(_, site)| graph.alias(site.path)).collect();
     let of_parts = (!calls.is_empty()).then(|| {
         quote!(const NOTES_OF_PARTS: &'static [&'static [#krate::__private::notes::Note]] = &[#(<#calls as #krate::__private::Part>::NOTES),*];)
     });
@@ -87,7 +79,7 @@ pub(super) fn since(saga: &SagaModel) -> Option<TokenStream> {
     let (krate, graph) = (&saga.krate, &saga.graph);
     let (own, parts) = (graph.since.iter().map(|(version, _)| version), graph.parts());
     let removing = &graph.removing;
-    let aliases = parts.iter().map(|path| alias(*path, graph.paths[*path].span()));
+    let aliases = parts.iter().map(|path| graph.alias(*path));
     (!graph.since.is_empty() || !parts.is_empty()).then(|| {
         quote! {
             const SINCE: #krate::__private::notes::SinceCalls =

@@ -7,11 +7,8 @@ use crate::model::{Graph, Kind, On, Returned, SagaModel};
 /// Returns the path indices of the distinct awaited steps.
 pub(super) fn steps(graph: &Graph) -> Vec<usize> {
     let mut steps = Vec::new();
-    for node in &graph.nodes {
-        if let Kind::Site(site) = &node.kind
-            && site.is_step()
-            && !steps.contains(&site.path)
-        {
+    for (_, site) in graph.sites() {
+        if site.is_step() && !steps.contains(&site.path) {
             steps.push(site.path);
         }
     }
@@ -83,7 +80,7 @@ fn one_line(label: &str) -> String {
 
 /// Returns whether nothing can fail after the step. A pivot in that position breaks no rule.
 fn comes_last(graph: &Graph, step: usize) -> bool {
-    let calls = graph.nodes.iter().filter(|node| matches!(&node.kind, Kind::Site(site) if site.path == step));
+    let calls = graph.sites().filter(|(_, site)| site.path == step).map(|(node, _)| &graph.nodes[node]);
     let mut pending: Vec<usize> =
         calls.flat_map(|node| &node.next).filter(|edge| edge.on != On::Refused).map(|edge| edge.to).collect();
     let mut seen = vec![false; graph.nodes.len()];

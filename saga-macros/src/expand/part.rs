@@ -6,7 +6,8 @@ use super::saga::{
 use super::{notes, outline, text};
 use crate::check::is;
 use crate::errors::Errors;
-use crate::model::{Graph, SagaModel, arguments, evidence_in, mentions};
+use crate::model::{Graph, SagaModel, arguments, evidence_in};
+use crate::syntax::mentions;
 use proc_macro2::TokenStream;
 use quote::{ToTokens, quote};
 use syn::{ReturnType, Type};

@@ -3,11 +3,13 @@
 
 use super::{continues, hooks, inputs, notes, outline, text};
 use crate::errors::Errors;
-use crate::model::{Graph, Kind, Returned, SagaModel, Site, alias, krate_span as spanned, place_of};
+use crate::model::{Graph, Kind, Returned, SagaModel, Site, alias, krate_span as spanned};
+use crate::parse::Attributes;
+use crate::syntax::{place_of, words};
 use proc_macro2::{Delimiter, Group, Ident, Span, TokenStream};
 use quote::{ToTokens, format_ident, quote, quote_spanned};
 use syn::spanned::Spanned;
-use syn::{AngleBracketedGenericArguments, Path, Type};
+use syn::{Path, Type};
 
 /// The number of aliases in `saga_core::__private::fallback`. Further ones are in `fallback::more`.
 const FALLBACKS: usize = 8;
@@ -23,12 +25,9 @@ pub(super) fn expand(saga: &SagaModel, errors: &Errors) -> Option<TokenStream> {
 }
 
 fn caller(saga: &SagaModel, forms: &TokenStream) -> TokenStream {
-    let krate = &saga.krate;
-    let item = &saga.item;
-    let name = &item.signature.ident;
-    let visibility = &item.visibility;
-    let everywhere = &item.attributes.everywhere;
-    let shown = &item.attributes.shown;
+    let (krate, item) = (&saga.krate, &saga.item);
+    let (name, visibility) = (&item.signature.ident, &item.visibility);
+    let Attributes { everywhere, shown, .. } = &item.attributes;
     let (names, types) = inputs::parameters(&saga.inputs);
     let allow_many_arguments = inputs::allow_many_arguments(&saga.inputs);
     let start = inputs::numbered("start", &saga.inputs, Span::call_site());
@@ -123,7 +122,7 @@ fn is_always_walked(saga: &SagaModel) -> bool {
         || saga.graph.is_endless()
         || saga.graph.has_races()
         || !saga.parts().is_empty()
-        || saga.settings.get("labels").is_some()
+        || saga.settings.has("labels")
 }
 
 pub(super) fn fallback(saga: &SagaModel) -> TokenStream {
@@ -133,11 +132,8 @@ pub(super) fn fallback(saga: &SagaModel) -> TokenStream {
 
 /// Generates, for each part, an expression that lists its signals.
 pub(super) fn signals_of_parts(krate: &Path, graph: &Graph) -> Vec<TokenStream> {
-    let of = |path: usize| {
-        let alias = alias(path, graph.paths[path].span());
-        quote!(<#alias as #krate::__private::Part>::signals())
-    };
-    graph.parts().into_iter().map(of).collect()
+    let parts = graph.parts().into_iter().map(|path| graph.alias(path));
+    parts.map(|part| quote!(<#part as #krate::__private::Part>::signals())).collect()
 }
 
 /// Returns the source of `OUTLINE`, `STEPS`, `Machine` and the signature of `SagaType::body`.
@@ -252,39 +248,28 @@ pub(super) fn steps(steps: &[usize]) -> String {
 /// Generates `WAITS`: the awaited calls other than steps, in source order. Each call has its own entry, because their
 /// time limits may differ.
 fn waits(krate: &Path, graph: &Graph, of_parts: &str) -> Option<TokenStream> {
-    let places = graph.nodes.iter().filter_map(|node| match &node.kind {
-        Kind::Site(site) if site.is_part => {
-            let (alias, reading) = (alias(site.path, graph.paths[site.path].span()), format_ident!("{of_parts}"));
-            Some(quote!(<#alias as #krate::__private::Part>::#reading))
+    let places = graph.sites().filter(|(_, site)| !site.is_step()).map(|(_, site)| {
+        let (alias, generics) = (graph.alias(site.path), &site.generics);
+        let endless = (!site.bounded).then(|| quote!(.endless()));
+        if site.is_part {
+            let reading = format_ident!("{of_parts}");
+            quote!(<#alias as #krate::__private::Part>::#reading)
+        } else if let Some(saga) = site.child.map(|child| graph.alias(child)) {
+            quote!(<#alias<#saga>>::NODE)
+        } else {
+            quote!(<#alias #generics>::NODE #endless)
         }
-        Kind::Site(site) if !site.is_step() => Some(awaited(graph, site)),
-        _ => None,
     });
     let places: Vec<TokenStream> = places.collect();
     (!places.is_empty()).then(|| quote!(const WAITS: &'static [#krate::definition::NodeKind] = &[#(#places),*];))
 }
 
-fn awaited(graph: &Graph, site: &Site) -> TokenStream {
-    let alias = alias(site.path, graph.paths[site.path].span());
-    let endless = (!site.bounded).then(|| quote!(.endless()));
-    match (site.child, &site.generics) {
-        (Some(child), _) => {
-            let saga = self::alias(child, graph.paths[child].span());
-            quote!(<#alias<#saga>>::NODE)
-        }
-        (None, generics) => quote!(<#alias #generics>::NODE #endless),
-    }
-}
-
-/// Returns the first wait for each signal type.
-fn signals(graph: &Graph) -> Vec<(&Site, &AngleBracketedGenericArguments)> {
-    let mut signals: Vec<(&Site, &AngleBracketedGenericArguments)> = Vec::new();
-    for node in &graph.nodes {
-        if let Kind::Site(site) = &node.kind
-            && let Some(generics) = &site.generics
-            && !signals.iter().any(|(_, known)| *known == generics)
-        {
-            signals.push((site, generics));
+/// Returns the node and the call of the first wait for each signal type.
+fn signals(graph: &Graph) -> Vec<(usize, &Site)> {
+    let mut signals: Vec<(usize, &Site)> = Vec::new();
+    for (node, site) in graph.sites() {
+        if site.generics.is_some() && !signals.iter().any(|(_, known)| known.generics == site.generics) {
+            signals.push((node, site));
         }
     }
     signals
@@ -292,15 +277,15 @@ fn signals(graph: &Graph) -> Vec<(&Site, &AngleBracketedGenericArguments)> {
 
 /// Generates the shape of each signal, for programs that send signals.
 pub(super) fn shapes(graph: &Graph) -> Vec<TokenStream> {
-    let shape = |(site, generics): (&Site, _)| {
-        let alias = alias(site.path, graph.paths[site.path].span());
+    let shape = |(_, site): (usize, &Site)| {
+        let (alias, generics) = (graph.alias(site.path), &site.generics);
         quote!(<#alias #generics>::SHAPE)
     };
     signals(graph).into_iter().map(shape).collect()
 }
 
 fn awaits(krate: &Path, name: &Ident, graph: &Graph) -> TokenStream {
-    let arguments = signals(graph).into_iter().map(|(_, generics)| &generics.args);
+    let arguments = signals(graph).into_iter().flat_map(|(_, site)| &site.generics).map(|generics| &generics.args);
     let requests = graph.requests().into_iter().map(|generics| &generics.args);
     quote!(#(impl #krate::Awaits<#arguments> for #name {})* #(impl #krate::Answers<#requests> for #name {})*)
 }
@@ -331,7 +316,8 @@ pub(super) fn assertions(saga: &SagaModel, graph: &Graph, method: &str) -> Vec<T
     });
     let labels = saga.settings.labels("labels").into_iter().flatten().map(|label| {
         let value = label.value.to_token_stream();
-        let names = hooks::names_in(value.clone());
+        let names = words(value.clone());
+        let names = names.iter().map(|name| name.strip_prefix("r#").unwrap_or(name));
         assertion(&value, "label_of", quote!(&[#(#names),*]))
     });
     node_assertions.chain(distinct_signal_names(graph)).chain(labels).collect()
@@ -340,20 +326,12 @@ pub(super) fn assertions(saga: &SagaModel, graph: &Graph, method: &str) -> Vec<T
 /// Asserts for each signal type that no earlier one has the same name. Types that are spelled differently are distinct,
 /// because `Awaits` is implemented for each.
 fn distinct_signal_names(graph: &Graph) -> Vec<TokenStream> {
-    let mut seen: Vec<(usize, &AngleBracketedGenericArguments)> = Vec::new();
-    let mut assertions = Vec::new();
-    for (index, node) in graph.nodes.iter().enumerate() {
-        let Kind::Site(Site { generics: Some(generics), .. }) = &node.kind else { continue };
-        if seen.iter().any(|(_, known)| *known == generics) {
-            continue;
-        }
-        if !seen.is_empty() {
-            let others = seen.iter().map(|(other, _)| other);
-            assertions.push(assertion(&node.at, "signal_apart_from", quote!(#index, &[#(#others),*])));
-        }
-        seen.push((index, generics));
-    }
-    assertions
+    let nodes: Vec<usize> = signals(graph).into_iter().map(|(node, _)| node).collect();
+    let is_distinct = |position: usize| {
+        let (node, earlier) = (nodes[position], &nodes[..position]);
+        assertion(&graph.nodes[node].at, "signal_apart_from", quote!(#node, &[#(#earlier),*]))
+    };
+    (1..nodes.len()).map(is_distinct).collect()
 }
 
 fn assertion(at: &TokenStream, method: &str, arguments: TokenStream) -> TokenStream {

@@ -1,9 +1,11 @@
 //! Expands `#[step]` to a marker type, its `Step` impl, and the function that sagas call.
 
+use super::text::{micros, option};
 use super::{hooks, inputs, text};
-use crate::model::{Borrowed, Evidence, Parameter, Passed, StepModel, arguments, krate_span, path_inside};
-use crate::parse::Settings;
+use crate::model::{Borrowed, Evidence, Parameter, Passed, StepModel, arguments, krate_span};
+use crate::parse::{Attributes, Settings};
 use crate::source;
+use crate::syntax::{is_one_of, type_ident};
 use proc_macro2::{Ident, Span, TokenStream};
 use quote::{ToTokens, quote, quote_spanned};
 use syn::spanned::Spanned;
@@ -18,12 +20,9 @@ pub(super) fn expand(step: &StepModel) -> Option<TokenStream> {
 }
 
 fn caller(step: &StepModel, forms: &TokenStream) -> TokenStream {
-    let krate = &step.krate;
-    let item = &step.item;
-    let name = &item.signature.ident;
-    let visibility = &item.visibility;
-    let everywhere = &item.attributes.everywhere;
-    let shown = &item.attributes.shown;
+    let (krate, item) = (&step.krate, &step.item);
+    let (name, visibility) = (&item.signature.ident, &item.visibility);
+    let Attributes { everywhere, shown, .. } = &item.attributes;
     let (names, types) = inputs::parameters(&step.inputs);
     let allow_many_arguments = inputs::allow_many_arguments(&step.inputs);
     let saga = inputs::local("saga");
@@ -42,10 +41,8 @@ const ACT: &str =
     "fn act(__attempt: ::saga_core::__private::Attempt<'_, Self>) -> ::saga_core::__private::Attempt<'_, Self>";
 
 fn implementation(step: &StepModel, forms: &TokenStream, output: &Type, error: &Type) -> TokenStream {
-    let krate = &step.krate;
-    let item = &step.item;
+    let StepModel { krate, item, environment, .. } = step;
     let name = &item.signature.ident;
-    let environment = &step.environment;
     let lookup = if environment.to_string() == "()" { quote!(NoEnvironment) } else { quote!(ProvidedEnvironment) };
     let everywhere = &item.attributes.everywhere;
     let (contract, extras) = (contract(step), hooks::extras(step));
@@ -94,9 +91,8 @@ fn run(step: &StepModel, forms: &TokenStream) -> TokenStream {
 
 /// Generates the call that passes the undo. It has the span of the user's path, so a wrong signature is reported there.
 fn undo(step: &StepModel, forms: &TokenStream) -> Option<TokenStream> {
-    let path = path_inside(&step.settings, "compensable", "undo")?;
-    let needs_output = step.settings.inside("compensable").is_some_and(|inside| inside.get("needs").is_some())
-        && (step.transaction.is_some() || !takes_made(path));
+    let path = step.settings.inside("compensable")?.path("undo")?;
+    let needs_output = needs_output(&step.settings) && (step.transaction.is_some() || !takes_made(path));
     let made = if needs_output { "undo_made" } else { "undo" };
     let method = |name: &str| inputs::numbered(name, &step.inputs, path.span());
     Some(match &step.transaction {
@@ -113,6 +109,10 @@ fn undo(step: &StepModel, forms: &TokenStream) -> Option<TokenStream> {
     })
 }
 
+fn needs_output(settings: &Settings) -> bool {
+    settings.get_inside("compensable", "needs").is_some()
+}
+
 /// Returns whether an undo in the same file takes `Made<'_, T>` or an `Option`. It receives that type even with
 /// `needs = output`.
 fn takes_made(undo: &Path) -> bool {
@@ -123,7 +123,7 @@ fn takes_made(undo: &Path) -> bool {
 
 /// Generates the call that passes the check, spanned like the undo.
 fn check(step: &StepModel, forms: &TokenStream) -> Option<TokenStream> {
-    let path = path_inside(&step.settings, "verifiable", "check")?;
+    let path = step.settings.inside("verifiable")?.path("check")?;
     let method = inputs::numbered("check", &step.inputs, path.span());
     let function = function(step, path, None);
     Some(quote!(.#method(#function, #forms)))
@@ -156,8 +156,7 @@ fn variables(step: &StepModel, made: Option<Ident>) -> TokenStream {
 
 fn has_deref_target(ty: &Type) -> bool {
     const OWNERS: [&str; 7] = ["String", "Vec", "Box", "PathBuf", "OsString", "Cow", "Arc"];
-    let Type::Path(path) = ty else { return false };
-    path.path.segments.last().is_some_and(|last| OWNERS.iter().any(|owner| last.ident == owner))
+    type_ident(ty).is_some_and(|name| is_one_of(name, &OWNERS))
 }
 
 /// Generates a closure that calls `function` in a transaction, and returns the transaction with the result.
@@ -177,7 +176,7 @@ fn transactional_closure(
     let others = variables(step, made.clone());
     // Use the span of the user's path, so that a wrong signature is reported there.
     let at = function.clone().into_iter().next().map_or_else(Span::call_site, |tree| tree.span());
-    let needs_output = step.settings.inside("compensable").is_some_and(|inside| inside.get("needs").is_some());
+    let needs_output = needs_output(&step.settings);
     let arguments = match made {
         None => quote!(#cx, &mut #tx #others),
         Some(made) => {
@@ -211,73 +210,35 @@ fn spanned_call(function: &TokenStream, arguments: &TokenStream, span: Span) -> 
 /// Generates `Step::CONTRACT` if the step declares more than `OUTLINE` encodes.
 pub(super) fn contract(step: &StepModel) -> Option<TokenStream> {
     let krate = &step.krate;
-    let contract = &{
-        let mut path = krate.clone();
-        path.segments.push(Ident::new("contract", Span::call_site()).into());
-        path
-    };
+    let contract = &quote!(#krate::contract);
     let settings = &step.settings;
-    let mut fields = TokenStream::new();
-    if let Some(verifiable) = settings.inside("verifiable") {
-        let settle = verifiable.micros("settle").copied().unwrap_or(0);
-        let retry = retry(verifiable, || quote!(#contract::DEFAULT_CHECKS), contract)
-            .unwrap_or_else(|| quote!(#contract::DEFAULT_CHECKS));
-        let settle = match (settle, verifiable.get("settle")) {
-            (0, Some(_)) => quote!(#contract::Verification::EXPLICIT_ZERO),
-            _ => micros(settle).to_token_stream(),
-        };
-        fields.extend(quote! {
-            verification: ::core::option::Option::Some(#contract::Verification { settle: #settle, retry: #retry }),
-        });
-    }
-    if settings.get("unknown").is_some() {
-        fields.extend(quote!(unknown: #contract::OnUnknown::Review,));
-    }
-    if settings.get("retriable").is_some() {
-        fields.extend(quote!(retriable: true,));
-    }
-    if let Some(retry) = retry(settings, || quote!(#contract::Retry::DEFAULT), contract) {
-        fields.extend(quote!(retry: #retry,));
-    }
     let undo_retry = settings
         .inside("compensable")
-        .and_then(|inside| retry(inside, || quote!(#contract::Retry::DEFAULT_UNDO), contract));
-    if let Some(retry) = undo_retry {
-        fields.extend(quote!(undo_retry: #retry,));
-    }
-    if let Some(timeout) = settings.micros("timeout") {
-        let timeout = micros(*timeout);
-        fields.extend(quote!(timeout: #timeout,));
-    }
-    if let Some(within) = settings.micros("within") {
-        let within = micros(*within);
-        fields.extend(quote!(within: ::core::option::Option::Some(#within),));
-    }
-    let required = step.requires();
-    if !required.is_empty() {
-        let names = required.iter().map(|path| {
-            let krate = krate_span(krate, path.span());
-            let node = node(&krate, path);
-            quote_spanned!(path.span()=> #krate::definition::required(#node))
-        });
-        fields.extend(quote!(requires: &[#(#names),*],));
-    }
-    if let Some(names) = settings.names("redact") {
-        let names = names.iter().map(inputs::journal_name);
-        fields.extend(quote!(redacted: &[#(#names),*],));
-    }
-    if let Some(owner) = settings.text("owner") {
-        fields.extend(quote!(owner: ::core::option::Option::Some(#owner),));
-    }
-    if settings.get("approval").is_some() {
-        fields.extend(quote!(two_people: true,));
-    }
+        .and_then(|undo| retry(undo, || quote!(#contract::Retry::DEFAULT_UNDO), contract));
+    let duration = |name: &str| settings.micros(name).copied().map(micros);
+    let redacted = settings.names("redact").map(|names| names.iter().map(inputs::journal_name));
+    let required = step.requires().into_iter().map(|path| {
+        let krate = krate_span(krate, path.span());
+        let node = node(&krate, path);
+        quote_spanned!(path.span()=> #krate::definition::required(#node))
+    });
+    let fields = [
+        settings.inside("verifiable").map(|verifiable| verification(verifiable, contract)),
+        settings.has("unknown").then(|| quote!(unknown: #contract::OnUnknown::Review,)),
+        settings.has("retriable").then(|| quote!(retriable: true,)),
+        retry(settings, || quote!(#contract::Retry::DEFAULT), contract).map(|retry| quote!(retry: #retry,)),
+        undo_retry.map(|retry| quote!(undo_retry: #retry,)),
+        duration("timeout").map(|timeout| quote!(timeout: #timeout,)),
+        duration("within").map(|within| quote!(within: ::core::option::Option::Some(#within),)),
+        (required.len() > 0).then(|| quote!(requires: &[#(#required),*],)),
+        redacted.map(|names| quote!(redacted: &[#(#names),*],)),
+        settings.text("owner").map(|owner| quote!(owner: ::core::option::Option::Some(#owner),)),
+        settings.has("approval").then(|| quote!(two_people: true,)),
+    ];
+    let fields: TokenStream = fields.into_iter().flatten().collect();
     let windows = windows(settings);
     let set_windows = windows.iter().any(Option::is_some).then(|| {
-        let [remembered, until] = windows.map(|window| match window.map(micros) {
-            Some(duration) => quote!(::core::option::Option::Some(#duration)),
-            None => quote!(::core::option::Option::None),
-        });
+        let [remembered, until] = windows.map(|window| option(window.map(micros)));
         quote!(.with_windows(#remembered, #until))
     });
     let defaults = quote!(#contract::StepContract::read(<Self as #krate::Step>::OUTLINE) #set_windows);
@@ -286,6 +247,16 @@ pub(super) fn contract(step: &StepModel) -> Option<TokenStream> {
         false => quote!(#contract::StepContract { #fields ..#defaults }),
     };
     Some(quote!(const CONTRACT: #contract::StepContract = #value;))
+}
+
+fn verification(verifiable: &Settings, contract: &TokenStream) -> TokenStream {
+    let default = || quote!(#contract::DEFAULT_CHECKS);
+    let retry = retry(verifiable, default, contract).unwrap_or_else(default);
+    let settle = match verifiable.micros("settle") {
+        Some(0) => quote!(#contract::Verification::EXPLICIT_ZERO),
+        settle => micros(settle.copied().unwrap_or(0)),
+    };
+    quote!(verification: ::core::option::Option::Some(#contract::Verification { settle: #settle, retry: #retry }),)
 }
 
 /// Returns `remembered` and `until`, in microseconds.
@@ -367,18 +338,18 @@ fn name_hash(name: &str) -> [char; 2] {
 /// sagas.
 fn reversibility(settings: &Settings) -> char {
     match settings.inside("compensable") {
-        Some(inside) if inside.get("needs").is_some() => 'o',
+        Some(inside) if inside.has("needs") => 'o',
         Some(_) => 'c',
-        None if settings.get("irreversible").is_some() => 'i',
-        None if settings.get("verifiable").is_some() || settings.get("may_stay").is_some() => 'k',
+        None if settings.has("irreversible") => 'i',
+        None if settings.has("verifiable") || settings.has("may_stay") => 'k',
         None => 'r',
     }
 }
 
 fn idempotency(settings: &Settings) -> char {
-    if settings.get("transactional").is_some() {
+    if settings.has("transactional") {
         't'
-    } else if settings.get("not_idempotent").is_some() {
+    } else if settings.has("not_idempotent") {
         'n'
     } else if settings.inside("idempotent").is_some() {
         'k'
@@ -387,7 +358,7 @@ fn idempotency(settings: &Settings) -> char {
     }
 }
 
-fn retry(settings: &Settings, default: impl Fn() -> TokenStream, contract: &Path) -> Option<TokenStream> {
+fn retry(settings: &Settings, default: impl Fn() -> TokenStream, contract: &TokenStream) -> Option<TokenStream> {
     if let Some(policy) = settings.path("retry") {
         return Some(policy.to_token_stream());
     }
@@ -405,9 +376,4 @@ fn retry(settings: &Settings, default: impl Fn() -> TokenStream, contract: &Path
         quote!(..#default)
     });
     Some(quote!(#contract::Retry { #(#fields)* #rest }))
-}
-
-/// Generates a `Duration` expression.
-pub(super) fn micros(micros: u64) -> impl ToTokens {
-    quote!(::core::time::Duration::from_micros(#micros))
 }

@@ -1,5 +1,6 @@
 //! Errors in the body of a saga.
 
+use super::written;
 use proc_macro2::Ident;
 use quote::ToTokens;
 
@@ -100,7 +101,7 @@ pub(crate) fn await_in_macro(path: &syn::Path, handle: &str) -> String {
 // ---- replay
 
 pub(crate) fn forbidden(path: &impl ToTokens, problem: &Replayed) -> String {
-    let name = path.to_token_stream().to_string().replace(' ', "");
+    let name = written(path);
     format!("`{name}` {}: {}", problem.harm, problem.instead)
 }
 
@@ -181,7 +182,7 @@ pub(crate) const AFTER_UNDO_ITSELF: &str =
 pub(crate) const PART_FORM: &str = "a part is an `async fn` without type parameters that returns a `Result`: write `async fn name(cx: &mut Saga, ..) -> Result<Output, Error>`";
 
 pub(crate) fn part_not_called(part: &syn::Path) -> String {
-    let part = part.to_token_stream().to_string().replace(' ', "");
+    let part = written(part);
     format!("this body never awaits `{part}(..)`: write the same path here as in the call, or remove it")
 }
 

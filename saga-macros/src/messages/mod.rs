@@ -12,6 +12,11 @@ use crate::lint::Lint;
 use crate::table::{self, Place, Property, Takes};
 use proc_macro2::Ident;
 
+/// Prints a path or a type without the spaces between its tokens.
+pub(crate) fn written(tokens: &impl quote::ToTokens) -> String {
+    tokens.to_token_stream().to_string().replace(' ', "")
+}
+
 // ---- main
 
 pub(crate) const MAIN_FORM: &str = "`main` takes an `async fn` without parameters: write `async fn main()`";
@@ -155,12 +160,11 @@ pub(crate) const SAGA_ERROR_WITHOUT_A_TYPE: &str = "a saga's error is stored in 
      of its steps";
 
 pub(crate) fn step_error_of_a_step(inner: &syn::Type) -> String {
-    let inner = quote::ToTokens::to_token_stream(inner).to_string().replace(' ', "");
-    format!("only the saga sees a `StepError`, and a step returns its own error: write `{inner}`")
+    format!("only the saga sees a `StepError`, and a step returns its own error: write `{}`", written(inner))
 }
 
 pub(crate) fn borrowed_output(inner: &syn::Type) -> String {
-    let inner = quote::ToTokens::to_token_stream(inner).to_string().replace(' ', "");
+    let inner = written(inner);
     let owned = if inner == "str" { "String" } else { &inner };
     format!("an output is read back from the journal, so it must be owned: write `{owned}`")
 }
@@ -175,12 +179,12 @@ pub(crate) const NOT_TRANSACTIONAL: &str = "a step that writes in the engine's t
      take the transaction as the second parameter";
 
 pub(crate) fn evidence_of_a_child(output: &syn::Type) -> String {
-    let output = quote::ToTokens::to_token_stream(output).to_string().replace(' ', "");
+    let output = written(output);
     format!("a child leaves no evidence, because it is undone together with its parent: take its output, `{output}`")
 }
 
 pub(crate) fn evidence_of_a_type(output: &syn::Type) -> String {
-    let output = quote::ToTokens::to_token_stream(output).to_string().replace(' ', "");
+    let output = written(output);
     let mut function = String::new();
     for (index, character) in output.chars().enumerate() {
         if index > 0 && character.is_uppercase() {
@@ -218,7 +222,7 @@ pub(crate) const BORROWING_INPUT: &str = "an input is read back from the journal
 pub(crate) const SECOND_CONTEXT: &str = "a step has one context: write `cx: &StepCx<Services>` with the engine's whole environment, and get each service from `cx.env()`";
 
 pub(crate) fn borrowed_without_an_owner(ty: &syn::Type, owner: &str) -> String {
-    let ty = quote::ToTokens::to_token_stream(ty).to_string().replace(' ', "");
+    let ty = written(ty);
     format!(
         "an input is read back from the journal, and `{ty}` cannot be deserialized as an owned value: write `&{owner}`"
     )
@@ -242,7 +246,7 @@ pub(crate) fn contradiction(first: &Ident, other: &Ident) -> String {
 }
 
 pub(crate) fn consumes_evidence(class: &Ident, evidence: &syn::Type) -> String {
-    let evidence = quote::ToTokens::to_token_stream(evidence).to_string().replace(' ', "");
+    let evidence = written(evidence);
     format!(
         "this `{class}` step would consume `{evidence}`, and then nothing would undo that effect: take `&{evidence}`"
     )

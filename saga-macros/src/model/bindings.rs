@@ -8,43 +8,28 @@ use super::calls::is_handle;
 use super::inline_errors::InlineErrors;
 use crate::errors::Errors;
 use crate::messages;
+use crate::syntax::{Nodes, as_ident, bound_by, is_capitalized};
 use std::collections::{HashMap, HashSet};
 use syn::visit::{self, Visit};
 use syn::{
-    Arm, Block, Expr, ExprCall, ExprClosure, ExprForLoop, ExprIf, ExprLet, ExprWhile, Ident, Item, Local, Macro, Pat,
+    Arm, Block, ExprCall, ExprClosure, ExprForLoop, ExprIf, ExprLet, ExprWhile, Ident, Item, Local, Macro, Pat,
     PatIdent, UseName, UsePath, UseRename, UseTree,
 };
 
 /// Returns the names that macros in the body may rebind.
 pub(super) fn bound_by_macros(body: &Block) -> Vec<String> {
-    struct Macros(Vec<String>);
-    impl Visit<'_> for Macros {
-        fn visit_macro(&mut self, mac: &Macro) {
-            self.0.extend(super::macros::bound_by(mac));
-        }
-    }
-    let mut macros = Macros(Vec::new());
-    macros.visit_block(body);
-    macros.0
+    Nodes::in_block(body).macros.into_iter().flat_map(bound_by).collect()
 }
 
 /// Like [`bound_by_macros`], but looks inside the blocks of branching macros, because the walk reads those.
 pub(super) fn bound_by_opaque_macros(body: &Block, handle: &str) -> Vec<String> {
-    struct Macros<'a>(&'a str, Vec<String>);
-    impl Visit<'_> for Macros<'_> {
-        fn visit_macro(&mut self, mac: &Macro) {
-            let Some(Ok(branches)) = Branches::of(mac, self.0) else {
-                return self.1.extend(super::macros::bound_by(mac));
-            };
-            if let Branches::All { item, .. } = &branches {
-                self.1.extend(names(item));
-            }
-            branches.blocks().iter().for_each(|block| self.visit_block(block));
-        }
-    }
-    let mut macros = Macros(handle, Vec::new());
-    macros.visit_block(body);
-    macros.1
+    let bound_by_macro = |mac| {
+        let Some(Ok(branches)) = Branches::of(mac, handle) else { return bound_by(mac) };
+        let mut bound = if let Branches::All { item, .. } = &branches { names(item) } else { Vec::new() };
+        bound.extend(branches.blocks().iter().flat_map(|block| bound_by_opaque_macros(block, handle)));
+        bound
+    };
+    Nodes::in_block(body).macros.into_iter().flat_map(bound_by_macro).collect()
 }
 
 /// Returns the names that are bound more than once, or passed to a macro that may rebind them.
@@ -90,7 +75,7 @@ pub(super) fn bound_twice(body: &Block) -> Vec<String> {
             visit::visit_pat_ident(self, pat);
         }
         fn visit_macro(&mut self, mac: &Macro) {
-            self.twice.extend(super::macros::bound_by(mac));
+            self.twice.extend(bound_by(mac));
         }
     }
     let mut finder = Finder::default();
@@ -100,31 +85,17 @@ pub(super) fn bound_twice(body: &Block) -> Vec<String> {
 
 /// Returns the names that a pattern binds.
 pub(crate) fn names(pat: &Pat) -> Vec<String> {
-    let mut names = Names::default();
-    names.visit_pat(pat);
-    names.0
+    Nodes::in_pat(pat).bindings.iter().map(|binding| binding.ident.to_string()).collect()
 }
 
 /// Returns the names of all variables that a body binds.
 pub(crate) fn all_names(body: &Block) -> Vec<String> {
-    let mut names = Names::default();
-    names.visit_block(body);
-    names.0
+    Nodes::in_block(body).bindings.iter().map(|binding| binding.ident.to_string()).collect()
 }
 
 /// Returns the identifiers that follow a `mut`.
 pub(super) fn mutable_names(idents: &[String]) -> Vec<String> {
     idents.windows(2).filter(|pair| pair[0] == "mut").map(|pair| pair[1].clone()).collect()
-}
-
-#[derive(Default)]
-struct Names(Vec<String>);
-
-impl Visit<'_> for Names {
-    fn visit_pat_ident(&mut self, pat: &PatIdent) {
-        self.0.push(pat.ident.to_string());
-        visit::visit_pat_ident(self, pat);
-    }
 }
 
 /// Returns the names of the items that a block declares or imports. They are in scope in the whole block.
@@ -218,8 +189,7 @@ pub(super) fn reject_shadowed_steps(body: &Block, handle: &str, errors: &mut Err
             visit::visit_pat_ident(self, pat);
         }
         fn visit_expr_call(&mut self, call: &ExprCall) {
-            if let Expr::Path(function) = &*call.func
-                && let Some(name) = function.path.get_ident()
+            if let Some(name) = as_ident(&call.func)
                 && is_handle(call.args.first(), self.handle)
                 && self.variables.iter().any(|variable| name == variable)
             {
@@ -229,21 +199,20 @@ pub(super) fn reject_shadowed_steps(body: &Block, handle: &str, errors: &mut Err
         }
         fn visit_use_path(&mut self, path: &UsePath) {
             if let UseTree::Glob(all) = &*path.tree
-                && !path.ident.to_string().starts_with(char::is_uppercase)
+                && !is_capitalized(&path.ident)
             {
                 self.errors.at(all, messages::imports_all(&path.ident));
             }
             visit::visit_use_path(self, path);
         }
         fn visit_macro(&mut self, mac: &Macro) {
-            if let Some(Ok(branches)) = Branches::of(mac, self.handle) {
-                match &branches {
-                    Branches::Join(blocks) => blocks.iter().for_each(|block| self.visit_block(block)),
-                    Branches::All { item, branch, .. } => self.scoped(|finder| {
-                        finder.visit_pat(item);
-                        finder.visit_block(branch);
-                    }),
-                }
+            match Branches::of(mac, self.handle) {
+                Some(Ok(Branches::Join(blocks))) => blocks.iter().for_each(|block| self.visit_block(block)),
+                Some(Ok(Branches::All { item, branch, .. })) => self.scoped(|finder| {
+                    finder.visit_pat(&item);
+                    finder.visit_block(&branch);
+                }),
+                _ => {}
             }
         }
     }

@@ -3,11 +3,12 @@
 //! Each branch behaves like a function body: `?` and `return` leave the branch, and no other jump can. Other macros
 //! with these names, which do not take the saga handle, are ignored.
 
+use crate::syntax::{as_int, ends_in};
 use proc_macro2::{Delimiter, TokenTree};
 use quote::quote;
 use syn::parse::{ParseStream, Parser};
 use syn::punctuated::Punctuated;
-use syn::{Block, Expr, ExprLit, Ident, Lit, Macro, Pat, Token};
+use syn::{Block, Expr, Ident, Macro, Pat, Token};
 
 /// The parsed arguments of a branching macro.
 pub(crate) enum Branches {
@@ -17,14 +18,22 @@ pub(crate) enum Branches {
     All { item: Box<Pat>, items: Box<Expr>, most: Option<Box<Expr>>, fails_fast: bool, branch: Block },
 }
 
-/// Returns whether the macro is `first!`.
 pub(crate) fn is_first(mac: &Macro) -> bool {
-    mac.path.segments.last().is_some_and(|last| last.ident == "first")
+    ends_in(&mac.path, &["first"])
 }
 
 /// Returns whether the macro is `undo_on_error!`.
 pub(crate) fn is_block(mac: &Macro) -> bool {
-    mac.path.segments.last().is_some_and(|last| last.ident == "undo_on_error")
+    ends_in(&mac.path, &["undo_on_error"])
+}
+
+/// Returns the blocks of a branching macro. Empty for a malformed one, and for any other macro.
+pub(crate) fn branch_blocks(mac: &Macro, handle: &Ident) -> Vec<Block> {
+    match Branches::of(mac, &handle.to_string()) {
+        Some(Ok(Branches::Join(blocks))) => blocks,
+        Some(Ok(Branches::All { branch, .. })) => vec![branch],
+        _ => Vec::new(),
+    }
 }
 
 /// Returns whether one of the macro's blocks has a syntax error. Reporting it is left to the compiler.
@@ -136,15 +145,10 @@ fn all(input: ParseStream<'_>) -> syn::Result<Branches> {
     let item = Box::new(Pat::parse_single(input)?);
     input.parse::<Token![in]>()?;
     let items = input.parse()?;
-    let most = if parse_option(input, ["at", "most"])? {
-        let most: Box<Expr> = input.parse()?;
-        if matches!(&*most, Expr::Lit(ExprLit { lit: Lit::Int(number), .. }) if number.base10_digits() == "0") {
-            return Err(input.error("expected a limit of at least 1"));
-        }
-        Some(most)
-    } else {
-        None
-    };
+    let most: Option<Box<Expr>> = if parse_option(input, ["at", "most"])? { Some(input.parse()?) } else { None };
+    if most.as_deref().and_then(as_int).is_some_and(|number| number.base10_digits() == "0") {
+        return Err(input.error("expected a limit of at least 1"));
+    }
     let fails_fast = parse_option(input, ["fail", "fast"])?;
     input.parse::<Token![=>]>()?;
     Ok(Branches::All { item, items, most, fails_fast, branch: input.parse()? })

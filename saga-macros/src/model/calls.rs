@@ -1,7 +1,6 @@
 //! Syntactic tests on awaited calls: the callee, the saga handle argument, and whether the value is a `Result`.
 
-use super::tokens::mentions;
-use quote::ToTokens;
+use crate::syntax::{as_ident, as_int, as_path, ends_in, is_capitalized, is_one_of, last_ident, mentions};
 use syn::{Expr, ExprAwait, ExprCall};
 
 /// The built-in calls that do not return a `Result`. A user's step with one of these names is only checked more
@@ -11,28 +10,23 @@ pub(super) const WAITS: &[&str] =
 
 /// Returns the callee and the call if the awaited expression is a direct call of a path.
 pub(crate) fn called(wait: &ExprAwait) -> Option<(&syn::Path, &ExprCall)> {
-    match &*wait.base {
-        Expr::Call(call) => match &*call.func {
-            Expr::Path(function) => Some((&function.path, call)),
-            _ => None,
-        },
-        _ => None,
-    }
+    let Expr::Call(call) = &*wait.base else { return None };
+    Some((as_path(&call.func)?, call))
 }
 
 /// Returns the path and name of the saga in `child(cx, saga(..)).await`.
 pub(crate) fn child_called(wait: &ExprAwait) -> Option<(&syn::Path, &syn::Ident)> {
     let (name, call) = called(wait)?;
-    let saga = started_saga(call).filter(|_| name.segments.last().is_some_and(|last| last.ident == "child"))?;
-    Some((saga, &saga.segments.last()?.ident))
+    let saga = started_saga(call).filter(|_| ends_in(name, &["child"]))?;
+    Some((saga, last_ident(saga)?))
 }
 
 /// Returns the callee's name if the awaited call returns a `Result`, as steps and `undo` do and waits do not.
 pub(crate) fn answers_with_a_result<'a>(wait: &'a ExprAwait, handle: &syn::Ident) -> Option<&'a syn::Ident> {
     let (step, call) = called(wait)?;
     let syn::PathSegment { ident: step, arguments } = step.segments.last()?;
-    let is_wait = WAITS.iter().any(|wait| step == wait) || is_request(step, arguments) || starts_a_run(step, call);
-    (!is_wait && matches!(call.args.first(), Some(Expr::Path(first)) if first.path.is_ident(handle))).then_some(step)
+    let is_wait = is_one_of(step, WAITS) || is_request(step, arguments) || starts_a_run(step, call);
+    (!is_wait && call.args.first().and_then(as_ident) == Some(handle)).then_some(step)
 }
 
 /// Returns whether the callee is `request::<M>`. A step may have that name, but cannot have a type parameter.
@@ -56,7 +50,7 @@ pub(super) fn has_closure_with(expr: &Expr, handle: &str) -> bool {
     struct Finder<'a>(&'a str, bool);
     impl syn::visit::Visit<'_> for Finder<'_> {
         fn visit_expr_closure(&mut self, closure: &syn::ExprClosure) {
-            self.1 |= mentions(closure.body.to_token_stream(), self.0);
+            self.1 |= mentions(&closure.body, self.0);
         }
     }
     let mut finder = Finder(handle, false);
@@ -66,9 +60,8 @@ pub(super) fn has_closure_with(expr: &Expr, handle: &str) -> bool {
 
 /// Returns whether the callee is an associated function, such as `Flow::new`, or a variant. Neither can be a step.
 pub(super) fn is_constructor(function: &Expr) -> bool {
-    let Expr::Path(path) = plain(function) else { return false };
-    let is_type = |name: &syn::Ident| name.to_string().starts_with(char::is_uppercase);
-    path.path.segments.iter().rev().take(2).any(|segment| is_type(&segment.ident))
+    let Some(path) = as_path(plain(function)) else { return false };
+    path.segments.iter().rev().take(2).any(|segment| is_capitalized(&segment.ident))
 }
 
 /// Returns the path of the saga in `child(cx, saga(..))`.
@@ -115,32 +108,19 @@ pub(super) fn is_handle(argument: Option<&Expr>, handle: &str) -> bool {
 
 /// Returns `Some(true)` for the path `Ok`, and `Some(false)` for `Err`.
 pub(super) fn result_variant(function: &Expr) -> Option<bool> {
-    let Expr::Path(path) = plain(function) else { return None };
-    let mut last = path.path.segments.iter().rev();
-    let variant = last.next()?;
-    if last.next().is_some_and(|parent| parent.ident != "Result") {
-        return None;
-    }
-    if variant.ident == "Ok" {
-        Some(true)
-    } else if variant.ident == "Err" {
-        Some(false)
-    } else {
-        None
-    }
+    let mut names = as_path(plain(function))?.segments.iter().rev().map(|segment| &segment.ident);
+    let variant = names.next().filter(|variant| is_one_of(variant, &["Ok", "Err"]))?;
+    names.next().is_none_or(|parent| parent == "Result").then(|| variant == "Ok")
 }
 
 /// Returns the version in `since(cx, 2).await`.
 pub(super) fn since_number(condition: &Expr) -> Option<u32> {
     let Expr::Await(wait) = plain(condition) else { return None };
-    let (_, call) = called(wait).filter(|(path, _)| path.segments.last().is_some_and(|last| last.ident == "since"))?;
-    match call.args.get(1)? {
-        Expr::Lit(syn::ExprLit { lit: syn::Lit::Int(number), .. }) => number.base10_parse().ok(),
-        _ => None,
-    }
+    let (_, call) = called(wait).filter(|(path, _)| ends_in(path, &["since"]))?;
+    as_int(call.args.get(1)?)?.base10_parse().ok()
 }
 
 /// Returns whether the method only converts or copies its receiver.
 pub(super) fn is_conversion(call: &syn::ExprMethodCall) -> bool {
-    ["as_ref", "as_str", "clone", "into", "to_owned", "to_string", "to_vec"].iter().any(|name| call.method == name)
+    is_one_of(&call.method, &["as_ref", "as_str", "clone", "into", "to_owned", "to_string", "to_vec"])
 }

@@ -3,10 +3,10 @@
 //! Conditional code that awaits is rejected, because two builds would then have different graphs for the same journal.
 //! The walk treats other conditional code as optional.
 
-use super::jumps;
-use super::tokens::mentions;
+use super::jumps::Awaits;
 use crate::errors::Errors;
 use crate::messages;
+use crate::syntax::mentions;
 use syn::visit::{self, Visit};
 use syn::{Arm, Attribute, Block, Expr, FieldValue, Meta, Pat, Stmt};
 
@@ -19,7 +19,6 @@ pub(super) fn cfg(attributes: &[Attribute]) -> Option<&Attribute> {
     })
 }
 
-/// Returns the `#[cfg]` of a statement.
 pub(super) fn of_statement(statement: &Stmt) -> Option<&Attribute> {
     match statement {
         Stmt::Local(local) => cfg(&local.attrs),
@@ -72,35 +71,31 @@ struct Conditions<'a>(&'a mut Errors);
 
 impl Conditions<'_> {
     /// Reports the condition if its code awaits. Returns whether it did, so that the caller skips nested conditions.
-    fn report(&mut self, condition: Option<&Attribute>, awaits: impl FnOnce() -> bool) -> bool {
-        match condition {
-            Some(condition) if awaits() => {
-                self.0.at(condition, messages::CONDITIONAL_STEP);
-                true
-            }
-            _ => false,
-        }
+    fn report(&mut self, condition: Option<&Attribute>, visit: impl FnOnce(&mut Awaits)) -> bool {
+        let Some(condition) = condition.filter(|_| Awaits::found_by(visit)) else { return false };
+        self.0.at(condition, messages::CONDITIONAL_STEP);
+        true
     }
 }
 
 impl<'a> Visit<'a> for Conditions<'_> {
     fn visit_stmt(&mut self, statement: &'a Stmt) {
-        if !self.report(of_statement(statement), || jumps::awaits_in(statement)) {
+        if !self.report(of_statement(statement), |awaits| awaits.visit_stmt(statement)) {
             visit::visit_stmt(self, statement);
         }
     }
     fn visit_expr(&mut self, expr: &'a Expr) {
-        if !self.report(of_expr(expr), || jumps::awaits_in_expr(expr)) {
+        if !self.report(of_expr(expr), |awaits| awaits.visit_expr(expr)) {
             visit::visit_expr(self, expr);
         }
     }
     fn visit_arm(&mut self, arm: &'a Arm) {
-        if !self.report(cfg(&arm.attrs), || jumps::awaits_in_arm(arm)) {
+        if !self.report(cfg(&arm.attrs), |awaits| awaits.visit_arm(arm)) {
             visit::visit_arm(self, arm);
         }
     }
     fn visit_field_value(&mut self, field: &'a FieldValue) {
-        if !self.report(cfg(&field.attrs), || jumps::awaits_in_expr(&field.expr)) {
+        if !self.report(cfg(&field.attrs), |awaits| awaits.visit_expr(&field.expr)) {
             visit::visit_field_value(self, field);
         }
     }

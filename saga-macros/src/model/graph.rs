@@ -1,6 +1,7 @@
 //! The control-flow graph of a body, and the unconnected edges that the walk carries while it builds the graph.
 
 use super::hashes::CallInputs;
+use crate::syntax::ends_in;
 use proc_macro2::{Span, TokenStream};
 use std::ops::Range;
 use syn::{AngleBracketedGenericArguments, Path};
@@ -105,7 +106,6 @@ pub(crate) enum Extent {
     All,
 }
 
-/// A node and its outgoing edges.
 pub(crate) struct GraphNode {
     pub(crate) kind: Kind,
     pub(crate) next: Vec<GraphEdge>,
@@ -113,7 +113,6 @@ pub(crate) struct GraphNode {
     pub(crate) at: TokenStream,
 }
 
-/// The kind of a node.
 pub(crate) enum Kind {
     Start,
     Site(Site),
@@ -148,6 +147,7 @@ pub(crate) enum NextInput {
 }
 
 /// An awaited call.
+#[derive(Default)]
 pub(crate) struct Site {
     /// The index into [`Graph::paths`].
     pub(crate) path: usize,
@@ -193,7 +193,6 @@ pub(crate) enum On {
     Refused,
 }
 
-/// An outgoing edge of a node.
 pub(crate) struct GraphEdge {
     pub(crate) to: usize,
     pub(crate) on: On,
@@ -235,11 +234,16 @@ impl Outcome {
         Outcome { other, ..Outcome::default() }
     }
 
+    /// Returns the outcome of a value that is known to be `Ok` (side `true`) or `Err` (side `false`).
+    pub(crate) fn on(side: bool, from: Frontier) -> Outcome {
+        match side {
+            true => Outcome { ok: from, ..Outcome::default() },
+            false => Outcome { err: from, ..Outcome::default() },
+        }
+    }
+
     pub(crate) fn all(self) -> Frontier {
-        let Outcome { mut ok, err, other } = self;
-        ok.extend(err);
-        ok.extend(other);
-        ok
+        [self.ok, self.err, self.other].into_iter().flatten().collect()
     }
 
     pub(crate) fn join(&mut self, other: Outcome) {
@@ -270,6 +274,11 @@ impl Graph {
         node
     }
 
+    /// Adds a node at which no error is reported, and returns its exit.
+    pub(crate) fn pass_through(&mut self, kind: Kind, from: Frontier) -> Exit {
+        Exit::new(self.place(kind, TokenStream::new(), from), On::Any)
+    }
+
     /// Connects `from` to the node `to`. Parallel edges merge, and become `On::Any` if their conditions differ.
     pub(crate) fn connect(&mut self, from: Frontier, to: usize) {
         for Exit { from, on, label, settles } in from {
@@ -297,12 +306,8 @@ impl Graph {
         let edges = |node: &GraphNode| {
             node.next.iter().map(|edge| (edge.to, edge.on, edge.settles.clone())).collect::<Vec<_>>()
         };
-        self.nodes.len() == other.nodes.len()
-            && self
-                .nodes
-                .iter()
-                .zip(&other.nodes)
-                .all(|(one, other)| kind(one) == kind(other) && edges(one) == edges(other))
+        let is_same = |(one, other)| kind(one) == kind(other) && edges(one) == edges(other);
+        self.nodes.len() == other.nodes.len() && self.nodes.iter().zip(&other.nodes).all(is_same)
     }
 
     /// Returns whether the body calls `again`.
@@ -316,17 +321,14 @@ impl Graph {
     }
 
     pub(crate) fn is_call_of(&self, site: &Site, name: &str) -> bool {
-        self.paths[site.path].segments.last().is_some_and(|last| last.ident == name)
+        ends_in(&self.paths[site.path], &[name])
     }
 
     /// Returns the distinct request types that the body waits for.
     pub(crate) fn requests(&self) -> Vec<&AngleBracketedGenericArguments> {
         let mut requests = Vec::new();
-        for node in &self.nodes {
-            if let Kind::Site(site @ Site { generics: Some(request), .. }) = &node.kind
-                && self.is_request(site)
-                && !requests.contains(&request)
-            {
+        for request in self.sites().filter(|(_, site)| self.is_request(site)).flat_map(|(_, site)| &site.generics) {
+            if !requests.contains(&request) {
                 requests.push(request);
             }
         }
@@ -339,28 +341,14 @@ impl Graph {
 
     /// Returns the path indices of the distinct parts that the body calls.
     pub(crate) fn parts(&self) -> Vec<usize> {
-        let is_called = |path: &usize| {
-            self.nodes.iter().any(|node| matches!(&node.kind, Kind::Site(site) if site.is_part && site.path == *path))
-        };
+        let is_called = |path: &usize| self.sites().any(|(_, site)| site.is_part && site.path == *path);
         (0..self.paths.len()).filter(is_called).collect()
     }
 
     /// Adds the start of the `after_undo` saga. It is attached to the start node, because an undo can begin anywhere.
     pub(crate) fn add_after_undo(&mut self, start_detached: &Path, saga: &Path) {
         let (path, child) = (self.path(start_detached), Some(self.path(saga)));
-        let site = Site {
-            path,
-            child,
-            generics: None,
-            undone: None,
-            bounded: true,
-            chooses: false,
-            matches: false,
-            is_alike_for_all_items: false,
-            is_forever: false,
-            is_part: false,
-            repeats: false,
-        };
+        let site = Site { path, child, bounded: true, ..Site::default() };
         let from = Exit { label: "after an undo".to_owned(), ..Exit::new(0, On::Any) };
         self.place(Kind::Site(site), quote::ToTokens::to_token_stream(saga), vec![from]);
     }
@@ -373,23 +361,38 @@ impl Graph {
 
     /// Returns whether both nodes call the same step, saga or part.
     pub(crate) fn calls_the_same(&self, one: usize, other: usize) -> bool {
-        matches!((&self.nodes[one].kind, &self.nodes[other].kind), (Kind::Site(one), Kind::Site(other)) if (one.path, one.child) == (other.path, other.child))
+        matches!((self.site(one), self.site(other)), (Some(one), Some(other)) if (one.path, one.child) == (other.path, other.child))
     }
 
-    /// Returns whether the node is an awaited call.
+    /// Returns the awaited call at this node, if it is one.
+    pub(crate) fn site(&self, node: usize) -> Option<&Site> {
+        if let Kind::Site(site) = &self.nodes[node].kind { Some(site) } else { None }
+    }
+
+    /// Returns all awaited calls, each with its node.
+    pub(crate) fn sites(&self) -> impl Iterator<Item = (usize, &Site)> {
+        (0..self.nodes.len()).filter_map(|node| Some((node, self.site(node)?)))
+    }
+
     pub(crate) fn is_site(&self, node: usize) -> bool {
-        matches!(self.nodes[node].kind, Kind::Site(_))
+        self.site(node).is_some()
+    }
+
+    pub(crate) fn is_part(&self, node: usize) -> bool {
+        self.site(node).is_some_and(|site| site.is_part)
+    }
+
+    /// Returns the [`alias`] of a path, with the span of that path.
+    pub(crate) fn alias(&self, path: usize) -> syn::Ident {
+        alias(path, syn::spanned::Spanned::span(&self.paths[path]))
     }
 
     /// Interns a path and returns its index.
     pub(crate) fn path(&mut self, path: &Path) -> usize {
-        match self.paths.iter().position(|known| known == path) {
-            Some(index) => index,
-            None => {
-                self.paths.push(path.clone());
-                self.paths.len() - 1
-            }
-        }
+        self.paths.iter().position(|known| known == path).unwrap_or_else(|| {
+            self.paths.push(path.clone());
+            self.paths.len() - 1
+        })
     }
 }
 

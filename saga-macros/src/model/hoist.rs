@@ -2,15 +2,15 @@
 //! evaluate each argument once and in order, so the meaning is preserved.
 
 use super::branches::Branches;
-use super::macros::is_named;
-use super::tokens::mentions;
+use crate::syntax::{ends_in, mentions, mentions_any, parse_matches_arguments};
 use proc_macro2::Span;
-use quote::{ToTokens, quote};
-use syn::parse::ParseStream;
+use quote::quote;
 use syn::punctuated::Punctuated;
 use syn::spanned::Spanned;
 use syn::visit_mut::{self, VisitMut};
-use syn::{Block, Expr, ExprMacro, Ident, Macro, Pat, Stmt, Token, parse_quote, parse_quote_spanned};
+use syn::{Block, Expr, ExprMacro, Ident, Macro, Stmt, Token, parse_quote, parse_quote_spanned};
+
+const HOISTED: &[&str] = &["matches", "vec", "format"];
 
 /// Rewrites these macros in the body, and returns whether anything changed.
 pub(super) fn hoist_awaits(body: &mut Block, handle: &str) -> bool {
@@ -44,8 +44,7 @@ impl VisitMut for Hoister<'_> {
     }
 
     fn visit_macro_mut(&mut self, mac: &mut Macro) {
-        let tokens = || mac.tokens.clone();
-        if ["matches", "vec", "format"].iter().any(|name| mentions(tokens(), name))
+        if mentions_any(mac.tokens.clone(), HOISTED)
             && let Some(Ok(mut branches)) = Branches::of(mac, self.handle)
         {
             let before = std::mem::take(&mut self.changed);
@@ -61,17 +60,17 @@ impl VisitMut for Hoister<'_> {
 }
 
 fn hoisted(mac: &Macro) -> Option<Expr> {
-    if !is_named(mac, &["matches", "vec", "format"]) || !mentions(mac.tokens.clone(), "await") {
+    if !ends_in(&mac.path, HOISTED) || !mentions(mac.tokens.clone(), "await") {
         return None;
     }
     let (path, tokens, at) = (&mac.path, &mac.tokens, mac.path.span());
-    if is_named(mac, &["matches"]) {
+    if ends_in(&mac.path, &["matches"]) {
         let (value, pat, guard) = mac.parse_body_with(parse_matches_arguments).ok()?;
         let guard = guard.map(|guard| quote!(if #guard));
         return Some(parse_quote_spanned!(at=> match #value { #pat #guard => true, _ => false }));
     }
     let local = |number: usize| Ident::new(&format!("__awaited{number}"), Span::mixed_site());
-    if is_named(mac, &["vec"]) {
+    if ends_in(&mac.path, &["vec"]) {
         let (item, length) = (local(0), local(1));
         return Some(match syn::parse2(quote!([#tokens])).ok()? {
             Expr::Repeat(syn::ExprRepeat { expr, len, .. }) => {
@@ -82,7 +81,7 @@ fn hoisted(mac: &Macro) -> Option<Expr> {
     }
     let mut arguments = mac.parse_body_with(Punctuated::<Expr, Token![,]>::parse_terminated).ok()?;
     let (mut values, mut names) = (Vec::new(), Vec::new());
-    for argument in arguments.iter_mut().filter(|argument| mentions(argument.to_token_stream(), "await")) {
+    for argument in arguments.iter_mut().filter(|argument| mentions(argument, "await")) {
         let value = match argument {
             Expr::Assign(named) => &mut *named.right,
             value => value,
@@ -92,13 +91,4 @@ fn hoisted(mac: &Macro) -> Option<Expr> {
         names.push(name);
     }
     Some(parse_quote!(match (#(&(#values),)*) { (#(#names,)*) => #path!(#arguments) }))
-}
-
-fn parse_matches_arguments(input: ParseStream<'_>) -> syn::Result<(Expr, Pat, Option<Expr>)> {
-    let value = input.parse()?;
-    input.parse::<Token![,]>()?;
-    let pat = Pat::parse_multi_with_leading_vert(input)?;
-    let guard = if input.parse::<Option<Token![if]>>()?.is_some() { Some(input.parse()?) } else { None };
-    input.parse::<Option<Token![,]>>()?;
-    Ok((value, pat, guard))
 }

@@ -6,9 +6,9 @@
 use super::bindings::names;
 use super::branches::Branches;
 use super::calls::{WAITS, called, is_conversion, is_handle, plain, started_saga};
-use super::graph::{Graph, Kind};
+use super::graph::Graph;
 use super::hashes::{CallInputs, FIRST_PARAMETER, Inputs, LOCALS, Terms};
-use super::tokens::{mentions, place_of, uses};
+use crate::syntax::{ends_in, mentions, mentions_any, place_of, uses};
 use quote::ToTokens;
 use std::collections::HashMap;
 use std::hash::{DefaultHasher, Hash, Hasher};
@@ -23,12 +23,11 @@ pub(super) fn hash_calls(
     graph: &Graph,
     is_part: bool,
 ) -> HashMap<String, CallInputs> {
-    let sites = graph.nodes.iter().filter_map(|node| if let Kind::Site(site) = &node.kind { Some(site) } else { None });
-    let callees: Vec<_> =
-        sites.clone().filter(|site| site.generics.is_none()).map(|site| (site.path, site.child)).collect();
-    let crosses_parts = is_part || sites.clone().any(|site| site.is_part);
+    let sites = || graph.sites().map(|(_, site)| site);
+    let callees: Vec<_> = sites().filter(|site| site.generics.is_none()).map(|site| (site.path, site.child)).collect();
+    let crosses_parts = is_part || sites().any(|site| site.is_part);
     let repeats_a_callee = callees.iter().enumerate().any(|(index, callee)| callees[..index].contains(callee));
-    let has_a_child = sites.clone().any(|site| site.child.is_some());
+    let has_a_child = sites().any(|site| site.child.is_some());
     if !crosses_parts && !has_a_child && !repeats_a_callee && graph.loop_ends.is_empty() && graph.forks.is_empty() {
         return HashMap::new();
     }
@@ -142,7 +141,7 @@ impl Finder<'_> {
     }
 
     fn bind(&mut self, pat: &Pat) {
-        let is_mutable = mentions(pat.to_token_stream(), "mut");
+        let is_mutable = mentions(pat, "mut");
         for name in names(pat) {
             let terms = self.fresh();
             self.variables.push(Variable { name, terms, is_mutable, depth: self.loops.len() });
@@ -165,7 +164,7 @@ impl Finder<'_> {
     /// repeats a call on purpose, or if a jump may end it early.
     fn for_each(&mut self, item: &Pat, items: &Expr, body: &Block) {
         self.visit_expr(items);
-        let has_a_jump = ["break", "continue", "return"].iter().any(|word| mentions(body.to_token_stream(), word));
+        let has_a_jump = mentions_any(body, &["break", "continue", "return"]);
         let is_counting = matches!(plain(items), Expr::Range(_)) || !names(item).iter().any(|name| uses(body, name));
         self.iteration(!has_a_jump && !is_counting, |finder| {
             finder.bind(item);
@@ -205,10 +204,8 @@ impl Finder<'_> {
         used.sort_by_key(|variable| &variable.name);
         // The same name may refer to different constants in different functions.
         let scope = (used.is_empty() && !matches!(expr, Expr::Lit(_))).then_some(self.function);
-        combine(
-            hash((scope, expr.to_token_stream().to_string())),
-            used.into_iter().map(|variable| self.variable(variable)),
-        )
+        let shape = hash((scope, expr.to_token_stream().to_string()));
+        combine(shape, used.into_iter().map(|variable| self.variable(variable)))
     }
 
     /// Records the call of a step, a child or a part. Returns `false` for anything else.
@@ -216,17 +213,14 @@ impl Finder<'_> {
         let Some((path, call)) = called(wait).filter(|(_, call)| is_handle(call.args.first(), self.handle)) else {
             return false;
         };
-        let is = |names: &[&str]| path.segments.last().is_some_and(|last| names.iter().any(|name| last.ident == name));
+        let is = |names: &[&str]| ends_in(path, names);
         let (callee, arguments): (_, Vec<&Expr>) = match (started_saga(call), call.args.get(1).map(plain)) {
             (Some(saga), Some(Expr::Call(start))) if is(&["child", "start_detached"]) => {
                 (saga, start.args.iter().collect())
             }
             _ => (path, call.args.iter().skip(1).collect()),
         };
-        if is(WAITS)
-            || is(&["undo", "again"])
-            || ["await", "mut"].iter().any(|word| mentions(call.args.to_token_stream(), word))
-        {
+        if is(WAITS) || is(&["undo", "again"]) || mentions_any(&call.args, &["await", "mut"]) {
             return false;
         }
         let values: Vec<Inputs> = arguments.iter().map(|argument| self.value(argument)).collect();
@@ -235,12 +229,8 @@ impl Finder<'_> {
         let is_per_item = self.loops.last() == Some(&true);
         inputs.iter_mut().for_each(|inputs| inputs.is_invariant &= is_per_item || self.loops.is_empty());
         let found = CallInputs { inputs, arguments: terms, is_unused, is_per_item };
-        self.calls.push(Call {
-            place: place_of(&callee.to_token_stream()),
-            callee: callee.clone(),
-            is_a_saga: callee != path,
-            found,
-        });
+        let place = place_of(&callee.to_token_stream());
+        self.calls.push(Call { place, callee: callee.clone(), is_a_saga: callee != path, found });
         // A method such as `pop` may change an argument.
         let has_a_method = |argument: &&Expr| unconverted(argument).to_token_stream().to_string().contains('(');
         arguments.into_iter().filter(has_a_method).for_each(|argument| self.invalidate(argument));
@@ -262,8 +252,7 @@ impl Visit<'_> for Finder<'_> {
             Stmt::Expr(Expr::Try(try_expr), Some(_)) if matches!(&*try_expr.expr, Expr::Await(wait) if self.call(wait, true)) =>
                 {}
             Stmt::Expr(Expr::Await(wait), Some(_))
-                if called(wait).is_some_and(|(path, _)| mentions(path.to_token_stream(), "start_detached"))
-                    && self.call(wait, true) => {}
+                if called(wait).is_some_and(|(path, _)| mentions(path, "start_detached")) && self.call(wait, true) => {}
             Stmt::Item(_) => {}
             _ => visit::visit_stmt(self, statement),
         }

@@ -1,6 +1,6 @@
 //! Detects code that awaits or jumps. Only such code gets nodes in the graph.
 
-use super::macros::{self, FlowEffect};
+use crate::syntax::{FlowEffect, flow_effect};
 use syn::visit::{self, Visit};
 use syn::{Expr, Macro};
 
@@ -18,28 +18,16 @@ pub(super) fn in_block(block: &syn::Block, loops: usize) -> bool {
     finder.found
 }
 
-/// Returns whether the expression awaits, outside of closures and items.
-pub(super) fn awaits_in_expr(expr: &Expr) -> bool {
-    let mut finder = Awaits(false);
-    finder.visit_expr(expr);
-    finder.0
-}
+/// Searches for an `.await` outside of closures and items.
+pub(super) struct Awaits(bool);
 
-/// Like [`awaits_in_expr`], for a statement.
-pub(super) fn awaits_in(statement: &syn::Stmt) -> bool {
-    let mut finder = Awaits(false);
-    finder.visit_stmt(statement);
-    finder.0
+impl Awaits {
+    pub(super) fn found_by(visit: impl FnOnce(&mut Awaits)) -> bool {
+        let mut awaits = Awaits(false);
+        visit(&mut awaits);
+        awaits.0
+    }
 }
-
-/// Like [`awaits_in_expr`], for a match arm and its guard.
-pub(super) fn awaits_in_arm(arm: &syn::Arm) -> bool {
-    let mut finder = Awaits(false);
-    finder.visit_arm(arm);
-    finder.0
-}
-
-struct Awaits(bool);
 
 impl Visit<'_> for Awaits {
     fn visit_expr_await(&mut self, _: &syn::ExprAwait) {
@@ -72,7 +60,7 @@ impl Visit<'_> for Finder {
     }
 
     fn visit_macro(&mut self, mac: &Macro) {
-        self.found |= macros::flow_effect(mac) != FlowEffect::Nothing;
+        self.found |= flow_effect(mac) != FlowEffect::Nothing;
     }
 
     fn visit_item(&mut self, _: &syn::Item) {}

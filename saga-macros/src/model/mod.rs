@@ -15,16 +15,14 @@ mod inline_errors;
 mod inputs;
 mod jumps;
 mod krate;
-mod macros;
 mod parameters;
 mod patterns;
 mod saga;
 mod step;
-mod tokens;
 mod walk;
 
 pub(crate) use bindings::{all_names, names};
-pub(crate) use branches::{Branches, is_first};
+pub(crate) use branches::{Branches, branch_blocks, is_first};
 pub(crate) use calls::{answers_with_a_result, called, child_called, is_request, starts_a_run, step_called};
 pub(crate) use failures::{names_a_failure, names_a_verdict};
 pub(crate) use graph::{
@@ -35,5 +33,4 @@ pub(crate) use krate::krate_span;
 pub(crate) use parameters::{Borrowed, Evidence, Parameter, Passed, arguments, evidence_in};
 pub(crate) use patterns::{cover, fit};
 pub(crate) use saga::{PartFacts, SagaModel};
-pub(crate) use step::{StepModel, path_inside};
-pub(crate) use tokens::{mentions, place_of, uses, words};
+pub(crate) use step::StepModel;

@@ -4,10 +4,11 @@ use super::conditional;
 use crate::errors::Errors;
 use crate::messages;
 use crate::source;
+use crate::syntax::{Nodes, is_capitalized, is_one_of, type_ident};
 use crate::table::Place;
 use syn::spanned::Spanned;
-use syn::visit::{self, Visit};
-use syn::{FnArg, GenericArgument, Ident, Pat, PathArguments, ReturnType, Type};
+use syn::visit::Visit;
+use syn::{Error, FnArg, GenericArgument, Ident, Pat, PatIdent, PathArguments, ReturnType, Type};
 
 /// A journaled input of a step or saga.
 pub(crate) struct Parameter {
@@ -19,11 +20,8 @@ pub(crate) struct Parameter {
 
 /// How an input is passed.
 pub(crate) enum Passed {
-    /// By value.
     Owned(Type),
-    /// By reference.
     Borrowed(Borrowed),
-    /// As evidence of a step.
     Evidence(Evidence),
 }
 
@@ -51,7 +49,8 @@ pub(super) const MAX_INPUTS: usize = 12;
 
 /// Parses a function's inputs: the parameters after its context or saga handle.
 pub(super) fn read<'a>(arguments: impl Iterator<Item = &'a FnArg>, errors: &mut Errors) -> Vec<Parameter> {
-    let inputs: Vec<Parameter> = arguments.filter_map(|argument| Parameter::read(argument, errors)).collect();
+    let read = |argument| Parameter::read(argument).map_err(|error| errors.push(error)).ok();
+    let inputs: Vec<Parameter> = arguments.filter_map(read).collect();
     if let Some(input) = inputs.get(MAX_INPUTS) {
         errors.at(&input.name, messages::too_many_inputs(MAX_INPUTS));
     }
@@ -59,70 +58,45 @@ pub(super) fn read<'a>(arguments: impl Iterator<Item = &'a FnArg>, errors: &mut 
 }
 
 impl Parameter {
-    /// Parses a parameter. Reports an error and returns `None` if it is not a valid input.
-    fn read(argument: &FnArg, errors: &mut Errors) -> Option<Parameter> {
-        let FnArg::Typed(typed) = argument else {
-            errors.at(argument, messages::RECEIVER);
-            return None;
-        };
+    fn read(argument: &FnArg) -> syn::Result<Parameter> {
+        let FnArg::Typed(typed) = argument else { return Err(Error::new_spanned(argument, messages::RECEIVER)) };
         if let Some(condition) = conditional::cfg(&typed.attrs) {
-            errors.at(condition, messages::CONDITIONAL_INPUT);
-            return None;
+            return Err(Error::new_spanned(condition, messages::CONDITIONAL_INPUT));
         }
-        let Pat::Ident(name) = &*typed.pat else {
-            errors.at(&typed.pat, messages::PATTERN_PARAMETER);
-            return None;
+        let Pat::Ident(PatIdent { ident, subpat: None, by_ref: None, .. }) = &*typed.pat else {
+            return Err(Error::new_spanned(&typed.pat, messages::PATTERN_PARAMETER));
         };
-        if name.subpat.is_some() || name.by_ref.is_some() {
-            errors.at(&typed.pat, messages::PATTERN_PARAMETER);
-            return None;
-        }
-        let passed = passed(&typed.ty, errors)?;
-        Some(Parameter { name: name.ident.clone(), ty: (*typed.ty).clone(), passed })
+        Ok(Parameter { name: ident.clone(), ty: (*typed.ty).clone(), passed: passed(&typed.ty)? })
     }
 }
 
-fn passed(ty: &Type, errors: &mut Errors) -> Option<Passed> {
+fn passed(ty: &Type) -> syn::Result<Passed> {
+    let reject = |message: &str| Err(Error::new_spanned(ty, message));
     if arguments(without_reference(ty), "StepCx").is_some() {
-        errors.at(ty, messages::SECOND_CONTEXT);
-        return None;
+        return reject(messages::SECOND_CONTEXT);
     }
     if !is_evidence(without_reference(ty)) && has_evidence_inside(ty) {
-        let inside = arguments(ty, "Option").map_or(messages::EVIDENCE_INSIDE, |_| messages::EVIDENCE_PERHAPS);
-        errors.at(ty, inside);
-        return None;
+        return reject(arguments(ty, "Option").map_or(messages::EVIDENCE_INSIDE, |_| messages::EVIDENCE_PERHAPS));
     }
     match ty {
-        Type::Reference(reference) => {
-            if reference.mutability.is_some() {
-                let is_transaction = matches!(&*reference.elem, Type::Path(path) if path.path.segments.last()
-                    .is_some_and(|last| last.ident.to_string().ends_with("Transaction")));
-                errors.at(ty, if is_transaction { messages::NOT_TRANSACTIONAL } else { messages::MUTABLE_INPUT });
-                return None;
-            }
-            if is_evidence(&reference.elem) {
-                return Some(Passed::Evidence(Evidence::Needed));
-            }
-            if borrows(&reference.elem) {
-                errors.at(ty, messages::BORROWING_INPUT);
-                return None;
-            }
-            if let Some(owner) = owned_type_of(&reference.elem) {
-                errors.at(ty, messages::borrowed_without_an_owner(ty, owner));
-                return None;
-            }
-            Some(Passed::Borrowed(match &*reference.elem {
-                Type::Slice(slice) => Borrowed::Items((*slice.elem).clone()),
-                Type::Path(path) if path.path.is_ident("str") => Borrowed::Text,
-                other => Borrowed::Whole(other.clone()),
-            }))
+        Type::Reference(reference) if reference.mutability.is_some() => {
+            let is_transaction =
+                type_ident(&reference.elem).is_some_and(|name| name.to_string().ends_with("Transaction"));
+            reject(if is_transaction { messages::NOT_TRANSACTIONAL } else { messages::MUTABLE_INPUT })
         }
-        _ if borrows(ty) => {
-            errors.at(ty, messages::BORROWING_INPUT);
-            None
-        }
-        _ if is_evidence(ty) => Some(Passed::Evidence(Evidence::Consumed)),
-        _ => Some(Passed::Owned(ty.clone())),
+        Type::Reference(reference) => match &*reference.elem {
+            referent if is_evidence(referent) => Ok(Passed::Evidence(Evidence::Needed)),
+            referent if borrows(referent) => reject(messages::BORROWING_INPUT),
+            referent if let Some(owner) = owned_type_of(referent) => {
+                reject(&messages::borrowed_without_an_owner(ty, owner))
+            }
+            Type::Slice(slice) => Ok(Passed::Borrowed(Borrowed::Items((*slice.elem).clone()))),
+            Type::Path(path) if path.path.is_ident("str") => Ok(Passed::Borrowed(Borrowed::Text)),
+            referent => Ok(Passed::Borrowed(Borrowed::Whole(referent.clone()))),
+        },
+        _ if borrows(ty) => reject(messages::BORROWING_INPUT),
+        _ if is_evidence(ty) => Ok(Passed::Evidence(Evidence::Consumed)),
+        _ => Ok(Passed::Owned(ty.clone())),
     }
 }
 
@@ -151,43 +125,30 @@ fn has_evidence_inside(ty: &Type) -> bool {
 
 /// Returns the steps whose evidence the type contains. Steps are recognized by their lower-case names.
 pub(crate) fn evidence_in(ty: &Type) -> Vec<syn::Path> {
-    struct Finder(Vec<syn::Path>);
-    impl Visit<'_> for Finder {
-        fn visit_type(&mut self, ty: &Type) {
-            if let Some(Type::Path(step)) = arguments(ty, "Done").unwrap_or_default().pop()
-                && let Some(last) = step.path.segments.last()
-                && last.arguments.is_none()
-                && last.ident.to_string().starts_with(char::is_lowercase)
-                && !is_primitive(&last.ident)
-            {
-                self.0.push(step.path);
-            }
-            visit::visit_type(self, ty);
-        }
-    }
-    let mut finder = Finder(Vec::new());
-    finder.visit_type(ty);
-    finder.0
+    let step = |ty| {
+        let Type::Path(step) = arguments(ty, "Done")?.pop()? else { return None };
+        let last = step.path.segments.last()?;
+        let is_a_function = last.ident.to_string().starts_with(char::is_lowercase) && !is_primitive(&last.ident);
+        (last.arguments.is_none() && is_a_function).then_some(step.path)
+    };
+    Nodes::in_type(ty).types.into_iter().filter_map(step).collect()
 }
 
 /// Reports `Done<T>` where `T` is a type or saga instead of a step, and replaces it with the output type to avoid
 /// follow-up errors.
 pub(super) fn reject_evidence_of_non_steps(ty: &mut Type, errors: &mut Errors) {
-    match ty {
-        Type::Reference(reference) => reject_evidence_of_non_steps(&mut reference.elem, errors),
-        _ => {
-            if let Some([output]) = arguments(ty, "Done").as_deref()
-                && names_a_type(output)
-            {
-                errors.at(output, messages::evidence_of_a_type(output));
-                *ty = output.clone();
-            } else if let Some([Type::Path(saga)]) = arguments(ty, "Done").as_deref()
-                && let Some(output) = saga.path.get_ident().and_then(output_of_a_saga)
-            {
-                errors.at(saga, messages::evidence_of_a_child(&output));
-                *ty = output;
-            }
-        }
+    if let Type::Reference(reference) = ty {
+        reject_evidence_of_non_steps(&mut reference.elem, errors);
+    } else if let Some([output]) = arguments(ty, "Done").as_deref()
+        && names_a_type(output)
+    {
+        errors.at(output, messages::evidence_of_a_type(output));
+        *ty = output.clone();
+    } else if let Some([Type::Path(saga)]) = arguments(ty, "Done").as_deref()
+        && let Some(output) = saga.path.get_ident().and_then(output_of_a_saga)
+    {
+        errors.at(saga, messages::evidence_of_a_child(&output));
+        *ty = output;
     }
 }
 
@@ -200,14 +161,7 @@ fn output_of_a_saga(name: &Ident) -> Option<Type> {
 
 /// Returns whether this looks like an ordinary type, not like the lower-case name of a step.
 fn names_a_type(ty: &Type) -> bool {
-    match ty {
-        Type::Path(path) => path
-            .path
-            .segments
-            .last()
-            .is_some_and(|last| last.ident.to_string().starts_with(char::is_uppercase) || is_primitive(&last.ident)),
-        _ => true,
-    }
+    type_ident(ty).is_none_or(|name| is_capitalized(name) || is_primitive(name))
 }
 
 fn is_primitive(name: &Ident) -> bool {
@@ -215,7 +169,7 @@ fn is_primitive(name: &Ident) -> bool {
         "bool", "char", "f32", "f64", "i128", "i16", "i32", "i64", "i8", "isize", "str", "u128", "u16", "u32", "u64",
         "u8", "usize",
     ];
-    NAMES.iter().any(|primitive| name == primitive)
+    is_one_of(name, &NAMES)
 }
 
 /// Returns whether the error is type-erased, like `Box<dyn Error>` or `anyhow::Error`, and so cannot be deserialized.
@@ -232,10 +186,9 @@ fn is_type_erased(error: &Type) -> bool {
 fn is_from_anyhow(ty: &Type, name: &str, function: &Ident) -> bool {
     const CRATES: [&str; 3] = ["anyhow", "eyre", "color_eyre"];
     let Type::Path(syn::TypePath { path, .. }) = ty else { return false };
-    let is_known_crate = |first: &str| CRATES.contains(&first);
     arguments(ty, name).is_some()
         && match path.segments.first() {
-            Some(first) if path.segments.len() > 1 => is_known_crate(&first.ident.to_string()),
+            Some(first) if path.segments.len() > 1 => is_one_of(&first.ident, &CRATES),
             _ => source::imported_from(function, name, &CRATES),
         }
 }
@@ -244,17 +197,10 @@ fn is_from_anyhow(ty: &Type, name: &str, function: &Ident) -> bool {
 pub(crate) fn arguments(ty: &Type, name: &str) -> Option<Vec<Type>> {
     let Type::Path(path) = ty else { return None };
     let last = path.path.segments.last().filter(|last| last.ident == name)?;
+    let as_type = |argument: &_| if let GenericArgument::Type(ty) = argument { Some(ty.clone()) } else { None };
     match &last.arguments {
         PathArguments::None => Some(Vec::new()),
-        PathArguments::AngleBracketed(list) => Some(
-            list.args
-                .iter()
-                .filter_map(|argument| match argument {
-                    GenericArgument::Type(ty) => Some(ty.clone()),
-                    _ => None,
-                })
-                .collect(),
-        ),
+        PathArguments::AngleBracketed(list) => Some(list.args.iter().filter_map(as_type).collect()),
         PathArguments::Parenthesized(_) => None,
     }
 }
@@ -273,9 +219,6 @@ fn borrows(ty: &Type) -> bool {
             self.0 = true;
         }
         fn visit_type_fn_ptr(&mut self, _: &syn::TypeFnPtr) {}
-        fn visit_type(&mut self, ty: &Type) {
-            visit::visit_type(self, ty);
-        }
     }
     let mut finder = Finder(false);
     finder.visit_type(ty);
@@ -344,7 +287,6 @@ fn may_be_a_result(ty: &Type) -> bool {
     let Type::Path(path) = ty else { return false };
     path.path.segments.last().is_some_and(|last| {
         last.ident.to_string().ends_with("Result")
-            || matches!(last.arguments, PathArguments::AngleBracketed(_))
-                && !OTHERS.iter().any(|other| last.ident == other)
+            || matches!(last.arguments, PathArguments::AngleBracketed(_)) && !is_one_of(&last.ident, &OTHERS)
     })
 }

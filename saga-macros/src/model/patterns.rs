@@ -2,6 +2,7 @@
 //!
 //! An unrecognized pattern may match both.
 
+use crate::syntax::is_capitalized;
 use syn::{Lit, Pat};
 
 /// The sides of a `Result` that a pattern matches.
@@ -66,7 +67,7 @@ fn irrefutable(pat: &Pat) -> bool {
         Pat::Wild(_) | Pat::Rest(_) => true,
         Pat::Ident(ident) => match &ident.subpat {
             Some((_, inner)) => irrefutable(inner),
-            None => !ident.ident.to_string().starts_with(char::is_uppercase),
+            None => !is_capitalized(&ident.ident),
         },
         Pat::Tuple(tuple) => tuple.elems.iter().all(irrefutable),
         Pat::Paren(inner) => irrefutable(&inner.pat),

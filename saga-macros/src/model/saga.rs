@@ -5,12 +5,12 @@ use super::graph::{Graph, Kind};
 use super::hoist::hoist_awaits;
 use super::krate::krate;
 use super::parameters::{self, Parameter, Passed};
-use super::tokens::mentions;
 use super::walk::{Context, Walk};
 use crate::errors::Errors;
 use crate::lint::Lint;
 use crate::messages;
 use crate::parse::{FunctionItem, Settings};
+use crate::syntax::{mentions, mentions_any};
 use crate::table::Place;
 use proc_macro2::{Group, Span, TokenStream, TokenTree};
 use quote::{ToTokens, quote};
@@ -51,7 +51,6 @@ pub(crate) struct PartFacts {
 }
 
 impl SagaModel {
-    /// Builds the model of a saga.
     pub(crate) fn new(mut item: FunctionItem, settings: Settings, errors: &mut Errors) -> SagaModel {
         let before = errors.count();
         if let Some(FnArg::Typed(first)) = item.signature.inputs.first_mut()
@@ -78,29 +77,15 @@ impl SagaModel {
         let inputs = parameters::read(arguments.filter(|_| !is_method), errors);
         for input in &inputs {
             match input.passed {
-                Passed::Evidence(_) => {
-                    errors.at(&input.ty, messages::EVIDENCE_PARAMETER);
-                }
+                Passed::Evidence(_) => errors.at(&input.ty, messages::EVIDENCE_PARAMETER),
                 Passed::Borrowed(_) => errors.at(&input.ty, messages::SAGA_BORROWS),
                 Passed::Owned(_) => {}
             }
         }
         let krate = krate(&settings);
         let result = parameters::result_types(&item.signature, &krate, Place::Saga, errors);
-        let mut saga = SagaModel {
-            item,
-            settings,
-            krate,
-            handle,
-            inputs,
-            result,
-            body: None,
-            graph: Graph::default(),
-            precise: None,
-            callable: errors.count() == before,
-            is_part: false,
-            facts: PartFacts::default(),
-        };
+        let callable = errors.count() == before;
+        let mut saga = SagaModel { handle, inputs, result, callable, ..SagaModel::unread(item, settings, krate) };
         saga.read_body(errors);
         saga.callable &=
             saga.item.signature.generics.params.is_empty() && saga.item.signature.generics.where_clause.is_none();
@@ -122,26 +107,32 @@ impl SagaModel {
             _ => None,
         };
         let callable = result.is_some();
-        let mut part = SagaModel {
-            item,
-            settings,
-            krate,
-            handle,
-            inputs: Vec::new(),
-            result,
-            body: None,
-            graph: Graph::default(),
-            precise: None,
-            callable,
-            is_part: true,
-            facts: PartFacts::default(),
-        };
+        let mut part =
+            SagaModel { handle, result, callable, is_part: true, ..SagaModel::unread(item, settings, krate) };
         if callable {
             part.read_body(errors);
         } else {
             errors.at(&part.item.signature.ident, messages::PART_FORM);
         }
         part
+    }
+
+    /// Returns a model that knows nothing about the signature or the body yet.
+    fn unread(item: FunctionItem, settings: Settings, krate: Path) -> SagaModel {
+        SagaModel {
+            item,
+            settings,
+            krate,
+            handle: None,
+            inputs: Vec::new(),
+            result: None,
+            body: None,
+            graph: Graph::default(),
+            precise: None,
+            callable: false,
+            is_part: false,
+            facts: PartFacts::default(),
+        }
     }
 
     /// Returns the paths in `parts(..)`.
@@ -164,8 +155,7 @@ impl SagaModel {
         if let (Some(body), Some(handle)) = (self.body.take(), self.handle.clone()) {
             self.walk(body, &handle, errors);
         }
-        let may_have_branches =
-            || ["join", "all", "first", "undo_on_error"].iter().any(|name| mentions(self.item.body.clone(), name));
+        let may_have_branches = || mentions_any(self.item.body.clone(), &["join", "all", "first", "undo_on_error"]);
         let has_branches = self.graph.nodes.iter().any(|node| matches!(node.kind, Kind::Fork | Kind::Block));
         if let Some((_, error)) = &self.result
             && (has_branches || (self.body.is_none() || !errors.is_empty()) && may_have_branches())
@@ -238,8 +228,5 @@ fn handle(argument: &FnArg) -> Option<Ident> {
     let Type::Reference(reference) = &*typed.ty else { return None };
     parameters::arguments(&reference.elem, "Saga").filter(|arguments| arguments.is_empty())?;
     reference.mutability?;
-    match &*typed.pat {
-        Pat::Ident(name) => Some(name.ident.clone()),
-        _ => None,
-    }
+    if let Pat::Ident(name) = &*typed.pat { Some(name.ident.clone()) } else { None }
 }

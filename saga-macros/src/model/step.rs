@@ -30,7 +30,6 @@ pub(crate) struct StepModel {
 }
 
 impl StepModel {
-    /// Builds the model of a step.
     pub(crate) fn new(mut item: FunctionItem, settings: Settings, errors: &mut Errors) -> StepModel {
         let before = errors.count();
         let krate = krate(&settings);
@@ -46,47 +45,40 @@ impl StepModel {
         let first = arguments.next();
         let found = first.and_then(context);
         let is_missing = found.is_none();
-        let (context, environment) = match found {
-            Some((name, environment)) => (name, environment),
-            None => {
-                match first {
-                    Some(FnArg::Receiver(receiver)) => errors.at(receiver, messages::RECEIVER),
-                    Some(first) => errors.at(first, messages::STEP_WITHOUT_CONTEXT),
-                    None => errors.at(&item.signature.ident, messages::STEP_WITHOUT_CONTEXT),
-                }
-                (None, quote!(()))
-            }
-        };
+        match first {
+            _ if !is_missing => {}
+            Some(FnArg::Receiver(receiver)) => errors.at(receiver, messages::RECEIVER),
+            Some(first) => errors.at(first, messages::STEP_WITHOUT_CONTEXT),
+            None => errors.at(&item.signature.ident, messages::STEP_WITHOUT_CONTEXT),
+        }
+        let (context, environment) = found.unwrap_or_else(|| (None, quote!(())));
         if matches!(first, Some(FnArg::Receiver(_))) {
             // A method's context is its second parameter.
             arguments.next();
         }
-        let transaction = match settings.get("transactional") {
-            Some(at) => {
-                let second = arguments.next();
-                let given = second.and_then(transaction);
-                match second {
-                    _ if given.is_some() => {}
-                    Some(second) => errors.at(second, messages::STEP_WITHOUT_TRANSACTION),
-                    None => errors.at(at, messages::STEP_WITHOUT_TRANSACTION),
-                }
-                given
+        let transaction = settings.get("transactional").and_then(|at| {
+            let second = arguments.next();
+            let given = second.and_then(transaction);
+            match second {
+                _ if given.is_some() => {}
+                Some(second) => errors.at(second, messages::STEP_WITHOUT_TRANSACTION),
+                None => errors.at(at, messages::STEP_WITHOUT_TRANSACTION),
             }
-            None => None,
-        };
+            given
+        });
         // A misplaced context has already been reported.
-        let second_transaction =
-            |input: &&FnArg| settings.get("transactional").is_some() && self::transaction(input).is_some();
+        let second_transaction = |input: &&FnArg| settings.has("transactional") && self::transaction(input).is_some();
         let misplaced = |input: &&FnArg| is_missing && is_context(input) || second_transaction(input);
         let inputs = parameters::read(arguments.filter(|input| !misplaced(input)), errors);
         let result = parameters::result_types(&item.signature, &krate, Place::Step, errors);
-        let callable = errors.count() == before && item.signature.asyncness.is_some() && generics_are_empty(&item);
+        let callable =
+            errors.count() == before && item.signature.asyncness.is_some() && item.signature.generics.params.is_empty();
         StepModel { item, settings, krate, context, environment, transaction, inputs, result, callable }
     }
 
     /// Returns whether the step is declared `idempotent(key)`.
     pub(crate) fn sends_its_key(&self) -> bool {
-        self.settings.inside("idempotent").is_some_and(|inside| inside.get("key").is_some())
+        self.settings.get_inside("idempotent", "key").is_some()
     }
 
     /// Returns the steps in `requires(..)`, except the step itself, which the checks reject.
@@ -112,11 +104,6 @@ fn box_trait_objects(context: &mut Type, errors: &mut Errors) {
         }
     }
     Boxer(errors).visit_type_mut(context);
-}
-
-/// Returns whether the function has no type, const or lifetime parameters.
-pub(crate) fn generics_are_empty(item: &FunctionItem) -> bool {
-    item.signature.generics.params.is_empty()
 }
 
 fn is_context(argument: &FnArg) -> bool {
@@ -146,9 +133,4 @@ fn context(argument: &FnArg) -> Option<(Option<Ident>, TokenStream)> {
         Pat::Wild(_) => Some((None, environment)),
         _ => None,
     }
-}
-
-/// Returns the path in `outer(name = path)`, such as an undo or a check.
-pub(crate) fn path_inside<'a>(settings: &'a Settings, outer: &str, name: &str) -> Option<&'a Path> {
-    settings.inside(outer).and_then(|inside| inside.path(name))
 }

@@ -4,6 +4,5 @@ pub(crate) mod duration;
 mod item;
 mod properties;
 
-pub(crate) use item::{FunctionItem, take_repeated_attributes};
-pub(crate) use properties::{LONGEST_NAME, Settings, read};
-pub(crate) use properties::{Value, literal};
+pub(crate) use item::{Attributes, FunctionItem, take_repeated_attributes};
+pub(crate) use properties::{LONGEST_NAME, Settings, Value, literal, read};

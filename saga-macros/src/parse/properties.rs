@@ -8,8 +8,7 @@ use crate::messages::WrongDuration as Wrong;
 use crate::table::{self, Place, Property, Takes};
 use proc_macro2::{Span, TokenStream, TokenTree};
 use syn::ext::IdentExt;
-use syn::parse::{ParseStream, Parser};
-use syn::punctuated::Punctuated;
+use syn::parse::{Parse, ParseStream, Parser};
 use syn::{Expr, ExprCall, Ident, Lit, LitStr, Pat, Path, Token};
 
 /// The parsed properties of an attribute, or of a nested group such as `retry(..)`.
@@ -117,6 +116,15 @@ impl Settings {
         self.given.iter().find(|setting| setting.property == name).map(|setting| &setting.name)
     }
 
+    pub(crate) fn has(&self, name: &str) -> bool {
+        self.get(name).is_some()
+    }
+
+    /// Returns the token `name` in `group(name ..)`.
+    pub(crate) fn get_inside(&self, group: &str, name: &str) -> Option<&Ident> {
+        self.inside(group)?.get(name)
+    }
+
     /// Returns whether the property was given but failed to parse.
     pub(crate) fn mentioned(&self, name: &str) -> bool {
         self.invalid.iter().any(|invalid| invalid == name)
@@ -202,12 +210,10 @@ fn setting(place: Place, input: ParseStream<'_>, errors: &mut Errors) -> syn::Re
     value(property, input, errors, &error).map(|value| Setting { property: property.name, name: name.clone(), value })
 }
 
-fn value(
-    property: &Property,
-    input: ParseStream<'_>,
-    errors: &mut Errors,
-    error: &dyn Fn() -> syn::Error,
-) -> syn::Result<Value> {
+/// Builds the error for a value that does not have the form of its property.
+type WrongForm<'a> = &'a dyn Fn() -> syn::Error;
+
+fn value(property: &Property, input: ParseStream<'_>, errors: &mut Errors, error: WrongForm<'_>) -> syn::Result<Value> {
     let value = match property.takes {
         Takes::Nothing => Value::Nothing,
         Takes::MaybeInside(_) if input.is_empty() => Value::Nothing,
@@ -237,20 +243,9 @@ fn value(
         Takes::Inside(place) | Takes::MaybeInside(place) => {
             Value::Inside(read(place, in_parentheses(input, error)?, errors))
         }
-        Takes::Paths => {
-            let parser = Punctuated::<Path, Token![,]>::parse_terminated;
-            let paths = parser.parse2(in_parentheses(input, error)?).map_err(|_| error())?;
-            Value::Paths(paths.into_iter().collect())
-        }
-        Takes::Labels => {
-            let parser = |input: ParseStream<'_>| input.parse_terminated(Label::parse, Token![,]);
-            Value::Labels(parser.parse2(in_parentheses(input, error)?).map_err(|_| error())?.into_iter().collect())
-        }
-        Takes::Names => {
-            let parser = Punctuated::<Ident, Token![,]>::parse_terminated;
-            let names = parser.parse2(in_parentheses(input, error)?).map_err(|_| error())?;
-            Value::Names(names.into_iter().collect())
-        }
+        Takes::Paths => Value::Paths(list(input, Path::parse, error)?),
+        Takes::Labels => Value::Labels(list(input, Label::parse, error)?),
+        Takes::Names => Value::Names(list(input, Ident::parse, error)?),
         Takes::Path => Value::Path(after_equals(input, Path::parse_mod_style, error)?),
         Takes::Word(word) => {
             let given = after_equals(input, Ident::parse_any, error)?;
@@ -267,16 +262,22 @@ fn value(
         | Takes::Amount
         | Takes::Number
         | Takes::Factor
-        | Takes::Switch => {
-            let literal = after_equals(input, |input: ParseStream<'_>| input.parse::<Lit>(), error)?;
-            let span = literal.span();
-            literal_value(property, literal).map_err(|message| syn::Error::new(span, message))?
-        }
+        | Takes::Switch => literal_value(property, after_equals(input, <Lit as Parse>::parse, error)?)?,
     };
     if !input.is_empty() { Err(error()) } else { Ok(value) }
 }
 
-fn in_parentheses(input: ParseStream<'_>, error: &dyn Fn() -> syn::Error) -> syn::Result<TokenStream> {
+/// Parses a comma-separated list in parentheses.
+fn list<T>(
+    input: ParseStream<'_>,
+    parse: fn(ParseStream<'_>) -> syn::Result<T>,
+    error: WrongForm<'_>,
+) -> syn::Result<Vec<T>> {
+    let parser = |input: ParseStream<'_>| input.parse_terminated(parse, Token![,]);
+    Ok(parser.parse2(in_parentheses(input, error)?).map_err(|_| error())?.into_iter().collect())
+}
+
+fn in_parentheses(input: ParseStream<'_>, error: WrongForm<'_>) -> syn::Result<TokenStream> {
     match input.parse::<proc_macro2::Group>() {
         Ok(group) if group.delimiter() == proc_macro2::Delimiter::Parenthesis && !group.stream().is_empty() => {
             Ok(group.stream())
@@ -288,7 +289,7 @@ fn in_parentheses(input: ParseStream<'_>, error: &dyn Fn() -> syn::Error) -> syn
 fn after_equals<T>(
     input: ParseStream<'_>,
     parse: impl FnOnce(ParseStream<'_>) -> syn::Result<T>,
-    error: &dyn Fn() -> syn::Error,
+    error: WrongForm<'_>,
 ) -> syn::Result<T> {
     input.parse::<Token![=]>().map_err(|_| error())?;
     let at: Span = input.span();
@@ -301,20 +302,15 @@ pub(crate) const LONGEST_NAME: usize = 255;
 
 /// Parses a literal in a derive attribute by the same rules as a property in the table.
 pub(crate) fn literal(name: &'static str, takes: Takes, example: &'static str, literal: Lit) -> syn::Result<Value> {
-    let span = literal.span();
     literal_value(&Property { place: Place::Step, name, takes, example }, literal)
-        .map_err(|message| syn::Error::new(span, message))
 }
 
-fn literal_value(property: &Property, literal: Lit) -> Result<Value, String> {
-    match (property.takes, &literal) {
-        (Takes::Duration | Takes::MaybeNoTime, Lit::Str(text)) => duration::micros(&text.value())
-            .or_else(|error| match (property.takes, error) {
-                (Takes::MaybeNoTime, Wrong::Zero) => Ok(0),
-                (_, error) => Err(error),
-            })
-            .map(Value::Micros)
-            .map_err(|error| messages::duration(&text.value(), &error)),
+fn literal_value(property: &Property, literal: Lit) -> syn::Result<Value> {
+    let value = match (property.takes, &literal) {
+        (Takes::Duration | Takes::MaybeNoTime, Lit::Str(text)) => match duration::micros(&text.value()) {
+            Err(Wrong::Zero) if property.takes == Takes::MaybeNoTime => Ok(Value::Micros(0)),
+            micros => micros.map(Value::Micros).map_err(|error| messages::duration(&text.value(), &error)),
+        },
         (Takes::QuotedOrInside(only, _), Lit::Str(text)) if text.value() == only => Ok(Value::Nothing),
         (Takes::Text, Lit::Str(text)) if text.value().trim().is_empty() => Err(messages::empty_text(property.name)),
         (Takes::Text, Lit::Str(text))
@@ -340,5 +336,6 @@ fn literal_value(property: &Property, literal: Lit) -> Result<Value, String> {
         }
         (Takes::Switch, Lit::Bool(on)) => Ok(Value::Switch(on.value)),
         _ => Err(messages::wrong_form(property)),
-    }
+    };
+    value.map_err(|message| syn::Error::new(literal.span(), message))
 }

@@ -5,9 +5,9 @@
 
 use super::substitutes::substitute;
 use crate::messages::Replayed;
+use crate::syntax::Nodes;
 use std::collections::HashMap;
-use syn::visit::{self, Visit};
-use syn::{Ident, Item, ItemMod, UseTree};
+use syn::{Ident, Item, UseTree};
 
 /// The full path of each imported name.
 type Names = HashMap<String, Vec<String>>;
@@ -51,37 +51,19 @@ pub(crate) fn imported_from(function: &Ident, name: &str, crates: &[&str]) -> bo
 
 /// Returns the imports of each module of a file that contains a function with this name.
 fn module_imports(text: &str, function: &Ident) -> Vec<Names> {
-    struct Finder<'a> {
-        function: &'a Ident,
-        found: Vec<Names>,
-    }
-    impl Finder<'_> {
-        fn inspect(&mut self, items: &[Item]) {
-            if items.iter().any(|item| matches!(item, Item::Fn(function) if function.sig.ident == *self.function)) {
-                let mut names = Names::new();
-                for item in items {
-                    if let Item::Use(item) = item {
-                        collect(&item.tree, &mut Vec::new(), &mut names);
-                    }
-                }
-                self.found.push(names);
+    let Ok(file) = syn::parse_file(text) else { return Vec::new() };
+    let nested = Nodes::in_file(&file).modules.into_iter().flat_map(|module| &module.content).map(|(_, items)| items);
+    let is_the_function = |item: &Item| matches!(item, Item::Fn(item) if item.sig.ident == *function);
+    let imports = |items: &Vec<Item>| {
+        let mut names = Names::new();
+        for item in items {
+            if let Item::Use(item) = item {
+                collect(&item.tree, &mut Vec::new(), &mut names);
             }
         }
-    }
-    impl Visit<'_> for Finder<'_> {
-        fn visit_item_mod(&mut self, module: &ItemMod) {
-            if let Some((_, items)) = &module.content {
-                self.inspect(items);
-            }
-            visit::visit_item_mod(self, module);
-        }
-    }
-    let mut finder = Finder { function, found: Vec::new() };
-    if let Ok(file) = syn::parse_file(text) {
-        finder.inspect(&file.items);
-        finder.visit_file(&file);
-    }
-    finder.found
+        names
+    };
+    std::iter::once(&file.items).chain(nested).filter(|items| items.iter().any(is_the_function)).map(imports).collect()
 }
 
 /// Returns whether an import renames its item or is forbidden, so that the path in a body would not reveal it.

@@ -13,7 +13,6 @@ use std::path::PathBuf;
 use std::rc::Rc;
 use syn::{Ident, ItemFn};
 
-/// The contents of a source file.
 pub(crate) struct File {
     pub(crate) text: String,
     /// Whether a text search suggests that the file imports something that a body may not use.

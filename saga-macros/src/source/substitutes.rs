@@ -93,12 +93,8 @@ pub(crate) fn segments(path: &ExprPath) -> Vec<String> {
     let names = |path: &syn::Path| path.segments.iter().map(|segment| segment.ident.to_string()).collect::<Vec<_>>();
     match &path.qself {
         Some(of) => {
-            let mut all = match &*of.ty {
-                Type::Path(ty) => names(&ty.path),
-                _ => Vec::new(),
-            };
-            all.extend(names(&path.path).into_iter().skip(of.position));
-            all
+            let owner = if let Type::Path(ty) = &*of.ty { names(&ty.path) } else { Vec::new() };
+            owner.into_iter().chain(names(&path.path).into_iter().skip(of.position)).collect()
         }
         None => names(&path.path),
     }

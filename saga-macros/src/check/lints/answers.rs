@@ -3,16 +3,20 @@
 
 use super::callees::Callees;
 use super::rejections::Rejections;
-use super::syntax::ends_in;
+use super::syntax::{is_none, is_variant, is_wildcard_in};
 use crate::errors::Errors;
 use crate::messages;
-use crate::model::{Branches, PartFacts, answers_with_a_result, mentions, names, step_called};
+use crate::model::{Branches, PartFacts, answers_with_a_result, branch_blocks, names, step_called};
+use crate::syntax::{
+    MacroKind, as_ident, as_int, as_tried_await, ends_in, is_call_of, is_named, is_one_of, last_ident, mentions,
+    tail_expr,
+};
 use proc_macro2::{Span, TokenStream};
 use quote::{ToTokens, quote};
 use std::collections::HashMap;
 use syn::spanned::Spanned;
 use syn::visit::{self, Visit};
-use syn::{Block, Expr, ExprAwait, ExprCall, ExprMatch, ExprMethodCall, Ident, Lit, Macro, Pat, Path, Stmt};
+use syn::{Block, Expr, ExprAwait, ExprCall, ExprMatch, ExprMethodCall, Ident, Macro, Pat, Path, Stmt};
 
 /// Runs the lints on a body. `deadline` is in microseconds. Returns the facts that the callers of a part need for the
 /// same lints.
@@ -30,12 +34,11 @@ pub(super) fn check(
         compared: Vec::new(),
         results: HashMap::new(),
         answers: HashMap::new(),
-        ignored_rejections: Vec::new(),
-        longest_wait: 0,
+        facts: PartFacts::default(),
         errors,
     };
     finder.visit_block(body);
-    PartFacts { ignores_a_rejection: finder.ignored_rejections, longest_wait: finder.longest_wait }
+    finder.facts
 }
 
 /// Step timeouts rarely exceed one hour, so they are not compared with a longer deadline. This saves compile time.
@@ -51,16 +54,14 @@ struct Finder<'a> {
     results: HashMap<String, ExprAwait>,
     /// The variables that hold the value of a part, each with the condition under which that is an answer.
     answers: HashMap<String, TokenStream>,
-    /// The conditions under which a rejection does not stop this body.
-    ignored_rejections: Vec<TokenStream>,
-    longest_wait: u64,
+    facts: PartFacts,
     errors: &'a mut Errors,
 }
 
 impl Finder<'_> {
     /// Warns if a wait of this duration cannot end before the deadline.
     fn check_wait(&mut self, duration: &Expr) {
-        self.longest_wait = self.longest_wait.max(micros(duration).unwrap_or(0));
+        self.facts.longest_wait = self.facts.longest_wait.max(micros(duration).unwrap_or(0));
         if let Some(deadline) = self.deadline
             && micros(duration).is_some_and(|micros| micros >= deadline)
         {
@@ -97,24 +98,22 @@ impl Finder<'_> {
     /// Returns the condition under which a value is an answer. Only a wait or a part can return one.
     fn is_answer(&self, value: &Expr) -> Option<TokenStream> {
         match value {
-            Expr::Try(try_expr) if let Expr::Await(wait) = &*try_expr.expr => {
+            _ if let Some(wait) = as_tried_await(value) => {
                 let (part, _) = step_called(wait, self.handle).filter(|(part, _)| self.callees.is_part(part))?;
                 self.callees.gives_an_answer(part)
             }
             Expr::Path(name) if let Some(answer) = self.answers.get(&name.path.get_ident()?.to_string()) => {
                 Some(answer.clone())
             }
-            _ => self.awaited(value).filter(is_wait).map(|_| quote!(true)),
+            _ => signal_limit(&self.awaited(value)?).map(|_| quote!(true)),
         }
     }
 
     /// Warns if the error path `failed` calls the same step again, although the first effect may exist.
     fn check_retry(&mut self, result: &Expr, failed: &TokenStream) {
         let Some(wait) = self.awaited(result) else { return };
-        let is_named =
-            |step: &Path| step.segments.last().is_some_and(|last| mentions(failed.clone(), &last.ident.to_string()));
-        if let Some((step, _)) = step_called(&wait, self.handle).filter(|(step, _)| is_named(step))
-            && let Some(name) = step.segments.last().map(|last| &last.ident)
+        if let Some((step, _)) = step_called(&wait, self.handle)
+            && let Some(name) = last_ident(step).filter(|name| mentions(failed.clone(), &name.to_string()))
         {
             let twice = self.callees.may_be_there_twice(step);
             self.errors.warn_if(name.span(), &twice, messages::sent_again(name));
@@ -139,9 +138,7 @@ impl Finder<'_> {
 
     /// Returns whether a value is an `all!` that yields one answer for each item.
     fn is_answer_list(&self, value: &Expr) -> bool {
-        let Expr::Try(try_expr) = value else { return false };
-        let Expr::Await(wait) = &*try_expr.expr else { return false };
-        let Expr::Macro(all) = &*wait.base else { return false };
+        let Some(Expr::Macro(all)) = as_tried_await(value).map(|wait| &*wait.base) else { return false };
         matches!(Branches::of(&all.mac, &self.handle.to_string()), Some(Ok(Branches::All { branch, .. })) if gives_an_answer(&branch))
     }
 
@@ -149,8 +146,7 @@ impl Finder<'_> {
     /// arrival.
     fn check_unread_signal(&mut self, value: &Expr, at: Span) {
         if let Expr::Await(wait) = value
-            && let Expr::MethodCall(limit) = &*wait.base
-            && is_signal(&limit.receiver)
+            && let Some(limit) = signal_limit(wait)
         {
             self.errors.warn_if(at, &self.callees.may_say_no(limit), messages::SIGNAL_UNREAD);
         }
@@ -172,14 +168,10 @@ impl Finder<'_> {
 impl Visit<'_> for Finder<'_> {
     fn visit_stmt(&mut self, statement: &Stmt) {
         if let Stmt::Expr(Expr::Await(wait), Some(_)) = statement
-            && let Expr::MethodCall(limit) = &*wait.base
-            && is_signal(&limit.receiver)
+            && let Some(limit) = signal_limit(wait)
         {
-            self.errors.warn_if(
-                limit.method.span(),
-                &self.callees.wait_gives_an_answer(limit),
-                messages::ANSWER_DROPPED,
-            );
+            let is_answer = self.callees.wait_gives_an_answer(limit);
+            self.errors.warn_if(limit.method.span(), &is_answer, messages::ANSWER_DROPPED);
         }
         if let Stmt::Expr(Expr::Await(wait), Some(_)) = statement
             && let Some(step) = answers_with_a_result(wait, self.handle)
@@ -241,7 +233,7 @@ impl Visit<'_> for Finder<'_> {
                 rest: &block.stmts[number + 1..],
                 errors: self.errors,
             };
-            self.ignored_rejections.extend(match answer {
+            self.facts.ignores_a_rejection.extend(match answer {
                 Some(is_answer) => rejections.answer(statement, &is_answer),
                 None => rejections.part(statement),
             });
@@ -259,20 +251,18 @@ impl Visit<'_> for Finder<'_> {
         if let Some(arm) = branch.arms.iter().find(|arm| is_one_error_of_several(&arm.pat)) {
             self.check_unreachable_error(&branch.expr, &arm.pat);
         }
-        if let Some(arm) = branch.arms.iter().find(|arm| is_err(&arm.pat)) {
+        if let Some(arm) = branch.arms.iter().find(|arm| is_variant(&arm.pat, "Err")) {
             self.check_retry(&branch.expr, &arm.body.to_token_stream());
         }
         visit::visit_expr_match(self, branch);
     }
 
     fn visit_macro(&mut self, mac: &Macro) {
-        if let Some(Ok(branches)) = Branches::of(mac, &self.handle.to_string()) {
-            branches.blocks().iter().for_each(|block| self.visit_block(block));
-        }
+        branch_blocks(mac, self.handle).iter().for_each(|block| self.visit_block(block));
     }
 
     fn visit_expr_call(&mut self, call: &ExprCall) {
-        if ends_in(&call.func, "sleep")
+        if is_named(&call.func, &["sleep"])
             && let Some(duration) = call.args.get(1)
         {
             self.check_wait(duration);
@@ -290,8 +280,8 @@ impl Visit<'_> for Finder<'_> {
         if call.method == "is_some" || call.method == "is_none" {
             self.check_unread_signal(&call.receiver, call.method.span());
         }
-        if ["or", "and", "unwrap_or", "map_or", "ok_or"].iter().any(|name| call.method == name)
-            && call.args.iter().any(|argument| mentions(argument.to_token_stream(), "await"))
+        if is_one_of(&call.method, &["or", "and", "unwrap_or", "map_or", "ok_or"])
+            && call.args.iter().any(|argument| mentions(argument, "await"))
             && matches!(&*call.receiver, Expr::Await(_))
         {
             self.errors.warn(call.method.span(), messages::runs_both(&call.method));
@@ -308,27 +298,22 @@ impl Visit<'_> for Finder<'_> {
     }
 
     fn visit_expr_if(&mut self, branch: &syn::ExprIf) {
-        match &*branch.cond {
-            Expr::MethodCall(call) if call.method == "is_err" => {
-                self.check_retry(&call.receiver, &branch.then_branch.to_token_stream());
-            }
-            Expr::Let(binding) if is_err(&binding.pat) => {
-                self.check_retry(&binding.expr, &branch.then_branch.to_token_stream());
-            }
-            Expr::Let(binding) if let Some((_, otherwise)) = &branch.else_branch => {
-                self.check_retry(&binding.expr, &otherwise.to_token_stream());
-            }
-            Expr::MethodCall(call)
-                if let (true, Some((_, otherwise))) = (call.method == "is_ok", &branch.else_branch) =>
-            {
-                self.check_retry(&call.receiver, &otherwise.to_token_stream());
-            }
-            _ => {}
+        let then = || Some(branch.then_branch.to_token_stream());
+        let otherwise = || branch.else_branch.as_ref().map(|(_, otherwise)| otherwise.to_token_stream());
+        let tested = match &*branch.cond {
+            Expr::MethodCall(call) if call.method == "is_err" => Some(&call.receiver).zip(then()),
+            Expr::MethodCall(call) if call.method == "is_ok" => Some(&call.receiver).zip(otherwise()),
+            Expr::Let(binding) if is_variant(&binding.pat, "Err") => Some(&binding.expr).zip(then()),
+            Expr::Let(binding) => Some(&binding.expr).zip(otherwise()),
+            _ => None,
+        };
+        if let Some((result, failed)) = tested {
+            self.check_retry(result, &failed);
         }
         if let Expr::Let(binding) = &*branch.cond
             && let Expr::Await(wait) = &*binding.expr
             && let Some((path, _)) = step_called(wait, self.handle)
-            && let Some(step) = path.segments.last().map(|last| &last.ident)
+            && let Some(step) = last_ident(path)
             && is_one_error_of_several(&binding.pat)
         {
             self.check_unreachable_error(&binding.expr, &binding.pat);
@@ -350,8 +335,8 @@ struct Uses<'a> {
 
 /// Matches a branch such as `{ Ok(signal::<Vote>(cx).within(days(2)).await) }`.
 fn gives_an_answer(branch: &Block) -> bool {
-    matches!(branch.stmts.last(), Some(Stmt::Expr(Expr::Call(ok), None))
-        if matches!(ok.args.first(), Some(Expr::Await(wait)) if is_wait(wait)))
+    let Some(Expr::Call(ok)) = tail_expr(branch) else { return false };
+    matches!(ok.args.first(), Some(Expr::Await(wait)) if signal_limit(wait).is_some())
 }
 
 /// Matches `signal::<Vote>(cx)`, with or without `.matching(..)` or `.any()`.
@@ -362,15 +347,16 @@ fn is_signal(expr: &Expr) -> bool {
     }
 }
 
-/// Matches `signal::<Vote>(cx).within(days(2)).await`.
-pub(super) fn is_wait(wait: &ExprAwait) -> bool {
-    matches!(&*wait.base, Expr::MethodCall(limit) if is_signal(&limit.receiver))
+/// Returns the call of `within` in `signal::<Vote>(cx).within(days(2)).await`.
+fn signal_limit(wait: &ExprAwait) -> Option<&ExprMethodCall> {
+    let Expr::MethodCall(limit) = &*wait.base else { return None };
+    is_signal(&limit.receiver).then_some(limit)
 }
 
 impl Visit<'_> for Uses<'_> {
     fn visit_expr_method_call(&mut self, call: &ExprMethodCall) {
         let counts = call.method == "len" || call.method == "is_empty";
-        if counts && matches!(&*call.receiver, Expr::Path(path) if path.path.is_ident(self.name)) {
+        if counts && as_ident(&call.receiver) == Some(self.name) {
             self.logged = true;
         } else {
             visit::visit_expr_method_call(self, call);
@@ -382,7 +368,7 @@ impl Visit<'_> for Uses<'_> {
     fn visit_macro(&mut self, mac: &Macro) {
         let text = mac.tokens.to_string();
         let named = mentions(mac.tokens.clone(), &self.name.to_string()) || text.contains(&format!("{{{}", self.name));
-        if named && super::macros::is_log(mac) {
+        if named && MacroKind::of(mac).is_output() {
             self.logged = true;
         } else {
             self.used |= named;
@@ -394,48 +380,30 @@ impl Visit<'_> for Uses<'_> {
 fn base_of(expr: &Expr) -> Option<&ExprAwait> {
     match expr {
         Expr::Await(wait) => Some(wait),
-        Expr::MethodCall(call) if ["map", "map_err"].iter().any(|name| call.method == name) => base_of(&call.receiver),
+        Expr::MethodCall(call) if is_one_of(&call.method, &["map", "map_err"]) => base_of(&call.receiver),
         _ => None,
     }
 }
 
 /// Matches `None` and `Some(_)`.
 fn ignores_the_value(pat: &Pat) -> bool {
-    match pat {
-        Pat::Ident(name) => name.ident == "None",
-        Pat::TupleStruct(some) => some.path.is_ident("Some") && matches!(some.elems.first(), Some(Pat::Wild(_))),
-        _ => false,
-    }
-}
-
-fn is_err(pat: &Pat) -> bool {
-    matches!(pat, Pat::TupleStruct(err) if err.path.is_ident("Err"))
+    is_none(pat) || is_wildcard_in(pat, "Some")
 }
 
 /// Matches a pattern for only some errors, such as `Err(StepError::Failed(reason))`.
 fn is_one_error_of_several(pat: &Pat) -> bool {
     match pat {
-        Pat::TupleStruct(err) if err.path.segments.last().is_some_and(|last| last.ident == "Err") => {
+        Pat::TupleStruct(err) if ends_in(&err.path, &["Err"]) => {
             !matches!(err.elems.first(), None | Some(Pat::Ident(_) | Pat::Wild(_) | Pat::Rest(_)))
         }
         _ => false,
     }
 }
 
-fn is_call_of(expr: &Expr, name: &str) -> bool {
-    matches!(expr, Expr::Call(call) if ends_in(&call.func, name))
-}
-
 /// Evaluates a literal duration such as `days(3)`, in microseconds.
 fn micros(duration: &Expr) -> Option<u64> {
     let Expr::Call(call) = duration else { return None };
     let unit = [("days", 86_400_000_000), ("hours", 3_600_000_000), ("minutes", 60_000_000), ("seconds", 1_000_000)];
-    let (_, unit) = unit.into_iter().find(|(name, _)| ends_in(&call.func, name))?;
-    match call.args.first()? {
-        Expr::Lit(number) => match &number.lit {
-            Lit::Int(number) => number.base10_parse::<u64>().ok()?.checked_mul(unit),
-            _ => None,
-        },
-        _ => None,
-    }
+    let (_, unit) = unit.into_iter().find(|(name, _)| is_named(&call.func, &[name]))?;
+    as_int(call.args.first()?)?.base10_parse::<u64>().ok()?.checked_mul(unit)
 }

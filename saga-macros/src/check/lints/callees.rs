@@ -34,11 +34,8 @@ impl Callees<'_> {
 
     /// Whether it matters if the call is skipped or repeated.
     pub(super) fn has_an_effect(self, callee: &Path) -> TokenStream {
-        self.either(
-            callee,
-            quote!(SUMMARY.has_an_effect),
-            quote!(contract.is_compensable() || contract.is_irreversible()),
-        )
+        let of_step = quote!(contract.is_compensable() || contract.is_irreversible());
+        self.either(callee, quote!(SUMMARY.has_an_effect), of_step)
     }
 
     pub(super) fn is_irreversible(self, callee: &Path) -> TokenStream {
@@ -58,11 +55,8 @@ impl Callees<'_> {
     /// The longest declared timeout of one attempt, in microseconds.
     pub(super) fn declared_timeout(self, callee: &Path) -> TokenStream {
         let krate = self.krate;
-        self.either(
-            callee,
-            quote!(SUMMARY.longest_timeout),
-            quote!(#krate::__private::PartSummary::timeout_of(&contract)),
-        )
+        let of_step = quote!(#krate::__private::PartSummary::timeout_of(&contract));
+        self.either(callee, quote!(SUMMARY.longest_timeout), of_step)
     }
 
     pub(super) fn only_reads(self, callee: &Path) -> TokenStream {

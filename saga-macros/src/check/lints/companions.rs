@@ -7,8 +7,9 @@ use super::shortened_keys;
 use crate::errors::Errors;
 use crate::lint::Warning;
 use crate::messages;
-use crate::model::{StepModel, arguments, mentions, names, words};
+use crate::model::{StepModel, arguments, names};
 use crate::source;
+use crate::syntax::{as_ident, as_path, last_ident, mentions, mentions_any, typed_inputs};
 use proc_macro2::TokenStream;
 use quote::{ToTokens, quote};
 use syn::spanned::Spanned;
@@ -60,7 +61,6 @@ impl Companion {
         Some(Companion { function, context, takes_step_cx, sent, text })
     }
 
-    /// Returns the first warning that applies.
     fn first_warning(
         &self,
         step: &StepModel,
@@ -130,11 +130,8 @@ impl Companion {
     /// to deduplicate its own request.
     fn uses_other_parameters(&self) -> bool {
         let body = self.function.block.to_token_stream();
-        let parameters = self.function.sig.inputs.iter().skip(1).filter_map(|input| match input {
-            FnArg::Typed(input) => Some(names(&input.pat)),
-            FnArg::Receiver(_) => None,
-        });
-        parameters.flatten().any(|name| mentions(body.clone(), &name) || self.text.contains(&format!("{{{name}")))
+        let mut parameters = typed_inputs(&self.function.sig).skip(1).flat_map(|input| names(&input.pat));
+        parameters.any(|name| mentions(body.clone(), &name) || self.text.contains(&format!("{{{name}")))
     }
 
     /// Matches `request.header("Idempotency-Key", cx.effect_key())`, which reuses the key of the step's request.
@@ -190,8 +187,8 @@ impl Forms {
 /// Returns whether a path in the body of a step certainly resolves to the same constant outside the body.
 fn is_visible_outside(step: &StepModel, path: &Path) -> bool {
     let declares =
-        |word: &String| ["cfg", "const", "enum", "impl", "mod", "static", "type", "use"].contains(&word.as_str());
-    !words(step.item.body.clone()).iter().any(declares) && !step.inputs.iter().any(|input| path.is_ident(&input.name))
+        mentions_any(step.item.body.clone(), &["cfg", "const", "enum", "impl", "mod", "static", "type", "use"]);
+    !declares && !step.inputs.iter().any(|input| path.is_ident(&input.name))
 }
 
 /// A call of a function or a method.
@@ -205,7 +202,7 @@ struct Call {
 
 impl Call {
     fn of(expr: &Expr) -> Option<Call> {
-        let text = expr.to_token_stream().to_string().replace(' ', "");
+        let text = messages::written(&expr);
         match expr {
             Expr::MethodCall(call) => {
                 let env_of = match &*call.receiver {
@@ -215,8 +212,7 @@ impl Call {
                 Some(Call { name: call.method.clone(), args: call.args.iter().cloned().collect(), env_of, text })
             }
             Expr::Call(call) => {
-                let Expr::Path(function) = &*call.func else { return None };
-                let name = function.path.segments.last()?.ident.clone();
+                let name = last_ident(as_path(&call.func)?)?.clone();
                 Some(Call { name, args: call.args.iter().cloned().collect(), env_of: None, text })
             }
             _ => None,
@@ -226,9 +222,8 @@ impl Call {
     /// Returns whether the name suggests a read.
     fn is_read(&self) -> bool {
         let name = self.name.to_string();
-        ["fetch", "find", "get", "is_", "list", "look", "query", "sleep", "status"]
-            .iter()
-            .any(|word| name.starts_with(word))
+        let prefixes = ["fetch", "find", "get", "is_", "list", "look", "query", "sleep", "status"];
+        prefixes.iter().any(|prefix| name.starts_with(prefix))
     }
 }
 
@@ -253,15 +248,14 @@ impl Calls {
     /// awaited, here or `elsewhere`.
     fn unawaited(&self, context: &Ident, elsewhere: &[Call]) -> Option<&Call> {
         let is_async = self.awaited.iter().chain(elsewhere).any(|call| call.env_of.is_some());
-        let is_here = |call: &&Call| call.env_of.as_ref().is_some_and(|env| is_path(env, &context.to_string()));
+        let is_here = |call: &&Call| call.env_of.as_ref().and_then(as_ident) == Some(context);
         self.dropped.iter().find(is_here).filter(|_| is_async)
     }
 
     /// Returns whether every call that the step awaits is a write that is repeated here verbatim.
     fn repeats(&self, step: &Calls) -> bool {
         let is_repeated = |call: &Call| {
-            let uses_a_local =
-                step.bound.iter().any(|name| call.args.iter().any(|part| mentions(part.to_token_stream(), name)));
+            let uses_a_local = step.bound.iter().any(|name| call.args.iter().any(|part| mentions(part, name)));
             self.awaited.iter().any(|here| here.text == call.text) && !call.is_read() && !uses_a_local
         };
         !step.awaited.is_empty() && step.awaited.iter().all(is_repeated)
@@ -281,8 +275,4 @@ impl Visit<'_> for Calls {
         visit::visit_local(self, local);
     }
     fn visit_item(&mut self, _: &syn::Item) {}
-}
-
-fn is_path(expr: &Expr, name: &str) -> bool {
-    matches!(expr, Expr::Path(path) if path.path.is_ident(name))
 }

@@ -1,15 +1,15 @@
 //! Lint for a `Reply` that is dropped inside a tuple, a variable or an enum. `check::replies` handles those that are
 //! bound to a name of their own.
 
-use super::syntax::ends_in;
 use crate::check::replies::{gives_a_request, is_reply};
 use crate::errors::Errors;
 use crate::messages;
 use crate::model::{Branches, is_first};
+use crate::syntax::{as_path, is_named, is_one_of, last_name, mentions, typed_inputs};
 use std::collections::HashMap;
 use syn::spanned::Spanned;
 use syn::visit::{self, Visit};
-use syn::{Block, Expr, FnArg, Ident, Macro, Member, Pat, Signature, Stmt};
+use syn::{Block, Expr, Ident, Macro, Member, Pat, Signature, Stmt};
 
 /// The position of a reply within a value. `Ok` and `Some` are transparent.
 #[derive(Debug, Clone)]
@@ -23,10 +23,8 @@ enum Carrier {
 /// Runs the lint, and returns whether it has warned.
 pub(super) fn check(handle: &Ident, signature: &Signature, body: &Block, errors: &mut Errors) -> bool {
     let mut finder = Finder { handle, variables: HashMap::new(), fields: HashMap::new(), errors, has_warned: false };
-    for input in &signature.inputs {
-        if let FnArg::Typed(input) = input {
-            finder.bind(&input.pat, is_reply(&input.ty).then_some(Carrier::Reply));
-        }
+    for input in typed_inputs(signature) {
+        finder.bind(&input.pat, is_reply(&input.ty).then_some(Carrier::Reply));
     }
     finder.block(body);
     finder.has_warned
@@ -48,10 +46,6 @@ fn either(one: Option<Carrier>, other: Option<Carrier>) -> Option<Carrier> {
         }
         (one, other) => one.or(other),
     }
-}
-
-fn last_name(path: &syn::Path) -> String {
-    path.segments.last().map(|last| last.ident.to_string()).unwrap_or_default()
 }
 
 impl Finder<'_> {
@@ -92,7 +86,7 @@ impl Finder<'_> {
             Expr::Block(block) => self.block(&block.block),
             Expr::Path(path) => self.variables.get(&path.path.get_ident()?.to_string()).cloned(),
             Expr::MethodCall(call)
-                if ["ok_or", "ok_or_else", "map_err", "unwrap", "expect"].iter().any(|name| call.method == name) =>
+                if is_one_of(&call.method, &["ok_or", "ok_or_else", "map_err", "unwrap", "expect"]) =>
             {
                 self.value(&call.receiver)
             }
@@ -112,11 +106,10 @@ impl Finder<'_> {
             }
             Expr::Call(call) => {
                 let arguments: Vec<_> = call.args.iter().map(|argument| self.value(argument)).collect();
-                if ends_in(&call.func, "drop") {
+                if is_named(&call.func, &["drop"]) {
                     self.warn_if_reply(&call.func, arguments.iter().flatten().next());
                 }
-                let Expr::Path(function) = &*call.func else { return None };
-                self.constructed(&function.path, (0..).map(Member::from).zip(arguments).collect())
+                self.constructed(as_path(&call.func)?, (0..).map(Member::from).zip(arguments).collect())
             }
             Expr::Struct(literal) => {
                 let fields =
@@ -179,8 +172,7 @@ impl Finder<'_> {
             left = match left {
                 _ if matches!(arm.pat, Pat::Guard(_)) => left,
                 Some(Carrier::Variants(mut variants)) => {
-                    variants
-                        .retain(|variant| !crate::model::mentions(quote::ToTokens::to_token_stream(&arm.pat), variant));
+                    variants.retain(|variant| !mentions(&arm.pat, variant));
                     (!variants.is_empty()).then_some(Carrier::Variants(variants))
                 }
                 _ if crate::model::cover(&arm.pat).all_ok => None,

@@ -4,10 +4,13 @@
 //! unknown macro, but not when it is only inspected, converted, logged or returned. A body that cannot be parsed is
 //! assumed to send it.
 
-use super::macros::{LOGS, PRINTS, is_macro};
 use super::varying::Varying;
 use crate::messages;
-use crate::model::{mentions, names};
+use crate::model::names;
+use crate::syntax::{
+    MacroKind, Nodes, as_ident, as_path, ends_in, is_call_of, is_capitalized, is_named, is_one_of, last_ident,
+    mentions, mentions_any, tail_expr,
+};
 use proc_macro2::{Span, TokenStream, TokenTree};
 use quote::ToTokens;
 use std::collections::HashSet;
@@ -75,7 +78,7 @@ pub(in crate::check) fn analyse(body: &TokenStream, context: &Ident) -> Key {
     let uses_the_environment = mentions(body.clone(), "env");
     let Ok(body) = syn::parse2::<Block>(body.clone()) else { return Key::Sent };
     let has_another_effect = uses_the_environment || awaits_a_call(&body);
-    let mut finder = Finder::new(context, has_another_effect);
+    let mut finder = Finder { prints_are_logs: has_another_effect, ..Finder::default() };
     // In a loop, a variable may be used before the statement that fills it, so repeat until a fixed point.
     loop {
         let known = finder.holders.len();
@@ -85,7 +88,7 @@ pub(in crate::check) fn analyse(body: &TokenStream, context: &Ident) -> Key {
             return finder.problem.unwrap_or(Key::Sent);
         }
         if finder.holders.len() == known {
-            let returns_key = matches!(body.stmts.last(), Some(syn::Stmt::Expr(last, None)) if finder.holds(last));
+            let returns_key = tail_expr(&body).is_some_and(|last| finder.holds(last));
             if returns_key && !has_another_effect && !calls_something(&body) {
                 return Key::Sent;
             }
@@ -96,53 +99,30 @@ pub(in crate::check) fn analyse(body: &TokenStream, context: &Ident) -> Key {
 
 /// Returns whether a body passes the unchanged key, or its whole context, to anything that may send it.
 pub(super) fn is_sent_unchanged(body: &Block, context: &Ident) -> bool {
-    let mut finder = Finder::new(context, true);
+    let mut finder = Finder { context: context.to_string(), prints_are_logs: true, ..Finder::default() };
     finder.visit_block(body);
     finder.sent_unchanged
 }
 
-fn sleeps(wait: &syn::ExprAwait) -> bool {
-    matches!(&*wait.base, Expr::Call(call) if matches!(&*call.func, Expr::Path(path)
-        if path.path.segments.last().is_some_and(|last| last.ident == "sleep")))
-}
-
 /// Returns whether a body awaits anything other than `sleep`.
 fn awaits_a_call(body: &Block) -> bool {
-    struct Finder(bool);
-    impl Visit<'_> for Finder {
-        fn visit_expr_await(&mut self, wait: &syn::ExprAwait) {
-            self.0 |= !sleeps(wait);
-            visit::visit_expr_await(self, wait);
-        }
-    }
-    let mut finder = Finder(false);
-    finder.visit_block(body);
-    finder.0
+    Nodes::in_block(body).exprs.iter().any(|expr| matches!(expr, Expr::Await(wait) if !is_call_of(&wait.base, "sleep")))
 }
 
 /// Returns whether a body calls anything that could send a request. A body that does not, and returns its key, is a
 /// stub.
 fn calls_something(body: &Block) -> bool {
-    struct Finder(bool);
-    impl Visit<'_> for Finder {
-        fn visit_expr_call(&mut self, call: &ExprCall) {
-            let is_constructor = matches!(&*call.func, Expr::Path(path) if path.path.segments.last().is_some_and(|last| {
-                WRAPPERS.iter().any(|name| last.ident == name) || last.ident.to_string().starts_with(char::is_uppercase)
-            }));
-            self.0 |= !is_constructor;
-            visit::visit_expr_call(self, call);
-        }
-        fn visit_expr_method_call(&mut self, call: &ExprMethodCall) {
-            self.0 |=
-                !is_own_key(&call.method) && !CONVERSIONS.iter().chain(INSPECTIONS).any(|name| call.method == name);
-            visit::visit_expr_method_call(self, call);
-        }
-    }
-    let mut finder = Finder(false);
-    finder.visit_block(body);
-    finder.0
+    let is_constructor = |name: &Ident| is_one_of(name, WRAPPERS) || is_capitalized(name);
+    let is_local =
+        |method: &Ident| is_own_key(method) || is_one_of(method, CONVERSIONS) || is_one_of(method, INSPECTIONS);
+    Nodes::in_block(body).exprs.iter().any(|expr| match expr {
+        Expr::Call(call) => !as_path(&call.func).and_then(last_ident).is_some_and(is_constructor),
+        Expr::MethodCall(call) => !is_local(&call.method),
+        _ => false,
+    })
 }
 
+#[derive(Default)]
 struct Finder {
     context: String,
     varying: Varying,
@@ -152,6 +132,8 @@ struct Finder {
     whole: HashSet<String>,
     /// Variables that hold the key, or the context as a whole.
     holders: HashSet<String>,
+    /// Printing counts as the effect of a step that does nothing else, as in a tutorial. Otherwise it counts as
+    /// logging.
     prints_are_logs: bool,
     sent: bool,
     sent_unchanged: bool,
@@ -161,21 +143,6 @@ struct Finder {
 }
 
 impl Finder {
-    fn new(context: &Ident, prints_are_logs: bool) -> Finder {
-        Finder {
-            context: context.to_string(),
-            holders: HashSet::new(),
-            whole: HashSet::new(),
-            varying: Varying::default(),
-            locals: HashSet::new(),
-            prints_are_logs,
-            sent: false,
-            sent_unchanged: false,
-            discarded: None,
-            problem: None,
-        }
-    }
-
     /// Compares alternative paths: if one sends the key, then each path that awaits something should.
     fn paths<'a>(&mut self, paths: impl Iterator<Item = &'a Expr>) {
         let paths: Vec<TokenStream> = paths.map(ToTokens::to_token_stream).collect();
@@ -194,7 +161,7 @@ impl Finder {
             Expr::Path(path) => path.path.get_ident().is_some_and(|name| self.is_holder(name)),
             Expr::MethodCall(call) if self.is_context(&call.receiver) => is_key(&call.method),
             Expr::MethodCall(call) => {
-                !INSPECTIONS.iter().any(|name| call.method == name)
+                !is_one_of(&call.method, INSPECTIONS)
                     && (self.holds(&call.receiver) || call.args.iter().any(|argument| self.holds(argument)))
             }
             Expr::Call(call) => call.args.iter().any(|argument| self.holds(argument)),
@@ -202,7 +169,7 @@ impl Finder {
                 self.holds(&binary.left) || self.holds(&binary.right)
             }
             Expr::Binary(_) => false,
-            Expr::Macro(call) => is_macro(&call.mac, WRAPPING_MACROS) && self.names(call.mac.tokens.clone()),
+            Expr::Macro(call) => ends_in(&call.mac.path, WRAPPING_MACROS) && self.names(call.mac.tokens.clone()),
             Expr::Array(array) => array.elems.iter().any(|part| self.holds(part)),
             Expr::Tuple(tuple) => tuple.elems.iter().any(|part| self.holds(part)),
             Expr::Struct(literal) => {
@@ -231,9 +198,7 @@ impl Finder {
         match expr {
             Expr::Path(path) => path.path.get_ident().is_some_and(|name| self.whole.contains(&name.to_string())),
             Expr::MethodCall(call) if self.is_context(&call.receiver) => is_key(&call.method),
-            Expr::MethodCall(call) => {
-                CONVERSIONS.iter().any(|name| call.method == name) && self.is_the_key(&call.receiver)
-            }
+            Expr::MethodCall(call) => is_one_of(&call.method, CONVERSIONS) && self.is_the_key(&call.receiver),
             Expr::Reference(inner) => self.is_the_key(&inner.expr),
             _ => false,
         }
@@ -294,27 +259,16 @@ fn is_own_key(method: &Ident) -> bool {
 /// Finds an effect of a `transactional` function that bypasses its transaction: an awaited call without it, or file,
 /// network or process I/O.
 pub(in crate::check) fn effect_outside_transaction(body: &Block, transaction: &str) -> Option<Span> {
-    struct Finder<'a>(&'a str, Option<Span>);
-    impl Visit<'_> for Finder<'_> {
-        fn visit_expr_await(&mut self, wait: &syn::ExprAwait) {
-            if !sleeps(wait)
-                && !mentions(wait.base.to_token_stream(), self.0)
-                && matches!(&*wait.base, Expr::Call(_) | Expr::MethodCall(_))
-            {
-                self.1.get_or_insert(wait.base.span());
-            }
-            visit::visit_expr_await(self, wait);
-        }
-        fn visit_expr_call(&mut self, call: &ExprCall) {
-            if crate::source::called(call).is_some_and(|found| *found == messages::WORK) {
-                self.1.get_or_insert(call.func.span());
-            }
-            visit::visit_expr_call(self, call);
-        }
-    }
-    let mut finder = Finder(transaction, None);
-    finder.visit_block(body);
-    finder.1
+    let bypasses = |call: &Expr| {
+        matches!(call, Expr::Call(_) | Expr::MethodCall(_))
+            && !is_call_of(call, "sleep")
+            && !mentions(call, transaction)
+    };
+    Nodes::in_block(body).exprs.iter().find_map(|expr| match expr {
+        Expr::Await(wait) if bypasses(&wait.base) => Some(wait.base.span()),
+        Expr::Call(call) if crate::source::called(call) == Some(&messages::WORK) => Some(call.func.span()),
+        _ => None,
+    })
 }
 
 impl Visit<'_> for Finder {
@@ -333,7 +287,7 @@ impl Visit<'_> for Finder {
             names(&local.pat).iter().for_each(|name| _ = self.whole.remove(name));
         }
         let text = init.expr.to_token_stream().to_string();
-        if !mentions(init.expr.to_token_stream(), &self.context)
+        if !mentions(&init.expr, &self.context)
             && !["lock", "write", "borrow", "mut"].iter().any(|word| text.contains(word))
         {
             self.locals.extend(names(&local.pat));
@@ -389,19 +343,13 @@ impl Visit<'_> for Finder {
     }
 
     fn visit_expr_call(&mut self, call: &ExprCall) {
-        let holds = match &*call.func {
-            Expr::Path(function) => {
-                function.path.segments.last().is_some_and(|last| WRAPPERS.iter().any(|name| last.ident == name))
-            }
-            _ => false,
-        };
-        self.sent |= !holds && call.args.iter().any(|argument| self.holds(argument));
+        self.sent |= !is_named(&call.func, WRAPPERS) && call.args.iter().any(|argument| self.holds(argument));
         self.sent_unchanged |= call.args.iter().any(|argument| self.is_the_key(argument) || self.is_context(argument));
         visit::visit_expr_call(self, call);
     }
 
     fn visit_expr_method_call(&mut self, call: &ExprMethodCall) {
-        let is_any_of = |names: &[&str]| names.iter().any(|name| call.method == name);
+        let is_any_of = |names: &[&str]| is_one_of(&call.method, names);
         let receives = !self.is_context(&call.receiver) && self.holds(&call.receiver);
         if receives && call.method == "len" {
             self.discarded = Some(call.method.span());
@@ -414,16 +362,13 @@ impl Visit<'_> for Finder {
         {
             self.problem.get_or_insert(Key::VariesByAttempt(parts.span()));
         }
-        if passes_key && ["RandomState", "random"].iter().any(|word| mentions(call.receiver.to_token_stream(), word)) {
+        if passes_key && mentions_any(&call.receiver, &["RandomState", "random"]) {
             self.problem.get_or_insert(Key::VariesByAttempt(call.method.span()));
         }
-        let collects = match &*call.receiver {
-            Expr::Path(path) if passes_key && is_any_of(INSERTIONS) => {
-                path.path.get_ident().filter(|name| self.locals.contains(&name.to_string()))
-            }
-            _ => None,
-        };
-        if let Some(name) = collects {
+        if passes_key
+            && is_any_of(INSERTIONS)
+            && let Some(name) = as_ident(&call.receiver).filter(|name| self.locals.contains(&name.to_string()))
+        {
             self.holders.insert(name.to_string());
             self.discarded.get_or_insert(call.method.span());
         } else {
@@ -439,8 +384,8 @@ impl Visit<'_> for Finder {
     }
 
     fn visit_macro(&mut self, mac: &Macro) {
-        self.sent_unchanged |= !is_macro(mac, &["format"]) && self.names(mac.tokens.clone());
-        if is_macro(mac, &["format"])
+        self.sent_unchanged |= !ends_in(&mac.path, &["format"]) && self.names(mac.tokens.clone());
+        if ends_in(&mac.path, &["format"])
             && self.names(mac.tokens.clone())
             && self.varying.occurs_in(&mac.tokens, PER_ATTEMPT)
         {
@@ -449,8 +394,9 @@ impl Visit<'_> for Finder {
         // A macro argument may itself send the key: `format!("{}", send(cx.key()))`.
         let parts = mac.parse_body_with(Punctuated::<Expr, Token![,]>::parse_terminated);
         parts.iter().flatten().for_each(|part| self.visit_expr(part));
-        let logs = is_macro(mac, LOGS) || self.prints_are_logs && is_macro(mac, PRINTS);
-        self.sent |= !logs && !is_macro(mac, WRAPPING_MACROS) && self.names(mac.tokens.clone());
+        let kind = MacroKind::of(mac);
+        let logs = kind.discards_arguments() && (kind != MacroKind::Print || self.prints_are_logs);
+        self.sent |= !logs && !ends_in(&mac.path, WRAPPING_MACROS) && self.names(mac.tokens.clone());
     }
 
     fn visit_item(&mut self, _: &syn::Item) {}

@@ -1,15 +1,16 @@
 //! Lints for loops: polling without a delay, repeating an effect, and continuing after the last iteration has failed.
 
 use super::callees::Callees;
-use super::syntax::is_one_answer_of_several;
+use super::syntax::{is_none, is_one_answer_of_several, is_variant, is_wildcard_in};
 use crate::errors::Errors;
 use crate::messages;
-use crate::model::{Branches, child_called, mentions, names, step_called};
-use proc_macro2::{TokenStream, TokenTree};
+use crate::model::{branch_blocks, child_called, names, step_called};
+use crate::syntax::{Nodes, as_tried_await, last_ident, mentions, mentions_any, words};
+use proc_macro2::TokenStream;
 use quote::ToTokens;
 use syn::spanned::Spanned;
 use syn::visit::{self, Visit};
-use syn::{Block, Expr, ExprAwait, ExprCall, Ident, Macro, Pat, Stmt};
+use syn::{Block, Expr, ExprAwait, ExprCall, Ident, Macro, Stmt};
 
 pub(super) fn check(callees: Callees<'_>, handle: &Ident, body: &Block, errors: &mut Errors) {
     Finder { callees, handle, errors }.visit_block(body);
@@ -23,8 +24,9 @@ struct Finder<'a> {
 
 impl Finder<'_> {
     /// Warns about a loop whose only `.await` is the same `read_only` call in every iteration.
-    fn check_busy_loop(&mut self, loop_expr: &TokenStream, waits: &[ExprAwait]) {
-        let [wait] = waits else { return };
+    fn check_busy_loop(&mut self, loop_expr: &TokenStream, nodes: Nodes<'_>) {
+        let waits: Vec<_> = nodes.exprs.into_iter().filter(|expr| matches!(expr, Expr::Await(_))).collect();
+        let [Expr::Await(wait)] = waits[..] else { return };
         let Some((step, call)) = step_called(wait, self.handle) else { return };
         if has_invariant_arguments(loop_expr, call, self.handle) {
             let only_polls = self.callees.only_reads(step);
@@ -36,21 +38,16 @@ impl Finder<'_> {
     /// whether the step has succeeded.
     fn check_break_on_success(&mut self, statement: &Stmt) {
         let Stmt::Expr(expr, _) = statement else { return };
+        let breaks_on_success = |arm: &syn::Arm| is_wildcard_in(&arm.pat, "Ok") && matches!(&*arm.body, Expr::Break(_));
         let wait = match expr {
             Expr::If(branch) if only_breaks(&branch.then_branch) && continues_otherwise(branch) => {
                 match &*branch.cond {
                     Expr::MethodCall(call) if call.method == "is_ok" => &*call.receiver,
-                    Expr::Let(binding) if is_ok_wildcard(&binding.pat) => &*binding.expr,
+                    Expr::Let(binding) if is_wildcard_in(&binding.pat, "Ok") => &*binding.expr,
                     _ => return,
                 }
             }
-            Expr::Match(branch) => {
-                let leaves = |arm: &syn::Arm| is_ok_wildcard(&arm.pat) && matches!(&*arm.body, Expr::Break(_));
-                if !branch.arms.iter().any(leaves) {
-                    return;
-                }
-                &*branch.expr
-            }
+            Expr::Match(branch) if branch.arms.iter().any(breaks_on_success) => &*branch.expr,
             _ => return,
         };
         if let Expr::Await(wait) = wait {
@@ -63,12 +60,9 @@ impl Finder<'_> {
             self.errors.warn(saga.span(), messages::last_iteration_refused(saga));
         }
         let Some((path, _)) = step_called(wait, self.handle) else { return };
-        if let Some(step) = path.segments.last().map(|last| &last.ident) {
-            self.errors.warn_if(
-                step.span(),
-                &self.callees.has_an_effect_and_can_fail(path),
-                messages::last_iteration_refused(step),
-            );
+        if let Some(step) = last_ident(path) {
+            let matters = self.callees.has_an_effect_and_can_fail(path);
+            self.errors.warn_if(step.span(), &matters, messages::last_iteration_refused(step));
         }
     }
 
@@ -80,18 +74,16 @@ impl Finder<'_> {
             Expr::Loop(loop_expr) => (&loop_expr.body, None),
             _ => return,
         };
-        let is_checked = assigned_variables(body)
-            .iter()
-            .any(|name| after.iter().any(|statement| mentions(statement.to_token_stream(), name)));
-        if is_checked {
+        let is_checked = |name: &String| after.iter().any(|statement| mentions(statement, name));
+        if assigned_variables(body).iter().any(is_checked) {
             return;
         }
-        let leaves_otherwise = cond.is_some_and(|cond| !mentions(cond.to_token_stream(), "true"))
-            || body.stmts.iter().filter(|statement| mentions(statement.to_token_stream(), "break")).count() > 1;
+        let leaves_otherwise = cond.is_some_and(|cond| !mentions(cond, "true"))
+            || body.stmts.iter().filter(|statement| mentions(statement, "break")).count() > 1;
         if leaves_otherwise {
             body.stmts.iter().for_each(|statement| self.check_break_on_approval(statement));
         }
-        if mentions(body.to_token_stream(), "return") {
+        if mentions(body, "return") {
             return;
         }
         if let Some(Expr::Binary(both)) = cond
@@ -134,8 +126,7 @@ impl Finder<'_> {
             }
             Stmt::Expr(Expr::Match(branch), _) => {
                 let breaks = branch.arms.iter().any(|arm| matches!(&*arm.body, Expr::Break(out) if out.expr.is_none()));
-                let timeout_arm =
-                    branch.arms.iter().find(|arm| matches!(&arm.pat, Pat::Ident(none) if none.ident == "None"));
+                let timeout_arm = branch.arms.iter().find(|arm| is_none(&arm.pat));
                 if let Some(timeout_arm) = timeout_arm.filter(|arm| breaks && !leaves(&arm.body)) {
                     self.may_time_out(&branch.expr, timeout_arm.pat.span());
                 }
@@ -146,9 +137,7 @@ impl Finder<'_> {
 
     /// Returns the step or part in `callee(cx, ..).await?`.
     fn tried_callee<'e>(&self, expr: &'e Expr) -> Option<&'e syn::Path> {
-        let Expr::Try(try_expr) = expr else { return None };
-        let Expr::Await(wait) = &*try_expr.expr else { return None };
-        step_called(wait, self.handle).map(|(callee, _)| callee)
+        step_called(as_tried_await(expr)?, self.handle).map(|(callee, _)| callee)
     }
 
     /// Warns if the value comes from a wait with a timeout, or from a part that waits for a signal.
@@ -170,12 +159,11 @@ impl Finder<'_> {
         let Some((path, call)) = step_called(wait, self.handle) else { return };
         let loop_variables = names(&loop_expr.pat);
         let arguments = call.args.to_token_stream();
-        let leaves =
-            ["break", "continue", "return"].iter().any(|word| mentions(loop_expr.body.to_token_stream(), word));
+        let leaves = mentions_any(&loop_expr.body, &["break", "continue", "return"]);
         if leaves || loop_variables.iter().any(|name| mentions(arguments.clone(), name)) {
             return;
         }
-        if let Some(step) = path.segments.last().map(|last| &last.ident) {
+        if let Some(step) = last_ident(path) {
             self.errors.warn_if(step.span(), &self.callees.has_an_effect(path), messages::repeated_after_success(step));
         }
     }
@@ -184,14 +172,14 @@ impl Finder<'_> {
     /// had its effect.
     fn check_retry(&mut self, loop_expr: &TokenStream, statement: &Stmt) {
         let Some(TestedCall { wait, on_success }) = tested_call(statement) else { return };
-        if ["break", "return"].iter().any(|word| mentions(on_success.clone(), word)) {
+        if mentions_any(on_success.clone(), &["break", "return"]) {
             self.warn_repeated_effect(loop_expr, wait);
         }
     }
 
     fn warn_repeated_effect(&mut self, loop_expr: &TokenStream, wait: &ExprAwait) {
         let Some((path, call)) = step_called(wait, self.handle) else { return };
-        if let Some(step) = path.segments.last().map(|last| &last.ident)
+        if let Some(step) = last_ident(path)
             && has_invariant_arguments(loop_expr, call, self.handle)
         {
             self.errors.warn_if(step.span(), &self.callees.may_be_there_twice(path), messages::sent_again(step));
@@ -211,16 +199,14 @@ impl Visit<'_> for Finder<'_> {
 
     fn visit_expr_loop(&mut self, loop_expr: &syn::ExprLoop) {
         let tokens = loop_expr.to_token_stream();
-        self.check_busy_loop(&tokens, &waits_in(&loop_expr.body));
+        self.check_busy_loop(&tokens, Nodes::in_block(&loop_expr.body));
         loop_expr.body.stmts.iter().for_each(|statement| self.check_retry(&tokens, statement));
         visit::visit_expr_loop(self, loop_expr);
     }
 
     fn visit_expr_while(&mut self, loop_expr: &syn::ExprWhile) {
-        let mut waits = Waits::default();
-        waits.visit_expr_while(loop_expr);
         let tokens = loop_expr.to_token_stream();
-        self.check_busy_loop(&tokens, &waits.0);
+        self.check_busy_loop(&tokens, Nodes::in_expr(&Expr::While(loop_expr.clone())));
         loop_expr.body.stmts.iter().for_each(|statement| self.check_retry(&tokens, statement));
         let refused = match &*loop_expr.cond {
             Expr::MethodCall(call) if call.method == "is_err" => Some(&*call.receiver),
@@ -234,7 +220,7 @@ impl Visit<'_> for Finder<'_> {
     }
 
     fn visit_expr_for_loop(&mut self, loop_expr: &syn::ExprForLoop) {
-        if !mentions(loop_expr.body.to_token_stream(), "return") {
+        if !mentions(&loop_expr.body, "return") {
             loop_expr.body.stmts.iter().for_each(|statement| self.check_break_on_success(statement));
         }
         loop_expr.body.stmts.iter().for_each(|statement| self.check_break_on_approval(statement));
@@ -245,9 +231,7 @@ impl Visit<'_> for Finder<'_> {
     }
 
     fn visit_macro(&mut self, mac: &Macro) {
-        if let Some(Ok(branches)) = Branches::of(mac, &self.handle.to_string()) {
-            branches.blocks().iter().for_each(|block| self.visit_block(block));
-        }
+        branch_blocks(mac, self.handle).iter().for_each(|block| self.visit_block(block));
     }
 
     fn visit_item(&mut self, _: &syn::Item) {}
@@ -255,65 +239,25 @@ impl Visit<'_> for Finder<'_> {
 
 /// Returns the variables that a loop body assigns to.
 fn assigned_variables(body: &Block) -> Vec<String> {
-    struct Finder(Vec<String>);
-    impl Visit<'_> for Finder {
-        fn visit_expr(&mut self, expr: &Expr) {
-            let set = match expr {
-                Expr::Assign(assign) => Some(&assign.left),
-                Expr::Binary(both) if matches!(both.op, syn::BinOp::AddAssign(_) | syn::BinOp::SubAssign(_)) => {
-                    Some(&both.left)
-                }
-                _ => None,
-            };
-            if let Some(set) = set {
-                names_in(set.to_token_stream(), &mut self.0);
-            }
-            visit::visit_expr(self, expr);
+    let assigned = Nodes::in_block(body).exprs.into_iter().filter_map(|expr| match expr {
+        Expr::Assign(assign) => Some(&assign.left),
+        Expr::Binary(both) if matches!(both.op, syn::BinOp::AddAssign(_) | syn::BinOp::SubAssign(_)) => {
+            Some(&both.left)
         }
-    }
-    let mut finder = Finder(Vec::new());
-    finder.visit_block(body);
-    finder.0
-}
-
-#[derive(Default)]
-struct Waits(Vec<ExprAwait>);
-
-impl Visit<'_> for Waits {
-    fn visit_expr_await(&mut self, wait: &ExprAwait) {
-        self.0.push(wait.clone());
-        visit::visit_expr_await(self, wait);
-    }
-}
-
-fn waits_in(block: &Block) -> Vec<ExprAwait> {
-    let mut waits = Waits::default();
-    waits.visit_block(block);
-    waits.0
+        _ => None,
+    });
+    assigned.flat_map(words).collect()
 }
 
 /// Returns whether the arguments of a call are loop-invariant, that is, mentioned nowhere else in the loop.
 fn has_invariant_arguments(loop_expr: &TokenStream, call: &ExprCall, handle: &Ident) -> bool {
-    let mut arguments = Vec::new();
-    call.args.iter().for_each(|argument| names_in(argument.to_token_stream(), &mut arguments));
-    let mut all = Vec::new();
-    names_in(loop_expr.clone(), &mut all);
+    let (arguments, all) = (words(&call.args), words(loop_expr.clone()));
     let count = |names: &[String], name: &String| names.iter().filter(|other| *other == name).count();
     arguments.iter().all(|name| handle == name || count(&all, name) == count(&arguments, name))
 }
 
-fn names_in(tokens: TokenStream, names: &mut Vec<String>) {
-    for tree in tokens {
-        match tree {
-            TokenTree::Ident(name) => names.push(name.to_string()),
-            TokenTree::Group(group) => names_in(group.stream(), names),
-            _ => {}
-        }
-    }
-}
-
 fn leaves(expr: &Expr) -> bool {
-    ["return", "break"].iter().any(|word| mentions(expr.to_token_stream(), word))
+    mentions_any(expr, &["return", "break"])
 }
 
 /// Returns whether the loop continues when the condition is false.
@@ -323,10 +267,6 @@ fn continues_otherwise(branch: &syn::ExprIf) -> bool {
 
 fn only_breaks(block: &Block) -> bool {
     matches!(block.stmts.as_slice(), [Stmt::Expr(Expr::Break(out), _)] if out.expr.is_none())
-}
-
-fn is_variant(pat: &Pat, variant: &str) -> bool {
-    matches!(pat, Pat::TupleStruct(result) if result.path.is_ident(variant))
 }
 
 /// A call whose result is tested, and the code that runs if it is `Ok`.
@@ -357,9 +297,4 @@ fn tested_call(statement: &Stmt) -> Option<TestedCall<'_>> {
         Expr::Await(wait) => Some(TestedCall { wait, on_success }),
         _ => None,
     }
-}
-
-/// Matches `Ok(_)`.
-fn is_ok_wildcard(pat: &Pat) -> bool {
-    matches!(pat, Pat::TupleStruct(ok) if ok.path.is_ident("Ok") && matches!(ok.elems.first(), Some(Pat::Wild(_))))
 }

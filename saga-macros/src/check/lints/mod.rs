@@ -15,7 +15,6 @@ mod flow;
 pub(super) mod key_flow;
 pub(super) mod key_usage;
 mod loops;
-mod macros;
 mod normalize;
 mod rejections;
 pub(super) mod shortened_keys;
@@ -23,7 +22,8 @@ mod syntax;
 pub(super) mod varying;
 
 use crate::errors::Errors;
-use crate::model::{PartFacts, SagaModel, mentions};
+use crate::model::{PartFacts, SagaModel};
+use crate::syntax::mentions_any;
 use callees::Callees;
 use syn::{Block, Ident};
 
@@ -31,7 +31,7 @@ use syn::{Block, Ident};
 pub(super) fn check_body(saga: &SagaModel, handle: &Ident, body: &Block, errors: &mut Errors) -> PartFacts {
     let signature = &saga.item.signature;
     let callees = Callees { krate: &saga.krate, parts: saga.parts(), paths: &saga.graph.paths };
-    let has_patterns = ["match", "_"].iter().any(|word| mentions(saga.item.body.clone(), word));
+    let has_patterns = mentions_any(saga.item.body.clone(), &["match", "_"]);
     let normalized = has_patterns.then(|| normalize::normalized(body, &handle.to_string()));
     let body = normalized.as_ref().unwrap_or(body);
     let has_replies = saga.is_part || !saga.graph.requests().is_empty();

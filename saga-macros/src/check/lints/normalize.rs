@@ -1,6 +1,7 @@
 //! Rewrites a two-armed `match` with a catch-all arm as `if let`, so that the lints treat both forms alike.
 
 use super::callees::is_predicate;
+use super::syntax::is_wildcard_in;
 use crate::model::{Branches, called, cover, names};
 use syn::spanned::Spanned;
 use syn::visit_mut::{self, VisitMut};
@@ -46,8 +47,7 @@ impl VisitMut for Normalizer<'_> {
 fn rewrite_result_test(choice: &mut ExprIf) {
     if let Expr::Let(binding) = &*choice.cond
         && let (Pat::TupleStruct(ok), Expr::Await(wait)) = (&*binding.pat, &*binding.expr)
-        && (ok.path.is_ident("Ok") || ok.path.is_ident("Err"))
-        && matches!(ok.elems.first(), Some(Pat::Wild(_)))
+        && (is_wildcard_in(&binding.pat, "Ok") || is_wildcard_in(&binding.pat, "Err"))
         && called(wait).and_then(|(step, _)| step.segments.last()).is_some_and(|step| is_predicate(&step.ident))
     {
         let method = Ident::new(if ok.path.is_ident("Ok") { "is_ok" } else { "is_err" }, ok.path.span());

@@ -1,15 +1,15 @@
 //! Lint for a rejection or a timeout after which the body continues as if it had been approved.
 
 use super::callees::Callees;
-use super::macros::{is_log, is_macro};
-use super::syntax::{callees_of, ends_in, is_one_answer_of_several};
+use super::syntax::{callees_of, is_none, is_one_answer_of_several, variant_path};
 use crate::errors::Errors;
+use crate::lint::{Lint, Warning};
 use crate::messages;
-use crate::model::{mentions, step_called};
-use proc_macro2::TokenStream;
-use quote::{ToTokens, quote};
+use crate::model::step_called;
+use crate::syntax::{MacroKind, Nodes, as_tried_await, ends_in, is_call_of, is_one_of, last_name, mentions, tail_expr};
+use proc_macro2::{Span, TokenStream};
+use quote::quote;
 use syn::spanned::Spanned;
-use syn::visit::{self, Visit};
 use syn::{Expr, ExprIf, Ident, Pat, Path, Stmt, parse_quote};
 
 /// Checks one statement. The methods return the condition under which a rejection gets past it, for the callers of a
@@ -42,9 +42,9 @@ impl Rejections<'_> {
 
     /// Checks a statement of the form `part(cx).await?;`.
     pub(super) fn part(&mut self, statement: &Stmt) -> Option<TokenStream> {
-        let Stmt::Expr(Expr::Try(try_expr), _) = statement else { return None };
-        let Expr::Await(wait) = &*try_expr.expr else { return None };
-        let (part, _) = step_called(wait, self.handle).filter(|(part, _)| self.callees.is_part(part))?;
+        let Stmt::Expr(expr, _) = statement else { return None };
+        let (part, _) =
+            step_called(as_tried_await(expr)?, self.handle).filter(|(part, _)| self.callees.is_part(part))?;
         let (krate, name) = (self.callees.krate, &part.segments.last()?.ident);
         let passes = quote!(<#part as #krate::__private::Part>::IGNORES_A_REJECTION);
         self.warn_before_effect(name.span(), &passes, messages::part_ignores_a_rejection(name))
@@ -56,7 +56,7 @@ impl Rejections<'_> {
         let Some(Stmt::Expr(Expr::Return(end), _)) = choice.then_branch.stmts.last() else { return };
         // If the matched answer is the approval, a timeout is correctly treated as a rejection.
         let is_wanted = callees_of(self.handle, self.rest).is_empty()
-            && matches!(end.expr.as_deref(), Some(Expr::Call(ok)) if ends_in(&ok.func, "Ok"));
+            && end.expr.as_deref().is_some_and(|value| is_call_of(value, "Ok"));
         if choice.else_branch.is_none() && is_one_answer_of_several(pat) && !is_wanted {
             self.errors.warn_if(pat.span(), is_answer, messages::TIMEOUT_IGNORED);
         }
@@ -65,11 +65,10 @@ impl Rejections<'_> {
     /// Warns about an arm for a rejection or a timeout that neither exits nor changes anything.
     fn check_arms(&mut self, arms: &[(&Pat, &Expr)], is_answer: &TokenStream) -> Option<TokenStream> {
         let is_empty = |body: &Expr| matches!(body, Expr::Block(block) if block.block.stmts.is_empty());
-        let an_answer_continues = arms.iter().any(|(pat, body)| !is_timeout(pat) && is_empty(body));
-        let has_a_rejection =
-            arms.iter().any(|(pat, body)| is_rejection(pat) || mentions(body.to_token_stream(), "return"));
+        let an_answer_continues = arms.iter().any(|(pat, body)| !is_none(pat) && is_empty(body));
+        let has_a_rejection = arms.iter().any(|(pat, body)| is_rejection(pat) || mentions(body, "return"));
         let passes = |(pat, body): &&(&Pat, &Expr)| {
-            (is_rejection(pat) || is_timeout(pat) && an_answer_continues && !is_empty(body)) && changes_nothing(body)
+            (is_rejection(pat) || is_none(pat) && an_answer_continues && !is_empty(body)) && changes_nothing(body)
         };
         let (pat, body) = arms.iter().find(passes).filter(|_| arms.len() > 1)?;
         let here = self.any_has_an_effect(&callees_of(self.handle, &[Stmt::Expr((*body).clone(), None)]));
@@ -86,18 +85,13 @@ impl Rejections<'_> {
         None
     }
 
-    fn warn_before_effect(
-        &mut self,
-        at: proc_macro2::Span,
-        passes: &TokenStream,
-        warning: crate::lint::Warning,
-    ) -> Option<TokenStream> {
+    fn warn_before_effect(&mut self, at: Span, passes: &TokenStream, warning: Warning) -> Option<TokenStream> {
         let later = callees_of(self.handle, self.rest);
         let next = self.any_has_an_effect(&later);
         if !later.is_empty() {
             self.errors.warn_if(at, &quote!(#passes && (#next)), warning);
         }
-        (!self.errors.is_allowed(crate::lint::Lint::DroppedAnswer)).then(|| quote!(#passes && !(#next)))
+        (!self.errors.is_allowed(Lint::DroppedAnswer)).then(|| quote!(#passes && !(#next)))
     }
 
     fn any_has_an_effect(&self, callees: &[Path]) -> TokenStream {
@@ -106,46 +100,25 @@ impl Rejections<'_> {
     }
 }
 
-fn is_timeout(pat: &Pat) -> bool {
-    matches!(pat, Pat::Ident(none) if none.ident == "None")
-}
-
 /// Returns whether a pattern names a rejection, such as `Some(Decision::Reject { .. })`.
 fn is_rejection(pat: &Pat) -> bool {
-    let path = match pat {
+    let name = match pat {
         Pat::TupleStruct(some) if some.path.is_ident("Some") => return some.elems.first().is_some_and(is_rejection),
-        Pat::TupleStruct(variant) => &variant.path,
-        Pat::Struct(variant) => &variant.path,
-        Pat::Path(variant) => &variant.path,
-        _ => return false,
+        _ => variant_path(pat).map(last_name).unwrap_or_default(),
     };
-    let name = path.segments.last().map(|last| last.ident.to_string()).unwrap_or_default();
     name == "No" || ["Cancel", "Declin", "Den", "Refus", "Reject"].iter().any(|word| name.starts_with(word))
 }
 
 /// Returns whether an arm has no influence on the code after it: it does not exit, assign, undo or return a value.
 fn changes_nothing(body: &Expr) -> bool {
-    struct Finder(bool);
-    impl Visit<'_> for Finder {
-        fn visit_expr(&mut self, expr: &Expr) {
-            self.0 |= match expr {
-                Expr::Assign(_) | Expr::Break(_) | Expr::Continue(_) | Expr::Return(_) => true,
-                Expr::Macro(call) => !is_log(&call.mac) && !is_macro(&call.mac, &["format", "vec"]),
-                Expr::Binary(both) => matches!(both.op, syn::BinOp::AddAssign(_) | syn::BinOp::SubAssign(_)),
-                Expr::MethodCall(call) => ["push", "insert"].iter().any(|name| call.method == name),
-                _ => false,
-            };
-            visit::visit_expr(self, expr);
-        }
-    }
-    let mut finder = Finder(false);
-    finder.visit_expr(body);
+    let has_influence = Nodes::in_expr(body).exprs.iter().any(|expr| match expr {
+        Expr::Assign(_) | Expr::Break(_) | Expr::Continue(_) | Expr::Return(_) => true,
+        Expr::Macro(call) => !MacroKind::of(&call.mac).is_output() && !ends_in(&call.mac.path, &["format", "vec"]),
+        Expr::Binary(both) => matches!(both.op, syn::BinOp::AddAssign(_) | syn::BinOp::SubAssign(_)),
+        Expr::MethodCall(call) => is_one_of(&call.method, &["push", "insert"]),
+        _ => false,
+    });
     // An expression without a semicolon has a value, which the body may use.
-    let has_value = match body {
-        Expr::Block(block) => {
-            matches!(block.block.stmts.last(), Some(Stmt::Expr(last, None)) if !matches!(last, Expr::Try(_)))
-        }
-        other => !matches!(other, Expr::Try(_)),
-    };
-    !finder.0 && !has_value && !mentions(body.to_token_stream(), "undo")
+    let value = if let Expr::Block(block) = body { tail_expr(&block.block) } else { Some(body) };
+    !has_influence && value.is_none_or(|value| matches!(value, Expr::Try(_))) && !mentions(body, "undo")
 }

@@ -1,8 +1,8 @@
 //! Syntax helpers for the lints about answers.
 
-use crate::model::{Branches, step_called};
+use crate::model::{branch_blocks, step_called};
 use syn::visit::{self, Visit};
-use syn::{Expr, ExprAwait, Ident, Pat, Path, Stmt};
+use syn::{ExprAwait, Ident, Pat, Path, Stmt};
 
 /// Returns the steps and parts that these statements call, including those in branches.
 pub(super) fn callees_of(handle: &Ident, statements: &[Stmt]) -> Vec<Path> {
@@ -14,9 +14,7 @@ pub(super) fn callees_of(handle: &Ident, statements: &[Stmt]) -> Vec<Path> {
             visit::visit_expr_await(self, wait);
         }
         fn visit_macro(&mut self, mac: &syn::Macro) {
-            if let Some(Ok(branches)) = Branches::of(mac, &self.0.to_string()) {
-                branches.blocks().iter().for_each(|block| self.visit_block(block));
-            }
+            branch_blocks(mac, self.0).iter().for_each(|block| self.visit_block(block));
         }
         fn visit_item(&mut self, _: &syn::Item) {}
     }
@@ -28,16 +26,29 @@ pub(super) fn callees_of(handle: &Ident, statements: &[Stmt]) -> Vec<Path> {
 /// Returns whether the pattern matches one variant of an answer, such as `Some(Decision::Reject)`.
 pub(super) fn is_one_answer_of_several(pat: &Pat) -> bool {
     let Pat::TupleStruct(some) = pat else { return false };
-    let path = match some.elems.first() {
-        Some(Pat::Path(variant)) => &variant.path,
-        Some(Pat::TupleStruct(variant)) => &variant.path,
-        Some(Pat::Struct(variant)) => &variant.path,
-        _ => return false,
-    };
-    path.segments.len() > 1
+    some.elems.first().and_then(variant_path).is_some_and(|path| path.segments.len() > 1)
 }
 
-/// Returns whether `function` is a path whose last segment is `name`.
-pub(super) fn ends_in(function: &Expr, name: &str) -> bool {
-    matches!(function, Expr::Path(path) if path.path.segments.last().is_some_and(|last| last.ident == name))
+/// Returns the path of the enum variant or struct that a pattern matches.
+pub(super) fn variant_path(pat: &Pat) -> Option<&Path> {
+    match pat {
+        Pat::Path(variant) => Some(&variant.path),
+        Pat::TupleStruct(variant) => Some(&variant.path),
+        Pat::Struct(variant) => Some(&variant.path),
+        _ => None,
+    }
+}
+
+/// Matches `variant(..)`.
+pub(super) fn is_variant(pat: &Pat, variant: &str) -> bool {
+    matches!(pat, Pat::TupleStruct(pat) if pat.path.is_ident(variant))
+}
+
+/// Matches `variant(_)`.
+pub(super) fn is_wildcard_in(pat: &Pat, variant: &str) -> bool {
+    matches!(pat, Pat::TupleStruct(pat) if pat.path.is_ident(variant) && matches!(pat.elems.first(), Some(Pat::Wild(_))))
+}
+
+pub(super) fn is_none(pat: &Pat) -> bool {
+    matches!(pat, Pat::Ident(name) if name.ident == "None")
 }

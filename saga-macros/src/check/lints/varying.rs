@@ -1,7 +1,7 @@
 //! Values that change between the attempts of a step: timestamps, random values and the attempt number.
 
-use super::macros::{is_log, is_macro};
-use crate::model::{mentions, names, uses};
+use crate::model::names;
+use crate::syntax::{as_ident, ends_in, mentions, mentions_any, tail_expr, uses};
 use proc_macro2::{Span, TokenStream};
 use quote::ToTokens;
 use std::collections::HashSet;
@@ -27,7 +27,7 @@ impl Varying {
     /// Returns whether the tokens contain a varying value, or one of the additional `words`.
     pub(super) fn occurs_in(&self, tokens: &TokenStream, words: &[&str]) -> bool {
         let text = tokens.to_string().replace(' ', "");
-        VARYING_SOURCES.iter().chain(words).any(|word| mentions(tokens.clone(), word))
+        mentions_any(tokens.clone(), &[VARYING_SOURCES, words].concat())
             || PROCESS_DEPENDENT.iter().any(|call| text.contains(call))
             || self.has_variable_in(tokens)
     }
@@ -44,12 +44,7 @@ impl Varying {
 /// Finds a fresh UUID that is passed to a call, or a varying value that is formatted into a string. Either may name the
 /// resource that the step creates.
 pub(in crate::check) fn varying_name(body: &TokenStream, context: &Ident) -> Option<Span> {
-    let mut finder = Finder {
-        attempt: format!("{context}.attempt()"),
-        varying: Varying::default(),
-        ids: Varying::default(),
-        at: None,
-    };
+    let mut finder = Finder { attempt: format!("{context}.attempt()"), ..Finder::default() };
     finder.visit_block(&syn::parse2::<Block>(body.clone()).ok()?);
     finder.at
 }
@@ -58,13 +53,12 @@ pub(in crate::check) fn varying_name(body: &TokenStream, context: &Ident) -> Opt
 /// value that the first one wrote.
 pub(in crate::check) fn old_value(body: &TokenStream) -> Option<Span> {
     let body = syn::parse2::<Block>(body.clone()).ok()?;
-    let Some(Stmt::Expr(Expr::Call(ok), None)) = body.stmts.last() else { return None };
-    let Some(Expr::Path(returned)) = ok.args.first() else { return None };
-    let returned = returned.path.get_ident()?.to_string();
+    let Expr::Call(ok) = tail_expr(&body)? else { return None };
+    let returned = as_ident(ok.args.first()?)?.to_string();
     let reads = |statement: &Stmt| match statement {
         Stmt::Local(local) => {
             matches!(&local.pat, Pat::Ident(name) if name.ident == returned)
-                && local.init.as_ref().is_some_and(|init| mentions(init.expr.to_token_stream(), "await"))
+                && local.init.as_ref().is_some_and(|init| mentions(&init.expr, "await"))
         }
         _ => false,
     };
@@ -79,6 +73,7 @@ pub(in crate::check) fn old_value(body: &TokenStream) -> Option<Span> {
     (is_old && body.stmts[index + 1..].iter().any(writes)).then(|| body.stmts[index].span())
 }
 
+#[derive(Default)]
 struct Finder {
     attempt: String,
     varying: Varying,
@@ -91,8 +86,7 @@ impl Finder {
     fn check_arguments<'a>(&mut self, arguments: impl Iterator<Item = &'a Expr>) {
         for argument in arguments {
             let tokens = argument.to_token_stream();
-            if UUID_CONSTRUCTORS.iter().any(|word| mentions(tokens.clone(), word)) || self.ids.has_variable_in(&tokens)
-            {
+            if mentions_any(tokens.clone(), UUID_CONSTRUCTORS) || self.ids.has_variable_in(&tokens) {
                 self.at.get_or_insert(argument.span());
             }
         }
@@ -109,7 +103,7 @@ impl Visit<'_> for Finder {
             if self.varying.occurs_in(&tokens, &[]) {
                 self.varying.insert(&local.pat);
             }
-            if UUID_CONSTRUCTORS.iter().any(|word| mentions(tokens.clone(), word)) {
+            if mentions_any(tokens.clone(), UUID_CONSTRUCTORS) {
                 self.ids.insert(&local.pat);
             }
         }
@@ -127,7 +121,7 @@ impl Visit<'_> for Finder {
 
     fn visit_macro(&mut self, mac: &Macro) {
         let counts = mac.tokens.to_string().replace(' ', "").contains(&self.attempt);
-        if !is_log(mac) && is_macro(mac, &["format"]) && (counts || self.varying.occurs_in(&mac.tokens, &[])) {
+        if ends_in(&mac.path, &["format"]) && (counts || self.varying.occurs_in(&mac.tokens, &[])) {
             self.at.get_or_insert(mac.path.span());
         }
     }

@@ -1,8 +1,8 @@
 //! Warnings about requests, answers and refusals that a body drops.
 
-use super::written;
 use crate::lint::Lint::*;
 use crate::lint::Warning;
+use crate::messages::written;
 use proc_macro2::Ident;
 use quote::ToTokens;
 

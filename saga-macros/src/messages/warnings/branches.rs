@@ -1,9 +1,8 @@
 //! Warnings about parts and branches.
 
-use super::written;
 use crate::lint::Lint::*;
 use crate::lint::Warning;
-use crate::messages;
+use crate::messages::{self, written};
 use proc_macro2::Ident;
 use quote::ToTokens;
 

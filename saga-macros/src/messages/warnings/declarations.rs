@@ -1,8 +1,8 @@
 //! Warnings about steps and derives.
 
-use super::written;
 use crate::lint::Lint::*;
 use crate::lint::Warning;
+use crate::messages::written;
 use proc_macro2::Ident;
 
 // ---- steps

@@ -11,10 +11,3 @@ pub(crate) use branches::*;
 pub(crate) use declarations::*;
 pub(crate) use evidence::*;
 pub(crate) use repetition::*;
-
-use quote::ToTokens;
-
-/// Prints a path or a type without the spaces between its tokens.
-fn written(tokens: &impl ToTokens) -> String {
-    tokens.to_token_stream().to_string().replace(' ', "")
-}

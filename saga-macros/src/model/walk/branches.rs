@@ -8,6 +8,7 @@ use crate::model::branches::{Branches, is_block, is_first};
 use crate::model::calls::result_variant;
 use crate::model::graph::{Exit, Fork, Frontier, Kind, Outcome};
 use crate::model::{bindings, conditional};
+use crate::syntax::{as_ident, tail_expr};
 use quote::{ToTokens, quote};
 use syn::{Block, Expr, Macro, Stmt};
 
@@ -28,7 +29,7 @@ impl Walk<'_> {
             return self.undo_on_error_block(&blocks[0], mac, from);
         }
         if branches.race(mac) {
-            from = vec![exit(self.graph.place(Kind::Race, quote!(), from))];
+            from = vec![self.graph.pass_through(Kind::Race, from)];
         }
         let fork = self.graph.place(Kind::Fork, quote!(), from);
         let (outcome, holds) = match branches {
@@ -52,8 +53,8 @@ impl Walk<'_> {
         let (mut ended, early, holds) = self.branch_body(block, start);
         ended.join(early);
         let Outcome { ok, err, other } = ended;
-        let failed = self.graph.place(Kind::BlockFailed, quote!(), [err, other.clone()].concat());
-        (Outcome { ok: [ok, other].concat(), err: vec![exit(failed)], other: Frontier::new() }, holds.wrapped())
+        let failed = self.graph.pass_through(Kind::BlockFailed, [err, other.clone()].concat());
+        (Outcome { ok: [ok, other].concat(), err: vec![failed], other: Frontier::new() }, holds.wrapped())
     }
 
     /// Walks the blocks of `first!`. They share one end node, because only the winner's effects remain.
@@ -71,9 +72,9 @@ impl Walk<'_> {
             ended.join(early);
         }
         let Outcome { ok, err, other } = ended;
-        let end = self.graph.place(Kind::BranchEnd, quote!(), [ok, other.clone()].concat());
-        let joined = self.graph.place(Kind::Joined, quote!(), vec![exit(end)]);
-        (Outcome { ok: vec![exit(joined)], err: [err, other].concat(), other: Frontier::new() }, winner)
+        let end = self.graph.pass_through(Kind::BranchEnd, [ok, other.clone()].concat());
+        let joined = self.graph.pass_through(Kind::Joined, vec![end]);
+        (Outcome { ok: vec![joined], err: [err, other].concat(), other: Frontier::new() }, winner)
     }
 
     fn concurrent(&mut self, branches: &Branches, fork: usize) -> (Outcome, Holds) {
@@ -87,25 +88,19 @@ impl Walk<'_> {
                         blocks.iter().map(|block| self.branch_by_side(block, fork, &mut failed, &mut values)).collect();
                     self.joined(ended)
                 } else {
-                    let ends = blocks
-                        .iter()
-                        .map(|block| self.branch_to_end(block, fork, Frontier::new(), &mut failed, &mut values));
-                    let ends = ends.collect();
-                    vec![exit(self.graph.place(Kind::Joined, quote!(), ends))]
+                    let end = |block| self.branch_to_end(block, fork, Frontier::new(), &mut failed, &mut values);
+                    let ends = blocks.iter().map(end).collect();
+                    vec![self.graph.pass_through(Kind::Joined, ends)]
                 };
                 (ok, Holds::Tuple(values))
             }
             Branches::All { branch, item, items, .. } => {
                 let (runs_at_least_once, list) = (self.is_non_empty(items), self.held(items));
                 self.needs_precise |= runs_at_least_once;
-                // The list may be empty.
-                let none = if runs_at_least_once && self.reading == Reading::Precise {
-                    Frontier::new()
-                } else {
-                    vec![exit(fork)]
-                };
+                let may_be_empty = !runs_at_least_once || self.reading == Reading::Recorded;
+                let none = if may_be_empty { vec![exit(fork)] } else { Frontier::new() };
                 let end = self.scoped(|walk| {
-                    bindings::names(item).iter().for_each(|name| _ = walk.holding.remove(name));
+                    bindings::names(item).iter().for_each(|name| _ = walk.known.holding.remove(name));
                     walk.bind_evidence(item, list.item());
                     let outer = walk.loop_names.len();
                     // If an enclosing loop passes the same items each time, its iterations repeat the same work.
@@ -120,7 +115,7 @@ impl Walk<'_> {
                     end
                 });
                 let drained = self.drained(&list, fork, end.from);
-                let mut ok = vec![exit(self.graph.place(Kind::Joined, quote!(), vec![end]))];
+                let mut ok = vec![self.graph.pass_through(Kind::Joined, vec![end])];
                 settle(&mut ok, &drained);
                 (ok, Holds::List(Box::new(values.pop().unwrap_or_default())))
             }
@@ -148,9 +143,9 @@ impl Walk<'_> {
         let early = [ended.ok, ended.other].concat();
         if !early.is_empty() || !tail.other.is_empty() {
             failed.extend(tail.other.iter().cloned());
-            return vec![(None, exit(self.graph.place(Kind::BranchEnd, quote!(), [early, tail.all()].concat())))];
+            return vec![(None, self.graph.pass_through(Kind::BranchEnd, [early, tail.all()].concat()))];
         }
-        let mut end = |from| exit(self.graph.place(Kind::BranchEnd, quote!(), from));
+        let mut end = |from| self.graph.pass_through(Kind::BranchEnd, from);
         vec![(Some(true), end(tail.ok)), (Some(false), end(tail.err))]
     }
 
@@ -167,9 +162,9 @@ impl Walk<'_> {
             combinations = combinations.iter().flat_map(each).collect();
         }
         let place = |(sides, from)| {
-            let joined = self.graph.place(Kind::Joined, quote!(), from);
-            self.branch_sides.insert(joined, sides);
-            exit(joined)
+            let joined = self.graph.pass_through(Kind::Joined, from);
+            self.branch_sides.insert(joined.from, sides);
+            joined
         };
         combinations.into_iter().map(place).collect()
     }
@@ -189,7 +184,7 @@ impl Walk<'_> {
         failed.extend(ended.other.iter().cloned());
         done.extend(ended.ok);
         done.extend(ended.other);
-        exit(self.graph.place(Kind::BranchEnd, quote!(), done))
+        self.graph.pass_through(Kind::BranchEnd, done)
     }
 
     /// Walks a branch. Returns the outcome of its tail, the outcome of its early exits, and the evidence in its `Ok`.
@@ -222,7 +217,7 @@ impl Walk<'_> {
 
 /// Returns the awaited call if the branch ends as in `{ Ok(reserve(cx, id).await) }`.
 fn returned_result(block: &Block) -> Option<&Expr> {
-    let Some(Stmt::Expr(Expr::Call(call), None)) = block.stmts.last() else { return None };
-    let is_ok = matches!(&*call.func, Expr::Path(path) if path.path.is_ident("Ok"));
+    let Expr::Call(call) = tail_expr(block)? else { return None };
+    let is_ok = as_ident(&call.func).is_some_and(|name| name == "Ok");
     call.args.first().filter(|value| is_ok && matches!(value, Expr::Await(_)))
 }

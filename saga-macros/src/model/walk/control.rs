@@ -1,17 +1,18 @@
 //! Walks conditionals, loops and jumps.
 
 use super::evidence::{Holds, settle};
+use super::values::split_by_pattern;
 use super::{Reading, Scope, Walk, exit, label_all};
 use crate::model::bindings::{all_names, names};
 use crate::model::calls::since_number;
 use crate::model::conditional;
 use crate::model::graph::{Exit, Frontier, Kind, Outcome, label};
-use crate::model::jumps;
-use crate::model::patterns::cover;
-use crate::model::patterns::fit;
-use crate::model::tokens::mentions;
-use quote::{ToTokens, quote};
+use crate::model::jumps::{self, Awaits};
+use crate::model::patterns::{cover, fit};
+use crate::syntax::{mentions, split_guard};
+use quote::quote;
 use std::collections::HashSet;
+use syn::visit::Visit;
 use syn::{
     BinOp, Expr, ExprBlock, ExprBreak, ExprContinue, ExprForLoop, ExprIf, ExprLoop, ExprMatch, ExprWhile, Pat, UnOp,
 };
@@ -32,7 +33,8 @@ impl Walk<'_> {
             let (mut yes, mut no) = walk.condition(&if_expr.cond, from);
             if leaves {
                 match &*if_expr.cond {
-                    Expr::Let(_) | Expr::Binary(_) if all_from_new_calls(&walk.graph.nodes, first_new, &yes) => {}
+                    Expr::Let(_) | Expr::Binary(_)
+                        if yes.iter().all(|exit| walk.leaves_a_new_call(exit, first_new)) => {}
                     _ if splits(&yes, &no) => {}
                     cond => {
                         let node = walk.graph.place(Kind::Branch(label(cond)), quote!(), [&yes[..], &no].concat());
@@ -46,11 +48,13 @@ impl Walk<'_> {
             }
             (walk.block(&if_expr.then_branch, yes), no)
         });
-        outcome.join(match &if_expr.else_branch {
-            Some((_, else_branch)) => self.expr(else_branch, no),
-            None => Outcome::unknown(no),
-        });
+        outcome.join(self.optional_expr(if_expr.else_branch.as_ref().map(|(_, else_branch)| &**else_branch), no));
         outcome
+    }
+
+    /// Returns whether the exit leaves a call at node `first_new` or later. The call's own edge can then carry a label.
+    fn leaves_a_new_call(&self, exit: &Exit, first_new: usize) -> bool {
+        exit.from >= first_new && self.graph.is_site(exit.from)
     }
 
     /// Walks a condition, and returns the frontiers for `true` and `false`.
@@ -105,33 +109,20 @@ impl Walk<'_> {
         let first_new = self.graph.nodes.len();
         let mut value = self.expr(&match_expr.expr, from);
         let leaves = match_expr.arms.iter().any(|arm| jumps::in_expr(&arm.body));
-        let direct = value.exits().all(|exit| exit.from >= first_new && self.graph.is_site(exit.from));
+        let direct = value.exits().all(|exit| self.leaves_a_new_call(exit, first_new));
         if leaves && !direct && value.ok.is_empty() && value.err.is_empty() {
-            let node = self.graph.place(Kind::Branch(label(&match_expr.expr)), quote!(), value.all());
-            value = Outcome::unknown(vec![exit(node)]);
+            let branch = self.graph.pass_through(Kind::Branch(label(&match_expr.expr)), value.all());
+            value = Outcome::unknown(vec![branch]);
         }
         let (mut outcome, holds) = (Outcome::default(), self.held(&match_expr.expr));
         for (index, arm) in match_expr.arms.iter().enumerate() {
-            let (pat, guard) = match &arm.pat {
-                Pat::Guard(guarded) => (&*guarded.pat, Some(&*guarded.guard)),
-                pat => (pat, None),
-            };
-            let (mut taken, _) = self.split_by_pattern(value.clone(), pat);
-            settle(&mut taken, &holds.absent(&earlier_patterns(match_expr, index), Some(&arm.pat)));
+            let (mut taken, _) = split_by_pattern(value.clone(), split_guard(&arm.pat).0);
             if leaves {
                 label_all(&mut taken, &label(&arm.pat));
             }
-            let outside = self.bindings();
-            self.bind_to(&arm.pat, &match_expr.expr, holds.clone());
-            if let Some(guard) = guard {
-                self.conditions += 1;
-                let (yes, no) = self.condition(guard, taken);
-                taken = yes;
-                // The calls in a failed guard have still happened when a later arm is taken.
-                if jumps::awaits_in_expr(guard) {
-                    value.other.extend(no);
-                }
-            }
+            let (body, after_guard) = self.arm(match_expr, index, &holds, taken);
+            outcome.join(body);
+            value.other.extend(after_guard.into_iter().flatten());
             let cover = cover(&arm.pat);
             let conditional = conditional::cfg(&arm.attrs).is_some();
             if cover.all_ok && !conditional {
@@ -140,8 +131,6 @@ impl Walk<'_> {
             if cover.all_err && !conditional {
                 value.err.clear();
             }
-            outcome.join(self.expr(&arm.body, taken));
-            self.restore_bindings(outside);
         }
         outcome
     }
@@ -159,22 +148,32 @@ impl Walk<'_> {
                     from.clear();
                 }
             }
-            settle(&mut taken, &holds.absent(&earlier_patterns(match_expr, index), Some(&arm.pat)));
             label_all(&mut taken, &label(&arm.pat));
-            let outside = self.bindings();
-            self.bind_to(&arm.pat, &match_expr.expr, holds.clone());
-            if let Pat::Guard(guarded) = &arm.pat {
-                self.conditions += 1;
-                let (yes, no) = self.condition(&guarded.guard, taken);
-                taken = yes;
-                if jumps::awaits_in_expr(&guarded.guard) {
-                    cases.push((Vec::new(), no));
-                }
-            }
-            outcome.join(self.expr(&arm.body, taken));
-            self.restore_bindings(outside);
+            let (body, after_guard) = self.arm(match_expr, index, &holds, taken);
+            outcome.join(body);
+            cases.extend(after_guard.map(|from| (Vec::new(), from)));
         }
         outcome
+    }
+
+    /// Walks the arm at `index`. If its guard awaits, also returns the frontier on which the guard fails, because those
+    /// calls have still happened when a later arm is taken.
+    fn arm(
+        &mut self,
+        expr: &ExprMatch,
+        index: usize,
+        holds: &Holds,
+        mut taken: Frontier,
+    ) -> (Outcome, Option<Frontier>) {
+        let arm = &expr.arms[index];
+        settle(&mut taken, &holds.absent(&earlier_patterns(expr, index), Some(&arm.pat)));
+        self.scoped(|walk| {
+            walk.bind_to(&arm.pat, &expr.expr, holds.clone());
+            let (_, Some(guard)) = split_guard(&arm.pat) else { return (walk.expr(&arm.body, taken), None) };
+            walk.conditions += 1;
+            let (yes, no) = walk.condition(guard, taken);
+            (walk.expr(&arm.body, yes), Awaits::found_by(|awaits| awaits.visit_expr(guard)).then_some(no))
+        })
     }
 
     pub(super) fn loop_expr(&mut self, loop_expr: &ExprLoop, from: Frontier) -> Outcome {
@@ -233,8 +232,7 @@ impl Walk<'_> {
             walk.iteration(&loop_expr.body, names(&loop_expr.pat), vec![exit(head)])
         });
         // A `continue` leads back to the head, which cannot tell whether an iteration has run.
-        let runs_at_least_once =
-            self.is_non_empty(&loop_expr.expr) && !mentions(loop_expr.body.to_token_stream(), "continue");
+        let runs_at_least_once = self.is_non_empty(&loop_expr.expr) && !mentions(&loop_expr.body, "continue");
         self.needs_precise |= runs_at_least_once;
         let mut ends =
             if runs_at_least_once && self.reading == Reading::Precise { end.clone() } else { vec![exit(head)] };
@@ -294,10 +292,7 @@ impl Walk<'_> {
     }
 
     pub(super) fn jump_out(&mut self, jump: &ExprBreak, from: Frontier) -> Outcome {
-        let value = match &jump.expr {
-            Some(value) => self.expr(value, from),
-            None => Outcome::unknown(from),
-        };
+        let value = self.optional_expr(jump.expr.as_deref(), from);
         if let Some(scope) = self.jump_target(jump.label.as_ref()) {
             scope.breaks.join(value);
         }
@@ -332,12 +327,6 @@ fn exit_through(frontier: &Frontier, node: usize) -> Exit {
 /// Returns the patterns of the preceding arms, except those with a `#[cfg]`.
 fn earlier_patterns(match_expr: &ExprMatch, arm: usize) -> Vec<&Pat> {
     match_expr.arms[..arm].iter().filter(|arm| conditional::cfg(&arm.attrs).is_none()).map(|arm| &arm.pat).collect()
-}
-
-/// Returns whether every exit leaves a call at node `first_new` or later. The call's own edges can then carry the
-/// labels.
-fn all_from_new_calls(nodes: &[crate::model::graph::GraphNode], first_new: usize, frontier: &Frontier) -> bool {
-    frontier.iter().all(|exit| exit.from >= first_new && matches!(nodes[exit.from].kind, Kind::Site(_)))
 }
 
 /// Returns whether the condition has already split the flow. A branch node is then unnecessary, and would merge the

@@ -5,6 +5,7 @@ use super::{Walk, exit};
 use crate::messages;
 use crate::model::calls::{called, is_handle, plain};
 use crate::model::graph::{Exit, Frontier, Kind, NextInput, On, Outcome, Returned, Source};
+use crate::syntax::{as_ident, ends_in};
 use quote::{ToTokens, quote};
 use syn::{BinOp, Expr};
 
@@ -29,7 +30,7 @@ impl Walk<'_> {
             self.errors.at(at, messages::AGAIN_IN_A_BRANCH);
         }
         let next_input = |(argument, parameter): (&Expr, &Option<syn::Ident>)| {
-            let is_parameter = |value: &Expr| matches!((plain(value), parameter), (Expr::Path(value), Some(parameter)) if value.path.is_ident(parameter));
+            let is_parameter = |value: &Expr| parameter.is_some() && as_ident(plain(value)) == parameter.as_ref();
             match plain(argument) {
                 Expr::MethodCall(call) if call.method == "clone" && is_parameter(&call.receiver) => NextInput::Same,
                 Expr::Binary(sum) if matches!(sum.op, BinOp::Add(_) | BinOp::Sub(_)) && is_parameter(&sum.left) => {
@@ -52,13 +53,12 @@ impl Walk<'_> {
     pub(super) fn reject_returned_evidence(&mut self, value: &Expr) {
         if let Expr::Await(wait) = value
             && let Some((step, call)) = called(wait)
-            && step.segments.last().is_some_and(|last| {
-                last.arguments.is_none() && !["child", "undo", "again"].iter().any(|other| last.ident == other)
-            })
-            && is_handle(call.args.first(), &self.handle)
+            && step.segments.last().is_some_and(|last| last.arguments.is_none())
+            && !ends_in(step, &["child", "undo", "again"])
+            && is_handle(call.args.first(), self.handle)
             && self.branch_ends.is_empty()
-            && !self.is_part
-            && !self.parts.contains(step)
+            && !self.context.is_part
+            && !self.context.parts.contains(step)
         {
             self.inline_errors.instead_of(value, value, messages::EVIDENCE_RETURNED);
         }
@@ -66,7 +66,7 @@ impl Walk<'_> {
 
     /// Records the calls whose evidence a part returns.
     pub(super) fn record_returned_evidence(&mut self, holds: &Holds) {
-        for settle in holds.settles().into_iter().filter(|_| self.is_part && self.branch_ends.is_empty()) {
+        for settle in holds.settles().into_iter().filter(|_| self.context.is_part && self.branch_ends.is_empty()) {
             if let Source::Node(call) = settle.source
                 && !self.graph.returned.contains(&call)
             {
@@ -99,9 +99,7 @@ impl Walk<'_> {
             return;
         }
         // A part may fail after the pivot. That error is reported at this exit, which therefore needs its own node.
-        let is_refusal = |exit: &Exit| {
-            exit.on == On::Refused && !matches!(&self.graph.nodes[exit.from].kind, Kind::Site(site) if site.is_part)
-        };
+        let is_refusal = |exit: &Exit| exit.on == On::Refused && !self.graph.is_part(exit.from);
         let shared = match returned {
             Returned::Ok => &mut self.completed,
             Returned::Err if from.iter().all(is_refusal) => &mut self.refused,

@@ -9,9 +9,9 @@ use crate::model::bindings::names;
 use crate::model::calls::{plain, result_variant};
 use crate::model::graph::{Extent, Frontier, Settle, Source};
 use crate::model::patterns::{cover, fit};
-use crate::model::tokens::mentions;
+use crate::syntax::{as_ident, is_one_of, mentions, tail_expr};
 use quote::ToTokens;
-use syn::{Block, Expr, ExprMethodCall, Pat, Stmt, Type};
+use syn::{Block, Expr, ExprMethodCall, Pat, Type};
 
 /// The position of evidence within a value.
 #[derive(Debug, Clone, Default, PartialEq)]
@@ -216,18 +216,11 @@ pub(super) fn settle(frontier: &mut Frontier, settles: &[Settle]) {
 }
 
 fn is_ok_or_some(function: &Expr) -> bool {
-    result_variant(function) == Some(true) || matches!(function, Expr::Path(path) if path.path.is_ident("Some"))
+    result_variant(function) == Some(true) || as_ident(function).is_some_and(|name| name == "Some")
 }
 
 pub(super) fn address(expr: &Expr) -> usize {
     std::ptr::from_ref(expr).addr()
-}
-
-fn variable(expr: &Expr) -> Option<String> {
-    match plain(expr) {
-        Expr::Path(path) => path.path.get_ident().map(ToString::to_string),
-        _ => None,
-    }
 }
 
 impl Walk<'_> {
@@ -242,7 +235,7 @@ impl Walk<'_> {
 
     /// Returns the evidence in a block's tail expression, which may have been walked on several paths.
     pub(super) fn held_by_block(&self, block: &Block) -> Holds {
-        let Some(Stmt::Expr(tail, None)) = block.stmts.last() else { return Holds::Nothing };
+        let Some(tail) = tail_expr(block) else { return Holds::Nothing };
         let ways = self.values.iter().filter(|(at, _)| *at == address(tail));
         ways.fold(Holds::Nothing, |all, (_, holds)| all.or(holds.clone()))
     }
@@ -355,18 +348,18 @@ impl Walk<'_> {
     /// Returns whether the evidence in the expression's variables reaches this point on every path from its binding.
     fn is_certain(&self, expr: &Expr) -> bool {
         let is_stale = |slot: &Slot| slot.bound_at != self.conditions && slot.holds != Some(Holds::Nothing);
-        !self.holding.iter().any(|(name, slot)| is_stale(&self.slots[*slot]) && mentions(expr.to_token_stream(), name))
+        !self.known.holding.iter().any(|(name, slot)| is_stale(&self.slots[*slot]) && mentions(expr, name))
     }
 
     fn slot(&self, expr: &Expr) -> Option<usize> {
-        self.holding.get(&variable(expr)?).copied()
+        self.known.holding.get(&as_ident(plain(expr))?.to_string()).copied()
     }
 
     /// Returns the slot and evidence of the list in `while let Some(item) = list.pop()`.
     pub(super) fn drained_by(&self, condition: &Expr) -> Option<(usize, Holds)> {
         let Expr::Let(let_expr) = condition else { return None };
         let Expr::MethodCall(call) = &*let_expr.expr else { return None };
-        let takes_one = ["pop", "pop_back", "pop_front", "next"].iter().any(|name| call.method == name);
+        let takes_one = is_one_of(&call.method, &["pop", "pop_back", "pop_front", "next"]);
         let slot = self.slot(&call.receiver).filter(|_| takes_one && cover(&let_expr.pat).all_ok)?;
         Some((slot, self.slots[slot].holds.clone()?))
     }
@@ -378,8 +371,7 @@ impl Walk<'_> {
         }
         match (pat, holds) {
             (Pat::Ident(name), holds) if name.subpat.is_none() && name.by_ref.is_none() => {
-                self.holding.insert(name.ident.to_string(), self.slots.len());
-                self.slots.push(Slot { holds: Some(holds), bound_at: self.conditions });
+                self.declare(name.ident.to_string(), holds);
             }
             (Pat::Type(typed), holds) => self.bind_evidence(&typed.pat, holds),
             (Pat::Guard(guarded), holds) => self.bind_evidence(&guarded.pat, holds),
@@ -392,19 +384,21 @@ impl Walk<'_> {
                 for case in &either.cases {
                     self.bind_evidence(case, holds.clone());
                     for (name, all) in names(pat).iter().zip(&mut all) {
-                        let slot = self.holding.remove(name).and_then(|slot| self.slots[slot].holds.take());
+                        let slot = self.known.holding.remove(name).and_then(|slot| self.slots[slot].holds.take());
                         *all = std::mem::take(all).or(slot.unwrap_or_default());
                     }
                 }
-                for (name, holds) in names(pat).into_iter().zip(all) {
-                    self.holding.insert(name, self.slots.len());
-                    self.slots.push(Slot { holds: Some(holds), bound_at: self.conditions });
-                }
+                names(pat).into_iter().zip(all).for_each(|(name, holds)| self.declare(name, holds));
             }
             (pat, holds) => {
                 inside_ok(pat).into_iter().for_each(|inner| self.bind_evidence(inner, holds.clone().inner()))
             }
         }
+    }
+
+    fn declare(&mut self, name: String, holds: Holds) {
+        self.known.holding.insert(name, self.slots.len());
+        self.slots.push(Slot { holds: Some(holds), bound_at: self.conditions });
     }
 
     /// Returns the effects in `list` that a completed loop settles: those settled on every path from `head` to `end`.
@@ -429,11 +423,9 @@ impl Walk<'_> {
             }
             true
         };
-        let is_list = matches!(list, Holds::List(_) | Holds::OfPart { .. });
-        list.settles()
-            .into_iter()
-            .filter(|settle| is_list && is_settled_on_every_path(settle))
-            .map(Settle::of_all)
-            .collect()
+        if !matches!(list, Holds::List(_) | Holds::OfPart { .. }) {
+            return Vec::new();
+        }
+        list.settles().into_iter().filter(is_settled_on_every_path).map(Settle::of_all).collect()
     }
 }

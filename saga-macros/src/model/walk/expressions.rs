@@ -4,7 +4,7 @@ use super::{Reading, Walk, label_all};
 use crate::messages;
 use crate::model::conditional;
 use crate::model::graph::{Frontier, Outcome};
-use crate::model::tokens::mentions;
+use crate::syntax::mentions;
 use quote::ToTokens;
 use syn::{Block, Expr, Pat, Stmt};
 
@@ -21,28 +21,24 @@ impl Walk<'_> {
         for (index, statement) in statements.iter().enumerate() {
             let before = std::mem::take(&mut outcome).all();
             let skipped = conditional::of_statement(statement).map(|_| before.clone());
-            if self.report_bound_unawaited(statement, &statements[index + 1..]) {
+            let rest = &statements[index + 1..];
+            if self.report_bound_unawaited(statement, rest) {
                 outcome = Outcome::unknown(before);
                 continue;
             }
-            if self.reading == Reading::Precise
-                && skipped.is_none()
-                && let Some((name, init)) = super::sides::named(statement)
-                && let Stmt::Local(local) = statement
-            {
+            let may_split = self.reading == Reading::Precise && skipped.is_none();
+            if may_split && let (Some((name, init)), Stmt::Local(local)) = (super::sides::named(statement), statement) {
                 let value = self.expr(init, before);
                 self.bind(&local.pat, init);
-                let paths = self.paths_by_side(name, value);
-                return self.walk_each_path(name, paths, &statements[index + 1..]);
+                return self.walk_each_side(name, value, rest);
             }
-            if self.reading == Reading::Precise
-                && skipped.is_none()
-                && let Stmt::Local(syn::Local { pat: pat @ Pat::Tuple(_), init: Some(init), .. }) = statement
+            if may_split
+                && let Stmt::Local(syn::Local { pat: pat @ Pat::Tuple(parts), init: Some(init), .. }) = statement
                 && init.diverge.is_none()
             {
                 let value = self.expr(&init.expr, before);
                 self.bind(pat, &init.expr);
-                if let Some(outcome) = self.walk_each_join_result(statement, &value, &statements[index + 1..]) {
+                if let Some(outcome) = self.walk_each_join_result(parts, &value, rest) {
                     return outcome;
                 }
                 outcome = Outcome::unknown(value.all());
@@ -54,7 +50,7 @@ impl Walk<'_> {
                 self.forget(crate::model::bindings::names(&local.pat));
             }
             outcome.other.extend(skipped.into_iter().flatten());
-            self.record_emptiness_check(statement, &statements[index + 1..]);
+            self.record_emptiness_check(statement, rest);
         }
         outcome
     }
@@ -97,23 +93,23 @@ impl Walk<'_> {
     pub(super) fn expr(&mut self, expr: &Expr, from: Frontier) -> Outcome {
         let skipped = conditional::of_expr(expr).map(|_| from.clone());
         let (first_value, first) = (self.values.len(), self.graph.nodes.len());
-        let is_conditional = matches!(
-            expr,
-            Expr::If(_)
-                | Expr::Match(_)
-                | Expr::Loop(_)
-                | Expr::While(_)
-                | Expr::ForLoop(_)
-                | Expr::Break(_)
-                | Expr::Continue(_)
-        );
-        self.conditions += usize::from(is_conditional);
+        let is_loop = matches!(expr, Expr::Loop(_) | Expr::While(_) | Expr::ForLoop(_));
+        if is_loop || matches!(expr, Expr::If(_) | Expr::Match(_) | Expr::Break(_) | Expr::Continue(_)) {
+            self.conditions += 1;
+        }
         let mut outcome = self.expr_by_kind(expr, from);
         if self.tracks_evidence {
             self.record_evidence(expr, first_value, first);
         }
         outcome.other.extend(skipped.into_iter().flatten());
         outcome
+    }
+
+    pub(super) fn optional_expr(&mut self, expr: Option<&Expr>, from: Frontier) -> Outcome {
+        match expr {
+            Some(expr) => self.expr(expr, from),
+            None => Outcome::unknown(from),
+        }
     }
 
     fn expr_by_kind(&mut self, expr: &Expr, from: Frontier) -> Outcome {
@@ -129,10 +125,7 @@ impl Walk<'_> {
             Expr::Field(field) if self.report_unawaited(&field.base) => Outcome::unknown(from),
             Expr::Try(try_expr) => self.try_operator(try_expr, from),
             Expr::Return(jump) => {
-                let value = match &jump.expr {
-                    Some(value) => self.expr(value, from),
-                    None => Outcome::unknown(from),
-                };
+                let value = self.optional_expr(jump.expr.as_deref(), from);
                 if let Some(value) = &jump.expr {
                     self.reject_returned_evidence(value);
                     self.record_returned_evidence(&self.held(value));
@@ -154,7 +147,7 @@ impl Walk<'_> {
             Expr::Reference(inner) => self.expr(&inner.expr, from),
             Expr::Path(path) => match path.path.get_ident() {
                 Some(name) if *name == self.handle => {
-                    self.errors.at(name, messages::handle_used(&self.handle));
+                    self.errors.at(name, messages::handle_used(self.handle));
                     self.handle_misused = true;
                     Outcome::unknown(from)
                 }
@@ -167,15 +160,15 @@ impl Walk<'_> {
             Expr::Closure(closure) => {
                 let is_shadowed =
                     closure.inputs.iter().flat_map(crate::model::bindings::names).any(|name| name == self.handle);
-                if !is_shadowed && mentions(closure.to_token_stream(), &self.handle) {
-                    self.errors.at(closure.inputs_begin, messages::handle_in_closure(&self.handle));
+                if !is_shadowed && mentions(closure, self.handle) {
+                    self.errors.at(closure.inputs_begin, messages::handle_in_closure(self.handle));
                     self.handle_misused = true;
                 }
                 Outcome::unknown(from)
             }
             Expr::Async(block) => {
                 let tokens = block.block.to_token_stream();
-                if mentions(tokens.clone(), "await") || mentions(tokens, &self.handle) {
+                if mentions(tokens.clone(), "await") || mentions(tokens, self.handle) {
                     self.errors.at(block.async_token, messages::ASYNC_BLOCK);
                 }
                 Outcome::unknown(from)

@@ -10,19 +10,19 @@ use crate::model::calls::{is_conversion, plain, result_variant};
 use crate::model::failures::{names_a_failure, names_a_verdict};
 use crate::model::graph::{Exit, Frontier, GivingUp, Kind, On, Outcome, Report};
 use crate::model::jumps;
-use crate::model::tokens::mentions;
+use crate::syntax::{as_ident, is_capitalized, is_one_of, last_ident, mentions, mentions_any, tail_expr};
 use quote::{ToTokens, quote};
-use syn::{Expr, Lit};
+use syn::{Expr, FieldValue, Lit};
 
 impl Walk<'_> {
     /// Walks `Ok(value)` if the value may report a failure, or the failure expression within such a value.
     pub(super) fn giving_up(&mut self, expr: &Expr, from: &Frontier) -> Option<Outcome> {
         if self.failures.contains(&address(expr)) && !jumps::in_expr(expr) {
-            return Some(Outcome { err: from.clone(), ..Outcome::default() });
+            return Some(Outcome::on(false, from.clone()));
         }
         let Expr::Call(call) = expr else { return None };
         let value = call.args.first().filter(|_| result_variant(&call.func) == Some(true))?;
-        Some(Outcome { ok: self.reported(value, from, expr, Report::Returned)?, ..Outcome::default() })
+        Some(Outcome::on(true, self.reported(value, from, expr, Report::Returned)?))
     }
 
     /// Walks a value that is returned in `Ok` or answers a request. Returns `None` if it needs no special handling.
@@ -40,18 +40,16 @@ impl Walk<'_> {
             && self.is_a_flag(value)
             && (0..self.graph.nodes.len()).any(|node| self.is_wait(node));
         let may_fail = is_named || is_neutral || is_a_flag || tails(value).into_iter().any(is_status);
-        let is_a_result =
-            matches!(plain(value), Expr::Path(name) if self.results.keys().any(|known| name.path.is_ident(known)));
+        let is_a_result = as_ident(plain(value)).is_some_and(|name| self.known.results.contains_key(&name.to_string()));
         self.may_give_up |= may_fail || how == Report::Answered && is_a_result;
         // The ordinary walk skips such a value. Walking it here would turn its `unwrap` into an exit from the body.
-        let unwraps =
-            !jumps::in_expr(value) && ["unwrap", "expect"].iter().any(|name| mentions(value.to_token_stream(), name));
+        let unwraps = !jumps::in_expr(value) && mentions_any(value, &["unwrap", "expect"]);
         if !self.marks_giving_up || unwraps && !self.reports_a_failure(value) {
             return None;
         }
         let Outcome { ok, err, other } = match plain(value) {
             _ if is_neutral || self.reports_a_failure(value) && !jumps::in_expr(value) => {
-                Outcome { err: from.clone(), ..Outcome::default() }
+                Outcome::on(false, from.clone())
             }
             Expr::Path(path) => self.variable(path.path.get_ident()?, from.clone()),
             _ if may_fail => {
@@ -84,27 +82,25 @@ impl Walk<'_> {
 
     /// Returns whether the value, or a verdict field in it, is a variable that guards an `if` without an `else`.
     fn is_a_flag(&self, value: &Expr) -> bool {
-        let is_tested = |value: &Expr| matches!(plain(value), Expr::Path(name) if self.flags.iter().any(|flag| name.path.is_ident(flag)));
+        let is_tested = |value: &Expr| as_ident(plain(value)).is_some_and(|name| self.flags.contains(name));
+        let is_verdict = |field: &FieldValue| names_a_verdict(&field.member.to_token_stream().to_string());
         match plain(value) {
-            Expr::Struct(literal) => literal
-                .fields
-                .iter()
-                .any(|field| is_tested(&field.expr) && names_a_verdict(&field.member.to_token_stream().to_string())),
+            Expr::Struct(literal) => literal.fields.iter().any(|field| is_tested(&field.expr) && is_verdict(field)),
             value => is_tested(value),
         }
     }
 
     /// A value that mentions evidence informs the caller of the effect, so it does not count as a failure.
     fn reports_a_failure(&self, value: &Expr) -> bool {
-        is_failure(value) && !self.done.iter().any(|name| mentions(value.to_token_stream(), name))
+        is_failure(value) && !self.known.done.iter().any(|name| mentions(value, name))
     }
 
     /// Marks the calls of parts whose result is returned unchanged. If such a part gives up, so does its caller.
     pub(super) fn record_returned_parts(&mut self, value: &Outcome) {
         for exit in value.ok.iter().filter(|exit| value.err.iter().any(|failed| failed.from == exit.from)) {
-            let node = &self.graph.nodes[exit.from];
-            if matches!(&node.kind, Kind::Site(site) if site.is_part) {
-                self.graph.giving_up.push(GivingUp { node: exit.from, at: node.at.clone(), report: Report::Returned });
+            if self.graph.is_part(exit.from) {
+                let at = self.graph.nodes[exit.from].at.clone();
+                self.graph.giving_up.push(GivingUp { node: exit.from, at, report: Report::Returned });
             }
         }
     }
@@ -115,18 +111,13 @@ impl Walk<'_> {
     }
 
     fn is_wait(&self, node: usize) -> bool {
-        matches!(&self.graph.nodes[node].kind, Kind::Site(site) if site.generics.is_some())
+        self.graph.site(node).is_some_and(|site| site.generics.is_some())
     }
 }
 
 /// Returns the tail expressions that may produce this expression's value.
 fn tails(value: &Expr) -> Vec<&Expr> {
-    fn of_block(block: &syn::Block) -> Vec<&Expr> {
-        match block.stmts.last() {
-            Some(syn::Stmt::Expr(last, None)) => tails(last),
-            _ => Vec::new(),
-        }
-    }
+    let of_block = |block| tail_expr(block).map(tails).unwrap_or_default();
     match plain(value) {
         Expr::Block(block) => of_block(&block.block),
         Expr::If(conditional) => {
@@ -141,8 +132,7 @@ fn tails(value: &Expr) -> Vec<&Expr> {
 /// Returns whether the value is `None`, `false`, `Err(..)`, a variant or string that names a failure, or a struct with
 /// such a field.
 fn is_failure(value: &Expr) -> bool {
-    let last_name = |path: &syn::Path| path.segments.last().map(|last| last.ident.to_string());
-    let variant = |path: &syn::Path| last_name(path).filter(|name| name.starts_with(char::is_uppercase));
+    let variant = |path| last_ident(path).filter(|name| is_capitalized(name)).map(ToString::to_string);
     let name = match plain(value) {
         Expr::Lit(syn::ExprLit { lit: Lit::Str(text), .. }) => Some(text.value()),
         Expr::Lit(_) | Expr::Path(_) if let Some(side) = literal_side(value) => return !side,
@@ -157,7 +147,7 @@ fn is_failure(value: &Expr) -> bool {
 }
 
 /// Recognizes fields such as `approved: false` and `status: Status::Declined`.
-fn is_failed_field(field: &syn::FieldValue) -> bool {
+fn is_failed_field(field: &FieldValue) -> bool {
     let syn::Member::Named(name) = &field.member else { return false };
     let name = name.to_string();
     match plain(&field.expr) {
@@ -171,7 +161,7 @@ fn is_failed_field(field: &syn::FieldValue) -> bool {
 /// Returns whether the value only indicates whether a step or wait succeeded.
 fn is_status(value: &Expr) -> bool {
     match plain(value) {
-        Expr::MethodCall(call) => ["is_ok", "is_some", "ok"].iter().any(|name| call.method == name),
+        Expr::MethodCall(call) => is_one_of(&call.method, &["is_ok", "is_some", "ok"]),
         Expr::Macro(test) => test.mac.path.is_ident("matches"),
         _ => false,
     }

@@ -4,27 +4,26 @@ use super::Walk;
 use crate::messages;
 use crate::model::branches::{Branches, has_syntax_error, is_first};
 use crate::model::graph::{Frontier, Returned};
-use crate::model::macros::{FlowEffect, flow_effect, is_named};
-use crate::model::tokens::mentions;
+use crate::syntax::{FlowEffect, ends_in, flow_effect, mentions, mentions_any};
 use quote::ToTokens;
 use syn::Macro;
 
 impl Walk<'_> {
     pub(super) fn macro_call(&mut self, mac: &Macro, from: Frontier) -> Frontier {
-        if mentions(mac.tokens.clone(), "await") || mentions(mac.tokens.clone(), &self.handle) {
-            match Branches::of(mac, &self.handle) {
+        if mentions_any(mac.tokens.clone(), &["await", self.handle]) {
+            match Branches::of(mac, self.handle) {
                 Some(Ok(_)) => self.inline_errors.instead_of(mac, &mac.path, messages::branches_not_awaited(&mac.path)),
                 Some(Err(_)) if has_syntax_error(mac) => self.has_syntax_error = true,
                 // `first!` already expands with one branch. Keeping it lets an editor infer the types in that branch.
                 Some(Err(_)) if is_first(mac) && mac.tokens.clone().into_iter().count() == 3 => {
-                    self.errors.at(&mac.path, messages::branches(&mac.path, &self.handle));
+                    self.errors.at(&mac.path, messages::branches(&mac.path, self.handle));
                 }
-                _ => self.inline_errors.instead_of(mac, &mac.path, messages::await_in_macro(&mac.path, &self.handle)),
+                _ => self.inline_errors.instead_of(mac, &mac.path, messages::await_in_macro(&mac.path, self.handle)),
             }
             return from;
         }
-        self.needs_precise |=
-            is_named(mac, &["matches"]) && self.results.keys().any(|name| mentions(mac.tokens.clone(), name));
+        self.needs_precise |= ends_in(&mac.path, &["matches"])
+            && self.known.results.keys().any(|name| mentions(mac.tokens.clone(), name));
         match flow_effect(mac) {
             FlowEffect::Nothing => from,
             FlowEffect::Panic => Vec::new(),

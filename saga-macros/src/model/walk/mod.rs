@@ -22,14 +22,15 @@ mod values;
 
 use super::graph::{Exit, Frontier, Graph, Kind, On, Outcome};
 use super::inline_errors::InlineErrors;
-use super::tokens::{place_of, words};
 use super::{bindings, conditional, inputs};
 use crate::errors::Errors;
 use crate::model::arguments;
+use crate::syntax::{place_of, tail_expr, typed_inputs, words};
 use evidence::{Holds, Slot};
 use quote::{ToTokens, quote};
-use std::collections::HashMap;
-use syn::{Block, FnArg, Ident, Signature, Stmt};
+use std::collections::{HashMap, HashSet};
+use syn::{Block, FnArg, Ident, Signature};
+use values::Bindings;
 
 /// Equals `saga_core::definition::LONGEST_BODY`. A larger second graph could not be checked, and is discarded.
 const MAX_NODES: usize = 256;
@@ -55,7 +56,6 @@ pub(super) struct Context<'a> {
     pub(super) is_part: bool,
 }
 
-/// The result of walking a body.
 pub(super) struct Walked {
     pub(super) graph: Graph,
     /// The second graph, if it differs from the first.
@@ -69,98 +69,79 @@ pub(super) struct Walked {
 
 /// The state of one walk over a body.
 pub(super) struct Walk<'a> {
-    pub(super) graph: Graph,
-    pub(super) reading: Reading,
+    context: Context<'a>,
+    /// A shorthand for `context.handle`.
+    handle: &'a str,
+    graph: Graph,
+    reading: Reading,
     /// Whether the precise reading may give a different graph.
-    pub(super) needs_precise: bool,
+    needs_precise: bool,
     /// Whether to add a node wherever the body may give up without an error.
-    pub(super) marks_giving_up: bool,
+    marks_giving_up: bool,
     /// Whether the body may give up without an error.
-    pub(super) may_give_up: bool,
-    pub(super) errors: &'a mut Errors,
-    /// The name of the saga itself.
-    pub(super) saga: Ident,
-    /// The name of the handle, the body's first parameter.
-    pub(super) handle: String,
-    pub(super) parts: &'a [syn::Path],
-    /// Whether the body is that of a part, which may return evidence.
-    pub(super) is_part: bool,
-    pub(super) scopes: Vec<Scope>,
+    may_give_up: bool,
+    errors: &'a mut Errors,
+    scopes: Vec<Scope>,
     /// The exits by `?` and `return` of each enclosing branch, innermost last.
-    pub(super) branch_ends: Vec<Outcome>,
+    branch_ends: Vec<Outcome>,
     /// The first node of the innermost branch, or else of the body.
-    pub(super) scope_start: usize,
+    scope_start: usize,
     /// The addresses of the expressions that name a failure in the current value. They count as `Err`.
-    pub(super) failures: Vec<usize>,
+    failures: Vec<usize>,
     /// The variables that are the whole condition of an `if` without an `else`.
-    pub(super) flags: Vec<Ident>,
-    /// Variables that hold the result of a call, with the nodes of those calls.
-    pub(super) results: HashMap<String, Vec<usize>>,
-    /// Precise reading only: the side of each variable on the current path.
-    pub(super) sides: HashMap<String, bool>,
+    flags: Vec<Ident>,
+    known: Bindings,
     /// Precise reading only: for each `Joined` node of a `join!`, the side on which each branch ended.
-    pub(super) branch_sides: HashMap<usize, Vec<Option<bool>>>,
+    branch_sides: HashMap<usize, Vec<Option<bool>>>,
     /// The number of paths into which the enclosing blocks have been split.
-    pub(super) path_count: usize,
-    /// Variables that hold evidence, with the steps that undoing it would undo: the step itself, and those whose
-    /// effects it took over. `None` is an unknown step.
-    pub(super) evidence: HashMap<String, Vec<Option<syn::Path>>>,
-    /// Variables that were bound to the evidence of a step, including untracked ones.
-    pub(super) done: std::collections::HashSet<String>,
-    /// Lists that the body has checked to be non-empty.
-    pub(super) non_empty: std::collections::HashSet<String>,
+    path_count: usize,
     /// Names that are bound more than once, and are therefore not tracked.
-    pub(super) rebound: Vec<String>,
+    rebound: Vec<String>,
     /// The names that a macro may bind in a way that the walk does not see.
     opaque: Vec<String>,
     /// The variables that are declared `mut`. Empty if the body has no `for` loop and no `all!`, which alone need them.
-    pub(super) mutable_names: Vec<String>,
+    mutable_names: Vec<String>,
     has_a_break: bool,
     /// The parameters of a part that are evidence, each with its step.
     evidence_parameters: HashMap<String, syn::Type>,
     /// The names of the items that the body declares or imports.
-    pub(super) declared: std::collections::HashSet<String>,
+    declared: HashSet<String>,
     /// Whether a misuse of the handle has been reported. Suppresses follow-up errors.
-    pub(super) handle_misused: bool,
-    pub(super) inline_errors: InlineErrors,
-    pub(super) needs_desugaring: bool,
+    handle_misused: bool,
+    inline_errors: InlineErrors,
+    needs_desugaring: bool,
     /// The shared return node for success.
-    pub(super) completed: Option<usize>,
+    completed: Option<usize>,
     /// The shared return node for propagated refusals.
-    pub(super) refused: Option<usize>,
-    pub(super) has_syntax_error: bool,
+    refused: Option<usize>,
+    has_syntax_error: bool,
     /// Whether the most recent `.await` was that of the last compound.
-    pub(super) awaited_a_compound: bool,
-    pub(super) krate: &'a syn::Path,
+    awaited_a_compound: bool,
     /// The parameters after the handle; `None` for one that the body may change.
-    pub(super) parameters: Vec<Option<Ident>>,
+    parameters: Vec<Option<Ident>>,
     /// The names that the innermost enclosing per-item branch binds, if there is one.
-    pub(super) item_names: Option<Vec<String>>,
+    item_names: Option<Vec<String>>,
     /// The names that the enclosing loops bind.
-    pub(super) loop_names: Vec<String>,
-    /// Results of parts and parameters of this part, each with the const condition under which it is evidence.
-    pub(super) maybe_done: HashMap<String, proc_macro2::TokenStream>,
-    /// Whether the body can settle an effect. If not, the following fields are not maintained.
-    pub(super) tracks_evidence: bool,
+    loop_names: Vec<String>,
+    /// Whether the body can settle an effect. If not, the following fields and `known.holding` are not maintained.
+    tracks_evidence: bool,
     /// The evidence in the most recently walked expressions, by address.
-    pub(super) values: Vec<(usize, Holds)>,
+    values: Vec<(usize, Holds)>,
     /// The evidence in the most recent `.await`.
-    pub(super) awaited: Holds,
-    /// The variables in scope, as indices into `slots`.
-    pub(super) holding: HashMap<String, usize>,
-    pub(super) slots: Vec<Slot>,
+    awaited: Holds,
+    slots: Vec<Slot>,
     /// The number of conditions and jumps walked so far.
-    pub(super) conditions: usize,
+    conditions: usize,
     /// The slot of the list that the current `while let` condition takes an item from.
-    pub(super) draining: Option<usize>,
+    draining: Option<usize>,
 }
 
 /// A loop or labelled block that a jump can target.
-pub(super) struct Scope {
-    pub(super) label: Option<String>,
+struct Scope {
+    label: Option<String>,
     /// The target of `continue`, if this is a loop.
-    pub(super) head: Option<usize>,
-    pub(super) breaks: Outcome,
+    head: Option<usize>,
+    breaks: Outcome,
 }
 
 impl<'a> Walk<'a> {
@@ -190,57 +171,46 @@ impl<'a> Walk<'a> {
         let inputs = inputs::hash_calls(context.signature, body, context.handle, &graph, context.is_part);
         if !inputs.is_empty() {
             let checked = precise.as_mut().unwrap_or(&mut graph);
-            let sites = (0..checked.nodes.len()).filter(|node| checked.is_site(*node));
-            checked.inputs = sites
-                .filter_map(|node| Some((node, inputs.get(&place_of(&checked.nodes[node].at))?.clone())))
-                .collect();
+            let inputs_at =
+                |(node, _): (usize, _)| Some((node, inputs.get(&place_of(&checked.nodes[node].at))?.clone()));
+            checked.inputs = checked.sites().filter_map(inputs_at).collect();
         }
         Walked { graph, precise, inline_errors, needs_desugaring, has_syntax_error }
     }
 
     fn new(reading: Reading, context: Context<'a>, body: &Block, errors: &'a mut Errors) -> Walk<'a> {
         let rebound = std::cell::LazyCell::new(|| bindings::all_names(body));
-        let in_body = words(body.to_token_stream());
+        let in_body = words(body);
         let has = |names: &[&str]| in_body.iter().any(|word| names.contains(&word.as_str()));
         let tracks_evidence = context.is_part || has(&["undo", "again"]);
-        let unchanged = |input: &FnArg| match input {
-            FnArg::Typed(input)
-                if let syn::Pat::Ident(name) = &*input.pat
-                    && tracks_evidence =>
-            {
-                (name.mutability.is_none() && !rebound.contains(&name.ident.to_string())).then(|| name.ident.clone())
-            }
-            _ => None,
+        let unchanged = |input: &FnArg| {
+            let FnArg::Typed(input) = input else { return None };
+            let syn::Pat::Ident(name) = &*input.pat else { return None };
+            let is_unchanged =
+                tracks_evidence && name.mutability.is_none() && !rebound.contains(&name.ident.to_string());
+            is_unchanged.then(|| name.ident.clone())
         };
         let mut walk = Walk {
+            context,
+            handle: context.handle,
             graph: Graph::default(),
             reading,
             needs_precise: false,
             marks_giving_up: false,
             may_give_up: false,
             errors,
-            saga: context.signature.ident.clone(),
-            handle: context.handle.to_owned(),
-            parts: context.parts,
-            is_part: context.is_part,
             scopes: Vec::new(),
             branch_ends: Vec::new(),
             scope_start: 0,
             failures: Vec::new(),
             flags: Vec::new(),
-            results: HashMap::new(),
-            sides: HashMap::new(),
+            known: Bindings::default(),
             branch_sides: HashMap::new(),
             path_count: 1,
-            evidence: HashMap::new(),
-            non_empty: std::collections::HashSet::new(),
-            done: std::collections::HashSet::new(),
             rebound: untracked_names(reading, body),
             opaque: bindings::bound_by_opaque_macros(body, context.handle),
             mutable_names: match has(&["for", "all"]) {
-                true => {
-                    bindings::mutable_names(&[words(context.signature.to_token_stream()), in_body.clone()].concat())
-                }
+                true => bindings::mutable_names(&[words(context.signature), in_body.clone()].concat()),
                 false => Vec::new(),
             },
             has_a_break: tracks_evidence && has(&["break"]),
@@ -253,54 +223,46 @@ impl<'a> Walk<'a> {
             refused: None,
             has_syntax_error: false,
             awaited_a_compound: false,
-            krate: context.krate,
             parameters: context.signature.inputs.iter().skip(1).map(unchanged).collect(),
             item_names: None,
             loop_names: Vec::new(),
-            maybe_done: HashMap::new(),
             tracks_evidence,
             values: Vec::new(),
             awaited: Holds::Nothing,
-            holding: HashMap::new(),
             slots: Vec::new(),
             conditions: 0,
             draining: None,
         };
-        for input in context.signature.inputs.iter().filter(|_| context.is_part) {
-            if let FnArg::Typed(input) = input {
-                let holds = Holds::of_type(&input.ty);
-                if matches!(holds, Holds::Evidence { .. }) {
-                    walk.maybe_done.extend(bindings::names(&input.pat).into_iter().map(|name| (name, quote!(true))));
-                }
-                if !holds.settles().is_empty() && has(&["undo"]) {
-                    // Undoing a step that consumes this parameter also undoes the parameter's effect.
-                    walk.needs_precise = true;
-                    let names = bindings::names(&input.pat).into_iter().filter(|_| reading == Reading::Precise);
-                    walk.evidence.extend(names.map(|name| (name, vec![None])));
-                }
-                if let (syn::Pat::Ident(name), Some([step])) = (&*input.pat, arguments(&input.ty, "Done").as_deref())
-                    && !rebound.contains(&name.ident.to_string())
-                {
-                    walk.evidence_parameters.insert(name.ident.to_string(), step.clone());
-                }
-                walk.bind_evidence(&input.pat, holds);
+        for input in typed_inputs(context.signature).filter(|_| context.is_part) {
+            let holds = Holds::of_type(&input.ty);
+            if matches!(holds, Holds::Evidence { .. }) {
+                walk.known.maybe_done.extend(bindings::names(&input.pat).into_iter().map(|name| (name, quote!(true))));
             }
+            if !holds.settles().is_empty() && has(&["undo"]) {
+                // Undoing a step that consumes this parameter also undoes the parameter's effect.
+                walk.needs_precise = true;
+                let names = bindings::names(&input.pat).into_iter().filter(|_| reading == Reading::Precise);
+                walk.known.evidence.extend(names.map(|name| (name, vec![None])));
+            }
+            if let (syn::Pat::Ident(name), Some([step])) = (&*input.pat, arguments(&input.ty, "Done").as_deref())
+                && !rebound.contains(&name.ident.to_string())
+            {
+                walk.evidence_parameters.insert(name.ident.to_string(), step.clone());
+            }
+            walk.bind_evidence(&input.pat, holds);
         }
         walk
     }
 
     fn function_body(&mut self, body: &Block) {
-        let start = self.graph.place(Kind::Start, quote!(), Vec::new());
-        let end = self.block(body, vec![exit(start)]);
+        let start = self.graph.pass_through(Kind::Start, Vec::new());
+        let end = self.block(body, vec![start]);
         self.record_returned_evidence(&self.held_by_block(body));
-        let at = match body.stmts.last() {
-            Some(Stmt::Expr(tail, None)) => {
-                self.reject_returned_evidence(tail);
-                tail.to_token_stream()
-            }
-            _ => quote!(),
-        };
-        self.returns(end, &at);
+        let tail = tail_expr(body);
+        if let Some(tail) = tail {
+            self.reject_returned_evidence(tail);
+        }
+        self.returns(end, &tail.to_token_stream());
     }
 }
 
@@ -319,9 +281,7 @@ pub(super) fn exit(from: usize) -> Exit {
 
 /// Labels the exits that have no label yet.
 pub(super) fn label_all(frontier: &mut Frontier, label: &str) {
-    for exit in frontier {
-        if exit.label.is_empty() {
-            exit.label = label.to_owned();
-        }
+    for exit in frontier.iter_mut().filter(|exit| exit.label.is_empty()) {
+        exit.label = label.to_owned();
     }
 }

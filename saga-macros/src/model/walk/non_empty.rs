@@ -4,9 +4,9 @@
 //! Only the precise reading uses this. A list that may be mutated counts as possibly empty.
 
 use super::Walk;
-use crate::model::tokens::mentions;
+use crate::syntax::{as_ident, as_int, is_one_of, mentions};
 use quote::ToTokens;
-use syn::{Expr, Lit, Stmt, UnOp};
+use syn::{Expr, Stmt, UnOp};
 
 /// Methods that preserve the number of items.
 const LENGTH_PRESERVING: &[&str] = &["clone", "cloned", "copied", "enumerate", "into_iter", "iter", "rev", "to_vec"];
@@ -23,11 +23,10 @@ impl Walk<'_> {
         if call.method == "is_empty"
             && leaves
             && if_expr.else_branch.is_none()
-            && let Expr::Path(list) = &*call.receiver
-            && let Some(name) = list.path.get_ident().map(ToString::to_string)
+            && let Some(name) = as_ident(&call.receiver).map(ToString::to_string)
             && !rest.iter().any(|statement| may_change(statement, &name))
         {
-            self.non_empty.insert(name);
+            self.known.non_empty.insert(name);
         }
     }
 
@@ -37,15 +36,13 @@ impl Walk<'_> {
             Expr::Array(list) => !list.elems.is_empty(),
             Expr::Reference(inner) => self.is_non_empty(&inner.expr),
             Expr::Paren(inner) => self.is_non_empty(&inner.expr),
-            Expr::MethodCall(call) => {
-                LENGTH_PRESERVING.iter().any(|name| call.method == name) && self.is_non_empty(&call.receiver)
+            Expr::MethodCall(call) => is_one_of(&call.method, LENGTH_PRESERVING) && self.is_non_empty(&call.receiver),
+            Expr::Path(list) => {
+                list.path.get_ident().is_some_and(|name| self.known.non_empty.contains(&name.to_string()))
             }
-            Expr::Path(list) => list.path.get_ident().is_some_and(|name| self.non_empty.contains(&name.to_string())),
             Expr::Range(range) => {
-                match (range.start.as_deref().and_then(number), range.end.as_deref().and_then(number)) {
-                    (Some(start), Some(end)) => start < end,
-                    _ => false,
-                }
+                let bound = |bound: &Option<Box<Expr>>| bound.as_deref().and_then(number);
+                bound(&range.start).zip(bound(&range.end)).is_some_and(|(start, end)| start < end)
             }
             _ => false,
         }
@@ -54,31 +51,25 @@ impl Walk<'_> {
 
 fn number(expr: &Expr) -> Option<i128> {
     match expr {
-        Expr::Lit(literal) => match &literal.lit {
-            Lit::Int(number) => number.base10_parse().ok(),
-            _ => None,
-        },
         Expr::Unary(inner) if matches!(inner.op, UnOp::Neg(_)) => number(&inner.expr).map(|number| -number),
-        _ => None,
+        _ => as_int(expr)?.base10_parse().ok(),
     }
 }
 
 /// Returns whether the statement may remove items from the list. Any use other than iterating or a known getter counts.
 fn may_change(statement: &Stmt, list: &str) -> bool {
     let text = statement.to_token_stream().to_string();
-    let changes = |suffixes: &[&str]| suffixes.iter().any(|suffix| text.contains(&format!("{list}{suffix}")));
-    mentions(statement.to_token_stream(), list)
+    let calls_a_mutator = |(at, dot): (usize, &str)| {
+        let rest = text[at + dot.len()..].trim_start();
+        let method = rest.split(|next: char| !next.is_alphanumeric() && next != '_').next().unwrap_or_default();
+        !LENGTH_PRESERVING.contains(&method)
+            && !["contains", "first", "get", "is_empty", "last", "len"].contains(&method)
+    };
+    mentions(statement, list)
         && (text.contains(&format!("mut {list}"))
-            || changes(&[" = "])
-            || text.match_indices(&format!("{list} .")).chain(text.match_indices(&format!("{list}."))).any(
-                |(at, dot)| {
-                    let method: String = text[at + dot.len()..]
-                        .trim_start()
-                        .chars()
-                        .take_while(|character| character.is_alphanumeric() || *character == '_')
-                        .collect();
-                    !LENGTH_PRESERVING.contains(&&*method)
-                        && !["contains", "first", "get", "is_empty", "last", "len"].contains(&&*method)
-                },
-            ))
+            || text.contains(&format!("{list} = "))
+            || text
+                .match_indices(&format!("{list} ."))
+                .chain(text.match_indices(&format!("{list}.")))
+                .any(calls_a_mutator))
 }

@@ -5,6 +5,7 @@ use super::Walk;
 use crate::messages;
 use crate::model::branches::Branches;
 use crate::model::calls::{answers_with_a_result, called, plain};
+use crate::syntax::is_one_of;
 use syn::visit::{self, Visit};
 use syn::{Expr, ExprAwait, Ident, Macro};
 
@@ -31,11 +32,11 @@ impl Walk<'_> {
             variables.visit_block(block);
             let BranchVariables { local, mut moved, written, updated, calls_steps, .. } = variables;
             moved.retain(|name| is_race && !local.contains(name));
-            if let Some(name) = moved.iter().find(|name| self.done.contains(&name.to_string())) {
+            if let Some(name) = moved.iter().find(|name| self.known.done.contains(&name.to_string())) {
                 self.errors.at(name, messages::evidence_moved_into_a_race(name));
             }
             for (name, is_evidence) in
-                moved.iter().filter_map(|name| Some((name, self.maybe_done.get(&name.to_string())?)))
+                moved.iter().filter_map(|name| Some((name, self.known.maybe_done.get(&name.to_string())?)))
             {
                 self.errors.warn_if(name.span(), is_evidence, messages::evidence_in_a_race(name));
             }
@@ -81,7 +82,7 @@ impl Visit<'_> for BranchVariables {
     fn visit_expr(&mut self, expr: &Expr) {
         let written = match expr {
             Expr::Assign(assign) => variable(&assign.left),
-            Expr::MethodCall(call) if WRITERS.iter().any(|name| call.method == name) && !is_text_replacement(call) => {
+            Expr::MethodCall(call) if is_one_of(&call.method, WRITERS) && !is_text_replacement(call) => {
                 variable(&call.receiver)
             }
             Expr::Reference(borrowed) if borrowed.mutability.is_some() => variable(&borrowed.expr),
@@ -93,7 +94,7 @@ impl Visit<'_> for BranchVariables {
             self.updated.extend(variable(&update.left));
         }
         if let Expr::MethodCall(call) = expr
-            && INTERIOR_WRITERS.iter().any(|name| call.method == name)
+            && is_one_of(&call.method, INTERIOR_WRITERS)
         {
             self.updated.extend(variable(&call.receiver));
         }
@@ -131,17 +132,6 @@ fn is_text_replacement(call: &syn::ExprMethodCall) -> bool {
 
 fn is_update(operator: syn::BinOp) -> bool {
     use syn::BinOp::*;
-    matches!(
-        operator,
-        AddAssign(_)
-            | SubAssign(_)
-            | MulAssign(_)
-            | DivAssign(_)
-            | RemAssign(_)
-            | BitXorAssign(_)
-            | BitAndAssign(_)
-            | BitOrAssign(_)
-            | ShlAssign(_)
-            | ShrAssign(_)
-    )
+    matches!(operator, AddAssign(_) | SubAssign(_) | MulAssign(_) | DivAssign(_) | RemAssign(_))
+        || matches!(operator, BitXorAssign(_) | BitAndAssign(_) | BitOrAssign(_) | ShlAssign(_) | ShrAssign(_))
 }

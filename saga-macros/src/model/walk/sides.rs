@@ -5,12 +5,14 @@
 //! tested later thus stays tied to the path that produced it.
 
 use super::evidence::settle;
+use super::values::split_by_pattern;
 use super::{Reading, Walk};
 use crate::model::graph::{Exit, Frontier, Outcome, Returned};
 use crate::model::jumps;
 use crate::model::patterns::fit;
+use crate::syntax::{ends_in, parse_matches_arguments, tail_expr};
 use quote::ToTokens;
-use syn::{Expr, ExprMacro, ExprMethodCall, ExprTuple, Ident, Lit, Pat, Stmt, Token};
+use syn::{Expr, ExprMacro, ExprMethodCall, ExprTuple, Ident, Lit, Pat, PatTuple, Stmt};
 
 /// The maximum number of paths on which one block is walked. Beyond it, sides become unknown.
 pub(super) const MAX_PATHS: usize = 16;
@@ -37,17 +39,11 @@ pub(super) fn named(statement: &Stmt) -> Option<(&Ident, &Expr)> {
 /// Returns the side of a literal or constructor. A closure has the side of its return value.
 pub(super) fn literal_side(expr: &Expr) -> Option<bool> {
     match expr {
-        Expr::Block(block) if block.label.is_none() => match block.block.stmts.last()? {
-            Stmt::Expr(last, None) => literal_side(last),
-            _ => None,
-        },
+        Expr::Block(block) if block.label.is_none() => literal_side(tail_expr(&block.block)?),
         Expr::Call(call) => literal_side(&call.func),
         Expr::Closure(closure) if !jumps::in_expr(&closure.body) => literal_side(&closure.body),
         Expr::Group(inner) => literal_side(&inner.expr),
-        Expr::Lit(literal) => match &literal.lit {
-            Lit::Bool(literal) => Some(literal.value),
-            _ => None,
-        },
+        Expr::Lit(syn::ExprLit { lit: Lit::Bool(literal), .. }) => Some(literal.value),
         Expr::Paren(inner) => literal_side(&inner.expr),
         Expr::Path(path) => {
             let mut names = path.path.segments.iter().rev().map(|segment| segment.ident.to_string());
@@ -63,15 +59,14 @@ pub(super) fn literal_side(expr: &Expr) -> Option<bool> {
 }
 
 impl Outcome {
-    fn on(side: bool, from: Frontier) -> Outcome {
-        match side {
-            true => Outcome { ok: from, ..Outcome::default() },
-            false => Outcome { err: from, ..Outcome::default() },
-        }
-    }
-
     fn inverted(self) -> Outcome {
         Outcome { ok: self.err, err: self.ok, other: self.other }
+    }
+
+    /// Returns the non-empty frontiers, each with its side.
+    fn by_side(self) -> impl Iterator<Item = (Option<bool>, Frontier)> {
+        let sides = [(Some(true), self.ok), (Some(false), self.err), (None, self.other)];
+        sides.into_iter().filter(|(_, from)| !from.is_empty())
     }
 
     /// Returns whether the side is known on some path.
@@ -95,25 +90,15 @@ impl Walk<'_> {
             Expr::Unary(unary) if matches!(unary.op, syn::UnOp::Not(_)) => {
                 Some(self.expr(&unary.expr, from.clone()).inverted())
             }
-            Expr::Macro(call) => self.matches(call, from),
+            Expr::Macro(call) if ends_in(&call.mac.path, &["matches"]) => self.matches(call, from),
             _ => None,
         }
     }
 
     /// Walks `matches!(value, pattern)`.
     fn matches(&mut self, call: &ExprMacro, from: &Frontier) -> Option<Outcome> {
-        if call.mac.path.segments.last().is_none_or(|last| last.ident != "matches") {
-            return None;
-        }
-        let parsed = call.mac.parse_body_with(|input: syn::parse::ParseStream<'_>| {
-            let value: Expr = input.parse()?;
-            input.parse::<Token![,]>()?;
-            let pat = Pat::parse_multi_with_leading_vert(input)?;
-            input.parse::<Option<Token![,]>>()?;
-            Ok((value, pat))
-        });
-        // A `matches!` with a guard fails to parse here, and is not tracked.
-        let (value, pat) = parsed.ok()?;
+        // A `matches!` with a guard is not tracked.
+        let (value, pat, None) = call.mac.parse_body_with(parse_matches_arguments).ok()? else { return None };
         let (ok, err) = self.matched(&value, &pat, from.clone());
         Some(Outcome { ok, err, ..Outcome::default() })
     }
@@ -150,30 +135,18 @@ impl Walk<'_> {
         }
     }
 
-    /// Splits the frontier by the side of a newly bound variable.
-    pub(super) fn paths_by_side(&mut self, name: &Ident, value: Outcome) -> Vec<(Option<bool>, Frontier)> {
-        let followed =
-            value.has_known_side() && self.path_count < MAX_PATHS && !self.rebound.contains(&name.to_string());
-        if !followed {
-            return vec![(None, value.all())];
+    /// Walks the rest of a block once for each side that the newly bound variable may be on.
+    pub(super) fn walk_each_side(&mut self, name: &Ident, value: Outcome, rest: &[Stmt]) -> Outcome {
+        if !value.has_known_side() || self.path_count >= MAX_PATHS || self.rebound.contains(&name.to_string()) {
+            return self.scoped(|walk| walk.statements(rest, value.all()));
         }
-        let paths = [(Some(true), value.ok), (Some(false), value.err), (None, value.other)];
-        paths.into_iter().filter(|(_, from)| !from.is_empty()).collect()
-    }
-
-    /// Walks the rest of a block once per path.
-    pub(super) fn walk_each_path(
-        &mut self,
-        name: &Ident,
-        paths: Vec<(Option<bool>, Frontier)>,
-        rest: &[Stmt],
-    ) -> Outcome {
+        let paths: Vec<_> = value.by_side().collect();
         let before = self.path_count;
         self.path_count *= paths.len();
         let mut outcome = Outcome::default();
         for (side, from) in paths {
             outcome.join(self.scoped(|walk| {
-                walk.sides.extend(side.map(|side| (name.to_string(), side)));
+                walk.known.sides.extend(side.map(|side| (name.to_string(), side)));
                 walk.statements(rest, from)
             }));
         }
@@ -184,11 +157,10 @@ impl Walk<'_> {
     /// Walks the rest of a block once per combination of branch results, after `let (slot, car) = join!(..).await?;`.
     pub(super) fn walk_each_join_result(
         &mut self,
-        statement: &Stmt,
+        parts: &PatTuple,
         value: &Outcome,
         rest: &[Stmt],
     ) -> Option<Outcome> {
-        let Stmt::Local(syn::Local { pat: Pat::Tuple(parts), .. }) = statement else { return None };
         let name = |part: &Pat| match part {
             Pat::Ident(name) if name.subpat.is_none() => Some(name.ident.to_string()),
             _ => None,
@@ -207,7 +179,7 @@ impl Walk<'_> {
             outcome.join(self.scoped(|walk| {
                 let named = parts.elems.iter().zip(sides).filter_map(|(part, side)| Some((name(part)?, side?)));
                 let known: Vec<_> = named.filter(|(name, _)| !walk.rebound.contains(name)).collect();
-                walk.sides.extend(known);
+                walk.known.sides.extend(known);
                 walk.statements(rest, vec![end])
             }));
         }
@@ -226,8 +198,7 @@ impl Walk<'_> {
 
     fn split_expr(&mut self, value: &Expr, pat: &Pat, from: Frontier) -> (Frontier, Frontier) {
         let Some(cases) = self.cases(value, &from) else {
-            let value = self.expr(value, from);
-            return self.split_by_pattern(value, pat);
+            return split_by_pattern(self.expr(value, from), pat);
         };
         let (mut matched, mut rest) = (Frontier::new(), Frontier::new());
         for (sides, from) in cases {
@@ -248,11 +219,8 @@ impl Walk<'_> {
         for part in elems {
             let mut next = Vec::new();
             for (sides, from) in cases {
-                let Outcome { ok, err, other } = self.expr(part, from);
-                for (side, from) in [(Some(true), ok), (Some(false), err), (None, other)] {
-                    if !from.is_empty() {
-                        next.push(([sides.clone(), vec![side]].concat(), from));
-                    }
+                for (side, from) in self.expr(part, from).by_side() {
+                    next.push(([sides.clone(), vec![side]].concat(), from));
                 }
             }
             if next.len() > MAX_PATHS {

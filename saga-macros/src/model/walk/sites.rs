@@ -9,8 +9,8 @@ use crate::model::calls::{
 };
 use crate::model::graph::{Compound, Exit, Frontier, Kind, On, Outcome, Report, Site};
 use crate::model::jumps;
-use crate::model::tokens::{mentions, uses};
 use crate::source;
+use crate::syntax::{as_ident, as_int, ends_in, is_one_of, mentions, uses};
 use proc_macro2::TokenStream;
 use quote::ToTokens;
 use syn::{Expr, ExprAwait, ExprCall, ExprMethodCall, PathArguments};
@@ -18,14 +18,10 @@ use syn::{Expr, ExprAwait, ExprCall, ExprMethodCall, PathArguments};
 /// The methods that may be chained to a wait for a signal before `.await`.
 const WAIT_METHODS: &[&str] = &["within", "until", "forever", "matching", "any"];
 
-fn is_wait_method(method: &syn::Ident) -> bool {
-    WAIT_METHODS.iter().any(|known| method == known)
-}
-
 /// Returns whether this is a call with the handle, optionally followed by wait methods.
 fn is_call_or_wait(expr: &Expr, handle: &str) -> bool {
     match plain(expr) {
-        Expr::MethodCall(call) => is_wait_method(&call.method) && is_call_or_wait(&call.receiver, handle),
+        Expr::MethodCall(call) => is_one_of(&call.method, WAIT_METHODS) && is_call_or_wait(&call.receiver, handle),
         call @ Expr::Call(ExprCall { func, .. }) => takes_handle(call, handle) && !is_constructor(func),
         _ => false,
     }
@@ -40,7 +36,7 @@ fn is_only_used_as_wait(tokens: TokenStream, variable: &syn::Ident) -> bool {
         (Group(group), _) => is_only_used_as_wait(group.stream(), variable),
         (Ident(name), _) if name != variable => true,
         (Ident(_), [Punct(dot), Ident(method), Group(_), ..]) if method != "await" => {
-            dot.as_char() == '.' && is_wait_method(method)
+            dot.as_char() == '.' && is_one_of(method, WAIT_METHODS)
         }
         (Ident(_), rest) => matches!(rest, [Punct(dot), Ident(_), ..] if dot.as_char() == '.'),
         _ => true,
@@ -52,7 +48,7 @@ impl Walk<'_> {
     pub(super) fn awaited(&mut self, wait: &ExprAwait, from: Frontier) -> (Outcome, Holds, bool) {
         let base = plain(&wait.base);
         if let Expr::Macro(invocation) = base
-            && let Some(branches) = Branches::of(&invocation.mac, &self.handle)
+            && let Some(branches) = Branches::of(&invocation.mac, self.handle)
         {
             let mac = &invocation.mac;
             match branches {
@@ -61,7 +57,7 @@ impl Walk<'_> {
                     return (outcome, holds, !is_block(mac));
                 }
                 Err(_) if has_syntax_error(mac) => self.has_syntax_error = true,
-                Err(_) => self.inline_errors.instead_of(base, &mac.path, messages::branches(&mac.path, &self.handle)),
+                Err(_) => self.inline_errors.instead_of(base, &mac.path, messages::branches(&mac.path, self.handle)),
             }
             return (Outcome::unknown(from), Holds::Nothing, false);
         }
@@ -99,14 +95,14 @@ impl Walk<'_> {
         let mut base = plain(&wait.base);
         let mut chained = Vec::new();
         while let Expr::MethodCall(call) = base {
-            if !takes_handle(chain_root(base), &self.handle) {
+            if !takes_handle(chain_root(base), self.handle) {
                 break;
             }
             chained.push(call);
             base = plain(&call.receiver);
         }
         let Expr::Call(call) = base else { return self.not_journaled(wait, from) };
-        if !is_handle(call.args.first(), &self.handle) {
+        if !is_handle(call.args.first(), self.handle) {
             return self.not_journaled(wait, from);
         }
         let Expr::Path(function) = plain(&call.func) else {
@@ -119,7 +115,7 @@ impl Walk<'_> {
             self.errors.at(name, messages::bound_inside(name));
             return Outcome::unknown(from);
         }
-        if let Some(unknown) = chained.iter().find(|call| !is_wait_method(&call.method)) {
+        if let Some(unknown) = chained.iter().find(|call| !is_one_of(&call.method, WAIT_METHODS)) {
             self.inline_errors.at(call, &unknown.method, messages::chained_before_await(&unknown.method));
             return Outcome::unknown(from);
         }
@@ -130,7 +126,7 @@ impl Walk<'_> {
             self.errors.at(function, messages::CALLED_BY_VALUE);
             return Outcome::unknown(from);
         }
-        let answers = function.path.segments.last().is_some_and(|last| last.ident == "answer_request");
+        let answers = ends_in(&function.path, &["answer_request"]);
         for (number, argument) in
             call.args.iter().chain(chained.iter().rev().flat_map(|call| &call.args)).enumerate().skip(1)
         {
@@ -143,7 +139,7 @@ impl Walk<'_> {
             PathArguments::AngleBracketed(generics) => Some(generics),
             _ => None,
         });
-        let is = |names: &[&str]| path.segments.last().is_some_and(|last| names.iter().any(|name| last.ident == name));
+        let is = |names: &[&str]| ends_in(&path, names);
         if generics.is_none() && is(&["signal"]) {
             self.errors.at(function, messages::SIGNAL_WITHOUT_TYPE);
             return Outcome::unknown(from);
@@ -151,30 +147,27 @@ impl Walk<'_> {
         if is(&["show_state"]) {
             self.record_state_type(function, generics.take());
         }
-        if is(&["again"]) && started_saga(call).is_some_and(|saga| saga.is_ident(&self.saga)) {
+        if is(&["again"]) && started_saga(call).is_some_and(|saga| saga.is_ident(&self.context.signature.ident)) {
             return self.again(function, call.args.get(1), from);
         }
-        if let (true, Some(Expr::Lit(syn::ExprLit { lit: syn::Lit::Int(number), .. }))) =
-            (is(&["since"]), call.args.get(1))
-        {
+        if let Some(number) = call.args.get(1).and_then(as_int).filter(|_| is(&["since"])) {
             self.graph.since.extend(number.base10_parse().ok().map(|version| (version, number.span())));
         }
         let child = match is(&["child", "start_detached"]).then(|| started_saga(call)) {
             Some(None) => {
-                self.errors.at(
-                    function,
-                    if is(&["child"]) { messages::CHILD_WITHOUT_SAGA } else { messages::DETACHED_WITHOUT_SAGA },
-                );
+                let message =
+                    if is(&["child"]) { messages::CHILD_WITHOUT_SAGA } else { messages::DETACHED_WITHOUT_SAGA };
+                self.errors.at(function, message);
                 return Outcome::unknown(from);
             }
-            Some(Some(saga)) if saga.is_ident(&self.saga) => {
+            Some(Some(saga)) if saga.is_ident(&self.context.signature.ident) => {
                 self.inline_errors.instead_of(call, saga, messages::CHILD_OF_ITSELF);
                 return Outcome::unknown(from);
             }
             child => child.flatten(),
         };
         let value_is_plain = generics.is_some() || !chained.is_empty() || is(WAITS) || is(&["start_detached"]);
-        let is_part = self.parts.contains(&path);
+        let is_part = self.context.parts.contains(&path);
         let at = child.map_or_else(|| function.to_token_stream(), ToTokens::to_token_stream);
         let child = child.map(|saga| self.graph.path(saga));
         let chooses = chained.iter().any(|call| call.method == "matching" || call.method == "any");
@@ -184,23 +177,12 @@ impl Walk<'_> {
         let is_alike_for_all_items =
             self.item_names.as_ref().is_some_and(|names| !names.iter().any(|name| uses(values, name)));
         let bounded = generics.is_none() || chained.len() > usize::from(chooses);
-        let undone = match (is(&["undo"]), call.args.get(1).map(plain)) {
-            (true, Some(Expr::Path(evidence))) => evidence
-                .path
-                .get_ident()
-                .and_then(|name| self.evidence.get(&name.to_string()).cloned())
-                .unwrap_or_else(|| vec![None]),
-            _ => vec![None],
-        };
-        let parameter = match call.args.get(1).filter(|_| is(&["undo"])).map(plain) {
-            Some(Expr::Path(name)) => {
-                name.path.get_ident().and_then(|name| self.evidence_parameters.get(&name.to_string()))
-            }
-            _ => None,
-        };
-        let parameter = parameter.cloned();
-        let is_child = |step: &syn::Path| step.segments.last().is_some_and(|last| last.ident == "child");
-        if let Some(evidence) = call.args.get(1).filter(|_| undone.iter().flatten().any(is_child)) {
+        let evidence = call.args.get(1).filter(|_| is(&["undo"]));
+        let variable = evidence.map(plain).and_then(as_ident).map(ToString::to_string);
+        let undone =
+            variable.as_ref().and_then(|name| self.known.evidence.get(name).cloned()).unwrap_or_else(|| vec![None]);
+        let parameter = variable.and_then(|name| self.evidence_parameters.get(&name).cloned());
+        if undone.iter().flatten().any(|step| ends_in(step, &["child"])) {
             self.inline_errors.instead_of(call, evidence, messages::UNDO_OF_A_CHILD);
             return Outcome::unknown(from);
         }
@@ -246,7 +228,7 @@ impl Walk<'_> {
     /// Records the type in `show_state`. A saga may use only one, so that readers know how to deserialize its state.
     fn record_state_type(&mut self, at: &syn::ExprPath, state: Option<syn::AngleBracketedGenericArguments>) {
         match (state, &self.graph.state) {
-            _ if self.is_part => self.errors.at(at, messages::STATE_IN_A_PART),
+            _ if self.context.is_part => self.errors.at(at, messages::STATE_IN_A_PART),
             (None, _) => self.errors.at(at, messages::STATE_WITHOUT_TYPE),
             (Some(state), Some(known)) if state != *known => {
                 self.errors.at(&state.args, messages::second_state(&known.args))
@@ -263,25 +245,22 @@ impl Walk<'_> {
             Expr::Async(block) => self.errors.at(block.async_token, messages::ASYNC_BLOCK),
             // A follow-up error of a misuse that has been reported.
             _ if self.handle_misused => {}
-            base => {
-                let message = self.specific_await_error(base);
-                match message {
-                    Some(message) => self.inline_errors.instead_of(base, base, message),
-                    None => self.inline_errors.at(base, base, messages::not_journaled(&self.handle)),
-                }
-            }
+            base => match self.specific_await_error(base) {
+                Some(message) => self.inline_errors.instead_of(base, base, message),
+                None => self.inline_errors.at(base, base, messages::not_journaled(self.handle)),
+            },
         }
         Outcome::unknown(from)
     }
 
     /// Returns a more specific message if the awaited expression contains a step.
     fn specific_await_error(&self, base: &Expr) -> Option<String> {
-        let handle = &self.handle;
+        let handle = self.handle;
         if has_closure_with(base, handle) {
             return Some(messages::handle_in_closure(handle));
         }
         match base {
-            Expr::Match(_) | Expr::If(_) if mentions(base.to_token_stream(), handle) => {
+            Expr::Match(_) | Expr::If(_) if mentions(base, handle) => {
                 Some(messages::AWAITED_BEHIND_A_CHOICE.to_owned())
             }
             Expr::Try(try_expr) if takes_handle(chain_root(&try_expr.expr), handle) => {
@@ -305,9 +284,9 @@ impl Walk<'_> {
     }
 
     pub(super) fn call(&mut self, call: &ExprCall, from: Frontier) -> Outcome {
-        if is_handle(call.args.first(), &self.handle) {
+        if is_handle(call.args.first(), self.handle) {
             let message = if is_constructor(&call.func) { messages::handle_used } else { messages::not_awaited };
-            self.inline_errors.at(call, &call.func, message(&self.handle));
+            self.inline_errors.at(call, &call.func, message(self.handle));
             self.handle_misused = true;
             return Outcome::unknown(from);
         }
@@ -316,8 +295,7 @@ impl Walk<'_> {
             after = self.expr(argument, after).all();
         }
         match result_variant(&call.func) {
-            Some(true) => Outcome { ok: after, ..Outcome::default() },
-            Some(false) => Outcome { err: after, ..Outcome::default() },
+            Some(side) => Outcome::on(side, after),
             None => Outcome::unknown(after),
         }
     }
@@ -325,9 +303,9 @@ impl Walk<'_> {
     /// Reports a call that is not awaited, and returns whether it did. The call keeps its type, so that editor
     /// completion works.
     pub(super) fn report_unawaited(&mut self, expr: &Expr) -> bool {
-        let is_unawaited = is_call_or_wait(expr, &self.handle);
+        let is_unawaited = is_call_or_wait(expr, self.handle);
         if let (true, Expr::Call(call)) = (is_unawaited, chain_root(expr)) {
-            self.errors.at(&call.func, messages::not_awaited(&self.handle));
+            self.errors.at(&call.func, messages::not_awaited(self.handle));
             self.handle_misused = true;
         }
         is_unawaited
@@ -337,16 +315,16 @@ impl Walk<'_> {
     /// been awaited.
     pub(super) fn report_bound_unawaited(&mut self, statement: &syn::Stmt, rest: &[syn::Stmt]) -> bool {
         let Some((name, call)) = super::sides::named(statement) else { return false };
-        is_call_or_wait(call, &self.handle)
+        is_call_or_wait(call, self.handle)
             && rest.iter().all(|statement| is_only_used_as_wait(statement.to_token_stream(), name))
             && self.report_unawaited(call)
     }
 
     pub(super) fn method(&mut self, call: &ExprMethodCall, from: Frontier) -> Outcome {
-        if takes_handle(chain_root(&call.receiver), &self.handle) {
-            let (base, message) = (chain_root(&call.receiver), messages::not_awaited(&self.handle));
+        if takes_handle(chain_root(&call.receiver), self.handle) {
+            let (base, message) = (chain_root(&call.receiver), messages::not_awaited(self.handle));
             // Wait methods keep their types.
-            match is_wait_method(&call.method) && is_call_or_wait(&call.receiver, &self.handle) {
+            match is_one_of(&call.method, WAIT_METHODS) && is_call_or_wait(&call.receiver, self.handle) {
                 true => self.inline_errors.at(call, base, message),
                 false => self.inline_errors.at(base, base, message),
             }

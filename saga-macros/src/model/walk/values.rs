@@ -7,20 +7,29 @@ use crate::model::bindings::names;
 use crate::model::calls::{called, is_handle};
 use crate::model::graph::{Frontier, On, Outcome};
 use crate::model::patterns::cover;
-use crate::model::tokens::mentions;
+use crate::syntax::{as_ident, ends_in, is_one_of, mentions};
 use quote::ToTokens;
 use std::collections::{HashMap, HashSet};
 use syn::{Expr, ExprCall, Ident, Pat};
 
-/// A snapshot of what the walk knows about the variables in scope.
+/// What the walk knows about the variables in scope.
+#[derive(Clone, Default)]
 pub(super) struct Bindings {
-    results: HashMap<String, Vec<usize>>,
-    sides: HashMap<String, bool>,
-    evidence: HashMap<String, Vec<Option<syn::Path>>>,
-    non_empty: HashSet<String>,
-    done: HashSet<String>,
-    maybe_done: HashMap<String, proc_macro2::TokenStream>,
-    holding: HashMap<String, usize>,
+    /// Variables that hold the result of a call, with the nodes of those calls.
+    pub(super) results: HashMap<String, Vec<usize>>,
+    /// Precise reading only: the side of each variable on the current path.
+    pub(super) sides: HashMap<String, bool>,
+    /// Variables that hold evidence, with the steps that undoing it would undo: the step itself, and those whose
+    /// effects it took over. `None` is an unknown step.
+    pub(super) evidence: HashMap<String, Vec<Option<syn::Path>>>,
+    /// Lists that the body has checked to be non-empty.
+    pub(super) non_empty: HashSet<String>,
+    /// Variables that were bound to the evidence of a step, including untracked ones.
+    pub(super) done: HashSet<String>,
+    /// Results of parts and parameters of this part, each with the const condition under which it is evidence.
+    pub(super) maybe_done: HashMap<String, proc_macro2::TokenStream>,
+    /// The index of each variable in [`Walk::slots`].
+    pub(super) holding: HashMap<String, usize>,
 }
 
 impl Walk<'_> {
@@ -39,7 +48,7 @@ impl Walk<'_> {
             if self.rebound.contains(&text) {
                 self.needs_precise = true;
             } else {
-                self.results.insert(text, value.exits().map(|exit| exit.from).collect());
+                self.known.results.insert(text, value.exits().map(|exit| exit.from).collect());
             }
         } else {
             self.needs_precise |=
@@ -50,13 +59,13 @@ impl Walk<'_> {
     /// Forgets what is known about these names until the end of the scope, because they are shadowed.
     pub(super) fn forget(&mut self, names: impl IntoIterator<Item = String>) {
         for name in names {
-            self.results.remove(&name);
-            self.sides.remove(&name);
-            self.evidence.remove(&name);
-            self.non_empty.remove(&name);
-            self.done.remove(&name);
-            self.maybe_done.remove(&name);
-            self.holding.remove(&name);
+            self.known.results.remove(&name);
+            self.known.sides.remove(&name);
+            self.known.evidence.remove(&name);
+            self.known.non_empty.remove(&name);
+            self.known.done.remove(&name);
+            self.known.maybe_done.remove(&name);
+            self.known.holding.remove(&name);
         }
     }
 
@@ -70,14 +79,13 @@ impl Walk<'_> {
         self.forget(names(pat));
         self.bind_evidence(pat, holds);
         for name in names(pat) {
-            let step = bound_call(pat, value, &self.handle);
-            let is_child = |step: &syn::Path| step.segments.last().is_some_and(|last| last.ident == "child");
-            if step.is_some_and(|(step, _)| !is_child(step) && !self.parts.contains(step)) {
-                self.done.insert(name.clone());
-            } else if let Some((part, _)) = step.filter(|(part, _)| self.parts.contains(part)) {
-                let krate = self.krate;
-                self.maybe_done
-                    .insert(name.clone(), quote::quote!(<#part as #krate::__private::Part>::RETURNS_EVIDENCE));
+            let step = bound_call(pat, value, self.handle);
+            if step.is_some_and(|(step, _)| !ends_in(step, &["child"]) && !self.context.parts.contains(step)) {
+                self.known.done.insert(name.clone());
+            } else if let Some((part, _)) = step.filter(|(part, _)| self.context.parts.contains(part)) {
+                let krate = self.context.krate;
+                let is_evidence = quote::quote!(<#part as #krate::__private::Part>::RETURNS_EVIDENCE);
+                self.known.maybe_done.insert(name.clone(), is_evidence);
             }
             self.needs_precise |= step.is_some() && self.rebound.contains(&name) && self.tracks_evidence;
             let step = match self.reading {
@@ -86,17 +94,17 @@ impl Walk<'_> {
             };
             let effects = match step {
                 Some((step, call)) => self.undone_with(step, call),
-                None if may_hold_evidence(value, &self.evidence) => vec![None],
+                None if may_hold_evidence(value, &self.known.evidence) => vec![None],
                 None => continue,
             };
-            self.evidence.insert(name, effects);
+            self.known.evidence.insert(name, effects);
         }
     }
 
     /// Returns the steps that undoing this call undoes: its own, and those whose effects it took over.
     fn undone_with(&self, step: &syn::Path, call: &ExprCall) -> Vec<Option<syn::Path>> {
         let mut effects = vec![Some(step.clone())];
-        for taken in call.args.iter().filter_map(|argument| self.evidence.get(&variable(argument)?.to_string())) {
+        for taken in call.args.iter().filter_map(|argument| self.known.evidence.get(&as_ident(argument)?.to_string())) {
             effects.extend(taken.iter().filter(|effect| !effects.contains(effect)).cloned().collect::<Vec<_>>());
         }
         effects
@@ -104,47 +112,21 @@ impl Walk<'_> {
 
     /// Runs `walk` in a nested scope, and restores the bindings afterwards.
     pub(super) fn scoped<T>(&mut self, walk: impl FnOnce(&mut Self) -> T) -> T {
-        let outside = self.bindings();
+        let outside = self.known.clone();
         let outcome = walk(self);
-        self.restore_bindings(outside);
+        self.known = outside;
         outcome
     }
 
-    pub(super) fn bindings(&self) -> Bindings {
-        Bindings {
-            results: self.results.clone(),
-            sides: self.sides.clone(),
-            evidence: self.evidence.clone(),
-            non_empty: self.non_empty.clone(),
-            done: self.done.clone(),
-            maybe_done: self.maybe_done.clone(),
-            holding: self.holding.clone(),
-        }
-    }
-
-    pub(super) fn restore_bindings(&mut self, bindings: Bindings) {
-        Bindings {
-            results: self.results,
-            sides: self.sides,
-            evidence: self.evidence,
-            non_empty: self.non_empty,
-            done: self.done,
-            maybe_done: self.maybe_done,
-            holding: self.holding,
-        } = bindings;
-    }
-
     pub(super) fn variable(&mut self, name: &Ident, from: Frontier) -> Outcome {
-        let mut outcome = Outcome::default();
         if self.reading == Reading::Precise {
-            match self.sides.get(&name.to_string()) {
-                Some(true) => outcome.ok = from,
-                Some(false) => outcome.err = from,
-                None => outcome.other = from,
-            }
-            return outcome;
+            return match self.known.sides.get(&name.to_string()) {
+                Some(side) => Outcome::on(*side, from),
+                None => Outcome::unknown(from),
+            };
         }
-        let calls = self.results.get(&name.to_string());
+        let mut outcome = Outcome::default();
+        let calls = self.known.results.get(&name.to_string());
         for exit in from {
             let known = calls.is_some_and(|calls| calls.contains(&exit.from));
             match exit.on {
@@ -159,26 +141,21 @@ impl Walk<'_> {
         }
         outcome
     }
+}
 
-    /// Splits an outcome into the exits that may match the pattern and those that may not.
-    pub(super) fn split_by_pattern(&mut self, value: Outcome, pat: &Pat) -> (Frontier, Frontier) {
-        let cover = cover(pat);
-        let Outcome { ok, err, other } = value;
-        let (mut matched, mut rest) = (other.clone(), other);
-        if cover.ok {
-            matched.extend(ok.iter().cloned());
+/// Splits an outcome into the exits that may match the pattern and those that may not.
+pub(super) fn split_by_pattern(value: Outcome, pat: &Pat) -> (Frontier, Frontier) {
+    let cover = cover(pat);
+    let (mut matched, mut rest) = (value.other.clone(), value.other);
+    for (exits, may_match, must_match) in [(value.ok, cover.ok, cover.all_ok), (value.err, cover.err, cover.all_err)] {
+        if may_match {
+            matched.extend(exits.iter().cloned());
         }
-        if cover.err {
-            matched.extend(err.iter().cloned());
+        if !must_match {
+            rest.extend(exits);
         }
-        if !cover.all_ok {
-            rest.extend(ok);
-        }
-        if !cover.all_err {
-            rest.extend(err);
-        }
-        (matched, rest)
     }
+    (matched, rest)
 }
 
 /// Returns the call whose evidence is bound in `slot = reserve(cx).await?` or `Ok(slot) = reserve(cx).await`.
@@ -199,16 +176,9 @@ fn bound_call<'a>(pat: &Pat, value: &'a Expr, handle: &str) -> Option<(&'a syn::
 fn may_hold_evidence(value: &Expr, known: &HashMap<String, Vec<Option<syn::Path>>>) -> bool {
     let is_output = match value {
         Expr::Unary(_) | Expr::Binary(_) | Expr::Field(_) | Expr::Reference(_) => true,
-        Expr::MethodCall(call) => ["into_inner", "clone", "len", "to_owned"].iter().any(|name| call.method == name),
+        Expr::MethodCall(call) => is_one_of(&call.method, &["into_inner", "clone", "len", "to_owned"]),
         _ => false,
     };
     let tokens = value.to_token_stream();
     !is_output && (mentions(tokens.clone(), "await") || known.keys().any(|name| mentions(tokens.clone(), name)))
-}
-
-fn variable(expr: &Expr) -> Option<&Ident> {
-    match expr {
-        Expr::Path(path) => path.path.get_ident(),
-        _ => None,
-    }
 }

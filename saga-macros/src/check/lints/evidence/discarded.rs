@@ -3,10 +3,11 @@
 use super::expressions::TAKES_ONE;
 use super::outcomes::Outcomes;
 use super::state::{CallId, Value};
-use super::syntax::{ends_in, gives_a_result};
+use super::syntax::gives_a_result;
 use super::{Pass, Walk};
 use crate::messages;
-use crate::model::{Branches, child_called, is_first, mentions};
+use crate::model::{Branches, child_called, is_first};
+use crate::syntax::{as_tried_await, is_call_of, mentions};
 use proc_macro2::TokenStream;
 use quote::{ToTokens, quote};
 use std::collections::BTreeMap;
@@ -35,13 +36,8 @@ impl Walk<'_> {
         if self.pass != Pass::First || !matches!(expr, Expr::Try(_)) {
             return;
         }
-        let step =
-            |call: &CallId| self.calls[*call].step.as_ref().and_then(|step| Some((step, &step.segments.last()?.ident)));
-        let evidence = dropped.all();
-        let awaited = match expr {
-            Expr::Try(try_expr) if let Expr::Await(wait) = &*try_expr.expr => Some(wait),
-            _ => None,
-        };
+        let step = |call: &CallId| self.calls[*call].step.as_ref().zip(self.calls[*call].step_name());
+        let (evidence, awaited) = (dropped.all(), as_tried_await(expr));
         if let Some((step, name)) = dropped.all_results().iter().find_map(step) {
             self.errors.warn_if(name.span(), &self.callees.can_fail(step), messages::refusal_dropped(name));
         } else if let Some(wait) = awaited
@@ -52,10 +48,7 @@ impl Walk<'_> {
         } else if let Some(Expr::Macro(fork)) = awaited.map(|wait| &*wait.base)
             && let Some(Ok(branches)) = Branches::of(&fork.mac, &self.handle.to_string())
             && !is_first(&fork.mac)
-            && branches
-                .blocks()
-                .iter()
-                .any(|branch| gives_a_result(branch) && mentions(branch.to_token_stream(), "signal"))
+            && branches.blocks().iter().any(|branch| gives_a_result(branch) && mentions(branch, "signal"))
             && evidence.iter().all(|call| self.calls[*call].signal.is_none())
         {
             self.errors.warn(fork.mac.path.span(), messages::ANSWERS_DROPPED);
@@ -83,9 +76,9 @@ impl Walk<'_> {
         for (index, result) in results.parts.iter().enumerate().filter(|(index, _)| outcomes.may_be_ok_alone(*index)) {
             let part = if let Pat::Tuple(parts) = pat { parts.elems.get(index) } else { Some(pat) };
             if let (Some(Pat::Wild(wild)), Some(call)) = (part, result.results.first())
-                && let Some(step) = self.calls[*call].step.as_ref().and_then(|step| step.segments.last())
+                && let Some(step) = self.calls[*call].step_name()
             {
-                let warning = messages::left_without_a_name(&step.ident, self.handle);
+                let warning = messages::left_without_a_name(step, self.handle);
                 self.state.abandoned.insert(*call, (wild.span(), warning));
             }
         }
@@ -97,22 +90,23 @@ impl Walk<'_> {
         Some((self.callees.gives_an_answer(callee)?, callee.segments.last()?.ident.clone()))
     }
 
+    fn call_the_same_step(&self, one: CallId, other: CallId) -> bool {
+        let step = |call: CallId| self.calls[call].step.as_ref().map(|step| step.to_token_stream().to_string());
+        step(one) == step(other)
+    }
+
     /// Warns about a variable that shadows one from the same step and is dropped unconsumed: `let car = ..` where
     /// `car = ..` was meant.
     pub(super) fn check_shadowed(&mut self, block: &Block, outer: &BTreeMap<String, Value>) {
-        for local in block.stmts.iter().filter_map(|statement| match statement {
-            Stmt::Local(local) => Some(local),
-            _ => None,
-        }) {
-            let Pat::Ident(name) = &local.pat else { continue };
+        for statement in &block.stmts {
+            let Stmt::Local(syn::Local { pat: Pat::Ident(name), .. }) = statement else { continue };
             let of = |names: &BTreeMap<String, Value>| names.get(&name.ident.to_string())?.evidence.first().copied();
             let (Some(shadowed), Some(inner)) = (of(outer), of(&self.state.names)) else { continue };
-            let step = |call: CallId| self.calls[call].step.as_ref().map(|step| step.to_token_stream().to_string());
             let stays = self.state.live.contains_key(&inner) && !self.consumed_somewhere.contains(&inner);
             if shadowed != inner
                 && self.consumed_somewhere.contains(&shadowed)
                 && stays
-                && step(shadowed) == step(inner)
+                && self.call_the_same_step(shadowed, inner)
             {
                 self.warn(name.ident.span(), inner, messages::evidence_shadowed(&name.ident, self.handle));
             }
@@ -124,8 +118,7 @@ impl Walk<'_> {
         for statement in &block.stmts {
             if let Stmt::Local(local) = statement
                 && let (Pat::Ident(name), Some(init)) = (&local.pat, &local.init)
-                && let Expr::Call(call) = &*init.expr
-                && ends_in(&call.func, &["replace"])
+                && is_call_of(&init.expr, "replace")
                 && let Some(old) = self.state.names.get(&name.ident.to_string()).cloned()
                 && let Some(effect) = self.state.first_live(&old)
             {
@@ -137,11 +130,10 @@ impl Walk<'_> {
     /// Warns if a second call of a step shadows the evidence of the first, and only the second is consumed.
     pub(super) fn check_rebound(&mut self, name: &Ident, value: &Value) {
         let Some(before) = self.state.names.get(&name.to_string()) else { return };
-        let step = |call: &CallId| self.calls[*call].step.as_ref().map(|step| step.to_token_stream().to_string());
         if let (Some(old), Some(new)) = (before.evidence.first().copied(), value.evidence.first())
             && self.pass == Pass::Second
             && old != *new
-            && step(&old) == step(new)
+            && self.call_the_same_step(old, *new)
             && self.state.live.contains_key(&old)
             && self.consumed_somewhere.contains(new)
             && !self.consumed_somewhere.contains(&old)

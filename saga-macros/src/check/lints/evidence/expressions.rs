@@ -1,19 +1,26 @@
 //! The effect of calls, branches and assignments on evidence: they consume, undo, keep, pass on or drop it.
 
 use super::state::{Call, CallId, Value};
-use super::syntax::{ends_in, gives_a_result};
+use super::syntax::gives_a_result;
 use super::{Pass, Subexpressions, Walk};
+use crate::lint::Warning;
 use crate::messages;
-use crate::model::{Branches, arguments, called, cover, is_first, mentions, step_called};
+use crate::model::{Branches, arguments, called, cover, is_first, step_called};
+use crate::syntax::{as_ident, is_call_of, is_named, is_one_of, last_ident, mentions};
+use proc_macro2::Span;
 use quote::ToTokens;
 use std::collections::BTreeSet;
 use std::rc::Rc;
 use syn::spanned::Spanned;
 use syn::visit;
-use syn::{Expr, ExprAssign, ExprAwait, ExprCall, ExprMethodCall, Ident, Macro, Pat};
+use syn::{Expr, ExprAssign, ExprAwait, ExprCall, ExprMethodCall, Macro, Pat};
 
 /// Methods that remove one item from a list.
 pub(super) const TAKES_ONE: &[&str] = &["pop", "pop_back", "pop_front", "remove", "swap_remove"];
+
+/// Methods that return the evidence of their receiver.
+const PASSING: &[&str] =
+    &["collect", "drain", "filter", "inspect_err", "into_iter", "map_err", "ok", "ok_or", "ok_or_else", "rev"];
 
 /// Methods of a list or an iterator that return some items and drop the others.
 const TAKES_SOME: &[&str] = &[
@@ -40,8 +47,7 @@ impl Walk<'_> {
         if let Expr::Let(binding) = condition
             && let Expr::MethodCall(call) = &*binding.expr
             && TAKES_ONE.iter().chain(&["next"]).any(|name| call.method == name)
-            && let Expr::Path(list) = &*call.receiver
-            && let Some(name) = list.path.get_ident()
+            && let Some(name) = as_ident(&call.receiver)
             && let Some(list) = self.state.names.get(&name.to_string()).filter(|list| list.is_list)
         {
             return list.all();
@@ -57,9 +63,8 @@ impl Walk<'_> {
             Expr::MethodCall(inner) if inner.method == "into_iter" => &*inner.receiver,
             list => list,
         };
-        let Expr::Path(list) = list else { return None };
-        let takes_any = ["pop", "pop_back", "pop_front", "next"].iter().any(|name| call.method == name);
-        let list = self.state.names.get(&list.path.get_ident()?.to_string())?;
+        let takes_any = is_one_of(&call.method, &["pop", "pop_back", "pop_front", "next"]);
+        let list = self.state.names.get(&as_ident(list)?.to_string())?;
         (takes_any && list.is_list && cover(pat).all_ok && self.jumps.is_empty()).then(|| list.clone())
     }
 
@@ -68,18 +73,18 @@ impl Walk<'_> {
             return self.branches(&fork.mac);
         }
         if let Expr::MethodCall(limit) = &*wait.base
-            && let Expr::Call(signal) = &*limit.receiver
-            && ends_in(&signal.func, &["signal"])
+            && is_call_of(&limit.receiver, "signal")
         {
             let signal = Some((limit.method.span(), self.callees.wait_gives_an_answer(limit)));
             let answer = self.call(wait, Call { signal, ..Call::default() });
             return Value { evidence: BTreeSet::from([answer]), ..Value::default() };
         }
-        let Some((step, call)) = called(wait).filter(|(_, call)| is(call.args.first(), self.handle)) else {
+        let takes_the_handle = |call: &ExprCall| call.args.first().and_then(as_ident) == Some(self.handle);
+        let Some((step, call)) = called(wait).filter(|(_, call)| takes_the_handle(call)) else {
             visit::visit_expr(&mut Subexpressions(self), &wait.base);
             return Value::default();
         };
-        let Some(name) = step.segments.last().map(|last| &last.ident) else { return Value::default() };
+        let Some(name) = last_ident(step) else { return Value::default() };
         let (mut consumed, mut borrowed) = (Value::default(), BTreeSet::new());
         for argument in call.args.iter().skip(1) {
             match argument {
@@ -116,7 +121,7 @@ impl Walk<'_> {
     fn check_stale(&mut self, step: &syn::Path, argument: &Expr, value: &Value) {
         if self.pass == Pass::First
             && value.is_stale
-            && let Some(name) = step.segments.last().map(|last| &last.ident)
+            && let Some(name) = last_ident(step)
         {
             let matters = self.callees.has_an_effect(step);
             self.errors.warn_if(argument.span(), &matters, messages::output_of_undone_step(name));
@@ -126,8 +131,7 @@ impl Walk<'_> {
     /// Records that a loop consumes evidence that was created before it.
     fn record_consumed_in_loop(&mut self, argument: &Expr, value: &Value) {
         let Some(jumps) = self.jumps.last_mut() else { return };
-        if let Expr::Path(name) = argument
-            && let Some(name) = name.path.get_ident()
+        if let Some(name) = as_ident(argument)
             && jumps.before.names.get(&name.to_string()).is_some_and(|before| before.evidence == value.evidence)
         {
             jumps.consumed.extend(&value.evidence);
@@ -139,21 +143,18 @@ impl Walk<'_> {
         let depends_on_it = |call: &&CallId| !self.calls[**call].borrows.is_disjoint(undone);
         if let Some(call) = self.state.dependent.iter().find(depends_on_it).copied()
             && self.pass == Pass::First
-            && let Some(step) = self.calls[call].step.as_ref().and_then(|step| step.segments.last())
+            && let Some(step) = self.calls[call].step_name()
             && let Some(argument) = undo.args.last()
         {
-            let warning = messages::depends_on_undone(&step.ident, argument, self.handle);
+            let warning = messages::depends_on_undone(step, argument, self.handle);
             self.warn(argument.span(), call, &warning);
         }
     }
 
     pub(super) fn branches(&mut self, mac: &Macro) -> Value {
         let at = std::ptr::from_ref(mac).addr();
-        let parsed = self
-            .parsed_branches
-            .entry(at)
-            .or_insert_with(|| Rc::new(Branches::of(mac, &self.handle.to_string()).and_then(Result::ok)));
-        let parsed = parsed.clone();
+        let parse = || Rc::new(Branches::of(mac, &self.handle.to_string()).and_then(Result::ok));
+        let parsed = self.parsed_branches.entry(at).or_insert_with(parse).clone();
         let (branches, items) = match &*parsed {
             Some(Branches::Join(blocks)) => (blocks.as_slice(), None),
             Some(Branches::All { branch, item, items, .. }) => {
@@ -193,40 +194,40 @@ impl Walk<'_> {
     }
 
     pub(super) fn called(&mut self, call: &ExprCall) -> Value {
-        if ends_in(&call.func, &["replace", "take"])
+        if is_named(&call.func, &["replace", "take"])
             && let Some(Expr::Reference(place)) = call.args.first()
-            && let Expr::Path(place) = &*place.expr
-            && let Some(name) = place.path.get_ident()
+            && let Some(name) = as_ident(&place.expr)
         {
             let new = call.args.iter().nth(1).map(|new| self.value(new)).unwrap_or_default();
             return self.state.names.insert(name.to_string(), new).unwrap_or_default();
         }
-        let inside = call.args.iter().map(|argument| self.value(argument)).fold(Value::default(), Value::and);
-        if ends_in(&call.func, &["Ok", "Some", "new"]) {
+        let inside = self.union_of(&call.args);
+        if is_named(&call.func, &["Ok", "Some", "new"]) {
             return inside;
         }
-        if ends_in(&call.func, &["drop"])
-            && let Some(Expr::Path(name)) = call.args.first()
-            && let Some(effect) = self.state.first_live(&inside)
-            && let Some(name) = name.path.get_ident()
-            && self.pass == Pass::First
+        if is_named(&call.func, &["drop"])
+            && let Some(name) = call.args.first().and_then(as_ident)
         {
-            self.warn(name.span(), effect, messages::evidence_dropped(name, self.handle));
+            self.warn_if_live(name.span(), &inside, messages::evidence_dropped(name, self.handle));
         }
         self.state.settle(&inside);
         Value::default()
+    }
+
+    /// Warns in the first pass if `dropped` holds an effect that is not consumed yet.
+    fn warn_if_live(&mut self, at: Span, dropped: &Value, warning: Warning) {
+        if let Some(effect) = self.state.first_live(dropped).filter(|_| self.pass == Pass::First) {
+            self.warn(at, effect, warning);
+        }
     }
 
     pub(super) fn method(&mut self, call: &ExprMethodCall) -> Value {
         let mut receiver = self.value(&call.receiver);
         // Any method call on an answer counts as checking it.
         receiver.evidence.retain(|call| self.calls[*call].signal.is_none());
-        let is_any_of = |names: &[&str]| names.iter().any(|name| call.method == name);
-        let passed = call.args.iter().map(|argument| self.value(argument)).fold(Value::default(), Value::and);
-        let holder = match &*call.receiver {
-            Expr::Path(path) => path.path.get_ident().map(ToString::to_string),
-            _ => None,
-        };
+        let is_any_of = |names: &[&str]| is_one_of(&call.method, names);
+        let passed = self.union_of(&call.args);
+        let holder = as_ident(&call.receiver).map(ToString::to_string);
         if receiver.is_mixed() && holder.is_none() && is_any_of(&["filter_map", "flatten"]) {
             return Value { results: BTreeSet::new(), ..receiver };
         }
@@ -265,19 +266,7 @@ impl Walk<'_> {
         if receiver.is_mixed() && is_any_of(&["collect"]) && is_a_result(&call.turbofish) {
             return Value { collected: Some(call.method.span()), ..receiver };
         }
-        if is_any_of(&[
-            "map_err",
-            "ok",
-            "ok_or",
-            "ok_or_else",
-            "inspect_err",
-            "into_iter",
-            "drain",
-            "rev",
-            "collect",
-            "filter",
-        ]) || is_any_of(TAKES_ONE)
-        {
+        if is_any_of(PASSING) || is_any_of(TAKES_ONE) {
             return receiver;
         }
         if is_any_of(&["zip", "enumerate"]) {
@@ -294,16 +283,14 @@ impl Walk<'_> {
         }
         if is_any_of(&["unwrap_or", "unwrap_or_else", "or", "or_else"])
             && !receiver.results.is_empty()
-            && let Some(effect) = self.state.first_live(&passed)
+            && self.state.first_live(&passed).is_some()
         {
-            if self.pass == Pass::First {
-                self.warn(call.method.span(), effect, messages::dropped_for_another(&call.method, self.handle));
-            }
+            self.warn_if_live(call.method.span(), &passed, messages::dropped_for_another(&call.method, self.handle));
             self.state.settle(&passed);
             return self.state.completed(&self.calls, receiver);
         }
         if is_any_of(&["partition"]) && receiver.is_list {
-            let done_first = !mentions(call.args.to_token_stream(), "is_err");
+            let done_first = !mentions(&call.args, "is_err");
             let refused = if receiver.is_mixed() { Value::default() } else { receiver.clone() };
             let parts = if done_first { vec![receiver, refused] } else { vec![refused, receiver] };
             return Value { parts, ..Value::default() };
@@ -321,25 +308,14 @@ impl Walk<'_> {
                 receiver
             }
             Some(name) if is_any_of(&["clear"]) => {
-                if let Some(effect) = self.state.first_live(&receiver)
-                    && self.pass == Pass::First
-                {
-                    self.warn(call.method.span(), effect, messages::evidence_cleared(&name, self.handle));
-                }
+                self.warn_if_live(call.method.span(), &receiver, messages::evidence_cleared(&name, self.handle));
                 self.state.settle(&receiver);
                 self.state.names.remove(&name);
                 Value::default()
             }
             Some(name) if is_any_of(&["retain", "retain_mut", "truncate"]) => {
-                if let Some(effect) = self.state.first_live(&receiver)
-                    && self.pass == Pass::First
-                {
-                    self.warn(
-                        call.method.span(),
-                        effect,
-                        messages::evidence_filtered_out(&name, &call.method, self.handle),
-                    );
-                }
+                let warning = messages::evidence_filtered_out(&name, &call.method, self.handle);
+                self.warn_if_live(call.method.span(), &receiver, warning);
                 Value::default()
             }
             Some(name) if is_any_of(&["push", "push_back", "insert", "extend"]) => {
@@ -365,9 +341,7 @@ impl Walk<'_> {
         let right = assign.right.to_token_stream();
         let Expr::Path(path) = &*assign.left else { return self.state.settle(&value) };
         let Some(name) = path.path.get_ident() else { return };
-        if let Expr::Path(moved) = &*assign.right
-            && let Some(moved) = moved.path.get_ident().filter(|_| !value.evidence.is_empty())
-        {
+        if let Some(moved) = as_ident(&assign.right).filter(|_| !value.evidence.is_empty()) {
             self.state.names.remove(&moved.to_string());
         }
         let before = self.state.names.insert(name.to_string(), value.clone()).unwrap_or_default();
@@ -384,8 +358,4 @@ impl Walk<'_> {
 fn is_a_result(turbofish: &Option<syn::AngleBracketedGenericArguments>) -> bool {
     let ty = turbofish.as_ref().and_then(|turbofish| turbofish.args.first());
     matches!(ty, Some(syn::GenericArgument::Type(ty)) if arguments(ty, "Result").is_some())
-}
-
-fn is(argument: Option<&Expr>, name: &Ident) -> bool {
-    matches!(argument, Some(Expr::Path(path)) if path.path.is_ident(name))
 }

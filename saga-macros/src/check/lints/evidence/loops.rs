@@ -8,6 +8,7 @@ use syn::spanned::Spanned;
 use syn::{Block, Lifetime};
 
 /// A loop or a labeled block: the target of `break` and `continue`.
+#[derive(Default)]
 pub(super) struct JumpTarget {
     label: Option<Lifetime>,
     pub(super) before: State,
@@ -71,7 +72,7 @@ impl Walk<'_> {
         let value = jump.expr.as_ref().map(|value| self.value(value)).unwrap_or_default();
         let rest = self.target(jump.label.as_ref()).map(|target| target.rest.clone()).unwrap_or_default();
         self.state.live.extend(rest.into_iter().map(|call| (call, None)));
-        let mut state = std::mem::replace(&mut self.state, State { unreachable: true, ..State::default() });
+        let mut state = std::mem::replace(&mut self.state, State::unreachable());
         if let Some(target) = self.target(jump.label.as_ref()) {
             state.unchosen.extend(&target.items);
             target.broken = Some(match target.broken.take() {
@@ -87,7 +88,7 @@ impl Walk<'_> {
             self.check_left_behind(jump.span(), |_, call| dropped.contains(&call));
             dropped.iter().for_each(|call| _ = self.state.live.remove(call));
         }
-        let state = std::mem::replace(&mut self.state, State { unreachable: true, ..State::default() });
+        let state = std::mem::replace(&mut self.state, State::unreachable());
         if let Some(target) = self.target(jump.label.as_ref()) {
             target.continued = Some(target.continued.take().map_or(state.clone(), |before| before.or(state)));
         }
@@ -131,31 +132,14 @@ impl Walk<'_> {
     }
 
     pub(super) fn enter(&mut self, label: Option<&Lifetime>) {
-        let before = self.state.clone();
-        self.jumps.push(JumpTarget {
-            label: label.cloned(),
-            before,
-            broken: None,
-            continued: None,
-            items: BTreeSet::new(),
-            rest: BTreeSet::new(),
-            consumed: BTreeSet::new(),
-        });
+        self.jumps.push(JumpTarget { label: label.cloned(), before: self.state.clone(), ..JumpTarget::default() });
     }
 
     /// Continues after a loop or a labeled block.
     pub(super) fn leave(&mut self, value: Value) -> Value {
-        let state = std::mem::take(&mut self.state);
-        match self.jumps.pop().and_then(|jumps| jumps.broken) {
-            None => {
-                self.state = state;
-                value
-            }
-            Some((broken, other)) => {
-                self.state = state.or(broken);
-                value.and(other)
-            }
-        }
+        let Some((broken, other)) = self.jumps.pop().and_then(|jumps| jumps.broken) else { return value };
+        self.state = std::mem::take(&mut self.state).or(broken);
+        value.and(other)
     }
 
     /// Walks two iterations of a loop. `iterate` returns the state in which the loop condition ends it, if it has one.
@@ -166,10 +150,9 @@ impl Walk<'_> {
             if last {
                 self.pass = pass;
             }
-            let otherwise = iterate(self).unwrap_or(State { unreachable: true, ..State::default() });
+            let otherwise = iterate(self).unwrap_or_else(State::unreachable);
             let continued = self.jumps.last_mut().and_then(|jumps| jumps.continued.take());
-            let next = std::mem::take(&mut self.state)
-                .or(continued.unwrap_or(State { unreachable: true, ..State::default() }));
+            let next = std::mem::take(&mut self.state).or(continued.unwrap_or_else(State::unreachable));
             self.state = if last && otherwise.unreachable { otherwise } else { next.or(otherwise) };
         }
     }

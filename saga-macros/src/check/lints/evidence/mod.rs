@@ -14,7 +14,8 @@ use super::callees::Callees;
 use crate::errors::Errors;
 use crate::lint::Warning;
 use crate::messages;
-use crate::model::{Branches, arguments, cover, evidence_in, mentions};
+use crate::model::{Branches, arguments, cover, evidence_in};
+use crate::syntax::{as_ident, is_call_of, is_one_of, mentions, typed_inputs};
 use loops::JumpTarget;
 use outcomes::Outcomes;
 use proc_macro2::Span;
@@ -25,7 +26,7 @@ use std::rc::Rc;
 use syn::spanned::Spanned;
 use syn::visit::{self, Visit};
 use syn::{Block, Expr, Ident, Local, Pat, Path, Stmt};
-use syntax::{bound_in, cases, declared, ends_in, is_error, without_calls};
+use syntax::{bound_in, cases, declared, is_error, without_calls};
 
 /// Runs the lint on a body. `part` is the signature if the body belongs to a part.
 pub(super) fn check(
@@ -97,19 +98,15 @@ struct Walk<'a> {
 impl Walk<'_> {
     /// Walks the whole body. A part starts with the evidence that it takes by value.
     fn body(&mut self, part: Option<&syn::Signature>, body: &Block) {
-        for input in part.into_iter().flat_map(|part| &part.inputs) {
-            if let syn::FnArg::Typed(input) = input
-                && !matches!(*input.ty, syn::Type::Reference(_))
+        for input in part.into_iter().flat_map(typed_inputs) {
+            if !matches!(*input.ty, syn::Type::Reference(_))
                 && let [step] = &evidence_in(&input.ty)[..]
             {
                 let call = self.call(input, Call { step: Some(step.clone()), ..Call::default() });
                 let is_list = arguments(&input.ty, "Vec").is_some();
                 self.state.live.insert(call, None);
-                self.state.bind(
-                    &mut self.calls,
-                    &input.pat,
-                    Value { evidence: BTreeSet::from([call]), is_list, ..Value::default() },
-                );
+                let value = Value { evidence: BTreeSet::from([call]), is_list, ..Value::default() };
+                self.state.bind(&mut self.calls, &input.pat, value);
             }
         }
         self.returns_evidence = part.is_some();
@@ -194,16 +191,14 @@ impl Walk<'_> {
                 let first = (std::mem::replace(&mut self.state, otherwise), then);
                 let other = choice.else_branch.as_ref().map(|(_, other)| self.tail(other, returned));
                 let second = (std::mem::take(&mut self.state), other.unwrap_or_default());
-                let (state, value) = State::one_of(vec![first, second]);
-                self.state = state;
-                value
+                self.merge(vec![first, second])
             }
             Expr::Match(choice) => {
                 let scrutinee = self.value(&choice.expr);
                 self.moved(&choice.expr);
                 let before = std::mem::take(&mut self.state);
                 let mut outcomes = Outcomes::of(scrutinee.parts.len());
-                let (mut guarded, undoes) = (false, mentions(choice.to_token_stream(), "undo"));
+                let (mut guarded, undoes) = (false, mentions(choice, "undo"));
                 let mut paths = Vec::new();
                 for (arm, pat, guard) in choice.arms.iter().flat_map(cases) {
                     self.state = before.clone();
@@ -232,27 +227,26 @@ impl Walk<'_> {
                     self.state.forget(crate::model::names(pat), &before);
                     paths.push((std::mem::take(&mut self.state), value));
                 }
-                let (state, value) = State::one_of(paths);
-                self.state = state;
-                value
+                self.merge(paths)
             }
             _ if returned => self.end(expr),
             _ => self.value(expr),
         }
     }
 
+    /// Continues after alternative paths, and returns their merged value.
+    fn merge(&mut self, paths: Vec<(State, Value)>) -> Value {
+        let (state, value) = State::one_of(paths);
+        self.state = state;
+        value
+    }
+
     /// Unbinds the variables that are moved into a tuple to be matched.
     fn moved(&mut self, value: &Expr) {
         let Expr::Tuple(parts) = value else { return };
-        for part in &parts.elems {
-            if let Expr::Path(path) = part
-                && let Some(name) = path.path.get_ident().map(ToString::to_string)
-                && self
-                    .state
-                    .names
-                    .get(&name)
-                    .is_some_and(|value| !value.evidence.is_empty() || !value.results.is_empty())
-            {
+        let holds_a_call = |value: &Value| !value.evidence.is_empty() || !value.results.is_empty();
+        for name in parts.elems.iter().filter_map(as_ident).map(ToString::to_string) {
+            if self.state.names.get(&name).is_some_and(holds_a_call) {
                 self.state.names.remove(&name);
             }
         }
@@ -279,9 +273,7 @@ impl Walk<'_> {
                 self.state.bind(&mut self.calls, &binding.pat, value);
                 otherwise
             }
-            Expr::MethodCall(call)
-                if ["is_ok", "is_some", "is_err", "is_none"].iter().any(|name| call.method == name) =>
-            {
+            Expr::MethodCall(call) if is_one_of(&call.method, &["is_ok", "is_some", "is_err", "is_none"]) => {
                 let Value { hides, collected, .. } = self.value(condition);
                 let mut otherwise = self.state.clone();
                 let good = call.method == "is_ok" || call.method == "is_some";
@@ -303,7 +295,7 @@ impl Walk<'_> {
     /// Walks an expression that the body or a branch returns, and ends the path.
     fn end(&mut self, expr: &Expr) -> Value {
         let mut value = self.value(expr);
-        if !matches!(expr, Expr::Call(call) if ends_in(&call.func, &["Ok"])) {
+        if !is_call_of(expr, "Ok") {
             value = self.state.completed(&self.calls, value);
         }
         if self.returns_evidence && !is_error(expr, self.in_return) {
@@ -346,7 +338,6 @@ impl Walk<'_> {
         let all = self.state.names.iter().filter(holds_only_it);
         let held = all.max_by_key(|(_, value)| value.is_list).map(|(name, value)| (name.clone(), value.is_list));
         let known = held.as_ref().map(|(name, _)| name).or(self.calls[call].name.as_ref());
-        let last = |step: &Path| step.segments.last().map(|last| last.ident.clone());
         let warning = match (refused.map(|by| &self.calls[by].step), &held, known) {
             (None, _, _) if let Some(name) = self.state.ended_in.get(&call) => messages::left_on_one_path(name),
             (None, _, Some(name)) if let Some(method) = &self.calls[call].chosen_by => {
@@ -355,10 +346,9 @@ impl Walk<'_> {
             (None, None, Some(name)) if self.calls[call].under_a_condition => messages::dropped_by_a_condition(name),
             (None, Some((name, true)), _) => messages::some_left_behind(name, self.handle),
             (None, Some((name, false)), _) => messages::left_behind(name, self.handle),
-            (None, None, _) => match self.calls[call].step.as_ref().and_then(last) {
-                Some(step) => messages::left_without_a_name(&step, self.handle),
-                None => return,
-            },
+            (None, None, _) if let Some(step) = self.calls[call].step_name() => {
+                messages::left_without_a_name(step, self.handle)
+            }
             (Some(Some(step)), _, Some(name)) if let Some(made_by) = &self.calls[call].step => {
                 let (is_evidence, can_fail) = (self.callees.gives_evidence(made_by), self.callees.can_fail(step));
                 let warning = messages::left_after_refusal(name, &step.segments[step.segments.len() - 1].ident);
@@ -366,11 +356,7 @@ impl Walk<'_> {
             }
             (Some(None), _, Some(name))
                 if let Some(made_by) = &self.calls[call].step
-                    && let Some(consumer) = self
-                        .calls
-                        .iter()
-                        .filter(|consumer| consumer.left.contains(&call))
-                        .find_map(|consumer| consumer.step.as_ref()) =>
+                    && let Some(consumer) = self.consumer_of(call) =>
             {
                 let (is_evidence, can_fail) = (self.callees.gives_evidence(made_by), self.callees.can_fail(consumer));
                 return self.errors.warn_if(at, &quote!(#is_evidence && #can_fail), messages::left_after_failure(name));
@@ -378,6 +364,16 @@ impl Walk<'_> {
             _ => return,
         };
         self.warn(at, call, &warning);
+    }
+
+    /// Returns the first step that consumes this effect.
+    fn consumer_of(&self, effect: CallId) -> Option<&Path> {
+        self.calls.iter().filter(|call| call.left.contains(&effect)).find_map(|call| call.step.as_ref())
+    }
+
+    /// Applies the expressions in order, and returns the union of their values.
+    fn union_of<'e>(&mut self, exprs: impl IntoIterator<Item = &'e Expr>) -> Value {
+        exprs.into_iter().map(|expr| self.value(expr)).fold(Value::default(), Value::and)
     }
 
     /// Applies an expression to the state, and returns its value.
@@ -392,9 +388,7 @@ impl Walk<'_> {
                     return self.leave(value);
                 }
             },
-            Expr::Path(path) => {
-                let name = path.path.get_ident().map(ToString::to_string);
-                let Some(name) = name else { return Value::default() };
+            Expr::Path(path) if let Some(name) = path.path.get_ident().map(ToString::to_string) => {
                 self.state.left_in.remove(&name);
                 return self.state.names.get(&name).cloned().unwrap_or_default();
             }
@@ -405,9 +399,7 @@ impl Walk<'_> {
                 let parts = tuple.elems.iter().map(|part| self.value(part)).collect();
                 return Value { parts, ..Value::default() };
             }
-            Expr::Array(items) => {
-                return items.elems.iter().map(|item| self.value(item)).fold(Value::default(), Value::and);
-            }
+            Expr::Array(items) => return self.union_of(&items.elems),
             Expr::Try(try_expr) => {
                 let answer = self.value(&try_expr.expr);
                 return self.state.completed(&self.calls, answer);
@@ -432,11 +424,10 @@ impl Walk<'_> {
                 self.state.unreachable = true;
             }
             Expr::Struct(literal) => {
-                let fields =
-                    literal.fields.iter().map(|field| self.value(&field.expr)).fold(Value::default(), Value::and);
+                let fields = self.union_of(literal.fields.iter().map(|field| &field.expr));
                 self.state.settle(&fields);
             }
-            Expr::Closure(_) | Expr::Async(_) | Expr::Macro(_) => {}
+            Expr::Path(_) | Expr::Closure(_) | Expr::Async(_) | Expr::Macro(_) => {}
             // Any other expression only inspects evidence.
             _ => visit::visit_expr(&mut Subexpressions(self), expr),
         }

@@ -4,6 +4,7 @@
 use super::outcomes::Outcomes;
 use crate::lint::Warning;
 use crate::messages;
+use crate::syntax::{as_ident, ends_in, last_ident, last_name};
 use proc_macro2::{Span, TokenStream};
 use std::collections::{BTreeMap, BTreeSet};
 use syn::{Expr, Ident, Pat, PatTuple, Path};
@@ -30,6 +31,12 @@ pub(super) struct Call {
     pub(super) under_a_condition: bool,
     /// For a wait: its span, and the condition under which its value is an answer.
     pub(super) signal: Option<(Span, TokenStream)>,
+}
+
+impl Call {
+    pub(super) fn step_name(&self) -> Option<&Ident> {
+        last_ident(self.step.as_ref()?)
+    }
 }
 
 /// The possible contents of an expression.
@@ -118,6 +125,10 @@ pub(super) struct State {
 }
 
 impl State {
+    pub(super) fn unreachable() -> State {
+        State { unreachable: true, ..State::default() }
+    }
+
     /// Merges the states of two paths.
     pub(super) fn or(self, other: State) -> State {
         if self.unreachable {
@@ -157,7 +168,7 @@ impl State {
     pub(super) fn one_of(paths: Vec<(State, Value)>) -> (State, Value) {
         let any: BTreeSet<CallId> = paths.iter().flat_map(|(_, value)| value.all()).collect();
         let left_in = State::left_on_one_path(&paths);
-        let unreachable = (State { unreachable: true, ..State::default() }, Value::default());
+        let unreachable = (State::unreachable(), Value::default());
         let (mut state, value) = paths.into_iter().fold(unreachable, |(state, value), (mut path, path_value)| {
             let not_chosen = any.iter().filter(|call| !path_value.all().contains(call) && path.live.contains_key(call));
             path.unchosen.extend(not_chosen.copied().collect::<Vec<_>>());
@@ -209,9 +220,7 @@ impl State {
 
     /// Assumes that a variable is `None`, so that an assignment to it overwrites nothing.
     pub(super) fn holds_nothing(&mut self, option: &Expr) {
-        if let Expr::Path(path) = option
-            && let Some(value) = path.path.get_ident().and_then(|name| self.names.get_mut(&name.to_string()))
-        {
+        if let Some(value) = as_ident(option).and_then(|name| self.names.get_mut(&name.to_string())) {
             value.evidence.clear();
         }
     }
@@ -272,8 +281,7 @@ impl State {
                 }
             }
             Pat::TupleStruct(variant) => {
-                let inside = match &*variant.path.segments.last().map(|last| last.ident.to_string()).unwrap_or_default()
-                {
+                let inside = match last_name(&variant.path).as_str() {
                     "Ok" | "Some" => self.completed(calls, value),
                     "Err" => {
                         self.assume_empty(calls, &value);
@@ -291,7 +299,7 @@ impl State {
 
     /// Assumes that `value` does not match `pat`.
     pub(super) fn bind_not(&mut self, calls: &[Call], pat: &Pat, value: &Value) {
-        if variant(pat).is_some_and(|name| name == "Ok" || name == "Some") {
+        if matches!(pat, Pat::TupleStruct(variant) if ends_in(&variant.path, &["Ok", "Some"])) {
             self.assume_empty(calls, value);
         } else if !value.parts.is_empty() {
             let mut outcomes = Outcomes::of(value.parts.len());
@@ -335,12 +343,5 @@ impl State {
                 self.refused(calls, &part.results);
             }
         }
-    }
-}
-
-fn variant(pat: &Pat) -> Option<&Ident> {
-    match pat {
-        Pat::TupleStruct(variant) => variant.path.segments.last().map(|last| &last.ident),
-        _ => None,
     }
 }

@@ -1,5 +1,6 @@
 //! Syntax helpers for the evidence lint.
 
+use crate::syntax::{as_path, is_named, last_ident, split_guard, tail_expr};
 use syn::visit_mut::{self, VisitMut};
 use syn::{Arm, Expr, Pat, Stmt, parse_quote};
 
@@ -19,29 +20,18 @@ pub(super) fn without_calls(expr: &Expr) -> Expr {
     expr
 }
 
-pub(super) fn ends_in(function: &Expr, names: &[&str]) -> bool {
-    let last = match function {
-        Expr::Path(path) => path.path.segments.last(),
-        _ => None,
-    };
-    last.is_some_and(|last| names.iter().any(|name| last.ident == name))
-}
-
 /// Guesses whether a returned value is an error: `Err(..)`, a macro, or a function with a name such as `reject`. In an
 /// `early` return, every call other than `Ok(..)` counts.
 pub(super) fn is_error(expr: &Expr, early: bool) -> bool {
     let name = match expr {
-        Expr::Call(call) if early => return !ends_in(&call.func, &["Ok"]),
-        Expr::Call(call) => match &*call.func {
-            Expr::Path(path) => path.path.segments.last().map(|last| last.ident.to_string()),
-            _ => None,
-        },
-        Expr::MethodCall(call) => Some(call.method.to_string()),
+        Expr::Call(call) if early => return !is_named(&call.func, &["Ok"]),
+        Expr::Call(call) => as_path(&call.func).and_then(last_ident),
+        Expr::MethodCall(call) => Some(&call.method),
         Expr::Macro(_) => return true,
         _ => None,
     };
     name.is_some_and(|name| {
-        let name = name.to_lowercase();
+        let name = name.to_string().to_lowercase();
         ["err", "fail", "refus", "reject", "deny", "denied", "abort"].iter().any(|word| name.starts_with(word))
     })
 }
@@ -65,10 +55,7 @@ pub(super) fn declared(statement: &Stmt) -> Vec<String> {
 
 /// Splits an arm into its `|` alternatives, each with the guard of the arm.
 pub(super) fn cases(arm: &Arm) -> Vec<(&Arm, &Pat, Option<&Expr>)> {
-    let (pat, guard) = match &arm.pat {
-        Pat::Guard(guarded) => (&*guarded.pat, Some(&*guarded.guard)),
-        pat => (pat, None),
-    };
+    let (pat, guard) = split_guard(&arm.pat);
     match pat {
         Pat::Or(either) => either.cases.iter().map(|case| (arm, case, guard)).collect(),
         _ => vec![(arm, pat, guard)],
@@ -90,7 +77,7 @@ pub(super) fn gives_a_result(branch: &syn::Block) -> bool {
     }
     fn of_tail(tail: &Expr) -> bool {
         match tail {
-            Expr::Call(ok) if ends_in(&ok.func, &["Ok"]) => ok.args.first().is_some_and(of_value),
+            Expr::Call(ok) if is_named(&ok.func, &["Ok"]) => ok.args.first().is_some_and(of_value),
             Expr::Block(block) => gives_a_result(&block.block),
             Expr::If(choice) => {
                 gives_a_result(&choice.then_branch)
@@ -100,5 +87,5 @@ pub(super) fn gives_a_result(branch: &syn::Block) -> bool {
             _ => false,
         }
     }
-    matches!(branch.stmts.last(), Some(Stmt::Expr(tail, None)) if of_tail(tail))
+    tail_expr(branch).is_some_and(of_tail)
 }

@@ -9,20 +9,25 @@ mod repeated;
 use crate::errors::Errors;
 use crate::lint::{Lint, Warning};
 use crate::messages;
-use crate::model::{
-    Fork, GivingUp, Graph, GraphNode, Kind, NextInput, On, Report, Returned, SagaModel, Site, place_of,
-};
+use crate::model::{Fork, GivingUp, Graph, GraphNode, Kind, NextInput, On, Report, Returned, SagaModel, Site};
+use crate::syntax::place_of;
 use proc_macro2::{Span, TokenStream};
 use quote::quote;
 use std::ops::RangeInclusive;
 use syn::Ident;
 use syn::spanned::Spanned;
 
+/// The nodes of a loop, starting at its head.
+type Loop = RangeInclusive<usize>;
+
+/// Receives the user's tokens at which to warn, a condition on `__ORDER`, and the warning.
+type Emit<'a> = &'a mut dyn FnMut(&TokenStream, TokenStream, &Warning);
+
 /// Emits the warnings. `checks_replies` is false if a dropped reply has already been reported.
 pub(super) fn check(saga: &SagaModel, handle: &Ident, checks_replies: bool, errors: &mut Errors) {
     // One call may have several nodes, and gets one warning.
     let mut places: Vec<(String, Span, Warning, Vec<TokenStream>)> = Vec::new();
-    conditions(saga, handle, checks_replies, |at, condition, warning| {
+    conditions(saga, handle, checks_replies, &mut |at, condition, warning| {
         let place = place_of(at) + &warning.text;
         match places.iter_mut().find(|(known, ..)| *known == place) {
             Some((.., conditions)) => conditions.push(condition),
@@ -37,12 +42,7 @@ pub(super) fn check(saga: &SagaModel, handle: &Ident, checks_replies: bool, erro
     }
 }
 
-fn conditions(
-    saga: &SagaModel,
-    handle: &Ident,
-    checks_replies: bool,
-    mut emit: impl FnMut(&TokenStream, TokenStream, &Warning),
-) {
+fn conditions(saga: &SagaModel, handle: &Ident, checks_replies: bool, emit: Emit<'_>) {
     let graph = saga.checked();
     for compound in graph.compounds.iter().filter(|compound| !compound.is_propagated) {
         let (node, repeats) = (compound.node, compound.repeats);
@@ -61,9 +61,9 @@ fn conditions(
             _ => emit(at, quote!(gives_up(#node, #names_a_failure)), &messages::gives_up(handle)),
         }
     }
-    repeated::conditions(saga, handle, &mut emit);
+    repeated::conditions(saga, handle, emit);
     // Only a saga knows whether a deadline or a race ends the wait.
-    let has_no_end = !saga.is_part && saga.settings.get("deadline").is_none();
+    let has_no_end = !saga.is_part && !saga.settings.has("deadline");
     for compound in graph.compounds.iter().filter(|compound| has_no_end && may_wait_forever(graph, compound.node)) {
         let node = compound.node;
         emit(&compound.at, quote!(waits_after_a_failure(#node)), &messages::WAITS_AFTER_A_FAILURE);
@@ -71,15 +71,9 @@ fn conditions(
     }
     // A part does not know what follows it.
     let returns_an_error = graph.nodes.iter().any(|node| matches!(node.kind, Kind::Return(Returned::Err)));
-    let can_fail = !saga.is_part && (returns_an_error || saga.settings.get("deadline").is_some());
-    let answers = graph
-        .nodes
-        .iter()
-        .any(|node| matches!(&node.kind, Kind::Site(site) if graph.is_call_of(site, "answer_request")));
-    let may_undo = graph
-        .nodes
-        .iter()
-        .any(|node| matches!(&node.kind, Kind::Site(site) if site.is_part || graph.is_call_of(site, "undo")));
+    let can_fail = !saga.is_part && (returns_an_error || saga.settings.has("deadline"));
+    let answers = graph.sites().any(|(_, site)| graph.is_call_of(site, "answer_request"));
+    let may_undo = graph.sites().any(|(_, site)| site.is_part || graph.is_call_of(site, "undo"));
     let (retries, is_endless) = (loops_with_an_early_exit(graph), graph.is_endless());
     for (index, node) in graph.nodes.iter().enumerate() {
         let site = match &node.kind {
@@ -109,7 +103,7 @@ fn conditions(
             _ => continue,
         };
         if site.generics.is_none() && site.undone.is_none() {
-            retried(graph, &retries, index, site, handle, &mut emit);
+            retried(graph, &retries, index, site, handle, emit);
         }
         if can_fail && (site.is_part || site.child.is_some() && !node.next.is_empty()) {
             emit(&node.at, quote!(detaches_too_early(#index)), &messages::DETACHED_PIVOT);
@@ -144,14 +138,7 @@ fn conditions(
 }
 
 /// Emits the conditions for a call that is inside one of the possible retry loops.
-fn retried(
-    graph: &Graph,
-    retries: &[RangeInclusive<usize>],
-    index: usize,
-    site: &Site,
-    handle: &Ident,
-    emit: &mut impl FnMut(&TokenStream, TokenStream, &Warning),
-) {
+fn retried(graph: &Graph, retries: &[Loop], index: usize, site: &Site, handle: &Ident, emit: Emit<'_>) {
     let heads: Vec<usize> = retries.iter().filter(|nodes| nodes.contains(&index)).map(|nodes| *nodes.start()).collect();
     if heads.is_empty() {
         return;
@@ -193,12 +180,12 @@ fn may_fall_back(graph: &Graph, index: usize) -> bool {
 }
 
 /// Returns the nodes of each loop that has an exit other than its head or an error. Only such a loop can be a retry.
-fn loops_with_an_early_exit(graph: &Graph) -> Vec<RangeInclusive<usize>> {
+fn loops_with_an_early_exit(graph: &Graph) -> Vec<Loop> {
     let edges =
         graph.nodes.iter().enumerate().flat_map(|(from, node)| node.next.iter().map(move |edge| (from, edge.to)));
     let is_error = |node: usize| matches!(graph.nodes[node].kind, Kind::Return(Returned::Err));
     let back = edges.clone().filter(|(from, to)| to < from && !graph.nodes[*to].next.is_empty());
-    let has_an_exit = |nodes: &RangeInclusive<usize>| {
+    let has_an_exit = |nodes: &Loop| {
         let inside = |node: usize| nodes.contains(&node) && !graph.nodes[node].next.is_empty();
         edges.clone().any(|(from, to)| from != *nodes.start() && inside(from) && !inside(to) && !is_error(to))
     };
@@ -232,7 +219,7 @@ fn may_never_join(graph: &Graph, node: usize) -> bool {
 fn may_wait_forever(graph: &Graph, node: usize) -> bool {
     let joins = graph.forks.iter().filter(|fork| fork.nodes.start == node + 1 && !fork.is_first);
     let mut nodes = joins.flat_map(|fork| fork.nodes.clone()).chain([node]);
-    nodes.any(|node| matches!(&graph.nodes[node].kind, Kind::Site(site) if site.is_part || site.is_forever))
+    nodes.any(|node| graph.site(node).is_some_and(|site| site.is_part || site.is_forever))
 }
 
 fn may_wait(site: &Site) -> bool {

@@ -1,7 +1,8 @@
 //! Finds the calls in a loop whose value only overwrites that of an earlier iteration. The flow analysis then decides
 //! whether the earlier effect still exists.
 
-use crate::model::{Branches, all_names, child_called, mentions, names, place_of, step_called};
+use crate::model::{all_names, branch_blocks, child_called, names, step_called};
+use crate::syntax::{mentions, place_of};
 use quote::ToTokens;
 use syn::visit::{self, Visit};
 use syn::{Block, Expr, ExprAssign, ExprAwait, Ident, Macro, Pat, Path, Stmt};
@@ -52,7 +53,7 @@ impl Finder<'_> {
         }
         let mut calls = Calls(self.handle, None);
         calls.visit_expr(expr);
-        calls.1.or_else(|| self.sources.iter().rfind(|(name, _)| mentions(expr.to_token_stream(), name))?.1.clone())
+        calls.1.or_else(|| self.sources.iter().rfind(|(name, _)| mentions(expr, name))?.1.clone())
     }
 
     fn bind(&mut self, pat: &Pat, source: Option<Path>) {
@@ -120,9 +121,7 @@ impl Visit<'_> for Finder<'_> {
     }
 
     fn visit_macro(&mut self, mac: &Macro) {
-        if let Some(Ok(branches)) = Branches::of(mac, &self.handle.to_string()) {
-            branches.blocks().iter().for_each(|block| self.visit_block(block));
-        }
+        branch_blocks(mac, self.handle).iter().for_each(|block| self.visit_block(block));
     }
 
     fn visit_item(&mut self, _: &syn::Item) {}

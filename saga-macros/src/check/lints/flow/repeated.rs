@@ -1,33 +1,29 @@
 //! The conditions for calls that may repeat an existing effect.
 
-use super::overwritten;
-use crate::lint::Warning;
+use super::{Emit, overwritten};
 use crate::messages;
-use crate::model::{CallInputs, Graph, Kind, SagaModel, mentions, place_of};
-use proc_macro2::TokenStream;
+use crate::model::{CallInputs, Graph, SagaModel};
+use crate::syntax::{mentions, place_of};
 use quote::{ToTokens, quote};
 use syn::Ident;
 
 /// Words that mark an input as an amount of money.
 const AMOUNTS: &[&str] = &["amount", "cents", "price", "sum", "total"];
 
-pub(super) fn conditions(saga: &SagaModel, handle: &Ident, emit: &mut impl FnMut(&TokenStream, TokenStream, &Warning)) {
+pub(super) fn conditions(saga: &SagaModel, handle: &Ident, emit: Emit<'_>) {
     same_inputs(saga, handle, emit);
     shared_with_a_child(saga.checked(), emit);
     overwritten_values(saga, handle, emit);
     refund_after_undo(saga, emit);
 }
 
-fn same_inputs(saga: &SagaModel, handle: &Ident, emit: &mut impl FnMut(&TokenStream, TokenStream, &Warning)) {
+fn same_inputs(saga: &SagaModel, handle: &Ident, emit: Emit<'_>) {
     let graph = saga.checked();
     // Each condition adds compile time, most of all for identical inputs, so their number is limited.
     let (mut twin_budget, mut other_budget) = (8, 64);
     for (position, (index, call)) in graph.inputs.iter().enumerate() {
         let node = &graph.nodes[*index];
-        let part_at = |node: usize| match &graph.nodes[node].kind {
-            Kind::Site(site) if site.is_part => Some(site.path),
-            _ => None,
-        };
+        let part_at = |node: usize| graph.site(node).filter(|site| site.is_part).map(|site| site.path);
         let terms = |call: &CallInputs| call.inputs.iter().map(|inputs| inputs.terms).collect::<Vec<_>>();
         let (earlier, is_part) = (&graph.inputs[..position], part_at(*index).is_some());
         // One call may have several nodes.
@@ -62,11 +58,8 @@ fn same_inputs(saga: &SagaModel, handle: &Ident, emit: &mut impl FnMut(&TokenStr
     }
 }
 
-fn shared_with_a_child(graph: &Graph, emit: &mut impl FnMut(&TokenStream, TokenStream, &Warning)) {
-    let is_a_saga = |node: usize| match &graph.nodes[node].kind {
-        Kind::Site(site) if !site.is_part => Some(site.child.is_some()),
-        _ => None,
-    };
+fn shared_with_a_child(graph: &Graph, emit: Emit<'_>) {
+    let is_a_saga = |node: usize| graph.site(node).filter(|site| !site.is_part).map(|site| site.child.is_some());
     for (position, (index, call)) in graph.inputs.iter().enumerate() {
         let pairs = graph.inputs[..position].iter().rev().filter_map(|(other, first)| {
             match (is_a_saga(*other)?, is_a_saga(*index)?) {
@@ -83,7 +76,7 @@ fn shared_with_a_child(graph: &Graph, emit: &mut impl FnMut(&TokenStream, TokenS
     }
 }
 
-fn overwritten_values(saga: &SagaModel, handle: &Ident, emit: &mut impl FnMut(&TokenStream, TokenStream, &Warning)) {
+fn overwritten_values(saga: &SagaModel, handle: &Ident, emit: Emit<'_>) {
     let graph = saga.checked();
     let has_a_loop = graph.nodes.iter().enumerate().any(|(from, node)| node.next.iter().any(|edge| edge.to < from));
     for found in saga.body.iter().filter(|_| has_a_loop).flat_map(|body| overwritten::find(handle, body)) {
@@ -104,17 +97,14 @@ fn overwritten_values(saga: &SagaModel, handle: &Ident, emit: &mut impl FnMut(&T
     }
 }
 
-fn refund_after_undo(saga: &SagaModel, emit: &mut impl FnMut(&TokenStream, TokenStream, &Warning)) {
+fn refund_after_undo(saga: &SagaModel, emit: Emit<'_>) {
     let Some(next) = saga.settings.start("after_undo") else { return };
     let is_an_amount = |name: &String| name.split('_').any(|word| AMOUNTS.contains(&word));
     let mut names = next.call.args.iter().map(|argument| argument.to_token_stream().to_string()).filter(is_an_amount);
     if let Some(amount) = names.find(|name| mentions(saga.item.body.clone(), name)) {
         // The start of the `after_undo` saga is the last node.
         let index = saga.checked().nodes.len() - 1;
-        emit(
-            &next.saga.to_token_stream(),
-            quote!(may_refund_again(#index)),
-            &messages::refunded_again(&next.saga, &amount),
-        );
+        let warning = messages::refunded_again(&next.saga, &amount);
+        emit(&next.saga.to_token_stream(), quote!(may_refund_again(#index)), &warning);
     }
 }

@@ -3,9 +3,8 @@
 use super::role::Role;
 use super::value::{Shape, Value};
 use super::{KEYS, Reader, file, is_full_range};
-use crate::model::words;
+use crate::syntax::{as_path, last_ident, mentions, mentions_any};
 use proc_macro2::Span;
-use quote::ToTokens;
 use syn::spanned::Spanned;
 use syn::visit::Visit;
 use syn::{Expr, ExprCall, ExprMethodCall, Ident, LitChar};
@@ -112,21 +111,16 @@ impl Reader {
     pub(super) fn call(&mut self, call: &ExprCall) -> Value {
         let closure = self.value(&call.func);
         let mut arguments = self.arguments(&call.args);
-        let function = match &*call.func {
-            Expr::Path(function) => function.path.segments.last().map(|last| &last.ident),
-            _ => None,
-        };
-        let Some(function) = function else {
+        let Some(function) = as_path(&call.func).and_then(last_ident) else {
             self.send(arguments);
             return closure;
         };
-        let path = words(call.func.to_token_stream());
-        if path.iter().any(|word| HASHES.contains(&word.as_str())) {
+        if mentions_any(&call.func, HASHES) {
             self.hash(arguments, || call.span());
             return Value { is_hasher: true, ..Value::default() };
         }
         match function.to_string().as_str() {
-            "new" | "with_capacity" if path.iter().any(|word| word == "String") => Value::literal(String::new()),
+            "new" | "with_capacity" if mentions(&call.func, "String") => Value::literal(String::new()),
             "Err" | "drop" => Value::default(),
             name if CONVERTING.contains(&name) && arguments.len() == 1 => arguments.remove(0),
             name if name.starts_with("truncate") => {

@@ -2,7 +2,8 @@
 
 use crate::model::names;
 use crate::source::File;
-use syn::{Expr, FnArg, Ident, Signature};
+use crate::syntax::typed_inputs;
+use syn::{Expr, Ident, Signature};
 
 /// Returns the initializer of a constant.
 pub(super) fn constant(file: &File, name: &Ident) -> Option<Expr> {
@@ -19,10 +20,7 @@ pub(super) fn parameters(file: &File, name: &Ident, is_method: bool) -> Option<V
         depth == 0
     })?;
     let signature: Signature = syn::parse_str(&format!("fn f({})", &rest[..end])).ok()?;
-    let parameters = signature.inputs.iter().filter_map(|input| match input {
-        FnArg::Typed(input) => Some(names(&input.pat).join(" ")),
-        FnArg::Receiver(_) => None,
-    });
+    let parameters = typed_inputs(&signature).map(|input| names(&input.pat).join(" "));
     (signature.receiver().is_some() == is_method).then(|| parameters.collect())
 }
 

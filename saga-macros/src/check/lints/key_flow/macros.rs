@@ -3,8 +3,7 @@
 use super::Reader;
 use super::role::Role;
 use super::value::Value;
-use crate::check::lints::macros::{LOGS, PRINTS, is_macro};
-use crate::model::uses;
+use crate::syntax::{MacroKind, as_path, ends_in, uses};
 use proc_macro2::{TokenStream, TokenTree};
 use syn::parse::discouraged::Speculative;
 use syn::parse::{ParseStream, Parser};
@@ -16,13 +15,13 @@ const ERRORS: &[&str] = &["anyhow", "bail", "ensure", "eyre", "format_err"];
 
 impl Reader {
     pub(super) fn macro_call(&mut self, mac: &Macro) -> Value {
-        let is_silent = [LOGS, PRINTS, ERRORS].iter().any(|names| is_macro(mac, names));
-        let is_write = is_macro(mac, &["write", "writeln"]);
+        let is_silent = MacroKind::of(mac).discards_arguments() || ends_in(&mac.path, ERRORS);
+        let is_write = ends_in(&mac.path, &["write", "writeln"]);
         let mut holders = self.variables.iter().filter(|variable| !variable.value.keys.is_empty());
         if is_silent || !is_write && !holders.any(|variable| uses(&mac.tokens, &variable.name)) {
             return Value::default();
         }
-        if (is_write || is_macro(mac, &["format", "format_args"]))
+        if (is_write || ends_in(&mac.path, &["format", "format_args"]))
             && let Ok(parts) = mac.parse_body_with(Punctuated::<Expr, Token![,]>::parse_terminated)
             && let parts = parts.iter().collect::<Vec<_>>()
             && let Some((target, [Expr::Lit(ExprLit { lit: Lit::Str(template), .. }), arguments @ ..])) =
@@ -38,7 +37,7 @@ impl Reader {
             return Value::default();
         }
         let entries = self.entries(mac.tokens.clone());
-        if is_macro(mac, &["dbg", "json", "vec"]) {
+        if ends_in(&mac.path, &["dbg", "json", "vec"]) {
             return Value::any(entries).packed();
         }
         self.send(entries);
@@ -121,10 +120,9 @@ impl Reader {
 /// Splits the argument `name = value` of a format string.
 fn name_and_value(argument: &Expr) -> (Option<String>, &Expr) {
     match argument {
-        Expr::Assign(named) => match &*named.left {
-            Expr::Path(name) => (name.path.get_ident().map(ToString::to_string), &named.right),
-            _ => (None, argument),
-        },
+        Expr::Assign(named) if let Some(name) = as_path(&named.left) => {
+            (name.get_ident().map(ToString::to_string), &named.right)
+        }
         _ => (None, argument),
     }
 }

@@ -12,8 +12,9 @@ mod value;
 pub(super) use role::Role;
 pub(super) use value::{Form, Key, Origin};
 
-use crate::model::{names, words};
+use crate::model::names;
 use crate::source::{self, File};
+use crate::syntax::{last_name, mentions_any};
 use proc_macro2::{Span, TokenStream};
 use std::rc::Rc;
 use syn::spanned::Spanned;
@@ -45,7 +46,7 @@ pub(super) struct Use {
 impl Sent {
     /// Analyses the body of `step`, or of its undo or check. A body that mentions no key is not parsed.
     pub(in crate::check) fn by(body: &TokenStream, context: &Ident, step: &Ident) -> Sent {
-        if !words(body.clone()).iter().any(|word| KEYS.contains(&word.as_str())) {
+        if !mentions_any(body.clone(), KEYS) {
             return Sent::default();
         }
         let Ok(body) = syn::parse2::<Block>(body.clone()) else { return Sent::default() };
@@ -418,10 +419,10 @@ impl Reader {
 
     fn form(&self, expr: &Expr) -> Form {
         let Some(Constant::Path(path)) = self.resolved(expr) else { return Form::Unknown };
-        match (path.segments.last().map(|last| last.ident.to_string()).as_deref(), self.constant(expr)) {
-            (Some("Long"), _) => Form::Long,
-            (Some("Short"), _) => Form::Short,
-            (Some("Uuid"), _) => Form::Uuid,
+        match (last_name(&path).as_str(), self.constant(expr)) {
+            ("Long", _) => Form::Long,
+            ("Short", _) => Form::Short,
+            ("Uuid", _) => Form::Uuid,
             // Keep the path as written, because only that one is known to be in scope.
             (_, Some(Constant::Path(written))) => Form::Constant(written),
             _ => Form::Unknown,

@@ -1,6 +1,7 @@
 //! Guesses the purpose of a value from its name.
 
-use syn::{Expr, Lit, Member};
+use crate::syntax::last_name;
+use syn::{Expr, ExprLit, Lit, Member};
 
 /// The purpose of a sent value. The greater the role, the more likely the value identifies the request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -71,13 +72,8 @@ impl Role {
     /// Returns the role of an expression that serves as a name: `"Idempotency-Key"`, `REFERENCE` or `request.note`.
     pub(super) fn named_by(expr: &Expr) -> Role {
         match expr {
-            Expr::Lit(literal) => match &literal.lit {
-                Lit::Str(name) if !name.value().contains(' ') => Role::of(&name.value()),
-                _ => Role::Unknown,
-            },
-            Expr::Path(path) => {
-                path.path.segments.last().map_or(Role::Unknown, |last| Role::of(&last.ident.to_string()))
-            }
+            Expr::Lit(ExprLit { lit: Lit::Str(name), .. }) if !name.value().contains(' ') => Role::of(&name.value()),
+            Expr::Path(path) => Role::of(&last_name(&path.path)),
             Expr::Field(field) => Role::named_by(&field.base).around(Role::of_member(&field.member)),
             Expr::Index(entry) => Role::named_by(&entry.expr).around(Role::named_by(&entry.index)),
             Expr::MethodCall(call) if call.args.is_empty() => Role::named_by(&call.receiver),

@@ -1,18 +1,23 @@
 //! Searches token streams for identifiers.
 
 use proc_macro2::{TokenStream, TokenTree};
+use quote::ToTokens;
 
 /// Returns whether the identifier occurs anywhere in the tokens.
-pub(crate) fn mentions(tokens: TokenStream, word: &str) -> bool {
-    tokens.into_iter().any(|tree| match tree {
-        TokenTree::Group(group) => mentions(group.stream(), word),
-        TokenTree::Ident(ident) => ident == word,
+pub(crate) fn mentions(tokens: impl ToTokens, word: &str) -> bool {
+    mentions_any(tokens, &[word])
+}
+
+pub(crate) fn mentions_any(tokens: impl ToTokens, words: &[&str]) -> bool {
+    tokens.into_token_stream().into_iter().any(|tree| match tree {
+        TokenTree::Group(group) => mentions_any(group.stream(), words),
+        TokenTree::Ident(ident) => words.contains(&ident.to_string().as_str()),
         _ => false,
     })
 }
 
 /// Returns all identifiers in order. Cheaper than several calls of [`mentions`].
-pub(crate) fn words(tokens: TokenStream) -> Vec<String> {
+pub(crate) fn words(tokens: impl ToTokens) -> Vec<String> {
     fn add(tokens: TokenStream, words: &mut Vec<String>) {
         for tree in tokens {
             match tree {
@@ -23,7 +28,7 @@ pub(crate) fn words(tokens: TokenStream) -> Vec<String> {
         }
     }
     let mut words = Vec::new();
-    add(tokens, &mut words);
+    add(tokens.into_token_stream(), &mut words);
     words
 }
 
@@ -33,7 +38,7 @@ pub(crate) fn place_of(tokens: &TokenStream) -> String {
 }
 
 /// Like [`mentions`], but also finds names that a format string captures.
-pub(crate) fn uses(tokens: &impl quote::ToTokens, name: &str) -> bool {
+pub(crate) fn uses(tokens: &impl ToTokens, name: &str) -> bool {
     let tokens = tokens.to_token_stream();
     let text = tokens.to_string();
     mentions(tokens, name) || ["}", ":"].iter().any(|end| text.contains(&format!("{{{name}{end}")))

@@ -1,0 +1,80 @@
+//! Queries on syntax trees and token streams that need no knowledge of sagas.
+
+mod macros;
+mod nodes;
+mod tokens;
+
+pub(crate) use macros::{FlowEffect, MacroKind, bound_by, flow_effect, parse_matches_arguments};
+pub(crate) use nodes::Nodes;
+pub(crate) use tokens::{mentions, mentions_any, place_of, uses, words};
+
+use syn::{Block, Expr, ExprAwait, ExprLit, FnArg, Ident, Lit, LitInt, Pat, PatType, Path, Signature, Stmt, Type};
+
+pub(crate) fn is_one_of(name: &Ident, names: &[&str]) -> bool {
+    names.contains(&name.to_string().as_str())
+}
+
+pub(crate) fn is_capitalized(name: &Ident) -> bool {
+    name.to_string().starts_with(char::is_uppercase)
+}
+
+pub(crate) fn last_ident(path: &Path) -> Option<&Ident> {
+    path.segments.last().map(|last| &last.ident)
+}
+
+pub(crate) fn last_name(path: &Path) -> String {
+    last_ident(path).map(Ident::to_string).unwrap_or_default()
+}
+
+/// Returns whether the last segment of the path is one of `names`.
+pub(crate) fn ends_in(path: &Path, names: &[&str]) -> bool {
+    last_ident(path).is_some_and(|last| is_one_of(last, names))
+}
+
+/// Returns whether the expression is a path that ends in one of `names`.
+pub(crate) fn is_named(expr: &Expr, names: &[&str]) -> bool {
+    as_path(expr).is_some_and(|path| ends_in(path, names))
+}
+
+/// Returns whether the expression calls a function whose path ends in `name`.
+pub(crate) fn is_call_of(expr: &Expr, name: &str) -> bool {
+    matches!(expr, Expr::Call(call) if is_named(&call.func, &[name]))
+}
+
+pub(crate) fn as_path(expr: &Expr) -> Option<&Path> {
+    if let Expr::Path(path) = expr { Some(&path.path) } else { None }
+}
+
+pub(crate) fn as_ident(expr: &Expr) -> Option<&Ident> {
+    as_path(expr)?.get_ident()
+}
+
+pub(crate) fn as_int(expr: &Expr) -> Option<&LitInt> {
+    if let Expr::Lit(ExprLit { lit: Lit::Int(number), .. }) = expr { Some(number) } else { None }
+}
+
+/// Returns the `.await` in `future.await?`.
+pub(crate) fn as_tried_await(expr: &Expr) -> Option<&ExprAwait> {
+    let Expr::Try(try_expr) = expr else { return None };
+    if let Expr::Await(wait) = &*try_expr.expr { Some(wait) } else { None }
+}
+
+/// Returns the last expression of a block, unless a semicolon follows it.
+pub(crate) fn tail_expr(block: &Block) -> Option<&Expr> {
+    if let Some(Stmt::Expr(tail, None)) = block.stmts.last() { Some(tail) } else { None }
+}
+
+/// Returns the `Vec` of `std::vec::Vec<T>`.
+pub(crate) fn type_ident(ty: &Type) -> Option<&Ident> {
+    if let Type::Path(ty) = ty { last_ident(&ty.path) } else { None }
+}
+
+/// Returns the parameters other than `self`.
+pub(crate) fn typed_inputs(signature: &Signature) -> impl Iterator<Item = &PatType> {
+    signature.inputs.iter().filter_map(|input| if let FnArg::Typed(input) = input { Some(input) } else { None })
+}
+
+/// Splits the pattern of a match arm from its guard.
+pub(crate) fn split_guard(pat: &Pat) -> (&Pat, Option<&Expr>) {
+    if let Pat::Guard(guarded) = pat { (&guarded.pat, Some(&guarded.guard)) } else { (pat, None) }
+}
