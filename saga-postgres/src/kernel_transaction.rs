@@ -41,12 +41,18 @@ impl Transaction for Tx<'_> {
     }
 
     async fn load(&mut self, load: &Load) -> Result<Rows, Fault> {
-        let Load::Runs(runs) = load else {
-            return load::load(self.connection, self.statements, load, self.clock).await;
-        };
-        let (runs, now) = load::runs(self.connection, self.statements, runs, self.clock).await?;
-        self.now = Some(now);
-        Ok(runs.into())
+        match load {
+            Load::Runs(runs) => {
+                let (runs, now) = load::runs(self.connection, self.statements, runs, self.clock).await?;
+                self.now = Some(now);
+                Ok(runs.into())
+            }
+            Load::DueNotices { limit, backoff } => {
+                let now = self.now().await?;
+                Ok(load::due_notices(self.connection, self.statements, *limit, *backoff, now).await?.into())
+            }
+            load => load::load(self.connection, self.statements, load).await,
+        }
     }
 
     async fn query(&mut self, query: &Query) -> Result<Rows, Fault> {

@@ -9,10 +9,12 @@ use crate::statements::{Statements, sql};
 use crate::timestamptz::Timestamptz;
 use crate::write_back::column;
 use saga_model::run::{RunId, Timestamp};
-use saga_store::backend::{Load, Rows, unsupported};
+use saga_store::backend::{Load, OpenReview, Rows, unsupported};
+use saga_store::rules;
 use saga_store::working::{ItemKind, LoadedItem, LoadedRun};
 use sqlx::postgres::PgRow;
 use sqlx::{PgConnection, Row};
+use std::time::Duration;
 use uuid::Uuid;
 
 const ITEMS: &str = "
@@ -51,18 +53,46 @@ pub(crate) async fn runs(
     Ok((found, now))
 }
 
-/// Performs every other [`Load`].
-pub(crate) async fn load(
+const POSTPONE_NOTICE: &str =
+    "UPDATE {schema}.saga_reviews SET notify_at = $3, notify_tries = $4 WHERE run = $1 AND review = $2";
+
+/// Performs [`Load::DueNotices`]. A constraint keeps a review's number in range, but it can be dropped.
+pub(crate) async fn due_notices(
     connection: &mut PgConnection,
     statements: &Statements,
-    load: &Load,
-    clock: Option<Timestamp>,
-) -> Result<Rows, Fault> {
-    let (statement, decode) = select(statements, load, clock.map(Timestamptz))?;
+    limit: u32,
+    backoff: Duration,
+    now: Timestamp,
+) -> Result<Vec<OpenReview>, Fault> {
+    let select = sql!(
+        statements,
+        "SELECT {REVIEW} FROM {{schema}}.saga_reviews WHERE notify_at <= $1
+         ORDER BY notify_at, run, review LIMIT $2 FOR UPDATE SKIP LOCKED"
+    );
+    let mut reviews = Vec::new();
+    for row in &select.bind(Timestamptz(now)).bind(i64::from(limit)).fetch_all(&mut *connection).await? {
+        match rows::open_review(row) {
+            Ok(review) => reviews.push(review),
+            Err(cause) => {
+                tracing::warn!(%cause, "cannot read a review: its owner gets no notice");
+                let (run, number): (Uuid, i64) = (row.try_get("run")?, row.try_get("review")?);
+                let attempts = rows::notice_attempts(row).saturating_add(1);
+                let due = Timestamptz(rules::notify_again(now, backoff, attempts));
+                let update = sqlx::query(statements.get(POSTPONE_NOTICE)).bind(run).bind(number);
+                update.bind(due).bind(i64::from(attempts)).execute(&mut *connection).await?;
+            }
+        }
+    }
+    Ok(reviews)
+}
+
+/// Performs every other [`Load`].
+pub(crate) async fn load(connection: &mut PgConnection, statements: &Statements, load: &Load) -> Result<Rows, Fault> {
+    let (statement, decode) = select(statements, load)?;
     Ok(decode(&statement.fetch_all(connection).await?)?)
 }
 
-fn select(statements: &Statements, load: &Load, clock: Option<Timestamptz>) -> Result<Select, Fault> {
+fn select(statements: &Statements, load: &Load) -> Result<Select, Fault> {
     Ok(match load {
         Load::RunsByKey(keys) => {
             let select = sql!(
@@ -103,14 +133,6 @@ fn select(statements: &Statements, load: &Load, clock: Option<Timestamptz>) -> R
                 "SELECT {REVIEW} FROM {{schema}}.saga_reviews WHERE run = $1 AND review = $2 AND settled_at IS NULL FOR UPDATE"
             );
             (select.bind(run.0).bind(i64::from(*review)), strict(rows::open_review))
-        }
-        Load::DueNotices { limit } => {
-            let select = sql!(
-                statements,
-                "SELECT {REVIEW} FROM {{schema}}.saga_reviews WHERE notify_at <= coalesce($1, now())
-                 ORDER BY notify_at, run, review LIMIT $2 FOR UPDATE SKIP LOCKED"
-            );
-            (select.bind(clock).bind(i64::from(*limit)), strict(rows::open_review))
         }
         // The table has one row, which has the number 0 and an empty hash before the first record.
         Load::AuditEnd => {

@@ -226,9 +226,13 @@ pub(crate) fn review(row: &PgRow) -> Read<(ReviewRow, Option<Timestamp>, u32)> {
 /// Decodes an unsettled review from the columns of [`REVIEW`].
 pub(crate) fn open_review(row: &PgRow) -> Read<OpenReview> {
     let (run, number) = (Columns::of(row).run()?, Columns::from(row, 2).small_number()?);
-    let attempts = Columns::from(row, REVIEW_COLUMNS - 1).small_number().unwrap_or_default();
     let decoded = review(row).inspect_err(|cause| tracing::warn!(%run, %cause, "cannot read a review"));
-    Ok(OpenReview::new(run, number, attempts, decoded.ok().map(|(review, ..)| review)))
+    Ok(OpenReview::new(run, number, notice_attempts(row), decoded.ok().map(|(review, ..)| review)))
+}
+
+/// Decodes the last column of [`REVIEW`]. A damaged count starts again at zero.
+pub(crate) fn notice_attempts(row: &PgRow) -> u32 {
+    Columns::from(row, REVIEW_COLUMNS - 1).small_number().unwrap_or_default()
 }
 
 /// Returns the runs as an array parameter.

@@ -12,6 +12,7 @@ mod encrypted;
 mod failover;
 mod failures;
 mod incident_queries;
+mod notices;
 mod notifications;
 mod opening;
 mod operator_races;

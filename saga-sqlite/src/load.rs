@@ -7,11 +7,16 @@ use crate::read::{self, ALL, for_each_run, page};
 use crate::rows::{self, REVIEW, REVIEW_COLUMNS, RUN, RUN_COLUMNS};
 use rusqlite::{Connection, OptionalExtension, Params, Row, params};
 use saga_model::run::{RunId, Timestamp};
-use saga_store::backend::{Load, Rows, unsupported};
+use saga_store::backend::{Load, OpenReview, Rows, unsupported};
 use saga_store::working::{ItemKind, LoadedItem, LoadedRun};
-use saga_store::{Page, Refused};
+use saga_store::{Page, Refused, rules};
+use std::time::Duration;
 
 const ITEM: &str = "SELECT ?1, number, at, kind, name, once, taken FROM saga_inbox";
+
+/// Takes the run as bytes, because a damaged ID need not be UTF-8.
+const POSTPONE_NOTICE: &str =
+    "UPDATE saga_reviews SET notify_at = ?3, notify_tries = ?4 WHERE run = CAST(?1 AS TEXT) AND review = ?2";
 
 pub(crate) fn load(connection: &Connection, load: &Load, now: Timestamp) -> Result<Rows, Fault> {
     Ok(match load {
@@ -60,10 +65,7 @@ pub(crate) fn load(connection: &Connection, load: &Load, now: Timestamp) -> Resu
             let sql = format!("{} WHERE run = ?1 AND review = ?2 AND settled_at IS NULL", *OPEN_REVIEW);
             page(connection, &sql, params![run.to_string(), review], ALL, operator_reads::open_review)?.into()
         }
-        Load::DueNotices { limit } => {
-            let sql = format!("{} WHERE notify_at <= ?1 ORDER BY notify_at, run, review", *OPEN_REVIEW);
-            page(connection, &sql, [now.0], Page::first(*limit), operator_reads::open_review)?.into()
-        }
+        Load::DueNotices { limit, backoff } => due_notices(connection, *limit, *backoff, now)?.into(),
         Load::AuditEnd => {
             let mut statement =
                 connection.prepare_cached("SELECT number, hash FROM saga_audit ORDER BY number DESC LIMIT 1")?;
@@ -80,6 +82,33 @@ pub(crate) fn load(connection: &Connection, load: &Load, now: Timestamp) -> Resu
         }
         other => return Err(unsupported(other).into()),
     })
+}
+
+fn due_notices(
+    connection: &Connection,
+    limit: u32,
+    backoff: Duration,
+    now: Timestamp,
+) -> Result<Vec<OpenReview>, Fault> {
+    let sql = format!("{} WHERE notify_at <= ?1 ORDER BY notify_at, run, review LIMIT ?2", *OPEN_REVIEW);
+    let read = |row: &Row<'_>| {
+        let stored_key = (Columns::new(row).bytes(), row.get::<_, i64>("review")?);
+        Ok((stored_key, operator_reads::notice_attempts(row), operator_reads::open_review(row)))
+    };
+    let rows: Vec<_> = connection.prepare_cached(&sql)?.query_map((now.0, limit), read)?.collect::<Result<_, _>>()?;
+    let mut reviews = Vec::new();
+    for ((run, number), attempts, decoded) in rows {
+        match decoded {
+            Ok(review) => reviews.push(review),
+            Err(cause) => {
+                tracing::warn!(cause, "cannot read a review: its owner gets no notice");
+                let attempts = attempts.saturating_add(1);
+                let due = rules::notify_again(now, backoff, attempts);
+                connection.prepare_cached(POSTPONE_NOTICE)?.execute(params![run, number, due.0, attempts])?;
+            }
+        }
+    }
+    Ok(reviews)
 }
 
 /// Loads one run. If its row cannot be decoded, the refusal starts with `subject`.

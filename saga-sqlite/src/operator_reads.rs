@@ -64,9 +64,13 @@ pub(crate) static OPEN_REVIEW: LazyLock<String> =
 
 pub(crate) fn open_review(row: &Row<'_>) -> Result<OpenReview, Unreadable> {
     let (run, review) = (Columns::new(row).run()?, Columns::starting_at(row, 2).number_u32()?);
-    let attempts = Columns::starting_at(row, REVIEW_COLUMNS).number_u32().unwrap_or_default();
     let decoded = rows::review(row).inspect_err(|cause| tracing::warn!(%run, cause, "cannot read a review"));
-    Ok(OpenReview::new(run, review, attempts, decoded.ok()))
+    Ok(OpenReview::new(run, review, notice_attempts(row), decoded.ok()))
+}
+
+/// Decodes the last column of [`OPEN_REVIEW`]. A damaged count starts again at zero.
+pub(crate) fn notice_attempts(row: &Row<'_>) -> u32 {
+    Columns::starting_at(row, REVIEW_COLUMNS).number_u32().unwrap_or_default()
 }
 
 pub(crate) fn description(connection: &Connection, definition: &DefinitionRow) -> Result<Option<String>, Fault> {

@@ -8,6 +8,7 @@ mod conformance;
 mod dead_letters;
 mod durability;
 mod effect_keys;
+mod notices;
 mod opening;
 mod outbox;
 mod processes;

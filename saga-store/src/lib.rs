@@ -271,8 +271,8 @@ pub trait Store: Any + Send + Sync {
     /// who still needs a notice.
     fn notified(&self, notice: &Notice) -> StoreFuture<'_, ()>;
 
-    /// Like [`Store::notified`], but schedules another notice for `at`, with a fresh attempt count. The default sends
-    /// no reminders.
+    /// Like [`Store::notified`], but schedules another notice for `at`, with a fresh attempt count. If two workers
+    /// report the same notice, the later call wins, even after `notified`. The default sends no reminders.
     fn remind(&self, notice: &Notice, at: Timestamp) -> StoreFuture<'_, ()> {
         let _ = at;
         self.notified(notice)

@@ -130,7 +130,10 @@ pub enum Load {
     OpenReview { run: RunId, review: u32 },
     /// [`OpenReview`]: reviews whose notice is due now, ordered by that due time, run and number. Lock them, and skip
     /// those that are already locked.
-    DueNotices { limit: u32 },
+    ///
+    /// The kernel cannot address a row whose run or number cannot be decoded. Leave it out, count the attempt, and
+    /// postpone its notice to [`notify_again`](crate::rules::notify_again) with this `backoff`.
+    DueNotices { limit: u32, backoff: Duration },
     /// `(u64, String)`: the number and hash of the newest audit record, if any. Lock the end of the audit log even if
     /// it is empty, so that the records form one chain.
     AuditEnd,

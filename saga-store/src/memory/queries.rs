@@ -175,7 +175,7 @@ impl Tables {
             Load::OpenReview { run, review } => {
                 table.reviews.get(&(*run, *review)).and_then(|row| self.as_open(row)).into_iter().collect()
             }
-            Load::DueNotices { limit } => {
+            Load::DueNotices { limit, .. } => {
                 let mut due = Vec::from_iter(table.notices.iter().filter(|(_, (due, _))| *due <= now));
                 due.sort_by_key(|(_, (due, _))| *due);
                 due.into_iter()

@@ -100,7 +100,7 @@ async fn write_schedule<T: Transaction>(tx: &mut T, write: &ScheduleWrite) -> Re
 
 /// Returns due notices, and schedules their next attempts in case the caller crashes before it has sent them.
 async fn take_notices<T: Transaction>(tx: &mut T, backoff: Duration, limit: u32) -> Result<Vec<Notice>, T::Error> {
-    let reviews: Vec<OpenReview> = load(tx, Load::DueNotices { limit }).await?;
+    let reviews: Vec<OpenReview> = load(tx, Load::DueNotices { limit, backoff }).await?;
     let now = tx.now().await?;
     let (mut notices, mut schedules) = (Vec::new(), Vec::new());
     for OpenReview { run, review, attempts, row } in reviews {
@@ -125,6 +125,8 @@ async fn take_notices<T: Transaction>(tx: &mut T, backoff: Duration, limit: u32)
 }
 
 /// Records that a notice was sent. Returns `false` if the review has since been settled, reopened or escalated.
+///
+/// The notice need not be pending any more: a reminder is scheduled even if another worker has reported the delivery.
 async fn finish_notice<T: Transaction>(tx: &mut T, notice: &Notice, due: Option<Timestamp>) -> Result<bool, T::Error> {
     let (run, review) = (notice.run, notice.review);
     let Some(OpenReview { row: Some(row), attempts, .. }) = load(tx, Load::OpenReview { run, review }).await?.pop()
