@@ -134,7 +134,8 @@ impl PgOptions {
     ///
     /// ```no_run
     /// # async fn token(host: &str, user: &str) -> std::io::Result<String> { Ok(String::new()) }
-    /// let options = saga_postgres::PgOptions::url("postgres://app@db.example/shop?sslmode=verify-full").before_connect(|options| async move {
+    /// let url = "postgres://app@db.example/shop?sslmode=verify-full";
+    /// let options = saga_postgres::PgOptions::url(url).before_connect(|options| async move {
     ///     let token = token(options.get_host(), options.get_username()).await?;
     ///     Ok(options.password(&token))
     /// });

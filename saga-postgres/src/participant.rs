@@ -18,7 +18,7 @@ use uuid::Uuid;
 /// ```no_run
 /// # use saga_core::participant::{Action, Undo};
 /// # use saga_postgres::{Participant, sqlx};
-/// # async fn pay(participant: &Participant, tx: &mut sqlx::PgConnection, key: &str) -> Result<(), Box<dyn std::error::Error>> {
+/// # async fn pay(participant: &Participant, tx: &mut sqlx::PgConnection, key: &str) -> sqlx::Result<()> {
 /// match participant.action(tx, key).await? {
 ///     Action::Act => { /* take the money, in `tx` */ }
 ///     Action::Done => { /* a duplicate: look up the payment by its key, and give the same response */ }

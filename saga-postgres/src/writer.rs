@@ -13,7 +13,7 @@ use crate::statements::Statements;
 use crate::uncancellable::Uncancellable;
 use saga_model::run::Timestamp;
 use saga_store::backend::{Operation, Outcome, execute, fast_path_candidates};
-use saga_store::group_commit::{CommitQueue, Grouping, Turn};
+use saga_store::group_commit::{CommitQueue, Committer, Grouping};
 use saga_store::{Clock, Refused, StoreError};
 use sqlx::{Connection, PgConnection};
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -43,11 +43,11 @@ struct Job {
 #[derive(Clone)]
 pub(crate) struct Writer {
     queue: Arc<CommitQueue<Job>>,
-    committers: Committers,
+    connections: WriteConnections,
     runtime: Handle,
 }
 
-type Committers = [Arc<tokio::sync::Mutex<Committer>>; 2];
+type WriteConnections = [Arc<tokio::sync::Mutex<WriteConnection>>; 2];
 
 impl Writer {
     pub(crate) fn start(
@@ -58,9 +58,9 @@ impl Writer {
         schema_broken: Arc<AtomicBool>,
     ) -> Writer {
         let in_doubt = Arc::default();
-        let committer = |dedicated| {
+        let connection = |dedicated| {
             let (statements, clock, cursor) = (Arc::clone(&statements), clock.clone(), cursor.clone());
-            Committer {
+            WriteConnection {
                 dedicated,
                 statements,
                 clock,
@@ -70,19 +70,19 @@ impl Writer {
             }
         };
         let second = dedicated.another();
-        let committers = [dedicated, second].map(committer).map(tokio::sync::Mutex::new).map(Arc::new);
-        Writer { queue: CommitQueue::new(GROUPING), committers, runtime: Handle::current() }
+        let connections = [dedicated, second].map(connection).map(tokio::sync::Mutex::new).map(Arc::new);
+        Writer { queue: CommitQueue::new(GROUPING), connections, runtime: Handle::current() }
     }
 
     /// Commits the operations, and returns once they are durable. The commit continues if the future is dropped.
     pub(crate) async fn perform(&self, operations: Vec<SharedOperation>) -> Result<WriteResults, StoreError> {
         let (sender, mut receiver) = oneshot::channel();
         let weight = operations.len();
-        if let Some(turn) = self.queue.push(Job { operations, sender }, weight) {
+        if let Some(committer) = self.queue.push(Job { operations, sender }, weight) {
             // Commit in the caller's task. With a spawned task, the runtime would move every commit to another thread.
             tokio::select! {
                 biased;
-                () = Uncancellable::new(serve(self.committers.clone(), turn), &self.runtime) => {}
+                () = Uncancellable::new(serve(self.connections.clone(), committer), &self.runtime) => {}
                 results = &mut receiver => return results.map_err(|_| writer_stopped())?,
             }
         }
@@ -95,13 +95,13 @@ fn writer_stopped() -> StoreError {
 }
 
 /// Commits the queued groups until the queue is empty.
-async fn serve(committers: Committers, first: Turn<Job>) {
+async fn serve(connections: WriteConnections, first: Committer<Job>) {
     let mut next = Some(first);
-    while let Some(turn) = next {
-        let replies = lock_committer(&committers).await.commit_all(turn.group()).await;
-        // Take the next turn before replying: a caller may write again at once, and should find the first connection
+    while let Some(committer) = next {
+        let replies = lock_connection(&connections).await.commit_all(committer.group()).await;
+        // Rejoin the queue before replying: a caller may write again at once, and should find the first connection
         // free.
-        next = turn.again();
+        next = committer.again();
         for (sender, results) in replies {
             // The caller may have dropped its future.
             drop(sender.send(results));
@@ -113,7 +113,7 @@ async fn serve(committers: Committers, first: Turn<Job>) {
 ///
 /// The second takes work only once it is connected, and connects in the background when work is waiting. That way, a
 /// server that refuses or ignores new connections cannot fail a write that the first could do.
-async fn lock_committer([first, second]: &Committers) -> OwnedMutexGuard<Committer> {
+async fn lock_connection([first, second]: &WriteConnections) -> OwnedMutexGuard<WriteConnection> {
     let connected = async {
         loop {
             let second = Arc::clone(second).lock_owned().await;
@@ -134,7 +134,7 @@ async fn lock_committer([first, second]: &Committers) -> OwnedMutexGuard<Committ
     Arc::clone(second).try_lock_owned().ok().filter(|second| second.dedicated.is_ready()).unwrap_or(free)
 }
 
-async fn connect(mut second: OwnedMutexGuard<Committer>) {
+async fn connect(mut second: OwnedMutexGuard<WriteConnection>) {
     if let Err(fault) = second.dedicated.perform(work!(connection, [] ping(connection))).await {
         tracing::debug!(error = %fault.into_store_error(), "cannot open a second connection for writes; continuing with one");
         tokio::time::sleep(RECONNECT_DELAY).await;
@@ -144,7 +144,7 @@ async fn connect(mut second: OwnedMutexGuard<Committer>) {
 type Reply = (oneshot::Sender<Result<WriteResults, StoreError>>, Result<WriteResults, StoreError>);
 
 /// One of the two connections, and what it needs to commit.
-struct Committer {
+struct WriteConnection {
     dedicated: DedicatedConnection,
     statements: Arc<Statements>,
     clock: Option<Arc<dyn Clock>>,
@@ -159,7 +159,7 @@ async fn ping(connection: &mut PgConnection) -> Result<(), Fault> {
     Ok(connection.ping().await?)
 }
 
-impl Committer {
+impl WriteConnection {
     async fn commit_all(&mut self, batch: Vec<Job>) -> Vec<Reply> {
         let operations: Vec<SharedOperation> = batch.iter().flat_map(|job| job.operations.iter().cloned()).collect();
         let (results, failure) = self.commit_operations(&operations).await;

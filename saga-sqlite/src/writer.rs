@@ -9,7 +9,7 @@ use crate::options::{Location, LockTimeouts};
 use crate::wal::Wal;
 use rusqlite::Connection;
 use saga_store::StoreError;
-use saga_store::group_commit::{CommitQueue, Grouping, Turn};
+use saga_store::group_commit::{CommitQueue, Committer, Grouping};
 use std::sync::Arc;
 use std::sync::mpsc::{Receiver, Sender, channel};
 use tokio::sync::oneshot;
@@ -78,7 +78,7 @@ fn thread_ended() -> StoreError {
 #[derive(Clone)]
 pub(crate) struct Writer {
     queue: Arc<CommitQueue<Box<dyn Job>>>,
-    thread: Sender<Turn<Box<dyn Job>>>,
+    thread: Sender<Committer<Box<dyn Job>>>,
 }
 
 impl Writer {
@@ -89,12 +89,12 @@ impl Writer {
         opened_file: OpenedFile,
         timeouts: LockTimeouts,
     ) -> Result<Writer, StoreError> {
-        let (thread, batches) = channel();
+        let (thread, committers) = channel();
         std::thread::Builder::new()
             .name("saga-sqlite".to_owned())
             .spawn(move || {
                 let log = Wal::new(&location);
-                Thread { connection: Some(connection), location, opened_file, timeouts, log }.run(&batches);
+                Thread { connection: Some(connection), location, opened_file, timeouts, log }.run(&committers);
             })
             .map_err(|error| StoreError::Unavailable(format!("cannot start the writer thread: {error}")))?;
         Ok(Writer { queue: CommitQueue::new(GROUPING), thread })
@@ -108,8 +108,8 @@ impl Writer {
     ) -> Result<T, StoreError> {
         let (reply, result) = oneshot::channel();
         let task = Task { priority, work, value: None, reply };
-        if let Some(turn) = self.queue.push(Box::new(task), 1) {
-            self.thread.send(turn).map_err(|_| thread_ended())?;
+        if let Some(committer) = self.queue.push(Box::new(task), 1) {
+            self.thread.send(committer).map_err(|_| thread_ended())?;
         }
         result.await.map_err(|_| thread_ended())?
     }
@@ -125,10 +125,10 @@ struct Thread {
 }
 
 impl Thread {
-    fn run(mut self, batches: &Receiver<Turn<Box<dyn Job>>>) {
+    fn run(mut self, committers: &Receiver<Committer<Box<dyn Job>>>) {
         let mut next = None;
-        while let Some(turn) = next.or_else(|| batches.recv().ok()) {
-            let mut batch: Vec<Box<dyn Job>> = turn.group();
+        while let Some(committer) = next.or_else(|| committers.recv().ok()) {
+            let mut batch: Vec<Box<dyn Job>> = committer.group();
             batch.sort_by_key(|job| job.priority());
             let mut failures = Vec::new();
             let durable = self.transact(&mut batch, &mut failures);
@@ -140,7 +140,7 @@ impl Thread {
                 Some(connection) => self.log.truncate_if_large(connection, &self.timeouts),
                 None => self.log.close(),
             }
-            next = turn.again();
+            next = committer.again();
         }
     }
 

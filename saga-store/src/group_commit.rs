@@ -1,7 +1,7 @@
 //! A queue for group commit, independent of the job type and of whether a task or a thread commits.
 //!
 //! Each commit takes the jobs that arrived during the previous one, so the queue adds no delay. A caller that adds a
-//! job may receive a [`Turn`], and is then responsible for committing the waiting jobs.
+//! job may receive a [`Committer`], and is then responsible for committing the waiting jobs.
 
 use std::collections::VecDeque;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -26,30 +26,30 @@ pub struct CommitQueue<J> {
 struct State<J> {
     /// Each job with its weight.
     waiting: VecDeque<(J, usize)>,
-    turns: usize,
+    committers: usize,
 }
 
 impl<J> CommitQueue<J> {
     /// Creates an empty queue.
     pub fn new(grouping: Grouping) -> Arc<Self> {
-        Arc::new(CommitQueue { grouping, state: Mutex::new(State { waiting: VecDeque::new(), turns: 0 }) })
+        Arc::new(CommitQueue { grouping, state: Mutex::new(State { waiting: VecDeque::new(), committers: 0 }) })
     }
 
     /// Adds a job. Returns `None` if an active committer will take it.
-    pub fn push(self: &Arc<Self>, job: J, weight: usize) -> Option<Turn<J>> {
+    pub fn push(self: &Arc<Self>, job: J, weight: usize) -> Option<Committer<J>> {
         let mut state = self.state();
         state.waiting.push_back((job, weight));
-        self.try_start(&mut state).then(|| Turn { queue: Arc::clone(self), is_over: false })
+        self.try_start(&mut state).then(|| Committer { queue: Arc::clone(self), is_over: false })
     }
 
     /// Registers another committer if one is needed, and returns whether it did.
     fn try_start(&self, state: &mut State<J>) -> bool {
-        let is_needed = match state.turns {
+        let is_needed = match state.committers {
             0 => !state.waiting.is_empty(),
             1 => self.grouping.second_from.is_some_and(|many| state.waiting.len() >= many),
             _ => false,
         };
-        state.turns += usize::from(is_needed);
+        state.committers += usize::from(is_needed);
         is_needed
     }
 
@@ -58,15 +58,15 @@ impl<J> CommitQueue<J> {
     }
 }
 
-/// The obligation to commit: take a [group](Turn::group), commit it, and call [`Turn::again`].
+/// The obligation to commit: take a [group](Committer::group), commit it, and call [`Committer::again`].
 #[derive(Debug)]
-#[must_use = "the jobs wait for this turn"]
-pub struct Turn<J> {
+#[must_use = "the jobs wait for this committer"]
+pub struct Committer<J> {
     queue: Arc<CommitQueue<J>>,
     is_over: bool,
 }
 
-impl<J> Turn<J> {
+impl<J> Committer<J> {
     /// Returns the number of waiting jobs.
     pub fn waiting(&self) -> usize {
         self.queue.state().waiting.len()
@@ -89,27 +89,30 @@ impl<J> Turn<J> {
     }
 
     /// Returns `Some` if enough jobs are waiting for another commit, and otherwise ends the obligation.
-    pub fn again(mut self) -> Option<Turn<J>> {
+    pub fn again(mut self) -> Option<Committer<J>> {
         let mut state = self.queue.state();
-        state.turns -= 1;
+        state.committers -= 1;
         self.is_over = !self.queue.try_start(&mut state);
         drop(state);
         (!self.is_over).then_some(self)
     }
 }
 
-impl<J> Drop for Turn<J> {
+impl<J> Drop for Committer<J> {
     /// A committer is dropped early if it panics or its runtime shuts down. The last one then drops the waiting jobs,
     /// which closes their reply channels, so that no caller waits forever.
     fn drop(&mut self) {
         if !self.is_over {
             let mut state = self.queue.state();
-            state.turns -= 1;
-            let abandoned = (state.turns == 0).then(|| std::mem::take(&mut state.waiting));
+            state.committers -= 1;
+            let abandoned = (state.committers == 0).then(|| std::mem::take(&mut state.waiting));
             drop((state, abandoned));
         }
     }
 }
+
+/// The former name of [`Committer`].
+pub type Turn<J> = Committer<J>;
 
 #[cfg(test)]
 mod tests {
@@ -135,9 +138,9 @@ mod tests {
     #[test]
     fn groups_are_bounded_by_weight_and_heavy_jobs_go_alone() {
         let queue = CommitQueue::new(Grouping { largest: 4, second_from: None });
-        let turn = queue.push(9, 9).unwrap();
+        let committer = queue.push(9, 9).unwrap();
         assert!([1, 3, 2].into_iter().all(|weight| queue.push(weight, weight).is_none()));
-        let groups: [Vec<usize>; 4] = std::array::from_fn(|_| turn.group());
+        let groups: [Vec<usize>; 4] = std::array::from_fn(|_| committer.group());
         assert_eq!(groups, [vec![9], vec![1, 3], vec![2], vec![]]);
     }
 

@@ -53,7 +53,7 @@ pub use rows::{
     ClaimFigures, Claimed, DefinitionRow, Health, InboxItem, Lease, Notice, Page, Proposal, Quarantined, ReviewRow,
     RunFilter, RunRow, StoredEntry, WorkerId, WorkerRow,
 };
-pub use run_query::{RunQuery, RunWalk};
+pub use run_query::{RunPages, RunPages as RunWalk, RunQuery};
 pub use saga_model::key::RunIdPattern;
 pub use schedules::{ScheduleRow, ScheduleStore, ScheduleWrite};
 pub use updates::{Heard, Listener, RunUpdates};
@@ -205,9 +205,9 @@ pub trait Store: Any + Send + Sync {
     /// default has no index: it lists runs, newest first, until a page has a match.
     fn runs_matching(&self, pattern: RunIdPattern) -> StoreFuture<'_, Vec<RunId>> {
         Box::pin(async move {
-            let mut walk = RunWalk::new(RunFilter::default());
+            let mut pages = RunPages::new(RunFilter::default());
             loop {
-                let rows = walk.next(self).await?;
+                let rows = pages.next(self).await?;
                 let runs: Vec<RunId> = rows.iter().map(|row| row.run).filter(|run| pattern.matches(*run)).collect();
                 if rows.is_empty() || !runs.is_empty() {
                     return Ok(runs);
@@ -354,8 +354,11 @@ pub trait Store: Any + Send + Sync {
         None
     }
 
-    /// Returns whether the store has an optional capability. An engine asks for those that its sagas need when it
-    /// starts.
+    /// Returns whether the store has an optional capability.
+    ///
+    /// When an engine starts, it asks for [`Capability::EndlessSagas`] and [`Capability::Registers`], each only if a
+    /// registered saga needs it. `Ok(false)` stops the start. An `Err` does not, because it is no evidence that the
+    /// capability is missing.
     ///
     /// The default inspects the other methods, so it is correct for any store and any wrapper. To detect
     /// [`Store::begin_again`], it calls that method for a run that does not exist.

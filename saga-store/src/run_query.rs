@@ -21,12 +21,12 @@ pub struct RunQuery {
 /// Iterates over all matching runs, newest first, in constant memory. Concurrent inserts and deletes never make it skip
 /// another run.
 #[derive(Debug, Clone)]
-pub struct RunWalk(RunQuery);
+pub struct RunPages(RunQuery);
 
-impl RunWalk {
+impl RunPages {
     /// Starts at the newest matching run.
-    pub fn new(query: impl Into<RunQuery>) -> RunWalk {
-        RunWalk(query.into())
+    pub fn new(query: impl Into<RunQuery>) -> RunPages {
+        RunPages(query.into())
     }
 
     /// Returns the next page, which is empty at the end.
