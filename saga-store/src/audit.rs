@@ -117,9 +117,6 @@ pub struct AuditEntry {
 
 impl AuditEntry {
     /// Creates the entry that follows `last`, which is the number and hash of the newest entry.
-    ///
-    /// # Errors
-    /// Fails if the record cannot be serialized.
     pub fn after(
         last: Option<(u64, &str)>,
         at: Timestamp,
@@ -134,9 +131,6 @@ impl AuditEntry {
     }
 
     /// Deserializes a stored entry, without verifying its hash.
-    ///
-    /// # Errors
-    /// Fails if the text is not an audit record.
     pub fn kept(text: String, hash: String) -> Result<AuditEntry, serde_json::Error> {
         Ok(AuditEntry { recorded: serde_json::from_str(&text)?, text, hash })
     }

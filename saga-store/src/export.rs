@@ -183,9 +183,6 @@ impl ExportedRun {
     }
 
     /// Serializes the run as one line, without a line break.
-    ///
-    /// # Errors
-    /// Fails if the run cannot be serialized.
     pub fn to_line(&self) -> serde_json::Result<String> {
         let RunRow {
             run, tenant, key, definition, owner, state, step, why, error, past_pivot, created, updated, ..

@@ -64,7 +64,6 @@ pub use writes::{
 
 use saga_model::run::{RunId, Timestamp};
 use std::any::Any;
-use std::future::Future;
 use std::pin::Pin;
 use std::time::Duration;
 
@@ -198,8 +197,8 @@ pub trait Store: Any + Send + Sync {
         })
     }
 
-    /// The IDs of the stored runs that match the pattern, in any order; almost always one or none. Keys in the
-    /// [UUID form](saga_model::key::KeyForm::Uuid) are resolved by it.
+    /// Returns the IDs of the stored runs that match the pattern, in any order; almost always one or none. It resolves
+    /// effect keys in the [UUID form](saga_model::key::KeyForm::Uuid).
     ///
     /// Read [`RunIdPattern::range`] from the index of run IDs, and keep those that [`RunIdPattern::matches`]. The
     /// default has no index: it lists runs, newest first, until a page has a match.

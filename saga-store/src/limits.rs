@@ -1,4 +1,6 @@
 //! The size limits of all stores, and the functions that validate a write before it is stored.
+//!
+//! An invalid name is refused with [`Refused::BadText`], and an oversized value with [`Refused::TooLarge`].
 
 use super::audit::AuditRecord;
 use super::error::Refused;
@@ -19,9 +21,6 @@ pub const LONGEST_NOTE: usize = 8 * 1_024;
 pub const LONGEST_BATCH: u32 = 1_000;
 
 /// Validates a name: 1 to [`LONGEST_NAME`] bytes without control characters. `what` describes it in the error.
-///
-/// # Errors
-/// Returns [`Refused::BadText`] if the name is invalid.
 pub fn name(what: &'static str, text: &str) -> Result<(), Refused> {
     if text.is_empty() || text.len() > LONGEST_NAME || text.chars().any(char::is_control) {
         return Err(Refused::BadText { what, limit: LONGEST_NAME });
@@ -30,9 +29,6 @@ pub fn name(what: &'static str, text: &str) -> Result<(), Refused> {
 }
 
 /// Validates a tenant, which is a [name] or empty.
-///
-/// # Errors
-/// Returns [`Refused::BadText`] if the tenant is invalid.
 pub fn tenant(text: &str) -> Result<(), Refused> {
     if text.is_empty() { Ok(()) } else { name("a tenant", text) }
 }
@@ -42,17 +38,14 @@ fn size(what: &'static str, size: usize, limit: usize) -> Result<(), Refused> {
 }
 
 fn entries(entries: &[NewEntry]) -> Result<(), Refused> {
-    let (size_of, limit) = (entries.len(), LONGEST_BATCH as usize);
-    if size_of > limit {
-        return Err(Refused::TooLarge { what: "one write", size: size_of, limit, unit: "entries" });
+    let (count, limit) = (entries.len(), LONGEST_BATCH as usize);
+    if count > limit {
+        return Err(Refused::TooLarge { what: "one write", size: count, limit, unit: "entries" });
     }
     entries.iter().try_for_each(|entry| size("an entry", entry.body.len(), LARGEST_ENTRY))
 }
 
 /// Validates the names and sizes of a write. Every store calls this first.
-///
-/// # Errors
-/// Returns [`Refused::TooLarge`] or [`Refused::BadText`].
 pub fn check(write: &Write) -> Result<(), Refused> {
     match write {
         Write::Create(run) => new(run),
@@ -64,10 +57,7 @@ pub fn check(write: &Write) -> Result<(), Refused> {
     }
 }
 
-/// Checks the names and sizes of a new run.
-///
-/// # Errors
-/// Returns [`Refused::TooLarge`] or [`Refused::BadText`].
+/// Validates the names and sizes of a new run.
 pub fn new(run: &NewRun) -> Result<(), Refused> {
     tenant(&run.tenant)?;
     name("a key", &run.key)?;
@@ -77,10 +67,7 @@ pub fn new(run: &NewRun) -> Result<(), Refused> {
     entries(&run.entries)
 }
 
-/// Checks the names and sizes of an inbox item.
-///
-/// # Errors
-/// Returns [`Refused::TooLarge`] or [`Refused::BadText`].
+/// Validates the names and sizes of an inbox item.
 pub fn post(post: &InboxPost) -> Result<(), Refused> {
     name("the sender", &post.by)?;
     size("the note", post.note.len(), LONGEST_NOTE)?;
@@ -97,17 +84,12 @@ pub fn post(post: &InboxPost) -> Result<(), Refused> {
 }
 
 /// Validates an audit record, before its action is performed.
-///
-/// # Errors
-/// Returns [`Refused::TooLarge`] or [`Refused::BadText`].
 pub fn deed(record: &AuditRecord) -> Result<(), Refused> {
     name("an actor", &record.actor.id)?;
     name("an action", &record.action)?;
-    for (what, text) in
-        [("an actor's name", &record.actor.name), ("a role", &record.role), ("an origin", &record.origin)]
-    {
-        size(what, text.len(), LONGEST_NAME)?;
-    }
+    size("an actor's name", record.actor.name.len(), LONGEST_NAME)?;
+    size("a role", record.role.len(), LONGEST_NAME)?;
+    size("an origin", record.origin.len(), LONGEST_NAME)?;
     size("the reason", record.why.len(), LONGEST_NOTE)?;
     size("the detail of an audit record", record.detail.len(), LONGEST_NOTE)
 }

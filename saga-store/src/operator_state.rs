@@ -60,9 +60,6 @@ impl StateChange {
     }
 
     /// Replaces a state that has not changed since it was read.
-    ///
-    /// # Errors
-    /// Fails if the value cannot be serialized.
     pub fn replace<T: OperatorState>(stored: &StoredState<T>, value: &T) -> Result<StateChange, Refused> {
         Ok(StateChange { value: Some(serialize(value)?), ..StateChange::delete(stored) })
     }

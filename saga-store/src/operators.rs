@@ -60,9 +60,6 @@ pub trait OperatorStore: Store {
 
     /// Retries or skips an undelivered message and appends the audit record, in one transaction. Refuses if the message
     /// does not exist or a relay is sending it.
-    ///
-    /// # Errors
-    /// Fails like [`OperatorStore::act`].
     fn settle_message(
         &self,
         message: Uuid,
@@ -77,9 +74,6 @@ pub trait OperatorStore: Store {
     ///
     /// It can settle or escalate a review, or open one about a [`Discrepancy`](saga_model::journal::Discrepancy), even
     /// for an ended run. Refuses if the review to open already exists, or the review to change is not open.
-    ///
-    /// # Errors
-    /// Fails like [`OperatorStore::act`].
     fn change_review(
         &self,
         run: RunId,
@@ -103,9 +97,6 @@ pub trait OperatorStore: Store {
     }
 
     /// Like [`Change::Purge`], but deletes those of `runs` that are [removable](OperatorStore::removable).
-    ///
-    /// # Errors
-    /// Fails like [`OperatorStore::act`].
     fn remove(&self, runs: Vec<RunId>, record: AuditRecord) -> StoreFuture<'_, Result<Changed, Refused>> {
         drop(runs);
         refuse(self, Refused::Rejected("this store has to implement `OperatorStore::remove`".to_owned()), record)
@@ -136,20 +127,14 @@ pub trait OperatorStateStore: Send + Sync {
 }
 
 impl dyn OperatorStateStore + '_ {
-    /// Returns the state of type `T` with this ID.
-    ///
-    /// # Errors
-    /// Fails if the store does not respond, or the state cannot be deserialized.
+    /// Returns the state of type `T` with this ID. Fails if it cannot be deserialized.
     pub async fn get<T: OperatorState>(&self, id: &str) -> Result<Option<StoredState<T>>, StoreError> {
         let name = operator_state::register_name::<T>(id);
         let found = self.states_from(&name, 1).await?.pop().filter(|(found, _)| *found == name);
         found.and_then(StoredState::decode).transpose()
     }
 
-    /// Returns all states of type `T`, ordered by ID.
-    ///
-    /// # Errors
-    /// Fails if the store does not respond, or a state cannot be deserialized.
+    /// Returns all states of type `T`, ordered by ID. Fails if one cannot be deserialized.
     pub async fn list<T: OperatorState>(&self) -> Result<Vec<StoredState<T>>, StoreError> {
         let (mut states, mut from) = (Vec::new(), operator_state::register_name::<T>(""));
         loop {

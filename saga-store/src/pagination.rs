@@ -6,9 +6,6 @@ use super::{Page, StoreError, StoreFuture};
 const PROBE_SIZE: u32 = 8;
 
 /// Returns the first `limit` rows after `last`, in a list that ascends by `key`. The row with that key may be gone.
-///
-/// # Errors
-/// Returns the first error of `read`.
 pub async fn after<'a, T, K: Ord>(
     // Not an async closure: its future would not be `Send` while it borrows a store.
     read: impl Fn(Page) -> StoreFuture<'a, Vec<T>>,

@@ -82,19 +82,14 @@ impl Standing {
         }
     }
 
-    /// Checks a request to quarantine the run. If `fence` is given, it must be that of the current lease.
-    ///
-    /// # Errors
-    /// Returns `AlreadyEnded` or `StaleFence`.
+    /// Checks a request to quarantine the run. Refuses with `AlreadyEnded`, or with `StaleFence` if `fence` is given
+    /// and is not that of the current lease.
     pub fn set_aside(&self, fence: Option<u64>) -> Result<(), Refused> {
         self.open()?;
         fence.map_or(Ok(()), |fence| self.held(fence))
     }
 
-    /// Checks a signal, or a message from a child or the parent.
-    ///
-    /// # Errors
-    /// Returns `AlreadyEnded` if the run has ended.
+    /// Checks a signal, or a message from a child or the parent. Refuses only with `AlreadyEnded`.
     pub fn signal(&self) -> Result<(), Refused> {
         self.open()
     }
@@ -124,10 +119,7 @@ impl Standing {
         self.arrange(review, pending.filter(|_| review != QUARANTINE_REVIEW))
     }
 
-    /// Checks that the journal still has the length that an operator saw when deciding.
-    ///
-    /// # Errors
-    /// Returns `WrongLength` if the lengths differ.
+    /// Refuses with `WrongLength` unless the journal still has the length that an operator saw when deciding.
     pub fn is_as_seen(&self, seen: Option<u64>) -> Result<(), Refused> {
         match seen {
             Some(expected) if expected != self.length => {
@@ -137,11 +129,8 @@ impl Standing {
         }
     }
 
-    /// Checks an assignment or a proposal. `pending` is as in [`Standing::decision`]; pass `Some(None)` to ignore a
-    /// pending decision.
-    ///
-    /// # Errors
-    /// Returns `AlreadyEnded`, `ReviewNotOpen` or `AlreadyRequested`.
+    /// Checks an assignment or a proposal. `pending` and the refusals are as in [`Standing::decision`]; pass
+    /// `Some(None)` to ignore a pending decision.
     pub fn arrange(&self, review: u32, pending: Option<Option<(String, Timestamp)>>) -> Result<(), Refused> {
         if !ReviewKind::of(review).is_discrepancy() {
             self.open()?;
@@ -184,10 +173,7 @@ impl Standing {
     }
 }
 
-/// Checks a new proposal. `waiting` is the review's existing proposal, if any.
-///
-/// # Errors
-/// Returns `AlreadyRequested` if there is one.
+/// Checks a new proposal. Refuses with `AlreadyRequested` if the review has one that is `waiting`.
 pub fn propose(run: RunId, review: u32, waiting: Option<&Proposal>) -> Result<(), Refused> {
     match waiting {
         None => Ok(()),
@@ -204,10 +190,7 @@ pub fn decides(post: &InboxPost) -> Option<(RunId, u32)> {
     }
 }
 
-/// Checks that an operator's start created a new run.
-///
-/// # Errors
-/// Returns `KeyTaken` if a run with the key already existed.
+/// Checks that an operator's start created a new run. Refuses with `KeyTaken` if a run with the key existed.
 pub fn begun(written: Written) -> Result<(), Refused> {
     match written {
         Written::Existing(existing) => {
@@ -254,10 +237,7 @@ pub fn on_its_way(message: uuid::Uuid) -> Refused {
 }
 
 /// Checks that a start with an existing key is a repeat of that run's start. Each tuple holds the saga, version and
-/// input digest.
-///
-/// # Errors
-/// Returns `KeyTaken` with the first difference.
+/// input digest. Refuses with `KeyTaken` and the first difference.
 pub fn same_run(key: &str, run: RunId, existing: (&str, u32, &str), wanted: (&str, u32, &str)) -> Result<(), Refused> {
     let other = if existing.0 != wanted.0 {
         "saga"
@@ -330,7 +310,7 @@ pub fn child_taken(child: RunId, key: &str) -> Refused {
     Refused::Rejected(format!("the child {child} cannot start: its ID or its key `{key}` is taken"))
 }
 
-/// The key of a turn that has handed its key over to the next turn. It may be longer than a key that a caller can give.
+/// Returns the key of a turn that has handed its own to the next turn. It may exceed the limit for callers' keys.
 pub fn retired_key(key: &str, run: RunId) -> String {
     format!("{key}#{run}")
 }
@@ -392,6 +372,14 @@ pub fn definition_missing(definition: &DefinitionRow) -> String {
     let DefinitionRow { saga, version, fingerprint } = definition;
     format!("no running worker has {saga} v{version} with fingerprint {fingerprint}")
 }
+
+/// Returns the quarantine cause for a run whose row cannot be decoded. Only its backend can quarantine such a run.
+pub fn unreadable_row(error: impl std::fmt::Display) -> String {
+    format!("the run's row cannot be read: {error}")
+}
+
+/// The delay before an [unreadable row](unreadable_row) is claimed again, in case it has been repaired.
+pub const UNREADABLE_RETRY: Duration = Duration::from_secs(300);
 
 /// Returns the cutoff for quarantining a run without a worker. The run must have become due, and the last worker with
 /// its definition must have stopped, before this time. A restart within `grace` therefore opens no review.

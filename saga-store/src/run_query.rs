@@ -30,9 +30,6 @@ impl RunPages {
     }
 
     /// Returns the next page, which is empty at the end.
-    ///
-    /// # Errors
-    /// Fails if the store does not respond.
     pub async fn next(&mut self, store: &(impl Store + ?Sized)) -> Result<Vec<RunRow>, StoreError> {
         let rows = store.query_runs(self.0.clone(), LONGEST_BATCH).await?;
         self.0.after = rows.last().map(|row| (row.created, row.run)).or(self.0.after);

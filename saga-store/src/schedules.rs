@@ -51,9 +51,6 @@ pub struct ScheduleWrite {
 impl ScheduleWrite {
     /// Checks the result of one of the starts. A taken key is not an error: it means that this occurrence already has
     /// its run.
-    ///
-    /// # Errors
-    /// Returns any other refusal.
     pub fn started<T>(result: Result<T, Refused>) -> Result<(), Refused> {
         match result {
             Ok(_) | Err(Refused::KeyTaken { .. }) => Ok(()),

@@ -69,7 +69,7 @@ impl Listener {
     /// Waits for the next notification. Never completes once the store has been dropped.
     pub async fn next(&mut self) -> Heard {
         match self.0.recv().await {
-            Ok(heard) => heard,
+            Ok(update) => update,
             Err(broadcast::error::RecvError::Lagged(_)) => Heard(None),
             Err(broadcast::error::RecvError::Closed) => std::future::pending().await,
         }

@@ -26,9 +26,6 @@ pub trait DueRuns {
 }
 
 /// Chooses up to `limit` runs for a claim: round-robin among tenants, and within their limits.
-///
-/// # Errors
-/// Returns the first error of `due`.
 pub async fn select_due<D: DueRuns>(due: &mut D, claim: &Claim, limit: usize) -> Result<Vec<D::Run>, D::Error> {
     let leased = if claim.limits.is_none() { HashMap::new() } else { due.leased().await? };
     let capacity = |tenant: &str| claim.limits.room(tenant, leased.get(tenant).copied().unwrap_or(0), limit);

@@ -50,12 +50,13 @@ pub trait Backend: Send + Sync + 'static {
 
     /// Leases due runs to a worker, as [`Store::claim`](crate::Store::claim) describes. [`select_due`] chooses them.
     ///
-    /// For each run, increment `fence` and `claims`, set `worker`, and set `due` to the end of the lease. Concurrent
-    /// claims must get different runs, and claims with [limits](Claim::limits) must be serialized.
+    /// The claim's definitions are sorted and distinct. For each run, increment `fence` and `claims`, set `worker`, and
+    /// set `due` to the end of the lease. Concurrent claims must get different runs, and claims with
+    /// [limits](Claim::limits) must be serialized.
     fn claim(&self, claim: Claim) -> StoreFuture<'_, Vec<Claimed>>;
 
     /// Sets `due` of the worker's runs to `lease` from now, and likewise `until` of the worker unless it has left.
-    /// Returns the leases, ordered by run ID. This must not queue behind other writes for long.
+    /// Returns the leases, in any order. This must not queue behind other writes for long.
     fn renew(&self, worker: &WorkerId, lease: Duration) -> StoreFuture<'_, Vec<Lease>>;
 
     /// Commits operations on runs, and returns their results in order. This is the hot path.
@@ -123,9 +124,7 @@ pub fn unsupported(request: &dyn fmt::Debug) -> StoreError {
 }
 
 /// Runs kernel code to completion on the current thread, for a [`Transaction`] whose methods block instead of awaiting.
-///
-/// # Errors
-/// Returns the future's own error, or an error if the future is not ready when first polled.
+/// Fails if the future is not ready when first polled.
 pub fn run_blocking<T, E: From<StoreError>>(future: impl Future<Output = Result<T, E>>) -> Result<T, E> {
     match pin!(future).poll(&mut Context::from_waker(Waker::noop())) {
         Poll::Ready(result) => result,

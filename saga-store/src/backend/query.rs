@@ -161,10 +161,7 @@ impl<T: Send + 'static> FromIterator<T> for Rows {
 }
 
 impl Rows {
-    /// Returns the rows.
-    ///
-    /// # Errors
-    /// Fails if they have another type than `T`.
+    /// Returns the rows, or an error if they have another type than `T`.
     pub fn into_vec<T: 'static>(self) -> Result<Vec<T>, StoreError> {
         let Some(rows) = self.0 else { return Ok(Vec::new()) };
         rows.downcast().map(|rows| *rows).map_err(|_| {

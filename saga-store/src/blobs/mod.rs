@@ -14,8 +14,7 @@ pub use error::BlobError;
 pub use memory::MemoryBlobs;
 #[cfg(feature = "object-store")]
 pub use objects::ObjectBlobs;
-pub use stream::BlobAccess;
-pub use stream::{Blob, BlobReader, BlobWriter};
+pub use stream::{Blob, BlobAccess, BlobReader, BlobWriter};
 
 use self::cleaner::{Caller, Cleaner};
 use crate::{Store, StoreError, StoreFuture};
@@ -90,9 +89,6 @@ impl Blobs {
     /// oldest run in the blob store, or a run whose pieces were unmarked too.
     ///
     /// Pass the view of all shards to clean up after each of them.
-    ///
-    /// # Errors
-    /// Fails if one of the two stores does not respond.
     pub async fn clean(&self, runs: &dyn Store, grace: Duration) -> Result<(), StoreError> {
         Cleaner::new(&*self.store, runs, Caller::Program).clean(grace).await?;
         // Only a shard has the records that prove which marked pieces are its own. It needs a worker's stricter
@@ -106,9 +102,6 @@ impl Blobs {
     /// Removes the pieces of **all** runs that are not in `runs`, whichever store wrote them, unless they are younger
     /// than `grace`. Call it after a restore, when no other store uses the blob store. If shards share it, pass the
     /// view of all of them.
-    ///
-    /// # Errors
-    /// Fails if one of the two stores does not respond.
     pub async fn clean_unchecked(&self, runs: &dyn Store, grace: Duration) -> Result<(), StoreError> {
         let before = runs.now().await?.minus(grace);
         let owners = self.store.owners().await?.into_iter().collect();

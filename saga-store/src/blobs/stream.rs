@@ -171,10 +171,7 @@ impl BlobWriter {
         BlobWriter { access, piece: Vec::new(), digests: String::new(), size: 0, is_broken: false }
     }
 
-    /// Appends bytes to the blob.
-    ///
-    /// # Errors
-    /// Fails if the blob store is unreachable or the codec fails.
+    /// Appends bytes to the blob. Fails if the blob store is unreachable or the codec fails.
     pub async fn write(&mut self, mut bytes: &[u8]) -> Result<(), BlobError> {
         while !bytes.is_empty() {
             let (fits, rest) = bytes.split_at(bytes.len().min(PIECE - self.piece.len()));
@@ -187,10 +184,7 @@ impl BlobWriter {
         Ok(())
     }
 
-    /// Flushes the last piece, and returns the reference to the blob.
-    ///
-    /// # Errors
-    /// Fails like [`BlobWriter::write`], and also if an earlier write has failed.
+    /// Flushes the last piece, and returns the reference to the blob. Fails if this or any earlier write does.
     pub async fn finish(mut self) -> Result<Blob, BlobError> {
         self.send_piece().await?;
         let sha256 = self.access.put(self.digests.into_bytes()).await?;

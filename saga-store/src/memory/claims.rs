@@ -71,8 +71,7 @@ impl Tables {
         if let Some((row, false)) = self.workers.get_mut(&worker.0) {
             row.until = until;
         }
-        let mut leases = self.leases(worker);
-        leases.sort_by_key(|lease| lease.run);
+        let leases = self.leases(worker);
         leases.iter().for_each(|lease| self.runs.set_lease(lease.run, Some(worker.clone()), Some(until)));
         leases
     }

@@ -55,7 +55,7 @@ impl MemoryStore {
 pub struct MemoryBackend {
     tables: Arc<Mutex<Tables>>,
     clock: Arc<dyn Clock>,
-    pace: Arc<Pace>,
+    jumps: Arc<Pace>,
     updates: RunUpdates,
 }
 
@@ -86,8 +86,8 @@ struct Tx<'a> {
 impl MemoryBackend {
     /// Creates an empty backend that uses this clock.
     pub fn new(clock: impl Clock) -> MemoryBackend {
-        let (tables, pace, updates) = Default::default();
-        MemoryBackend { tables, clock: Arc::new(clock), pace, updates }
+        let (tables, jumps, updates) = Default::default();
+        MemoryBackend { tables, clock: Arc::new(clock), jumps, updates }
     }
 
     /// Runs `work` immediately, and returns a future that is ready.
@@ -105,7 +105,7 @@ impl Backend for MemoryBackend {
     fn query(&self, query: Query) -> StoreFuture<'_, Rows> {
         self.with(|tx| {
             let now = match query {
-                Query::Orphans { grace, .. } => self.pace.judged(tx.now, self.clock.steady(), grace),
+                Query::Orphans { grace, .. } => self.jumps.judged(tx.now, self.clock.steady(), grace),
                 _ => tx.now,
             };
             Ok(tx.tables.query(&query, now))
@@ -121,7 +121,7 @@ impl Backend for MemoryBackend {
     }
 
     fn claim(&self, claim: Claim) -> StoreFuture<'_, Vec<Claimed>> {
-        self.with(|tx| tx.tables.claim(&claim, tx.now, self.pace.judged(tx.now, self.clock.steady(), claim.lease)))
+        self.with(|tx| tx.tables.claim(&claim, tx.now, self.jumps.judged(tx.now, self.clock.steady(), claim.lease)))
     }
 
     fn renew(&self, worker: &WorkerId, lease: Duration) -> StoreFuture<'_, Vec<Lease>> {

@@ -10,7 +10,6 @@ pub use target::{Targets, Undeliverable};
 
 use crate::StoreFuture;
 use saga_model::run::Timestamp;
-use std::future::Future;
 use std::time::Duration;
 use uuid::Uuid;
 

@@ -8,7 +8,7 @@ use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::watch;
-use tokio::task::{Id, JoinError, JoinHandle, JoinSet};
+use tokio::task::{Id, JoinHandle, JoinSet};
 
 /// The settings of a [`Relay`].
 #[derive(Debug, Clone)]
@@ -107,29 +107,6 @@ struct InFlight {
     messages: HashMap<Id, Arc<Message>>,
 }
 
-impl InFlight {
-    fn ended(&mut self, ended: Result<(Id, Result<(), PublishError>), JoinError>) -> Option<Ended> {
-        let (id, outcome) = match ended {
-            Ok(ended) => ended,
-            Err(error) => (error.id(), Err("the publisher panicked".into())),
-        };
-        self.messages.remove(&id).map(|message| (message, outcome))
-    }
-
-    async fn next(&mut self) -> Option<Ended> {
-        let ended = self.tasks.join_next_with_id().await?;
-        self.ended(ended)
-    }
-
-    fn try_next(&mut self) -> Option<Ended> {
-        let ended = self.tasks.try_join_next_with_id()?;
-        self.ended(ended)
-    }
-}
-
-/// A message and the result of its delivery.
-type Ended = (Arc<Message>, Result<(), PublishError>);
-
 impl<O: Outbox, P: Publish> RelayTask<O, P> {
     async fn run(self, mut stopped: watch::Receiver<bool>) {
         let mut in_flight = InFlight::default();
@@ -145,10 +122,13 @@ impl<O: Outbox, P: Publish> RelayTask<O, P> {
                 return;
             }
             tokio::select! {
-                Some(ended) = in_flight.next() => {
+                Some(first) = in_flight.tasks.join_next_with_id() => {
                     // Acknowledge all deliveries that ended while the outbox was busy in one call.
-                    let others: Vec<Ended> = std::iter::from_fn(|| in_flight.try_next()).collect();
-                    for (message, outcome) in std::iter::once(ended).chain(others) {
+                    let others: Vec<_> = std::iter::from_fn(|| in_flight.tasks.try_join_next_with_id()).collect();
+                    for joined in std::iter::once(first).chain(others) {
+                        let (task, outcome) =
+                            joined.unwrap_or_else(|error| (error.id(), Err("the publisher panicked".into())));
+                        let Some(message) = in_flight.messages.remove(&task) else { continue };
                         match outcome {
                             Ok(()) => delivered.push(message.delivery()),
                             Err(error) => self.failed(&message, &error).await,

@@ -23,7 +23,8 @@ use std::sync::{Arc, Mutex, PoisonError, Weak};
 /// # assert!(Undeliverable::within(&*accepted(413).unwrap_err()).is_some());
 /// # assert!(Undeliverable::within(&*accepted(500).unwrap_err()).is_none());
 /// ```
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[error("{0}")]
 pub struct Undeliverable(String);
 
 impl Undeliverable {
@@ -40,14 +41,6 @@ impl Undeliverable {
         std::iter::successors(Some(error), |error| (*error).source()).take(64).find_map(|error| error.downcast_ref())
     }
 }
-
-impl fmt::Display for Undeliverable {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.0)
-    }
-}
-
-impl Error for Undeliverable {}
 
 /// The targets of an outbox, which validate each message that a step writes.
 ///
@@ -92,10 +85,7 @@ impl Targets {
         targets.push(Arc::downgrade(&target));
     }
 
-    /// Checks a message before it is written.
-    ///
-    /// # Errors
-    /// Returns the error of the first target that rejects the message.
+    /// Checks a message before it is written. Returns the error of the first target that rejects it.
     pub fn accept(&self, topic: &str, key: &str, body: &[u8]) -> Result<(), Undeliverable> {
         // Release the lock first, because a target may be slow.
         let targets: Vec<_> =

@@ -142,7 +142,7 @@ pub struct LoadedItem {
 /// The due time of a review's notice, and the number of attempts made to send it.
 pub type ToTell = (Timestamp, u32);
 
-/// Loaded rows and the changes made to them. See the [module](self).
+/// Loaded rows and the changes made to them: see the [module](self). A refused request changes nothing.
 #[derive(Debug, Default)]
 pub struct WorkingSet {
     table: RunTable,
@@ -228,26 +228,17 @@ impl WorkingSet {
     }
 
     /// Applies one write.
-    ///
-    /// # Errors
-    /// Returns the refusal, and changes nothing.
     pub fn write(&mut self, write: Write, now: Timestamp) -> Result<Written, Refused> {
         self.table.write(write, now)
     }
 
     /// Opens, settles or escalates a review: see [`crate::OperatorStore::change_review`]. Load the rows that
     /// [`Touched::add_aside`] names first.
-    ///
-    /// # Errors
-    /// Returns the refusal, and changes nothing.
     pub fn change_review(&mut self, run: RunId, change: ReviewChange, now: Timestamp) -> Result<(), Refused> {
         self.table.change_non_blocking_review(run, change, now)
     }
 
     /// Quarantines a run: see [`crate::Store::quarantine`].
-    ///
-    /// # Errors
-    /// Returns the refusal, and changes nothing.
     pub fn quarantine(
         &mut self,
         request: &QuarantineRequest,
@@ -271,9 +262,6 @@ impl WorkingSet {
 
     /// Ends a turn: see [`crate::Store::begin_again`]. Also returns the changes that create the next turn. Retire the
     /// ended turn's key, then store these changes, and then move the signals.
-    ///
-    /// # Errors
-    /// Returns the refusal, and changes nothing.
     pub fn end_turn(&mut self, append: Append, next: NewRun, now: Timestamp) -> Result<(Written, Changes), Refused> {
         let ended = &self.table.runs.get(&append.run).ok_or(Refused::NoSuchRun(append.run))?.row;
         let mut own = WorkingSet::default();

@@ -52,16 +52,8 @@ pub(crate) struct Item {
 }
 
 impl RunRecord {
-    pub(super) fn new(LoadedRun { row, input_digest, cancel, aside }: LoadedRun) -> RunRecord {
-        RunRecord {
-            row,
-            input_digest,
-            journal: Vec::new(),
-            inbox: Vec::new(),
-            cancel,
-            quarantine: aside,
-            journal_end: 0,
-        }
+    pub(super) fn new(LoadedRun { row, input_digest, cancel, aside: quarantine }: LoadedRun) -> RunRecord {
+        RunRecord { row, input_digest, journal: Vec::new(), inbox: Vec::new(), cancel, quarantine, journal_end: 0 }
     }
 
     pub(super) fn standing(&self) -> Standing {

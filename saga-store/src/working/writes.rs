@@ -46,31 +46,31 @@ impl RunTable {
             (_, Ownership::Free(due)) => (None, 0, due),
             (_, Ownership::Kept) => (None, 0, None),
         };
+        let RunSummary { state, step, why, error, past_pivot, .. } = new.head;
         let row = RunRow {
             run,
             tenant: new.tenant,
             key: new.key,
             definition: new.definition,
             owner: new.owner,
-            state: new.head.state,
-            step: None,
-            why: None,
-            error: None,
-            past_pivot: false,
+            state,
+            step,
+            why,
+            error,
+            past_pivot,
             cancel_requested: false,
             length: 0,
             inbox_last: 0,
             unconsumed_signals: 0,
             fence,
+            claims: u32::from(worker.is_some()),
             worker,
             due,
-            claims: u32::try_from(fence).unwrap_or(1),
             quarantined: None,
             created: at,
             updated: at,
         };
         let mut record = RunRecord::new(LoadedRun { row, input_digest: new.input_digest, cancel: None, aside: None });
-        record.set_summary(new.head);
         record.push(new.entries, at);
         self.insert(record);
         Ok(Written::Created { at })

@@ -105,12 +105,8 @@ async fn take_notices<T: Transaction>(tx: &mut T, backoff: Duration, limit: u32)
     let (mut notices, mut schedules) = (Vec::new(), Vec::new());
     for OpenReview { run, review, attempts, row } in reviews {
         let attempts = attempts.saturating_add(1);
-        schedules.push(NoticeSchedule {
-            run,
-            review,
-            due: Some(rules::notify_again(now, backoff, attempts)),
-            attempts,
-        });
+        let due = Some(rules::notify_again(now, backoff, attempts));
+        schedules.push(NoticeSchedule { run, review, due, attempts });
         match row {
             Some(row) => notices.push(Notice::of(row, attempts)),
             None => {
@@ -124,19 +120,17 @@ async fn take_notices<T: Transaction>(tx: &mut T, backoff: Duration, limit: u32)
     Ok(notices)
 }
 
-/// Records that a notice was sent. Returns `false` if the review has since been settled, reopened or escalated.
+/// Records that a notice was sent, unless the review has since been settled, reopened or escalated.
 ///
 /// The notice need not be pending any more: a reminder is scheduled even if another worker has reported the delivery.
-async fn finish_notice<T: Transaction>(tx: &mut T, notice: &Notice, due: Option<Timestamp>) -> Result<bool, T::Error> {
+async fn finish_notice<T: Transaction>(tx: &mut T, notice: &Notice, due: Option<Timestamp>) -> Result<(), T::Error> {
     let (run, review) = (notice.run, notice.review);
-    let Some(OpenReview { row: Some(row), attempts, .. }) = load(tx, Load::OpenReview { run, review }).await?.pop()
-    else {
-        return Ok(false);
-    };
-    if (&row.owner, row.opened) != (&notice.owner, notice.opened) {
-        return Ok(false);
+    if let Some(OpenReview { row: Some(row), attempts, .. }) = load(tx, Load::OpenReview { run, review }).await?.pop()
+        && (&row.owner, row.opened) == (&notice.owner, notice.opened)
+    {
+        // A reminder starts a new backoff.
+        let attempts = if due.is_some() { 0 } else { attempts };
+        tx.apply(&Mutation::ScheduleNotices(vec![NoticeSchedule { run, review, due, attempts }])).await?;
     }
-    // A reminder starts a new backoff.
-    let attempts = if due.is_some() { 0 } else { attempts };
-    tx.apply(&Mutation::ScheduleNotices(vec![NoticeSchedule { run, review, due, attempts }])).await
+    Ok(())
 }

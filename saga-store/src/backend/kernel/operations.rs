@@ -41,10 +41,7 @@ pub enum Outcome {
 }
 
 impl Outcome {
-    /// Returns the result of an operation that was made from a [`Write`].
-    ///
-    /// # Errors
-    /// Fails if this is the outcome of another operation.
+    /// Returns the result of an operation that was made from a [`Write`], and an error for any other operation.
     pub fn into_written(self) -> Result<Written, Refused> {
         match self {
             Outcome::Written(written) => Ok(written),
@@ -143,12 +140,9 @@ fn duplicates<T: Ord + Copy>(values: impl Iterator<Item = T>) -> Vec<T> {
 }
 
 /// Applies operations in a transaction, and returns their results in order. The number of statements hardly depends on
-/// the number of operations. The caller commits.
+/// the number of operations. The caller commits, or rolls back after an error.
 ///
 /// Use it also in the transaction of a transactional step, and in a user's own transaction.
-///
-/// # Errors
-/// Returns the transaction's first error. The caller must then roll back.
 pub async fn execute<T: Transaction>(
     tx: &mut T,
     operations: &[impl Borrow<Operation>],
@@ -267,11 +261,8 @@ pub(super) async fn load_set<T: Transaction>(
         }
     }
     if !reviews.is_empty() {
-        for (review, notice) in
-            load::<_, (ReviewRow, Option<ToTell>)>(tx, Load::Reviews(Vec::from_iter(reviews))).await?
-        {
-            set.load_review(review, notice);
-        }
+        let reviews: Vec<(ReviewRow, Option<ToTell>)> = load(tx, Load::Reviews(Vec::from_iter(reviews))).await?;
+        reviews.into_iter().for_each(|(review, notice)| set.load_review(review, notice));
     }
     Ok((set, now))
 }

@@ -44,6 +44,13 @@ fn capped_page(page: Page) -> Page {
     Page { limit: capped(page.limit), ..page }
 }
 
+/// Sorts definitions, and removes duplicates.
+fn distinct(mut definitions: Vec<DefinitionRow>) -> Vec<DefinitionRow> {
+    definitions.sort_by(|left, right| left.sort_key().cmp(&right.sort_key()));
+    definitions.dedup();
+    definitions
+}
+
 impl<B: Backend> Kernel<B> {
     fn all<T: 'static>(&self, query: Query) -> StoreFuture<'_, Vec<T>> {
         then(self.backend.query(query), |rows| rows.into_vec())
@@ -65,7 +72,7 @@ impl<B: Backend> Kernel<B> {
     }
 
     fn finish_notice(&self, notice: &Notice, reminder: Option<Timestamp>) -> StoreFuture<'_, ()> {
-        then(self.transact::<bool>(Work::FinishNotice { notice: notice.clone(), reminder }), |_| Ok(()))
+        then(self.transact(Work::FinishNotice { notice: notice.clone(), reminder }), only)
     }
 
     fn perform(&self, action: Action, state: Option<StateChange>, record: AuditRecord) -> Acted<'_> {
@@ -110,7 +117,7 @@ impl<B: Backend> Store for Kernel<B> {
     }
 
     fn claim(&self, claim: Claim) -> StoreFuture<'_, Vec<Claimed>> {
-        self.backend.claim(Claim { limit: capped(claim.limit), ..claim })
+        self.backend.claim(Claim { limit: capped(claim.limit), definitions: distinct(claim.definitions), ..claim })
     }
 
     fn changed(&self) -> Pin<Box<dyn Future<Output = ()> + Send + '_>> {
@@ -122,7 +129,10 @@ impl<B: Backend> Store for Kernel<B> {
     }
 
     fn renew(&self, worker: &WorkerId, lease: Duration) -> StoreFuture<'_, Vec<Lease>> {
-        self.backend.renew(worker, lease)
+        then(self.backend.renew(worker, lease), |mut leases| {
+            leases.sort_by_key(|lease| lease.run);
+            Ok(leases)
+        })
     }
 
     fn journal(&self, run: RunId, after: u64, limit: u32) -> StoreFuture<'_, Vec<StoredEntry>> {
@@ -224,11 +234,8 @@ impl<B: Backend> Store for Kernel<B> {
     }
 
     fn enroll(&self, worker: &WorkerId, definitions: Vec<DefinitionRow>, lease: Duration) -> StoreFuture<'_, Vec<u64>> {
-        let mut distinct = definitions.clone();
-        distinct.sort_by(|left, right| left.sort_key().cmp(&right.sort_key()));
-        distinct.dedup();
-        let (worker, retention) = (worker.clone(), rules::FORGET_WORKERS);
-        let enrolled = self.apply(Mutation::EnrollWorker { worker, definitions: distinct, lease, retention });
+        let (worker, sorted, retention) = (worker.clone(), distinct(definitions.clone()), rules::FORGET_WORKERS);
+        let enrolled = self.apply(Mutation::EnrollWorker { worker, definitions: sorted, lease, retention });
         Box::pin(async move {
             enrolled.await?;
             self.all(Query::OtherFingerprints(definitions)).await
