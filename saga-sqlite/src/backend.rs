@@ -24,7 +24,7 @@ pub(crate) struct SqliteBackend {
     pub(crate) writer: Writer,
     pub(crate) readers: Readers,
     pub(crate) clock: Arc<dyn Clock>,
-    pub(crate) pace: Arc<Pace>,
+    pub(crate) jumps: Arc<Pace>,
     pub(crate) updates: Arc<SharedUpdates>,
 }
 
@@ -60,10 +60,8 @@ impl SqliteBackend {
     async fn orphans(&self, before: Timestamp, limit: u32) -> Result<Rows, StoreError> {
         let (runs, has_unreadable) = self.read(move |connection| orphans::find(connection, before, limit)).await?;
         if has_unreadable {
-            self.write(Priority::Normal, move |connection, now| {
-                orphans::quarantine_undecodable(connection, before, limit, now)
-            })
-            .await?;
+            let work = move |connection: &_, now| orphans::quarantine_undecodable(connection, before, limit, now);
+            self.write(Priority::Normal, work).await?;
         }
         Ok(runs.into())
     }
@@ -80,7 +78,7 @@ impl Backend for SqliteBackend {
             Query::Trouble => Box::pin(ready(Ok(Rows::default()))),
             Query::Warnings => Box::pin(ready(Ok(wal::warning(&self.location).into_iter().collect()))),
             Query::Orphans { grace, limit } => {
-                Box::pin(self.orphans(self.pace.judged(now, self.clock.steady(), grace).minus(grace), limit))
+                Box::pin(self.orphans(self.jumps.judged(now, self.clock.steady(), grace).minus(grace), limit))
             }
             query => self.read(move |connection| query::query(connection, &query, now)),
         }
@@ -97,9 +95,9 @@ impl Backend for SqliteBackend {
     }
 
     fn claim(&self, claim: Claim) -> StoreFuture<'_, Vec<Claimed>> {
-        let (pace, steady) = (Arc::clone(&self.pace), self.clock.steady());
+        let (jumps, steady) = (Arc::clone(&self.jumps), self.clock.steady());
         self.write(Priority::Normal, move |connection, now| {
-            claim::claim(connection, &claim, now, pace.judged(now, steady, claim.lease))
+            claim::claim(connection, &claim, now, jumps.judged(now, steady, claim.lease))
         })
     }
 

@@ -5,7 +5,7 @@
 
 use crate::connection::{Purpose, connect, with_path};
 use crate::fault::{retry_while_busy, store_error};
-use crate::options::{Location, LockTimeouts};
+use crate::options::{Location, LockTimeouts, absolute_path, with_suffix};
 use crate::schema;
 use rusqlite::backup::{Backup, StepResult};
 use rusqlite::{Connection, OpenFlags};
@@ -71,19 +71,6 @@ pub fn restore(from: impl AsRef<Path>, to: impl AsRef<Path>) -> Result<Option<Pa
     Ok(exists.then_some(kept))
 }
 
-fn absolute_path(path: &Path) -> Result<PathBuf, StoreError> {
-    match Location::File(path.to_owned()).absolute()? {
-        Location::File(path) => Ok(path),
-        Location::Memory => Err(StoreError::NotAStore("expected a file".to_owned())),
-    }
-}
-
-fn with_suffix(path: &Path, suffix: &str) -> PathBuf {
-    let mut name = path.as_os_str().to_owned();
-    name.push(suffix);
-    PathBuf::from(name)
-}
-
 fn file_error(path: &Path, error: &dyn std::fmt::Display) -> StoreError {
     StoreError::Unavailable(format!("{}: {error}", path.display()))
 }
@@ -91,7 +78,7 @@ fn file_error(path: &Path, error: &dyn std::fmt::Display) -> StoreError {
 fn open_read_only(path: &Path) -> Result<Connection, StoreError> {
     let flags = OpenFlags::SQLITE_OPEN_READ_ONLY | OpenFlags::SQLITE_OPEN_NO_MUTEX;
     let connection = Connection::open_with_flags(path, flags).map_err(|error| file_error(path, &error))?;
-    connection.busy_timeout(TIMEOUTS.busy).map_err(|error| store_error(&error))?;
+    connection.busy_timeout(TIMEOUTS.busy).map_err(store_error)?;
     Ok(connection)
 }
 
@@ -125,9 +112,9 @@ fn copy_database(source: &Connection, like: &Path, to: &Path) -> Result<(), Stor
         OpenOptions::new().write(true).create_new(true).open(&partial).map_err(|error| file_error(&partial, &error))?;
         let permissions = fs::metadata(like).map_err(|error| file_error(like, &error))?.permissions();
         fs::set_permissions(&partial, permissions).map_err(|error| file_error(&partial, &error))?;
-        let mut target = Connection::open(&partial).map_err(|error| store_error(&error))?;
+        let mut target = Connection::open(&partial).map_err(store_error)?;
         {
-            let backup = Backup::new(source, &mut target).map_err(|error| store_error(&error))?;
+            let backup = Backup::new(source, &mut target).map_err(store_error)?;
             // Copy all pages in one step: SQLite restarts the backup whenever another connection writes between steps.
             retry_while_busy(&TIMEOUTS, || match backup.step(-1)? {
                 StepResult::Done => Ok(()),
@@ -137,13 +124,12 @@ fn copy_database(source: &Connection, like: &Path, to: &Path) -> Result<(), Stor
         // Leave WAL mode, so that the copy is a single file.
         target
             .pragma_update_and_check(None, "journal_mode", "DELETE", |row| row.get::<_, String>(0))
-            .map_err(|error| store_error(&error))?;
-        let found: String =
-            target.pragma_query_value(None, "quick_check", |row| row.get(0)).map_err(|error| store_error(&error))?;
+            .map_err(store_error)?;
+        let found: String = target.pragma_query_value(None, "quick_check", |row| row.get(0)).map_err(store_error)?;
         if found != "ok" {
             return Err(StoreError::NotAStore(format!("the database is damaged: {found}")));
         }
-        target.close().map_err(|(_, error)| store_error(&error))?;
+        target.close().map_err(|(_, error)| store_error(error))?;
         fs::rename(&partial, to).map_err(|error| file_error(to, &error))?;
         sync_parent(to)
     };

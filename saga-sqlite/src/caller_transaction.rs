@@ -30,8 +30,8 @@ impl JoinsTransactions for SqliteStore {
         if connection.is_autocommit() {
             return Err(no_transaction("transaction()"));
         }
-        ensure_same_file(&self.steps.location, connection)?;
-        self.steps.opened_file.check()?;
+        ensure_same_file(&self.steps.database.location, connection)?;
+        self.steps.database.check_file()?;
         take_write_lock(connection)?;
         run_blocking(request.perform(&mut CallerTransaction { connection, now: self.backend().clock.reading() }))
     }
@@ -67,7 +67,7 @@ fn take_write_lock(connection: &Connection) -> Result<(), StoreError> {
             "{error}. SQLite does not wait for the write lock in a transaction that has read already: begin it with \
              `TransactionBehavior::Immediate`, and keep a busy timeout on the connection"
         )),
-        false => store_error(&error),
+        false => store_error(error),
     })
 }
 
@@ -87,9 +87,8 @@ impl CallerTransaction<'_> {
 
 impl OpenTransaction for CallerTransaction<'_> {
     async fn find(&mut self, tenant: &str, key: &str) -> Result<Option<KnownRun>, StoreError> {
-        Ok(read::find(self.connection, tenant, key)
-            .map_err(Fault::into_store_error)?
-            .map(|row| (row.run, row.definition)))
+        let found = read::find(self.connection, tenant, key).map_err(Fault::into_store_error)?;
+        Ok(found.map(|row| (row.run, row.definition)))
     }
 
     async fn first_entries(&mut self, run: RunId) -> Result<Vec<StoredEntry>, StoreError> {
@@ -109,17 +108,12 @@ impl OpenTransaction for CallerTransaction<'_> {
     }
 
     async fn post(&mut self, tenant: &str, key: &str, post: InboxPost) -> Result<(), ClientError> {
-        let row = read::find(self.connection, tenant, key)
-            .map_err(Fault::into_store_error)?
-            .ok_or(Refused::NoSuchRun(post.run))?;
+        let found = read::find(self.connection, tenant, key).map_err(Fault::into_store_error)?;
+        let row = found.ok_or(Refused::NoSuchRun(post.run))?;
         // The row of a run in review does not say whether it was unwinding before.
         if matches!(post.kind, InboxKind::Cancel) && row.state == State::Review {
             let sql = "SELECT EXISTS (SELECT 1 FROM saga_journal WHERE run = ?1 AND kind = 'unwind_started')";
-            if self
-                .connection
-                .query_row(sql, [row.run.to_string()], |row| row.get(0))
-                .map_err(|error| store_error(&error))?
-            {
+            if self.connection.query_row(sql, [row.run.to_string()], |row| row.get(0)).map_err(store_error)? {
                 return Err(Refused::AlreadyUnwinding(row.run).into());
             }
         }

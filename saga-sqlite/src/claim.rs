@@ -4,16 +4,12 @@ use crate::columns::{Columns, Unreadable, to_i64};
 use crate::fault::{Fault, exactly_one};
 use crate::rows::{self, RUN};
 use crate::write_back::put_review;
-use rusqlite::{Connection, Row, params};
+use rusqlite::{Connection, params};
 use saga_model::journal::Reason;
 use saga_model::run::Timestamp;
 use saga_store::backend::{DueRuns, run_blocking, select_due};
 use saga_store::{Claim, Claimed, DefinitionRow, ReviewRow, RunRow, rules};
 use std::collections::{HashMap, HashSet};
-use std::time::Duration;
-
-/// The delay before an undecodable row is tried again, in case it has been repaired.
-const UNREADABLE_RETRY: Duration = Duration::from_secs(300);
 
 /// The due runs of one definition, as a range of a partial index. It excludes the runs of the worker `?6`, and leases
 /// that have not expired by `?7`.
@@ -37,14 +33,14 @@ const FIRST_TENANT: &str = "SELECT tenant FROM saga_runs INDEXED BY saga_runs_tu
 const LEASED: &str = "SELECT tenant, count(*) FROM saga_runs INDEXED BY saga_runs_leased \
      WHERE worker IS NOT NULL AND due > ?1 GROUP BY tenant";
 
-/// Leases due runs. The lease of another worker counts as expired only if it ended by `judged`.
+/// Leases due runs. The lease of another worker counts as expired only if it ended by `lease_time`.
 pub(crate) fn claim(
     connection: &Connection,
     claim: &Claim,
     now: Timestamp,
-    judged: Timestamp,
+    lease_time: Timestamp,
 ) -> Result<Vec<Claimed>, Fault> {
-    let due = &mut Due { connection, definitions: &claim.definitions, worker: &claim.worker.0, now, judged };
+    let due = &mut Due { connection, definitions: &claim.definitions, worker: &claim.worker.0, now, lease_time };
     let (limit, mut claimed, mut seen) = (claim.limit as usize, Vec::new(), HashSet::new());
     // An undecodable row must not use up the limit.
     while claimed.len() < limit {
@@ -67,7 +63,7 @@ pub(crate) fn claim(
 /// Reads the run with this row ID.
 pub(crate) fn summary(connection: &Connection, row: i64) -> Result<Result<RunRow, Unreadable>, Fault> {
     let mut statement = connection.prepare_cached(&format!("SELECT {RUN} FROM saga_runs r WHERE r.rowid = ?1"))?;
-    Ok(statement.query_row([row], |row| Ok(rows::run(row)))?)
+    Ok(statement.query_row([row], |row| Ok(rows::run(&mut Columns::new(row))))?)
 }
 
 fn lease(connection: &Connection, row: i64, mut run: RunRow, claim: &Claim, now: Timestamp) -> Result<Claimed, Fault> {
@@ -89,15 +85,15 @@ pub(crate) fn quarantine_unreadable(
     now: Timestamp,
 ) -> Result<(), Fault> {
     tracing::error!(row, cause, "cannot read a run's row; the run is quarantined");
-    let (reason, message) = (Reason::JournalBroken, format!("the run's row cannot be read: {cause}"));
+    let (reason, message) = (Reason::JournalBroken, rules::unreadable_row(cause));
     let mut statement = connection.prepare_cached(
         "UPDATE saga_runs SET quarantined = ?2, quarantined_as = ?3, worker = NULL, due = ?4 WHERE rowid = ?1
          RETURNING run, saga, owner",
     )?;
-    let retry_at = now.plus(UNREADABLE_RETRY).0;
+    let retry_at = now.plus(rules::UNREADABLE_RETRY).0;
     let names = statement.query_row(params![row, rules::cause(&message), reason.name(), retry_at], |row| {
         let columns = &mut Columns::new(row);
-        Ok((columns.run(), columns.lossy_text().unwrap_or_default(), columns.lossy_text().unwrap_or_default()))
+        Ok((columns.run(), columns.text_or_empty(), columns.text_or_empty()))
     })?;
     // A run whose ID is damaged gets no review, but is still listed as quarantined.
     let (Ok(run), saga, owner) = names else { return Ok(()) };
@@ -118,7 +114,7 @@ struct Due<'a> {
     definitions: &'a [DefinitionRow],
     worker: &'a str,
     now: Timestamp,
-    judged: Timestamp,
+    lease_time: Timestamp,
 }
 
 impl DueRuns for Due<'_> {
@@ -132,20 +128,19 @@ impl DueRuns for Due<'_> {
         for definition in self.definitions {
             let DefinitionRow { saga, version, fingerprint } = definition;
             let (fingerprint, limit) = (fingerprint.to_string(), to_i64(limit as u64));
-            let (now, judged, worker) = (self.now.0, self.judged.0, self.worker);
+            let (now, lease_time, worker) = (self.now.0, self.lease_time.0, self.worker);
             let mut rows = match tenant {
                 Some(tenant) => {
-                    statement.query(params![saga, version, fingerprint, now, limit, worker, judged, tenant])?
+                    statement.query(params![saga, version, fingerprint, now, limit, worker, lease_time, tenant])?
                 }
-                None => statement.query(params![saga, version, fingerprint, now, limit, worker, judged])?,
+                None => statement.query(params![saga, version, fingerprint, now, limit, worker, lease_time])?,
             };
             while let Some(row) = rows.next()? {
-                let run = row.get_ref(1)?.as_bytes().unwrap_or_default().to_vec();
-                found.push((row.get(0)?, run, row.get(2)?, text(row, 3)?));
+                let columns = &mut Columns::new(row).at(1);
+                found.push((row.get(0)?, columns.bytes(), row.get(2)?, columns.at(3).text_or_empty()));
             }
         }
         found.sort();
-        found.dedup();
         Ok(found.into_iter().take(limit).map(|(_, _, row, tenant)| (tenant, row)).collect())
     }
 
@@ -159,10 +154,7 @@ impl DueRuns for Due<'_> {
                 None => statement.query(params![saga, version, fingerprint])?,
             };
             if let Some(row) = rows.next()? {
-                let tenant = text(row, 0)?;
-                if first.as_ref().is_none_or(|first| tenant < *first) {
-                    first = Some(tenant);
-                }
+                first = first.into_iter().chain([Columns::new(row).text_or_empty()]).min();
             }
         }
         Ok(first)
@@ -174,14 +166,10 @@ impl DueRuns for Due<'_> {
         let mut held = HashMap::new();
         while let Some(row) = rows.next()? {
             let count: i64 = row.get(1)?;
-            held.insert(text(row, 0)?, usize::try_from(count).unwrap_or(usize::MAX));
+            held.insert(Columns::new(row).text_or_empty(), usize::try_from(count).unwrap_or(usize::MAX));
         }
         Ok(held)
     }
-}
-
-fn text(row: &Row<'_>, column: usize) -> Result<String, Fault> {
-    Ok(String::from_utf8_lossy(row.get_ref(column)?.as_bytes().unwrap_or_default()).into_owned())
 }
 
 #[cfg(test)]

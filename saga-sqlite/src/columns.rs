@@ -8,6 +8,7 @@ use saga_model::decide::State;
 use saga_model::definition::Fingerprint;
 use saga_model::journal::Reason;
 use saga_model::run::{CallNumber, RunId, Timestamp};
+use saga_store::DefinitionRow;
 
 /// The largest valid number in a row. It leaves room for increments without overflow.
 const LARGEST: u64 = (1 << 62) - 1;
@@ -15,7 +16,7 @@ const LARGEST: u64 = (1 << 62) - 1;
 /// The reason why a row cannot be decoded.
 pub(crate) type Unreadable = String;
 
-/// A cursor over the columns of a row. Each method consumes one column.
+/// A cursor over the columns of a row. Each read consumes its column, even if it fails.
 pub(crate) struct Columns<'r> {
     row: &'r Row<'r>,
     next: usize,
@@ -23,11 +24,12 @@ pub(crate) struct Columns<'r> {
 
 impl<'r> Columns<'r> {
     pub(crate) fn new(row: &'r Row<'r>) -> Columns<'r> {
-        Columns::starting_at(row, 0)
+        Columns { row, next: 0 }
     }
 
-    pub(crate) fn starting_at(row: &'r Row<'r>, next: usize) -> Columns<'r> {
-        Columns { row, next }
+    /// Returns another cursor, which starts at this column.
+    pub(crate) fn at(&self, index: usize) -> Columns<'r> {
+        Columns { row: self.row, next: index }
     }
 
     fn value(&mut self) -> Result<ValueRef<'r>, Unreadable> {
@@ -49,6 +51,10 @@ impl<'r> Columns<'r> {
             Ok(ValueRef::Text(bytes) | ValueRef::Blob(bytes)) => Some(String::from_utf8_lossy(bytes).into_owned()),
             _ => None,
         }
+    }
+
+    pub(crate) fn text_or_empty(&mut self) -> String {
+        self.lossy_text().unwrap_or_default()
     }
 
     pub(crate) fn bytes(&mut self) -> Vec<u8> {
@@ -106,12 +112,18 @@ impl<'r> Columns<'r> {
         State::named(&name).ok_or_else(|| self.invalid(&format!("is not known: `{name}`")))
     }
 
-    pub(crate) fn fingerprint(&mut self) -> Result<Fingerprint, Unreadable> {
-        let text = self.text()?;
+    /// Reads three columns: the saga, version and fingerprint.
+    pub(crate) fn definition(&mut self) -> Result<DefinitionRow, Unreadable> {
+        let (saga, version, text) = (self.text()?, self.number_u32()?, self.text()?);
         match u64::from_str_radix(&text, 16).map(Fingerprint) {
-            Ok(fingerprint) if fingerprint.to_string() == text => Ok(fingerprint),
+            Ok(fingerprint) if fingerprint.to_string() == text => Ok(DefinitionRow { saga, version, fingerprint }),
             _ => Err(self.invalid("is not 16 hexadecimal digits")),
         }
+    }
+
+    pub(crate) fn message_id(&mut self) -> Result<uuid::Uuid, Unreadable> {
+        let id = self.text()?;
+        id.parse().map_err(|_| format!("`{id}` is not a UUID"))
     }
 
     pub(crate) fn call(&mut self) -> Option<CallNumber> {

@@ -6,6 +6,7 @@ use crate::fault::{retry_while_busy, store_error};
 use crate::options::{Location, LockTimeouts};
 use crate::schema;
 use rusqlite::config::DbConfig;
+use rusqlite::types::Value;
 use rusqlite::{Connection, OpenFlags};
 use saga_store::StoreError;
 use std::path::Path;
@@ -53,18 +54,18 @@ fn open(location: &Location, purpose: Purpose, timeouts: &LockTimeouts) -> Resul
     let connection = match location {
         Location::File(path) => {
             check_path(path, purpose)?;
-            Connection::open_with_flags(path, flags).map_err(|error| store_error(&error))?
+            Connection::open_with_flags(path, flags).map_err(store_error)?
         }
-        Location::Memory => Connection::open_in_memory_with_flags(flags).map_err(|error| store_error(&error))?,
+        Location::Memory => Connection::open_in_memory_with_flags(flags).map_err(store_error)?,
     };
-    connection.busy_timeout(timeouts.busy).map_err(|error| store_error(&error))?;
+    connection.busy_timeout(timeouts.busy).map_err(store_error)?;
     connection.set_prepared_statement_cache_capacity(CACHED_STATEMENTS);
     if purpose == Purpose::CreateShared {
         retry_while_busy(timeouts, || schema::create_migrations_table(&connection))?;
     }
     // Check before writing anything: the file may belong to another application.
     schema::identify(&connection)?;
-    if connection.is_readonly("main").map_err(|error| store_error(&error))? {
+    if connection.is_readonly("main").map_err(store_error)? {
         return Err(StoreError::Unsafe("the database is read-only".to_owned()));
     }
     configure(&connection, location, purpose, timeouts)?;
@@ -144,20 +145,17 @@ pub(crate) fn verify(connection: &Connection, location: &Location, timeouts: &Lo
         ("busy_timeout", busy.to_string()),
     ];
     for (pragma, expected) in expected {
-        let read = || connection.pragma_query_value(None, pragma, |row| text(row.get_ref(0)?));
-        let found = retry_while_busy(timeouts, read)?;
+        let found = match retry_while_busy(timeouts, || connection.pragma_query_value(None, pragma, |row| row.get(0)))?
+        {
+            Value::Integer(number) => number.to_string(),
+            Value::Text(text) => text,
+            _ => String::new(),
+        };
         if found != expected {
             return Err(StoreError::Unsafe(format!("{pragma} is {found}, and must be {expected}")));
         }
     }
     Ok(())
-}
-
-fn text(value: rusqlite::types::ValueRef<'_>) -> rusqlite::Result<String> {
-    Ok(match value {
-        rusqlite::types::ValueRef::Integer(number) => number.to_string(),
-        other => other.as_str().map(str::to_owned).unwrap_or_default(),
-    })
 }
 
 #[cfg(test)]

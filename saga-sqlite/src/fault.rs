@@ -46,7 +46,7 @@ impl Fault {
                 "a write failed partway, so the store rolled back its transaction".to_owned(),
             )),
             Fault::Sql(error) if is_row_error(&error) => Ok(Refused::Rejected(error.to_string())),
-            Fault::Sql(error) => Err(store_error(&error)),
+            Fault::Sql(error) => Err(store_error(error)),
         }
     }
 
@@ -71,12 +71,10 @@ pub(crate) fn exactly_one(changed: usize) -> Result<(), Fault> {
     Err(Fault::Store(StoreError::Unavailable(format!("a write changed {changed} rows instead of one"))))
 }
 
-/// Whether the error is specific to one row: retrying it will not help, but other rows can be written.
+/// Returns whether the error is specific to one row: retrying it will not help, but other rows can be written.
 fn is_row_error(error: &Error) -> bool {
     match error.sqlite_error_code() {
-        Some(code) => {
-            matches!(code, ErrorCode::ConstraintViolation | ErrorCode::TooBig | ErrorCode::TypeMismatch)
-        }
+        Some(code) => matches!(code, ErrorCode::ConstraintViolation | ErrorCode::TooBig | ErrorCode::TypeMismatch),
         None => matches!(error, Error::ToSqlConversionFailure(_)),
     }
 }
@@ -85,7 +83,7 @@ pub(crate) fn is_busy(error: &Error) -> bool {
     matches!(error.sqlite_error_code(), Some(ErrorCode::DatabaseBusy | ErrorCode::DatabaseLocked))
 }
 
-pub(crate) fn store_error(error: &Error) -> StoreError {
+pub(crate) fn store_error(error: Error) -> StoreError {
     match error.sqlite_error_code() {
         Some(ErrorCode::NotADatabase) => StoreError::NotAStore("the file is not a SQLite database".to_owned()),
         Some(ErrorCode::DatabaseCorrupt) => StoreError::NotAStore(format!("the database is damaged: {error}")),
@@ -114,7 +112,7 @@ pub(crate) fn retry_while_busy<T>(
                     "another process has locked the database for {waited} s: {error}"
                 )));
             }
-            other => return other.map_err(|error| store_error(&error)),
+            other => return other.map_err(store_error),
         }
     }
 }

@@ -24,9 +24,6 @@ impl SqliteStore {
     ///
     /// After the first call, the file is for viewing only: no engine or run can start in it, and its runs cannot
     /// change. A store that workers or clients have used refuses the import.
-    ///
-    /// # Errors
-    /// Fails if the store is unavailable.
     pub async fn import(&self, runs: Vec<ExportedRun>) -> Result<Result<usize, Refused>, StoreError> {
         self.backend()
             .write_in_parts(Priority::Normal, move |connection, _, savepoints| {
@@ -36,9 +33,6 @@ impl SqliteStore {
     }
 
     /// Returns the reason why [`SqliteStore::import`] would refuse every import into this store, if it would.
-    ///
-    /// # Errors
-    /// Fails if the store is unavailable.
     pub async fn import_refused(&self) -> Result<Option<String>, StoreError> {
         self.backend()
             .read(|connection| Ok((!is_for_viewing(connection)? && is_used(connection)?).then(|| USED.to_owned())))

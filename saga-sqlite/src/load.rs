@@ -2,9 +2,10 @@
 
 use crate::columns::{Columns, Unreadable};
 use crate::fault::Fault;
-use crate::operator_reads::{self, OPEN_REVIEW};
+use crate::mutation::execute;
+use crate::operator_reads;
 use crate::read::{self, ALL, for_each_run, page};
-use crate::rows::{self, REVIEW, REVIEW_COLUMNS, RUN, RUN_COLUMNS};
+use crate::rows::{self, REVIEW, RUN};
 use rusqlite::{Connection, OptionalExtension, Params, Row, params};
 use saga_model::run::{RunId, Timestamp};
 use saga_store::backend::{Load, OpenReview, Rows, unsupported};
@@ -45,24 +46,21 @@ pub(crate) fn load(connection: &Connection, load: &Load, now: Timestamp) -> Resu
         }
         Load::JournalEnds(runs) => {
             let sql = "SELECT ?1, coalesce(max(sequence), 0) FROM saga_journal WHERE run = ?1";
-            for_each_run(connection, sql, runs, |row| {
-                Ok((Columns::new(row).run()?, Columns::starting_at(row, 1).number()?))
-            })?
-            .into()
+            for_each_run(connection, sql, runs, |columns| Ok((columns.run()?, columns.number()?)))?.into()
         }
         Load::Reviews(runs) => {
             let sql = format!("SELECT {REVIEW}, notify_at, notify_tries FROM saga_reviews WHERE run = ?1");
-            let review = |row: &Row<'_>| {
-                let more = &mut Columns::starting_at(row, REVIEW_COLUMNS);
-                let notice =
-                    more.optional_timestamp().ok().flatten().map(|at| (at, more.number_u32().unwrap_or_default()));
-                Ok((rows::review(row)?, notice))
+            let read = |columns: &mut Columns<'_>| {
+                let (review, due) = (rows::review(columns)?, columns.optional_timestamp().unwrap_or_default());
+                Ok((review, due.map(|due| (due, columns.number_u32().unwrap_or_default()))))
             };
-            for_each_run(connection, &sql, runs, review)?.into()
+            for_each_run(connection, &sql, runs, read)?.into()
         }
         Load::UnlockedRuns(runs) => read::runs(connection, runs)?.into(),
         Load::OpenReview { run, review } => {
-            let sql = format!("{} WHERE run = ?1 AND review = ?2 AND settled_at IS NULL", *OPEN_REVIEW);
+            let sql = format!(
+                "SELECT {REVIEW}, notify_tries FROM saga_reviews WHERE run = ?1 AND review = ?2 AND settled_at IS NULL"
+            );
             page(connection, &sql, params![run.to_string(), review], ALL, operator_reads::open_review)?.into()
         }
         Load::DueNotices { limit, backoff } => due_notices(connection, *limit, *backoff, now)?.into(),
@@ -90,10 +88,13 @@ fn due_notices(
     backoff: Duration,
     now: Timestamp,
 ) -> Result<Vec<OpenReview>, Fault> {
-    let sql = format!("{} WHERE notify_at <= ?1 ORDER BY notify_at, run, review LIMIT ?2", *OPEN_REVIEW);
+    let sql = format!(
+        "SELECT {REVIEW}, notify_tries FROM saga_reviews WHERE notify_at <= ?1 ORDER BY notify_at, run, review LIMIT ?2"
+    );
     let read = |row: &Row<'_>| {
-        let stored_key = (Columns::new(row).bytes(), row.get::<_, i64>("review")?);
-        Ok((stored_key, operator_reads::notice_attempts(row), operator_reads::open_review(row)))
+        let columns = &mut Columns::new(row);
+        let stored_key = (columns.at(0).bytes(), row.get::<_, i64>("review")?);
+        Ok((stored_key, operator_reads::notice_attempts(columns), operator_reads::open_review(columns)))
     };
     let rows: Vec<_> = connection.prepare_cached(&sql)?.query_map((now.0, limit), read)?.collect::<Result<_, _>>()?;
     let mut reviews = Vec::new();
@@ -104,7 +105,7 @@ fn due_notices(
                 tracing::warn!(cause, "cannot read a review: its owner gets no notice");
                 let attempts = attempts.saturating_add(1);
                 let due = rules::notify_again(now, backoff, attempts);
-                connection.prepare_cached(POSTPONE_NOTICE)?.execute(params![run, number, due.0, attempts])?;
+                execute(connection, POSTPONE_NOTICE, params![run, number, due.0, attempts])?;
             }
         }
     }
@@ -119,22 +120,17 @@ fn run(
     subject: impl FnOnce() -> String,
 ) -> Result<Option<LoadedRun>, Fault> {
     let decode = |row: &Row<'_>| -> Result<LoadedRun, Unreadable> {
-        let (cancel, more) = (rows::cancel(row)?, &mut Columns::starting_at(row, RUN_COLUMNS));
-        Ok(LoadedRun {
-            row: rows::run(row)?,
-            cancel,
-            input_digest: more.lossy_text().unwrap_or_default(),
-            aside: more.reason().ok(),
-        })
+        let columns = &mut Columns::new(row);
+        let (cancel, row) = (rows::cancel(columns)?, rows::run(columns)?);
+        Ok(LoadedRun { row, cancel, input_digest: columns.text_or_empty(), aside: columns.reason().ok() })
     };
     let sql = format!("SELECT {RUN}, r.input_digest, r.quarantined_as FROM saga_runs r WHERE {condition}");
     let found = connection.prepare_cached(&sql)?.query_row(values, |row| Ok(decode(row))).optional()?;
     Ok(found.transpose().map_err(|cause| Refused::Rejected(format!("{} cannot be read: {cause}", subject())))?)
 }
 
-fn item(row: &Row<'_>) -> Result<(RunId, LoadedItem), Unreadable> {
-    let columns = &mut Columns::new(row);
+fn item(columns: &mut Columns<'_>) -> Result<(RunId, LoadedItem), Unreadable> {
     let (run, number, at) = (columns.run()?, columns.number()?, columns.timestamp()?);
-    let kind = ItemKind::named(&columns.lossy_text().unwrap_or_default(), columns.lossy_text());
+    let kind = ItemKind::named(&columns.text_or_empty(), columns.lossy_text());
     Ok((run, LoadedItem { number, at, kind, once: columns.lossy_text(), taken: columns.optional_timestamp()? }))
 }

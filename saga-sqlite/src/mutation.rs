@@ -2,19 +2,27 @@
 
 use crate::columns::{Columns, to_i64};
 use crate::fault::{Fault, exactly_one};
-use rusqlite::{Connection, ToSql, params};
+use rusqlite::{Connection, Params, ToSql, params};
 use saga_model::run::Timestamp;
 use saga_store::audit::AuditEntry;
 use saga_store::backend::{Assignment, Handover, Mutation, unsupported};
 use saga_store::{BatchRow, DefinitionRow, Lease, PausedRow, ScheduleRow, WorkerId};
+
+/// Deletes the message `?1`, unless a relay has taken it again since the attempt `?2`.
+pub(crate) const DELETE_MESSAGE: &str = "DELETE FROM saga_outbox WHERE id = ?1 AND attempts = ?2";
 
 /// The number of the next message with the key `?2`. A dead letter that holds its key keeps its number.
 pub(crate) const NEXT_NUMBER: &str = "1 + max(
     coalesce((SELECT max(number) FROM saga_outbox WHERE key = ?2), 0),
     coalesce((SELECT max(number) FROM saga_dead_letters WHERE key = ?2 AND holds_key = 1), 0))";
 
+/// Executes a cached statement, and returns the number of changed rows.
+pub(crate) fn execute(connection: &Connection, sql: &str, values: impl Params) -> Result<usize, Fault> {
+    Ok(connection.prepare_cached(sql)?.execute(values)?)
+}
+
 pub(crate) fn apply(connection: &Connection, mutation: &Mutation, now: Timestamp) -> Result<bool, Fault> {
-    let execute = |sql: &str, values: &[&dyn ToSql]| connection.prepare_cached(sql)?.execute(values);
+    let execute = |sql: &str, values: &[&dyn ToSql]| execute(connection, sql, values);
     match mutation {
         Mutation::EnrollWorker { worker, definitions, lease, retention } => {
             execute("DELETE FROM saga_workers WHERE until < ?1", params![now.minus(*retention).0])?;
@@ -29,10 +37,8 @@ pub(crate) fn apply(connection: &Connection, mutation: &Mutation, now: Timestamp
             }
         }
         Mutation::ReleaseWorker(worker) => {
-            execute(
-                "UPDATE saga_workers SET until = min(until, ?2), gone = 1 WHERE worker = ?1",
-                params![worker.0, now.0],
-            )?;
+            let sql = "UPDATE saga_workers SET until = min(until, ?2), gone = 1 WHERE worker = ?1";
+            execute(sql, params![worker.0, now.0])?;
             execute("UPDATE saga_runs SET worker = NULL, due = ?2 WHERE worker = ?1", params![worker.0, now.0])?;
         }
         Mutation::SetClaimFigures(worker, claims) => {
@@ -88,14 +94,11 @@ pub(crate) fn apply(connection: &Connection, mutation: &Mutation, now: Timestamp
             let (by, at) = proposal.map(|proposal| (&proposal.by, proposal.at.0)).unzip();
             let (note, body) = proposal.map(|proposal| (&proposal.note, &proposal.body)).unzip();
             let action = proposal.map(|proposal| proposal.action.name());
-            let sql =
-                "REPLACE INTO saga_arranged (run, review, opened, assignee, proposed_by, proposed_at, proposed_action,
-                                                   proposed_note, proposed)
+            let sql = "REPLACE INTO saga_arranged (run, review, opened, assignee, proposed_by, proposed_at,
+                                                   proposed_action, proposed_note, proposed)
                        VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9)";
-            exactly_one(execute(
-                sql,
-                params![run.to_string(), review, opened.0, assignee, by, at, action, note, body],
-            )?)?;
+            let values = params![run.to_string(), review, opened.0, assignee, by, at, action, note, body];
+            exactly_one(execute(sql, values)?)?;
         }
         Mutation::AppendAudit(entry) => {
             let AuditEntry { recorded, text, hash } = &**entry;
@@ -121,18 +124,15 @@ pub(crate) fn apply(connection: &Connection, mutation: &Mutation, now: Timestamp
             exactly_one(execute(sql, params![frozen.batch.to_string(), at.0, by, why, frozen.what, items])?)?;
         }
         Mutation::StopBatch { batch, by, at } => {
-            let sql =
-                "UPDATE saga_batches SET stopped_by = coalesce(stopped_by, ?2), stopped_at = coalesce(stopped_at, ?3)
-                       WHERE batch = ?1";
+            let sql = "UPDATE saga_batches
+                       SET stopped_by = coalesce(stopped_by, ?2), stopped_at = coalesce(stopped_at, ?3) WHERE batch = ?1";
             return Ok(execute(sql, params![batch.to_string(), by, at.0])? == 1);
         }
         Mutation::AddSchedule(row) | Mutation::UpdateSchedule(row) => {
             let ScheduleRow { name, saga, due, waits_for, plan } = row;
             let (due, waits_for) = (due.map(|due| due.0), waits_for.map(|run| run.to_string()));
-            execute(
-                "REPLACE INTO saga_schedules VALUES (?1, ?2, ?3, ?4, ?5)",
-                params![name, saga, due, waits_for, plan],
-            )?;
+            let sql = "REPLACE INTO saga_schedules VALUES (?1, ?2, ?3, ?4, ?5)";
+            execute(sql, params![name, saga, due, waits_for, plan])?;
         }
         Mutation::DeleteSchedule(name) => {
             execute("DELETE FROM saga_schedules WHERE name = ?1", params![name])?;
@@ -153,7 +153,7 @@ pub(crate) fn apply(connection: &Connection, mutation: &Mutation, now: Timestamp
             execute("UPDATE saga_outbox SET held_until = NULL WHERE id = ?1", params![message.to_string()])?;
         }
         Mutation::DeleteMessage { message, attempt } => {
-            execute("DELETE FROM saga_outbox WHERE id = ?1 AND attempts = ?2", params![message.to_string(), attempt])?;
+            execute(DELETE_MESSAGE, params![message.to_string(), attempt])?;
         }
         other => return Err(unsupported(other).into()),
     }
@@ -164,14 +164,11 @@ pub(crate) fn put_description(connection: &Connection, definition: &DefinitionRo
     let sql = "INSERT INTO saga_definitions (saga, version, fingerprint, machine) VALUES (?1, ?2, ?3, ?4)
                ON CONFLICT (saga, version, fingerprint) DO UPDATE SET machine = excluded.machine";
     let DefinitionRow { saga, version, fingerprint } = definition;
-    connection.prepare_cached(sql)?.execute(params![saga, version, fingerprint.to_string(), text])?;
-    Ok(())
+    execute(connection, sql, params![saga, version, fingerprint.to_string(), text]).map(drop)
 }
 
 pub(crate) fn renew(connection: &Connection, worker: &WorkerId, until: Timestamp) -> Result<Vec<Lease>, Fault> {
-    connection
-        .prepare_cached("UPDATE saga_workers SET until = ?2 WHERE worker = ?1 AND gone = 0")?
-        .execute(params![worker.0, until.0])?;
+    execute(connection, "UPDATE saga_workers SET until = ?2 WHERE worker = ?1 AND gone = 0", (&worker.0, until.0))?;
     let mut statement = connection
         .prepare_cached("UPDATE saga_runs SET due = ?2 WHERE worker = ?1 RETURNING run, fence, inbox_last")?;
     let mut rows = statement.query(params![worker.0, until.0])?;
@@ -183,6 +180,5 @@ pub(crate) fn renew(connection: &Connection, worker: &WorkerId, until: Timestamp
             leases.push(Lease { run, fence, inbox_last });
         }
     }
-    leases.sort_by_key(|lease| lease.run);
     Ok(leases)
 }

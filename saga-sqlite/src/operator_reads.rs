@@ -4,7 +4,7 @@ use crate::columns::{Columns, Unreadable, to_i64};
 use crate::fault::Fault;
 use crate::read::{ALL, page};
 use crate::rows::{self, REVIEW, REVIEW_COLUMNS};
-use rusqlite::{Connection, Row, params};
+use rusqlite::{Connection, params};
 use saga_model::journal::Action;
 use saga_store::audit::{AuditEntry, AuditFilter};
 use saga_store::backend::OpenReview;
@@ -12,7 +12,6 @@ use saga_store::{
     BatchRow, DefinitionRow, DescriptionRow, ListedReview, NewBatch, Page, PausedRow, Proposal, ReviewFilter,
     UndeliveredRow,
 };
-use std::sync::LazyLock;
 use uuid::Uuid;
 
 pub(crate) fn reviews(
@@ -34,13 +33,12 @@ pub(crate) fn reviews(
     );
     let run = filter.run.map(|run| run.to_string());
     let reason = filter.reason.map(|reason| reason.name());
-    page(connection, &sql, params![run, filter.saga, filter.owner, reason, filter.assignee], paging, |row| {
-        let columns = &mut Columns::starting_at(row, REVIEW_COLUMNS);
+    page(connection, &sql, params![run, filter.saga, filter.owner, reason, filter.assignee], paging, |columns| {
         Ok(ListedReview {
-            review: rows::review(row)?,
+            review: rows::review(columns)?,
             tenant: columns.text()?,
             key: columns.text()?,
-            definition: definition(columns)?,
+            definition: columns.definition()?,
             length: columns.number()?,
             assignee: columns.lossy_text(),
             proposal: proposal(columns)?,
@@ -49,35 +47,28 @@ pub(crate) fn reviews(
 }
 
 fn proposal(columns: &mut Columns<'_>) -> Result<Option<Proposal>, Unreadable> {
-    let (by, at, action) = (
-        columns.lossy_text(),
-        columns.optional_timestamp()?,
-        columns.lossy_text().and_then(|name| Action::named(&name)),
-    );
-    let (note, body) = (columns.lossy_text().unwrap_or_default(), columns.bytes());
+    let (by, at) = (columns.lossy_text(), columns.optional_timestamp()?);
+    let action = Action::named(&columns.text_or_empty());
+    let (note, body) = (columns.text_or_empty(), columns.bytes());
     Ok(by.zip(at).zip(action).map(|((by, at), action)| Proposal { by, at, action, note, body }))
 }
 
-/// The start of a statement whose rows [`open_review`] decodes.
-pub(crate) static OPEN_REVIEW: LazyLock<String> =
-    LazyLock::new(|| format!("SELECT {REVIEW}, notify_tries FROM saga_reviews"));
-
-pub(crate) fn open_review(row: &Row<'_>) -> Result<OpenReview, Unreadable> {
-    let (run, review) = (Columns::new(row).run()?, Columns::starting_at(row, 2).number_u32()?);
-    let decoded = rows::review(row).inspect_err(|cause| tracing::warn!(%run, cause, "cannot read a review"));
-    Ok(OpenReview::new(run, review, notice_attempts(row), decoded.ok()))
+/// Decodes the columns of [`REVIEW`], followed by `notify_tries`.
+pub(crate) fn open_review(columns: &mut Columns<'_>) -> Result<OpenReview, Unreadable> {
+    let (run, review) = (columns.at(0).run()?, columns.at(2).number_u32()?);
+    let decoded = rows::review(columns).inspect_err(|cause| tracing::warn!(%run, cause, "cannot read a review"));
+    Ok(OpenReview::new(run, review, notice_attempts(columns), decoded.ok()))
 }
 
-/// Decodes the last column of [`OPEN_REVIEW`]. A damaged count starts again at zero.
-pub(crate) fn notice_attempts(row: &Row<'_>) -> u32 {
-    Columns::starting_at(row, REVIEW_COLUMNS).number_u32().unwrap_or_default()
+/// Decodes the last column of an [`open_review`]. A damaged count starts again at zero.
+pub(crate) fn notice_attempts(columns: &Columns<'_>) -> u32 {
+    columns.at(REVIEW_COLUMNS).number_u32().unwrap_or_default()
 }
 
 pub(crate) fn description(connection: &Connection, definition: &DefinitionRow) -> Result<Option<String>, Fault> {
     let DefinitionRow { saga, version, fingerprint } = definition;
     let sql = "SELECT machine FROM saga_definitions WHERE saga = ?1 AND version = ?2 AND fingerprint = ?3";
-    Ok(page(connection, sql, params![saga, version, fingerprint.to_string()], ALL, |row| Columns::new(row).text())?
-        .pop())
+    Ok(page(connection, sql, params![saga, version, fingerprint.to_string()], ALL, |columns| columns.text())?.pop())
 }
 
 pub(crate) fn descriptions(connection: &Connection) -> Result<Vec<DescriptionRow>, Fault> {
@@ -85,21 +76,15 @@ pub(crate) fn descriptions(connection: &Connection) -> Result<Vec<DescriptionRow
                       (SELECT count(*) FROM saga_runs r INDEXED BY saga_runs_open
                        WHERE r.saga = d.saga AND r.version = d.version AND r.fingerprint = d.fingerprint AND r.ended = 0)
                FROM saga_definitions d ORDER BY d.saga, d.version, d.fingerprint";
-    page(connection, sql, [], ALL, |row| {
-        let columns = &mut Columns::new(row);
-        Ok(DescriptionRow { definition: definition(columns)?, machine: columns.text()?, open: columns.number()? })
+    page(connection, sql, [], ALL, |columns| {
+        Ok(DescriptionRow { definition: columns.definition()?, machine: columns.text()?, open: columns.number()? })
     })
 }
 
-fn definition(columns: &mut Columns<'_>) -> Result<DefinitionRow, Unreadable> {
-    Ok(DefinitionRow { saga: columns.text()?, version: columns.number_u32()?, fingerprint: columns.fingerprint()? })
-}
-
 pub(crate) fn pauses(connection: &Connection) -> Result<Vec<PausedRow>, Fault> {
-    page(connection, "SELECT saga, version, by, at, why FROM saga_paused ORDER BY saga, version", [], ALL, |row| {
-        let columns = &mut Columns::new(row);
-        let (saga, version, by) = (columns.text()?, columns.number_u32()?, columns.lossy_text().unwrap_or_default());
-        Ok(PausedRow { saga, version, by, at: columns.timestamp()?, why: columns.lossy_text().unwrap_or_default() })
+    page(connection, "SELECT saga, version, by, at, why FROM saga_paused ORDER BY saga, version", [], ALL, |columns| {
+        let (saga, version, by) = (columns.text()?, columns.number_u32()?, columns.text_or_empty());
+        Ok(PausedRow { saga, version, by, at: columns.timestamp()?, why: columns.text_or_empty() })
     })
 }
 
@@ -111,17 +96,16 @@ pub(crate) fn batches(connection: &Connection, id: Option<Uuid>, paging: Page) -
                 (SELECT count(*) FROM saga_audit a WHERE a.batch = b.batch AND a.run IS NOT NULL AND a.refused = 1)
          FROM saga_batches b WHERE {condition} ORDER BY b.at DESC, b.batch DESC"
     );
-    page(connection, &sql, [id.map(|id| id.to_string())], paging, |row| {
-        let columns = &mut Columns::new(row);
+    page(connection, &sql, [id.map(|id| id.to_string())], paging, |columns| {
         let batch = columns.text()?.parse().map_err(|error| format!("the ID of a batch: {error}"))?;
-        let what = columns.lossy_text().unwrap_or_default();
+        let what = columns.text_or_empty();
         let items =
             serde_json::from_slice(&columns.bytes()).map_err(|error| format!("the items of a batch: {error}"))?;
         Ok(BatchRow {
             frozen: NewBatch { batch, what, items },
-            by: columns.lossy_text().unwrap_or_default(),
+            by: columns.text_or_empty(),
             at: columns.timestamp()?,
-            why: columns.lossy_text().unwrap_or_default(),
+            why: columns.text_or_empty(),
             stopped: columns.lossy_text().zip(columns.optional_timestamp()?),
             done: columns.number()?,
             refused: columns.number()?,
@@ -155,11 +139,10 @@ pub(crate) fn audit(
     let mut entries = Vec::new();
     while let Some(row) = rows.next()? {
         let columns = &mut Columns::new(row);
-        let (text, hash) = (columns.lossy_text().unwrap_or_default(), columns.lossy_text().unwrap_or_default());
+        let (text, hash) = (columns.text_or_empty(), columns.text_or_empty());
         let number = columns.number().unwrap_or_default();
-        let (actor, action) = (columns.lossy_text().unwrap_or_default(), columns.lossy_text().unwrap_or_default());
-        let (run, batch) =
-            (columns.lossy_text().and_then(|id| id.parse().ok()), columns.lossy_text().and_then(|id| id.parse().ok()));
+        let (actor, action) = (columns.text_or_empty(), columns.text_or_empty());
+        let (run, batch) = (columns.text_or_empty().parse().ok(), columns.text_or_empty().parse().ok());
         entries.push(AuditEntry::from_row(text, hash, (number, &actor, &action, run, batch))?);
     }
     Ok(entries)
@@ -174,17 +157,15 @@ pub(crate) const UNDELIVERED: &str = "
         FROM saga_outbox INDEXED BY saga_outbox_failing WHERE error IS NOT NULL)";
 
 /// Decodes a message, and whether it is in flight.
-pub(crate) fn undelivered(row: &Row<'_>) -> Result<(UndeliveredRow, bool), Unreadable> {
-    let columns = &mut Columns::new(row);
-    let id = columns.text()?;
+pub(crate) fn undelivered(columns: &mut Columns<'_>) -> Result<(UndeliveredRow, bool), Unreadable> {
     let message = UndeliveredRow {
-        message: id.parse().map_err(|_| format!("`{id}` is not a UUID"))?,
+        message: columns.message_id()?,
         key: columns.text()?,
         topic: columns.text()?,
         size: columns.number()?,
         written: columns.timestamp()?,
         attempts: columns.number_u32()?,
-        error: columns.lossy_text().unwrap_or_default(),
+        error: columns.text_or_empty(),
         dead_since: columns.optional_timestamp()?,
         holds_key: columns.flag()?,
     };

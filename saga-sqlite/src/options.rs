@@ -24,22 +24,32 @@ pub(crate) enum Location {
 }
 
 impl Location {
-    /// Makes the path absolute, because later connections are opened after the working directory may have changed.
-    pub(crate) fn absolute(self) -> Result<Location, StoreError> {
-        let Location::File(path) = self else { return Ok(self) };
-        // These names are special in SQLite's own API, so a file with such a name is almost certainly a mistake.
-        let problem = match path.to_string_lossy() {
-            name if name.is_empty() => Some("the path is empty: name a file"),
-            name if name == ":memory:" => Some("this is not a file: for an in-memory store, use `open_in_memory`"),
-            name if name.starts_with("file:") => Some("expected the path of a file, not a URI"),
-            _ => None,
-        };
-        if let Some(problem) = problem {
-            return Err(StoreError::NotAStore(format!("\"{}\": {problem}", path.display())));
+    pub(crate) fn path(&self) -> Option<&Path> {
+        match self {
+            Location::File(path) => Some(path),
+            Location::Memory => None,
         }
-        let cannot_open = |error| StoreError::Unavailable(format!("cannot open {}: {error}", path.display()));
-        std::path::absolute(&path).map(Location::File).map_err(cannot_open)
     }
+}
+
+/// Makes the path absolute, because later connections are opened after the working directory may have changed.
+pub(crate) fn absolute_path(path: &Path) -> Result<PathBuf, StoreError> {
+    let cannot_open = |error| StoreError::Unavailable(format!("cannot open {}: {error}", path.display()));
+    // These names are special in SQLite's own API, so a file with such a name is almost certainly a mistake.
+    let problem = match &*path.to_string_lossy() {
+        "" => "the path is empty: name a file",
+        ":memory:" => "this is not a file: for an in-memory store, use `open_in_memory`",
+        name if name.starts_with("file:") => "expected the path of a file, not a URI",
+        _ => return std::path::absolute(path).map_err(cannot_open),
+    };
+    Err(StoreError::NotAStore(format!("\"{}\": {problem}", path.display())))
+}
+
+/// Returns the path of a file next to a database, such as its write-ahead log.
+pub(crate) fn with_suffix(path: &Path, suffix: &str) -> PathBuf {
+    let mut name = path.as_os_str().to_owned();
+    name.push(suffix);
+    PathBuf::from(name)
 }
 
 /// Limits on waiting for a lock that another connection holds.

@@ -50,9 +50,8 @@ fn candidates(connection: &Connection, before: Timestamp, limit: usize) -> Resul
     let mut definition = (String::new(), -1_i64, String::new());
     let mut found: Vec<(i64, Vec<u8>, i64)> = Vec::new();
     let mut next = connection.prepare_cached(NEXT_DEFINITION)?;
-    while let Some(row) = next
-        .query_row(params![definition.0, definition.1, definition.2], |row| Ok((row.get(0)?, row.get(1)?, row.get(2)?)))
-        .optional()?
+    while let Some(row) =
+        next.query_row((&definition.0, definition.1, &definition.2), |row| row.try_into()).optional()?
     {
         definition = row;
         let (saga, version, fingerprint) = &definition;

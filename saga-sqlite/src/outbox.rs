@@ -1,8 +1,8 @@
 //! The transactional outbox: steps write messages, and a relay delivers and deletes them.
 
-use crate::columns::Columns;
+use crate::columns::{Columns, Unreadable};
 use crate::fault::Fault;
-use crate::mutation::NEXT_NUMBER;
+use crate::mutation::{DELETE_MESSAGE, NEXT_NUMBER, execute};
 use crate::writer::Priority;
 use crate::{SqliteStore, SqliteTransaction};
 use rusqlite::{Connection, params};
@@ -35,6 +35,13 @@ impl SqliteTransaction {
 /// The error that is recorded when a relay calls [`Outbox::failed`], which takes no reason.
 const NO_REASON: &str = "the relay gave no reason";
 
+const RETRY_LATER: &str =
+    "UPDATE saga_outbox SET held_until = ?3, error = ?4, failed = attempts WHERE id = ?1 AND attempts = ?2";
+
+const ADD_DEAD_LETTER: &str = "
+    INSERT INTO saga_dead_letters (id, key, number, topic, body, attempts, written, at, error, holds_key)
+    SELECT id, key, number, topic, body, attempts, written, ?3, ?4, ?5 FROM saga_outbox WHERE id = ?1 AND attempts = ?2";
+
 impl Outbox for SqliteStore {
     fn take(&self, after: &str, limit: u32, hold: Duration) -> StoreFuture<'_, Vec<Message>> {
         let after = after.to_owned();
@@ -45,17 +52,15 @@ impl Outbox for SqliteStore {
             if !self.backend().read(has_messages).await? {
                 return Ok(Vec::new());
             }
-            self.backend()
-                .write(Priority::Normal, move |connection, now| take(connection, &after, limit, hold, now))
-                .await
+            let work = move |connection: &_, now| take(connection, &after, limit, hold, now);
+            self.backend().write(Priority::Normal, work).await
         })
     }
 
     fn delivered(&self, deliveries: Vec<Delivery>) -> StoreFuture<'_, ()> {
         self.backend().write(Priority::Normal, move |connection, _| {
-            let mut delete = connection.prepare_cached("DELETE FROM saga_outbox WHERE id = ?1 AND attempts = ?2")?;
             for Delivery { message, attempt } in &deliveries {
-                delete.execute(params![message.to_string(), attempt])?;
+                execute(connection, DELETE_MESSAGE, params![message.to_string(), attempt])?;
             }
             Ok(())
         })
@@ -67,25 +72,14 @@ impl Outbox for SqliteStore {
 
     fn undelivered(&self, delivery: Delivery, reason: String, next: AfterFailure) -> StoreFuture<'_, ()> {
         let (id, reason) = (delivery.message.to_string(), rules::cause(&reason));
-        self.backend().write(Priority::Normal, move |connection, now| {
-            let holds_key = match next {
-                AfterFailure::Dead { holds_key } => holds_key,
-                AfterFailure::Retry { pause } => {
-                    let sql = "UPDATE saga_outbox SET held_until = ?3, error = ?4, failed = attempts WHERE id = ?1 AND attempts = ?2";
-                    connection.prepare_cached(sql)?.execute(params![id, delivery.attempt, now.plus(pause).0, reason])?;
-                    return Ok(());
-                }
-            };
-            connection
-                .prepare_cached(
-                    "INSERT INTO saga_dead_letters (id, key, number, topic, body, attempts, written, at, error, holds_key)
-                     SELECT id, key, number, topic, body, attempts, written, ?3, ?4, ?5 FROM saga_outbox
-                     WHERE id = ?1 AND attempts = ?2",
-                )?
-                .execute(params![id, delivery.attempt, now.0, reason, holds_key])?;
-            let mut delete = connection.prepare_cached("DELETE FROM saga_outbox WHERE id = ?1 AND attempts = ?2")?;
-            delete.execute(params![id, delivery.attempt])?;
-            Ok(())
+        self.backend().write(Priority::Normal, move |connection, now| match next {
+            AfterFailure::Retry { pause } => {
+                execute(connection, RETRY_LATER, params![id, delivery.attempt, now.plus(pause).0, reason]).map(drop)
+            }
+            AfterFailure::Dead { holds_key } => {
+                execute(connection, ADD_DEAD_LETTER, params![id, delivery.attempt, now.0, reason, holds_key])?;
+                execute(connection, DELETE_MESSAGE, params![id, delivery.attempt]).map(drop)
+            }
         })
     }
 
@@ -120,7 +114,7 @@ fn take(
              AND NOT EXISTS (SELECT 1 FROM saga_dead_letters d WHERE d.key = o.key AND d.holds_key = 1)
          LIMIT ?2",
     )?;
-    let read = |row: &rusqlite::Row<'_>| Ok((row.get::<_, i64>(0)?, message(row)));
+    let read = |row: &rusqlite::Row<'_>| Ok((row.get::<_, i64>(0)?, message(&mut Columns::new(row).at(1))));
     let found = first_messages.query_map(params![now.0, limit, after], read)?.collect::<Result<Vec<_>, _>>()?;
     let mut set_hold = connection
         .prepare_cached("UPDATE saga_outbox SET held_until = ?2, attempts = attempts + 1 WHERE place = ?1")?;
@@ -136,11 +130,9 @@ fn take(
     Ok(messages)
 }
 
-fn message(row: &rusqlite::Row<'_>) -> Result<Message, String> {
-    let mut columns = Columns::starting_at(row, 1);
-    let id = columns.text()?;
+fn message(columns: &mut Columns<'_>) -> Result<Message, Unreadable> {
     Ok(Message {
-        id: id.parse().map_err(|_| format!("`{id}` is not a UUID"))?,
+        id: columns.message_id()?,
         key: columns.text()?,
         number: columns.number()?,
         topic: columns.text()?,

@@ -39,17 +39,11 @@ impl Participant {
             consumer TEXT NOT NULL, id TEXT NOT NULL, at INTEGER NOT NULL, PRIMARY KEY (consumer, id)) STRICT;";
 
     /// Creates the tables if they do not exist.
-    ///
-    /// # Errors
-    /// Returns the database's error.
     pub fn install(connection: &Connection) -> rusqlite::Result<()> {
         connection.execute_batch(Participant::MIGRATION)
     }
 
     /// Records a request for the action with this key, and returns how to handle it.
-    ///
-    /// # Errors
-    /// Returns the database's error.
     pub fn action(tx: &Connection, key: &str) -> rusqlite::Result<Action> {
         if Participant::insert_if_new(tx, key, false)? {
             return Ok(Action::Act);
@@ -60,9 +54,6 @@ impl Participant {
 
     /// Records a request to undo the action with this key, and returns how to handle it. An action that arrives later
     /// is refused.
-    ///
-    /// # Errors
-    /// Returns the database's error.
     pub fn undo(tx: &Connection, key: &str) -> rusqlite::Result<Undo> {
         if Participant::insert_if_new(tx, key, true)? {
             return Ok(Undo::Nothing);
@@ -84,9 +75,6 @@ impl Participant {
 
     /// Records a message, and returns whether this consumer sees it for the first time: an outbox delivers at least
     /// once. If so, write the message's effects in the same transaction. Otherwise skip it.
-    ///
-    /// # Errors
-    /// Returns the database's error.
     pub fn is_new(tx: &Connection, consumer: &str, message: Uuid) -> rusqlite::Result<bool> {
         let inserted = tx.execute(
             "INSERT INTO saga_messages (consumer, id, at) VALUES (?1, ?2, ?3) ON CONFLICT (consumer, id) DO NOTHING",
@@ -97,9 +85,6 @@ impl Participant {
 
     /// Deletes the records older than `older_than`, and returns their number. Choose a duration longer than any request
     /// or message can be in flight: a duplicate of a deleted record counts as new.
-    ///
-    /// # Errors
-    /// Returns the database's error.
     pub fn forget(connection: &Connection, older_than: Duration) -> rusqlite::Result<usize> {
         let before = SystemClock.reading().minus(older_than).0;
         let requests = connection.execute("DELETE FROM saga_requests WHERE at < ?1", [before])?;

@@ -2,10 +2,10 @@
 
 use crate::columns::{Columns, Unreadable, to_i64};
 use crate::fault::Fault;
-use crate::operator_reads::{self, OPEN_REVIEW};
+use crate::operator_reads;
 use crate::read::{self, ALL, for_each_run, page};
 use crate::rows::{self, ENTRY, ITEM, REVIEW, RUN};
-use rusqlite::{Connection, Row, params};
+use rusqlite::{Connection, params};
 use saga_model::run::{RunId, Timestamp};
 use saga_store::backend::{Query, Rows, unsupported};
 use saga_store::{DefinitionRow, Page, ScheduleRow};
@@ -20,7 +20,7 @@ const DUE_SCHEDULES: &str = "
     ORDER BY due";
 
 pub(crate) fn query(connection: &Connection, query: &Query, now: Timestamp) -> Result<Rows, Fault> {
-    let run_id = |row: &Row<'_>| Columns::new(row).run();
+    let run_id = |columns: &mut Columns<'_>| columns.run();
     Ok(match query {
         Query::RunsById(runs) => read::runs(connection, runs)?.into(),
         Query::RunByKey { tenant, key } => read::find(connection, tenant, key)?.into_iter().collect(),
@@ -36,12 +36,10 @@ pub(crate) fn query(connection: &Connection, query: &Query, now: Timestamp) -> R
         }
         Query::RunKeys(ranges) => {
             let sql = "SELECT run, tenant, key FROM saga_runs WHERE tenant = ?1 AND key BETWEEN ?2 AND ?3";
+            let read = |columns: &mut Columns<'_>| Ok((columns.run()?, columns.text()?, columns.text_or_empty()));
             let mut found = Vec::new();
             for (tenant, keys) in ranges {
-                found.extend(page(connection, sql, [tenant, keys.start(), keys.end()], ALL, |row| {
-                    let columns = &mut Columns::new(row);
-                    Ok((columns.run()?, columns.text()?, columns.lossy_text().unwrap_or_default()))
-                })?);
+                found.extend(page(connection, sql, [tenant, keys.start(), keys.end()], ALL, read)?);
             }
             found.into()
         }
@@ -71,12 +69,11 @@ pub(crate) fn query(connection: &Connection, query: &Query, now: Timestamp) -> R
             runs.iter().map(|run| read::journal(connection, *run, 0, *limit)).collect::<Result<_, _>>()?
         }
         Query::EntriesOfKind { runs, kind } => {
-            let (sql, mut found) =
-                (format!("SELECT {ENTRY} FROM saga_journal WHERE run = ?1 AND kind = ?2"), Vec::new());
+            let sql = format!("SELECT {ENTRY} FROM saga_journal WHERE run = ?1 AND kind = ?2");
+            let mut found = Vec::new();
             for run in runs {
-                found.extend(page(connection, &sql, params![run.to_string(), kind], ALL, |row| {
-                    Ok((*run, rows::entry(row)?))
-                })?);
+                let entries = page(connection, &sql, params![run.to_string(), kind], ALL, rows::entry)?;
+                found.extend(entries.into_iter().map(|entry| (*run, entry)));
             }
             found.into()
         }
@@ -96,8 +93,7 @@ pub(crate) fn query(connection: &Connection, query: &Query, now: Timestamp) -> R
         Query::DeduplicatedItem { run, id } => read::item_with_id(connection, *run, id)?.into(),
         Query::RememberedItems(runs) => {
             let sql = "SELECT run, taken FROM saga_inbox WHERE run = ?1 AND turn_of IS NOT NULL AND taken IS NOT NULL";
-            for_each_run(connection, sql, runs, |row| Ok((run_id(row)?, Columns::starting_at(row, 1).timestamp()?)))?
-                .into()
+            for_each_run(connection, sql, runs, |columns| Ok((columns.run()?, columns.timestamp()?)))?.into()
         }
         Query::Reviews { only_open, page: paging } => {
             let open = if *only_open { "WHERE settled_at IS NULL" } else { "" };
@@ -106,7 +102,7 @@ pub(crate) fn query(connection: &Connection, query: &Query, now: Timestamp) -> R
         }
         Query::ListedReviews(filter, paging) => operator_reads::reviews(connection, filter, *paging)?.into(),
         Query::OpenReviews(runs) => {
-            let sql = format!("{} WHERE run = ?1 AND settled_at IS NULL", *OPEN_REVIEW);
+            let sql = format!("SELECT {REVIEW}, notify_tries FROM saga_reviews WHERE run = ?1 AND settled_at IS NULL");
             for_each_run(connection, &sql, runs, operator_reads::open_review)?.into()
         }
         Query::HasDueNotices => {
@@ -121,7 +117,7 @@ pub(crate) fn query(connection: &Connection, query: &Query, now: Timestamp) -> R
         Query::Audit { filter, after, limit } => operator_reads::audit(connection, filter, *after, *limit)?.into(),
         Query::UndeliveredMessages(paging) => {
             let sql = format!("{} ORDER BY at IS NULL, at, written, id", operator_reads::UNDELIVERED);
-            page(connection, &sql, [], *paging, |row| Ok(operator_reads::undelivered(row)?.0))?.into()
+            page(connection, &sql, [], *paging, |columns| Ok(operator_reads::undelivered(columns)?.0))?.into()
         }
         Query::Schedules { from, limit } => {
             let sql = "SELECT * FROM saga_schedules WHERE name >= ?1 ORDER BY name";
@@ -133,16 +129,14 @@ pub(crate) fn query(connection: &Connection, query: &Query, now: Timestamp) -> R
         }
         Query::Registers { from, limit } => {
             let sql = "SELECT name, value FROM saga_registers WHERE name >= ?1 ORDER BY name";
-            let register = |row: &Row<'_>| Ok((Columns::new(row).text()?, Columns::starting_at(row, 1).text()?));
-            page(connection, sql, [from], Page::first(*limit), register)?.into()
+            page(connection, sql, [from], Page::first(*limit), |columns| Ok((columns.text()?, columns.text()?)))?.into()
         }
         Query::Health => vec![read::health(connection, now)?].into(),
         other => return Err(unsupported(other).into()),
     })
 }
 
-fn schedule(row: &Row<'_>) -> Result<ScheduleRow, Unreadable> {
-    let columns = &mut Columns::new(row);
+fn schedule(columns: &mut Columns<'_>) -> Result<ScheduleRow, Unreadable> {
     Ok(ScheduleRow {
         name: columns.text()?,
         saga: columns.text()?,

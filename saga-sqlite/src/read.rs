@@ -4,14 +4,13 @@ use crate::columns::{Columns, Unreadable, to_i64};
 use crate::fault::Fault;
 use crate::filter::RunCondition;
 use crate::rows::{self, ENTRY, ITEM, RUN, RUN_COLUMNS};
-use rusqlite::{Connection, Params, Row, params, params_from_iter};
+use rusqlite::{Connection, Params, params, params_from_iter};
 use saga_model::decide::State;
 use saga_model::journal::Reason;
 use saga_model::run::{RunId, Timestamp};
-use saga_store::rules::{OPERATORS, QUARANTINE_REVIEW};
+use saga_store::rules::{OPERATORS, QUARANTINE_REVIEW, unreadable_row};
 use saga_store::{
-    ClaimFigures, DefinitionRow, Health, InboxItem, Page, Quarantined, RunFilter, RunQuery, RunRow, StoredEntry,
-    WorkerId, WorkerRow,
+    ClaimFigures, Health, InboxItem, Page, Quarantined, RunFilter, RunQuery, RunRow, StoredEntry, WorkerId, WorkerRow,
 };
 use std::time::Duration;
 
@@ -24,7 +23,7 @@ pub(crate) fn page<T>(
     sql: &str,
     values: impl Params,
     page: Page,
-    read: impl Fn(&Row<'_>) -> Result<T, Unreadable>,
+    read: impl Fn(&mut Columns<'_>) -> Result<T, Unreadable>,
 ) -> Result<Vec<T>, Fault> {
     let (mut skip, limit) = (page.skip, page.limit as usize);
     let mut found = Vec::new();
@@ -32,7 +31,7 @@ pub(crate) fn page<T>(
     let mut rows = statement.query(values)?;
     while found.len() < limit {
         let Some(row) = rows.next()? else { break };
-        match read(row) {
+        match read(&mut Columns::new(row)) {
             Ok(_) if skip > 0 => skip -= 1,
             Ok(value) => found.push(value),
             Err(cause) => tracing::warn!(cause, "cannot read a row; the list leaves it out"),
@@ -51,7 +50,7 @@ pub(crate) fn for_each_run<T>(
     connection: &Connection,
     sql: &str,
     runs: &[RunId],
-    read: impl Fn(&Row<'_>) -> Result<T, Unreadable>,
+    read: impl Fn(&mut Columns<'_>) -> Result<T, Unreadable>,
 ) -> Result<Vec<T>, Fault> {
     let mut found = Vec::new();
     for run in runs {
@@ -77,15 +76,15 @@ pub(crate) const WITH_ID: [&str; 2] = [
 
 pub(crate) fn item_with_id(connection: &Connection, run: RunId, id: &str) -> Result<Vec<(RunId, InboxItem)>, Fault> {
     let sql =
-        WITH_ID.map(|condition| format!("SELECT {ITEM}, run FROM saga_inbox WHERE {condition}")).join(" UNION ALL ");
-    let read = |row: &Row<'_>| Ok((Columns::starting_at(row, rows::ITEM_COLUMNS).run()?, rows::item(row)?));
+        WITH_ID.map(|condition| format!("SELECT run, {ITEM} FROM saga_inbox WHERE {condition}")).join(" UNION ALL ");
+    let read = |columns: &mut Columns<'_>| Ok((columns.run()?, rows::item(columns)?));
     page(connection, &sql, params![run.to_string(), id], Page::first(1), read)
 }
 
-pub(crate) fn list(connection: &Connection, query: &RunQuery, part: Page) -> Result<Vec<RunRow>, Fault> {
+pub(crate) fn list(connection: &Connection, query: &RunQuery, paging: Page) -> Result<Vec<RunRow>, Fault> {
     let RunCondition { index, sql, values } = RunCondition::new(query);
     let sql = format!("SELECT {RUN} FROM saga_runs r {index} WHERE {sql} ORDER BY r.created DESC, r.run DESC");
-    page(connection, &sql, params_from_iter(values), part, rows::run)
+    page(connection, &sql, params_from_iter(values), paging, rows::run)
 }
 
 pub(crate) fn count(connection: &Connection, query: &RunQuery) -> Result<Vec<(State, u64)>, Fault> {
@@ -103,14 +102,11 @@ pub(crate) fn count(connection: &Connection, query: &RunQuery) -> Result<Vec<(St
     } else {
         counting(index, "")
     };
-    page(connection, &sql, params_from_iter(values), ALL, |row| {
-        let columns = &mut Columns::new(row);
-        Ok((columns.state()?, columns.number()?))
-    })
+    page(connection, &sql, params_from_iter(values), ALL, |columns| Ok((columns.state()?, columns.number()?)))
 }
 
 /// Lists quarantined runs and runs with unreadable rows. Both come from partial indexes.
-pub(crate) fn quarantined(connection: &Connection, part: Page) -> Result<Vec<Quarantined>, Fault> {
+pub(crate) fn quarantined(connection: &Connection, paging: Page) -> Result<Vec<Quarantined>, Fault> {
     let sql = format!(
         "SELECT {RUN}, r.quarantined_as, r.run, v.owner, v.opened
          FROM saga_runs r LEFT JOIN saga_reviews v ON v.run = r.run AND v.review = {QUARANTINE_REVIEW} AND v.settled_at IS NULL
@@ -118,16 +114,16 @@ pub(crate) fn quarantined(connection: &Connection, part: Page) -> Result<Vec<Qua
                            UNION SELECT row FROM saga_unreadable)
          ORDER BY r.run"
     );
-    page(connection, &sql, [], part, |row| {
-        let readable = rows::run(row);
-        let mut more = Columns::starting_at(row, RUN_COLUMNS);
+    page(connection, &sql, [], paging, |columns| {
+        let readable = rows::run(columns);
+        let mut more = columns.at(RUN_COLUMNS);
         let reason = more.reason().unwrap_or(Reason::JournalBroken);
-        let run = more.lossy_text().unwrap_or_default();
+        let run = more.text_or_empty();
         let owner = more.lossy_text().unwrap_or_else(|| OPERATORS.to_owned());
         let since = more.optional_timestamp().unwrap_or_default();
         let (fence, cause) = match readable {
             Ok(run) => (Some(run.fence).filter(|fence| *fence > 0), run.quarantined.unwrap_or_default()),
-            Err(cause) => (None, format!("the run's row cannot be read: {cause}")),
+            Err(cause) => (None, unreadable_row(cause)),
         };
         Ok(Quarantined { run, fence, owner, reason, cause, since })
     })
@@ -142,16 +138,14 @@ pub(crate) fn workers(connection: &Connection, now: Timestamp) -> Result<Vec<Wor
     let mut found = statement.query([now.0])?;
     while let Some(row) = found.next()? {
         let columns = &mut Columns::new(row);
-        let (worker, until) =
-            (WorkerId(columns.lossy_text().unwrap_or_default()), columns.timestamp().unwrap_or(Timestamp::LATEST));
+        let (worker, until) = (WorkerId(columns.text_or_empty()), columns.timestamp().unwrap_or(Timestamp::LATEST));
         let (taken_over, waited) = (columns.number().unwrap_or_default(), columns.number().unwrap_or_default());
         if live.last().is_none_or(|last| last.worker != worker) {
             let claims = ClaimFigures { taken_over, waited: Duration::from_micros(waited) };
             live.push(WorkerRow { worker, until, definitions: Vec::new(), claims });
         }
-        let definition = (columns.text(), columns.number_u32(), columns.fingerprint());
-        if let (Some(last), (Ok(saga), Ok(version), Ok(fingerprint))) = (live.last_mut(), definition) {
-            last.definitions.push(DefinitionRow { saga, version, fingerprint });
+        if let Some(last) = live.last_mut() {
+            last.definitions.extend(columns.definition());
         }
     }
     Ok(live)

@@ -1,9 +1,8 @@
 //! The pool of read-only connections.
 
 use crate::connection::{Purpose, connect};
+use crate::database::Database;
 use crate::fault::Fault;
-use crate::opened_file::OpenedFile;
-use crate::options::{Location, LockTimeouts};
 use crate::writer::{Priority, Writer};
 use rusqlite::Connection;
 use saga_store::StoreError;
@@ -19,28 +18,17 @@ pub(crate) enum Readers {
 }
 
 pub(crate) struct Pool {
-    location: Location,
-    opened_file: OpenedFile,
-    timeouts: LockTimeouts,
+    database: Database,
     idle: Mutex<Vec<Connection>>,
     permits: Arc<Semaphore>,
 }
 
 impl Readers {
-    pub(crate) fn new(
-        location: Location,
-        opened_file: OpenedFile,
-        timeouts: LockTimeouts,
-        size: usize,
-        writer: &Writer,
-    ) -> Readers {
-        match location {
-            Location::Memory => Readers::Writer(writer.clone()),
-            Location::File(_) => {
-                let permits = Arc::new(Semaphore::new(size));
-                Readers::Pool(Arc::new(Pool { location, opened_file, timeouts, idle: Mutex::default(), permits }))
-            }
+    pub(crate) fn new(database: Database, size: usize, writer: &Writer) -> Readers {
+        if database.location.path().is_none() {
+            return Readers::Writer(writer.clone());
         }
+        Readers::Pool(Arc::new(Pool { database, idle: Mutex::default(), permits: Arc::new(Semaphore::new(size)) }))
     }
 
     pub(crate) async fn read<T: Send + 'static>(
@@ -57,7 +45,7 @@ impl Readers {
             |error: &dyn std::fmt::Display| StoreError::Unavailable(format!("the read was interrupted: {error}"));
         let permit = Arc::clone(&pool.permits).acquire_owned().await.map_err(|error| interrupted(&error))?;
         let task = move || {
-            let result = pool.read_snapshot(work);
+            let result = pool.read_snapshot(work).map_err(Fault::into_store_error);
             drop(permit);
             result
         };
@@ -66,28 +54,19 @@ impl Readers {
 }
 
 impl Pool {
-    fn read_snapshot<T>(&self, work: impl FnOnce(&Connection) -> Result<T, Fault>) -> Result<T, StoreError> {
+    fn read_snapshot<T>(&self, work: impl FnOnce(&Connection) -> Result<T, Fault>) -> Result<T, Fault> {
         // A removed or replaced file can still be read, but its data is stale.
-        self.opened_file.check()?;
+        self.database.check_file()?;
         let idle = self.idle.lock().unwrap_or_else(PoisonError::into_inner).pop();
         let connection = match idle {
             Some(connection) => connection,
-            None => connect(&self.location, Purpose::Read, &self.timeouts)?,
+            None => connect(&self.database.location, Purpose::Read, &self.database.timeouts)?,
         };
-        // One transaction, so that all statements see the same snapshot.
-        let result = connection
-            .prepare_cached("BEGIN")
-            .and_then(|mut begin| begin.execute([]))
-            .map_err(Fault::Sql)
-            .and_then(|_| work(&connection))
-            .and_then(|value| {
-                connection.prepare_cached("COMMIT")?.execute([])?;
-                Ok(value)
-            });
-        // Discard the connection after an error.
-        if result.is_ok() {
-            self.idle.lock().unwrap_or_else(PoisonError::into_inner).push(connection);
-        }
-        result.map_err(Fault::into_store_error)
+        // One transaction, so that all statements see the same snapshot. An error discards the connection.
+        connection.prepare_cached("BEGIN")?.execute([])?;
+        let value = work(&connection)?;
+        connection.prepare_cached("COMMIT")?.execute([])?;
+        self.idle.lock().unwrap_or_else(PoisonError::into_inner).push(connection);
+        Ok(value)
     }
 }

@@ -3,10 +3,9 @@
 //! Damage to a column that is only displayed does not make its row unreadable.
 
 use crate::columns::{Columns, Unreadable};
-use rusqlite::Row;
 use saga_model::exchange::FailureReport;
 use saga_model::run::Timestamp;
-use saga_store::{DefinitionRow, InboxItem, ReviewRow, RunRow, StoredEntry, WorkerId};
+use saga_store::{InboxItem, ReviewRow, RunRow, StoredEntry, WorkerId};
 
 /// The columns that [`run`] decodes, from a table with the alias `r`.
 pub(crate) const RUN: &str = "r.run, r.tenant, r.key, r.saga, r.version, r.fingerprint, r.owner, r.state, r.step, r.why, r.error, \
@@ -17,18 +16,13 @@ pub(crate) const RUN: &str = "r.run, r.tenant, r.key, r.saga, r.version, r.finge
 /// The number of columns in [`RUN`].
 pub(crate) const RUN_COLUMNS: usize = 23;
 
-pub(crate) fn run(row: &Row<'_>) -> Result<RunRow, Unreadable> {
-    let columns = &mut Columns::new(row);
+pub(crate) fn run(columns: &mut Columns<'_>) -> Result<RunRow, Unreadable> {
     Ok(RunRow {
         run: columns.run()?,
         tenant: columns.text()?,
         key: columns.text()?,
-        definition: DefinitionRow {
-            saga: columns.text()?,
-            version: columns.number_u32()?,
-            fingerprint: columns.fingerprint()?,
-        },
-        owner: columns.lossy_text().unwrap_or_default(),
+        definition: columns.definition()?,
+        owner: columns.text_or_empty(),
         state: columns.state()?,
         step: columns.lossy_text(),
         why: columns.lossy_text(),
@@ -49,20 +43,19 @@ pub(crate) fn run(row: &Row<'_>) -> Result<RunRow, Unreadable> {
 }
 
 /// Decodes the inbox number of the accepted cancel, from the columns of [`RUN`].
-pub(crate) fn cancel(row: &Row<'_>) -> Result<Option<u64>, Unreadable> {
-    Columns::starting_at(row, 12).optional_number()
+pub(crate) fn cancel(columns: &Columns<'_>) -> Result<Option<u64>, Unreadable> {
+    columns.at(12).optional_number()
 }
 
 /// The columns that [`entry`] decodes.
 pub(crate) const ENTRY: &str = "sequence, at, kind, call, step, body";
 
 /// Decodes a journal entry. Its body is validated later, when the journal is folded.
-pub(crate) fn entry(row: &Row<'_>) -> Result<StoredEntry, Unreadable> {
-    let columns = &mut Columns::new(row);
+pub(crate) fn entry(columns: &mut Columns<'_>) -> Result<StoredEntry, Unreadable> {
     Ok(StoredEntry {
         sequence: columns.number()?,
         at: columns.timestamp().unwrap_or(Timestamp(0)),
-        kind: columns.lossy_text().unwrap_or_default(),
+        kind: columns.text_or_empty(),
         call: columns.call(),
         step: columns.lossy_text(),
         body: columns.bytes(),
@@ -72,18 +65,14 @@ pub(crate) fn entry(row: &Row<'_>) -> Result<StoredEntry, Unreadable> {
 /// The columns that [`item`] decodes.
 pub(crate) const ITEM: &str = "number, at, body, by, note";
 
-/// The number of columns in [`ITEM`].
-pub(crate) const ITEM_COLUMNS: usize = 5;
-
 /// Decodes an inbox item. Its body is validated later, when the item is consumed.
-pub(crate) fn item(row: &Row<'_>) -> Result<InboxItem, Unreadable> {
-    let columns = &mut Columns::new(row);
+pub(crate) fn item(columns: &mut Columns<'_>) -> Result<InboxItem, Unreadable> {
     Ok(InboxItem {
         number: columns.number()?,
         at: columns.timestamp().unwrap_or(Timestamp(0)),
         body: columns.bytes(),
-        by: columns.lossy_text().unwrap_or_default(),
-        note: columns.lossy_text().unwrap_or_default(),
+        by: columns.text_or_empty(),
+        note: columns.text_or_empty(),
     })
 }
 
@@ -94,8 +83,7 @@ pub(crate) const REVIEW: &str = "run, saga, review, call, step, reason, owner, l
 /// The number of columns in [`REVIEW`].
 pub(crate) const REVIEW_COLUMNS: usize = 17;
 
-pub(crate) fn review(row: &Row<'_>) -> Result<ReviewRow, Unreadable> {
-    let columns = &mut Columns::new(row);
+pub(crate) fn review(columns: &mut Columns<'_>) -> Result<ReviewRow, Unreadable> {
     Ok(ReviewRow {
         run: columns.run()?,
         saga: columns.text()?,
@@ -103,16 +91,16 @@ pub(crate) fn review(row: &Row<'_>) -> Result<ReviewRow, Unreadable> {
         call: columns.call(),
         step: columns.lossy_text(),
         reason: columns.reason()?,
-        owner: columns.lossy_text().unwrap_or_default(),
+        owner: columns.text_or_empty(),
         level: columns.number_u32()?,
-        last: FailureReport::stored(&columns.lossy_text().unwrap_or_default()),
+        last: FailureReport::stored(&columns.text_or_empty()),
         first: columns.lossy_text().as_deref().map(FailureReport::stored),
         actions: columns.lossy_text().and_then(|text| serde_json::from_str(&text).ok()).unwrap_or_default(),
         opened: columns.timestamp()?,
         requested: columns.lossy_text().zip(columns.optional_timestamp()?),
-        settled: match (columns.lossy_text(), columns.lossy_text(), columns.optional_timestamp()?) {
-            (decision, by, Some(at)) => Some((decision.unwrap_or_default(), by.unwrap_or_default(), at)),
-            _ => None,
+        settled: {
+            let (decision, by) = (columns.text_or_empty(), columns.text_or_empty());
+            columns.optional_timestamp()?.map(|at| (decision, by, at))
         },
     })
 }
@@ -130,7 +118,7 @@ mod tests {
                               'o', 'running', 1, 1)";
         connection.execute_batch(&format!("DELETE FROM saga_runs; {insert}; UPDATE saga_runs SET {change};")).unwrap();
         let sql = format!("SELECT {RUN}, r.rowid NOT IN (SELECT row FROM saga_unreadable) FROM saga_runs r");
-        connection.query_row(&sql, [], |row| Ok((row.get(RUN_COLUMNS)?, run(row)))).unwrap()
+        connection.query_row(&sql, [], |row| Ok((row.get(RUN_COLUMNS)?, run(&mut Columns::new(row))))).unwrap()
     }
 
     #[test]

@@ -1,6 +1,6 @@
 //! Schema versions and migrations, and the check that a file is a saga store.
 
-use crate::fault::retry_while_busy;
+use crate::fault::{retry_while_busy, store_error};
 use crate::options::LockTimeouts;
 use rusqlite::Connection;
 use rusqlite::backup::Backup;
@@ -42,9 +42,9 @@ fn identify_up_to(connection: &Connection, newest: u32) -> Result<u32, StoreErro
         let objects = connection.query_row("SELECT count(*) FROM sqlite_schema", [], |row| row.get(0))?;
         Ok((number("application_id")?, number("user_version")?, objects))
     };
-    let (application, version, objects) = read().map_err(|error| crate::fault::store_error(&error))?;
+    let (application, version, objects) = read().map_err(store_error)?;
     if application != APPLICATION_ID
-        && let Some(found) = version_in_shared_file(connection).map_err(|error| crate::fault::store_error(&error))?
+        && let Some(found) = version_in_shared_file(connection).map_err(store_error)?
     {
         return if found > newest { Err(StoreError::NewerSchema { found, known: newest }) } else { Ok(found) };
     }
@@ -92,10 +92,14 @@ pub(crate) fn create_migrations_table(connection: &Connection) -> rusqlite::Resu
     )
 }
 
+pub(crate) fn empty_file() -> StoreError {
+    StoreError::NotAStore("the file is empty: create the store first".to_owned())
+}
+
 /// Fails if the file is empty or its schema is not the newest. Writes nothing.
 pub(crate) fn ensure_newest(connection: &Connection) -> Result<(), StoreError> {
     match identify(connection)? {
-        0 => Err(StoreError::NotAStore("the file is empty: create the store first".to_owned())),
+        0 => Err(empty_file()),
         found if found < NEWEST => Err(StoreError::OlderSchema { found, known: NEWEST }),
         _ => Ok(()),
     }
@@ -122,7 +126,7 @@ pub(crate) fn create_in_memory(
         migrate(empty, timeouts, now)?;
         Connection::open_in_memory().and_then(|mut first| copy(empty, &mut first).map(|()| *template = Some(first)))
     };
-    copied.map_err(|error| crate::fault::store_error(&error))
+    copied.map_err(store_error)
 }
 
 fn migrate_with(
@@ -136,9 +140,8 @@ fn migrate_with(
         return Ok(());
     }
     retry_while_busy(timeouts, || connection.execute_batch("BEGIN EXCLUSIVE"))?;
-    let outcome = identify_up_to(connection, newest).and_then(|version| {
-        apply(connection, version, now, migrations).map_err(|error| crate::fault::store_error(&error))
-    });
+    let outcome = identify_up_to(connection, newest)
+        .and_then(|version| apply(connection, version, now, migrations).map_err(store_error));
     let end = if outcome.is_ok() { "COMMIT" } else { "ROLLBACK" };
     retry_while_busy(timeouts, || connection.execute_batch(end))?;
     outcome
@@ -153,10 +156,8 @@ fn apply(connection: &Connection, version: u32, now: Timestamp, migrations: Migr
     create_migrations_table(connection)?;
     for (number, (name, sql)) in (1_u32..).zip(migrations).skip(version as usize) {
         connection.execute_batch(sql)?;
-        connection.execute(
-            "INSERT INTO saga_migrations (version, name, applied) VALUES (?1, ?2, ?3)",
-            (number, name, now.0),
-        )?;
+        let record = "INSERT INTO saga_migrations (version, name, applied) VALUES (?1, ?2, ?3)";
+        connection.execute(record, (number, name, now.0))?;
     }
     Ok(())
 }

@@ -2,8 +2,8 @@
 
 use crate::backend::SqliteBackend;
 use crate::connection::{Purpose, connect, with_path};
-use crate::opened_file::OpenedFile;
-use crate::options::{Location, SqliteOptions};
+use crate::database::Database;
+use crate::options::{Location, SqliteOptions, absolute_path};
 use crate::readers::Readers;
 use crate::transaction::{SqliteTransaction, StepConnections};
 use crate::updates::SharedUpdates;
@@ -34,58 +34,14 @@ impl fmt::Debug for SqliteStore {
 }
 
 impl SqliteStore {
-    /// Opens the store in this file, and creates the file if it does not exist.
-    ///
-    /// # Errors
-    /// See [`SqliteOptions::open`].
+    /// Opens the store in this file, and creates the file if it does not exist. Fails like [`SqliteOptions::open`].
     pub fn open(path: impl AsRef<Path>) -> Result<SqliteStore, StoreError> {
         SqliteOptions::file(path).open()
     }
 
-    /// Opens a store in memory. All data is lost when the store is dropped.
-    ///
-    /// # Errors
-    /// See [`SqliteOptions::open`].
+    /// Opens a store in memory. All data is lost when the store is dropped. Fails like [`SqliteOptions::open`].
     pub fn open_in_memory() -> Result<SqliteStore, StoreError> {
         SqliteOptions::in_memory().open()
-    }
-
-    fn from_options(options: SqliteOptions) -> Result<SqliteStore, StoreError> {
-        let SqliteOptions { location, timeouts, readers, existing, shared, clock } = options;
-        if clock.is_virtual() {
-            let message = "a `VirtualClock` works only with a `MemoryStore`: SQLite's threads do not see the runtime's time. Use a `ManualClock`";
-            return Err(StoreError::Unsafe(message.to_owned()));
-        }
-        let location = location.absolute()?;
-        // Check first, because opening an empty file writes a header to it.
-        if let (true, Location::File(path)) = (existing, &location)
-            && std::fs::metadata(path).is_ok_and(|file| file.len() == 0)
-        {
-            return Err(with_path(
-                &location,
-                StoreError::NotAStore("the file is empty: create the store first".to_owned()),
-            ));
-        }
-        if let Location::File(path) = &location {
-            file_system::ensure_local(path).map_err(|error| with_path(&location, error))?;
-        }
-        let create = if shared { Purpose::CreateShared } else { Purpose::Create };
-        let mut connection = connect(&location, if existing { Purpose::Write } else { create }, &timeouts)?;
-        let opened_file = OpenedFile::new(&location);
-        let migrated = if existing {
-            schema::ensure_newest(&connection)
-        } else if matches!(location, Location::Memory) && !shared {
-            schema::create_in_memory(&mut connection, &timeouts, clock.reading())
-        } else {
-            schema::migrate(&connection, &timeouts, clock.reading())
-        };
-        migrated.map_err(|error| with_path(&location, error))?;
-        let writer = Writer::start(connection, location.clone(), opened_file.clone(), timeouts)?;
-        let steps = StepConnections::new(location.clone(), opened_file.clone(), timeouts);
-        let updates = Arc::new(SharedUpdates::new(&location));
-        let readers = Readers::new(location.clone(), opened_file, timeouts, readers, &writer);
-        let backend = SqliteBackend { location, writer, readers, clock, pace: Arc::default(), updates };
-        Ok(SqliteStore { kernel: Kernel::new(backend), steps })
     }
 
     pub(crate) fn backend(&self) -> &SqliteBackend {
@@ -103,7 +59,37 @@ impl SqliteOptions {
     /// - [`StoreError::Unsafe`] if a fully synchronised write-ahead log does not work at this location.
     /// - [`StoreError::Unavailable`] if the file cannot be opened.
     pub fn open(self) -> Result<SqliteStore, StoreError> {
-        SqliteStore::from_options(self)
+        let SqliteOptions { mut location, timeouts, readers, existing, shared, clock } = self;
+        if clock.is_virtual() {
+            let message = "a `VirtualClock` works only with a `MemoryStore`: SQLite's threads do not see the runtime's time. Use a `ManualClock`";
+            return Err(StoreError::Unsafe(message.to_owned()));
+        }
+        if let Location::File(path) = &mut location {
+            *path = absolute_path(path)?;
+        }
+        if let Some(path) = location.path() {
+            // Check first, because opening an empty file writes a header to it.
+            if existing && std::fs::metadata(path).is_ok_and(|file| file.len() == 0) {
+                return Err(with_path(&location, schema::empty_file()));
+            }
+            file_system::ensure_local(path).map_err(|error| with_path(&location, error))?;
+        }
+        let create = if shared { Purpose::CreateShared } else { Purpose::Create };
+        let mut connection = connect(&location, if existing { Purpose::Write } else { create }, &timeouts)?;
+        let database = Database::new(location.clone(), timeouts);
+        let migrated = if existing {
+            schema::ensure_newest(&connection)
+        } else if matches!(location, Location::Memory) && !shared {
+            schema::create_in_memory(&mut connection, &timeouts, clock.reading())
+        } else {
+            schema::migrate(&connection, &timeouts, clock.reading())
+        };
+        migrated.map_err(|error| with_path(&location, error))?;
+        let writer = Writer::start(connection, database.clone())?;
+        let readers = Readers::new(database.clone(), readers, &writer);
+        let updates = Arc::new(SharedUpdates::new(&location));
+        let backend = SqliteBackend { location, writer, readers, clock, jumps: Arc::default(), updates };
+        Ok(SqliteStore { kernel: Kernel::new(backend), steps: StepConnections::new(database) })
     }
 }
 

@@ -1,10 +1,8 @@
 //! The transaction of a transactional step, which commits the step's statements together with its journal entry.
 
 use crate::backend::commit_batch;
-use crate::connection::{Purpose, connect};
+use crate::database::Database;
 use crate::fault::{Fault, retry_while_busy};
-use crate::opened_file::OpenedFile;
-use crate::options::{Location, LockTimeouts};
 use crate::writer::Savepoints;
 use rusqlite::Connection;
 use rusqlite::hooks::{AuthAction, AuthContext, Authorization, TransactionOperation};
@@ -20,9 +18,7 @@ use tokio::sync::{Mutex, OwnedMutexGuard};
 /// Opens a connection for each transactional step, one step at a time.
 #[derive(Clone)]
 pub(crate) struct StepConnections {
-    pub(crate) location: Location,
-    pub(crate) opened_file: OpenedFile,
-    timeouts: LockTimeouts,
+    pub(crate) database: Database,
     /// SQLite has one writer. Waiting on this mutex is fair and, unlike waiting for SQLite's lock, blocks no thread.
     lock: Arc<Mutex<()>>,
     /// The relays' targets, which validate the messages that steps publish.
@@ -30,24 +26,23 @@ pub(crate) struct StepConnections {
 }
 
 impl StepConnections {
-    pub(crate) fn new(location: Location, opened_file: OpenedFile, timeouts: LockTimeouts) -> StepConnections {
-        StepConnections { location, opened_file, timeouts, lock: Arc::default(), targets: Targets::default() }
+    pub(crate) fn new(database: Database) -> StepConnections {
+        StepConnections { database, lock: Arc::default(), targets: Targets::default() }
     }
 
-    /// Whether both belong to the same store.
+    /// Returns whether both belong to the same store.
     pub(crate) fn is_same(&self, other: &StepConnections) -> bool {
         Arc::ptr_eq(&self.lock, &other.lock)
     }
 
     fn open(&self) -> Result<Connection, StoreError> {
-        let Location::File(_) = &self.location else {
+        if self.database.location.path().is_none() {
             let message =
                 "an in-memory database has one connection, and a transactional step needs its own: open a file";
             return Err(StoreError::NotAStore(message.to_owned()));
-        };
-        self.opened_file.check()?;
-        let connection = connect(&self.location, Purpose::Write, &self.timeouts)?;
-        retry_while_busy(&self.timeouts, || connection.execute_batch("BEGIN IMMEDIATE"))?;
+        }
+        let connection = self.database.connect_for_writing()?;
+        retry_while_busy(&self.database.timeouts, || connection.execute_batch("BEGIN IMMEDIATE"))?;
         Ok(connection)
     }
 }

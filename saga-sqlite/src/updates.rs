@@ -3,7 +3,7 @@
 //! Watching the database's own files would not work: a commit becomes visible in shared memory, after the last write
 //! that a watcher can see. The first process that waits for a run creates the file. Notifications are only hints.
 
-use crate::options::Location;
+use crate::options::{Location, with_suffix};
 use notify::{RecommendedWatcher, RecursiveMode, Watcher};
 use saga_model::run::RunId;
 use saga_store::RunUpdates;
@@ -28,15 +28,9 @@ pub(crate) struct SharedUpdates {
 
 impl SharedUpdates {
     pub(crate) fn new(location: &Location) -> SharedUpdates {
-        let file = match location {
-            Location::File(path) => {
-                // Processes may reach the database through different links.
-                let mut name = path.canonicalize().unwrap_or_else(|_| path.clone()).into_os_string();
-                name.push("-news");
-                Some(name.into())
-            }
-            Location::Memory => None,
-        };
+        // Processes may reach the database through different links.
+        let database = location.path().map(|path| path.canonicalize().unwrap_or_else(|_| path.to_owned()));
+        let file = database.map(|database| with_suffix(&database, "-news"));
         SharedUpdates { updates: RunUpdates::default(), file, touch: OnceLock::new(), watcher: OnceLock::new() }
     }
 

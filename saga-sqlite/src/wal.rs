@@ -4,7 +4,7 @@
 //! never happens. So when the log is large, the writer pauses briefly until the current readers have finished. Readers
 //! that start during the pause do not need the log.
 
-use crate::options::{Location, LockTimeouts};
+use crate::options::{Location, LockTimeouts, with_suffix};
 use rusqlite::Connection;
 use std::fs::File;
 use std::io::{Seek, SeekFrom};
@@ -48,7 +48,8 @@ pub(crate) struct Wal {
 impl Wal {
     pub(crate) fn new(location: &Location) -> Wal {
         metrics::describe_gauge!("saga_sqlite_log_bytes", "Size of SQLite's write-ahead log, in bytes.");
-        Wal { path: path(location), file: None, pause: PAUSES.0, next_attempt: None, copied: None, next_warning: None }
+        let path = location.path().map(|path| with_suffix(path, "-wal"));
+        Wal { path, file: None, pause: PAUSES.0, next_attempt: None, copied: None, next_warning: None }
     }
 
     /// Truncates the log if it is too large. Call it between two transactions of the writer.
@@ -106,15 +107,7 @@ impl Wal {
 
 /// Runs a checkpoint. Returns whether it was blocked, the number of frames in the log, and how many are checkpointed.
 fn checkpoint(connection: &Connection, mode: &str) -> rusqlite::Result<(i64, i64, i64)> {
-    let read = |row: &rusqlite::Row<'_>| Ok((row.get(0)?, row.get(1)?, row.get(2)?));
-    connection.query_row(&format!("PRAGMA wal_checkpoint({mode})"), [], read)
-}
-
-fn path(location: &Location) -> Option<PathBuf> {
-    let Location::File(path) = location else { return None };
-    let mut path = path.clone().into_os_string();
-    path.push("-wal");
-    Some(path.into())
+    connection.query_row(&format!("PRAGMA wal_checkpoint({mode})"), [], |row| row.try_into())
 }
 
 /// Returns a warning if the log is too large. Any process that has the store open can check this.

@@ -2,6 +2,7 @@
 
 use crate::columns::to_i64;
 use crate::fault::{Fault, exactly_one};
+use crate::mutation::execute;
 use rusqlite::{Connection, ToSql, params, params_from_iter};
 use saga_model::run::RunId;
 use saga_store::working::{Changes, LoadedRun, NewItem, ToTell};
@@ -15,15 +16,16 @@ pub(crate) fn write_back(connection: &Connection, changes: Changes) -> Result<()
     for run in &changed {
         update(connection, run)?;
     }
-    for (run, entry) in &entries {
-        add_entry(connection, *run, entry)?;
+    for (run, StoredEntry { sequence, at, kind, call, step, body }) in &entries {
+        let values = params![run.to_string(), to_i64(*sequence), at.0, kind, call.map(|call| call.0), step, body];
+        exactly_one(execute(connection, ADD_ENTRY, values)?)?;
     }
     for (run, item) in &items {
         add_item(connection, *run, item)?;
     }
     for (run, number, at) in taken {
         let sql = "UPDATE saga_inbox SET taken = ?3 WHERE run = ?1 AND number = ?2 AND taken IS NULL";
-        exactly_one(connection.prepare_cached(sql)?.execute(params![run.to_string(), to_i64(number), at.0])?)?;
+        exactly_one(execute(connection, sql, params![run.to_string(), to_i64(number), at.0])?)?;
     }
     for (review, notice) in &reviews {
         put_review(connection, review, *notice)?;
@@ -82,13 +84,6 @@ fn update(connection: &Connection, run: &LoadedRun) -> Result<(), Fault> {
          WHERE run = ?1",
     )?;
     exactly_one(with_columns(run, |columns| statement.execute(columns))?)
-}
-
-fn add_entry(connection: &Connection, run: RunId, entry: &StoredEntry) -> Result<(), Fault> {
-    let StoredEntry { sequence, at, kind, call, step, body } = entry;
-    let mut statement = connection.prepare_cached(ADD_ENTRY)?;
-    let call = call.map(|call| call.0);
-    exactly_one(statement.execute(params![run.to_string(), to_i64(*sequence), at.0, kind, call, step, body])?)
 }
 
 /// The parameters are the run, sequence number, time, kind, call, step and body.

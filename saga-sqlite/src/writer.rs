@@ -2,9 +2,8 @@
 //!
 //! A failed job leaves no changes and does not affect the others in its batch. Results are sent only after the commit.
 
-use crate::connection::{Purpose, connect};
+use crate::database::Database;
 use crate::fault::{Fault, retry_while_busy, store_error};
-use crate::opened_file::OpenedFile;
 use crate::options::{Location, LockTimeouts};
 use crate::wal::Wal;
 use rusqlite::Connection;
@@ -83,18 +82,13 @@ pub(crate) struct Writer {
 
 impl Writer {
     /// Starts the thread with a configured connection.
-    pub(crate) fn start(
-        connection: Connection,
-        location: Location,
-        opened_file: OpenedFile,
-        timeouts: LockTimeouts,
-    ) -> Result<Writer, StoreError> {
+    pub(crate) fn start(connection: Connection, database: Database) -> Result<Writer, StoreError> {
         let (thread, committers) = channel();
         std::thread::Builder::new()
             .name("saga-sqlite".to_owned())
             .spawn(move || {
-                let log = Wal::new(&location);
-                Thread { connection: Some(connection), location, opened_file, timeouts, log }.run(&committers);
+                let log = Wal::new(&database.location);
+                Thread { connection: Some(connection), database, log }.run(&committers);
             })
             .map_err(|error| StoreError::Unavailable(format!("cannot start the writer thread: {error}")))?;
         Ok(Writer { queue: CommitQueue::new(GROUPING), thread })
@@ -118,9 +112,7 @@ impl Writer {
 struct Thread {
     /// `None` after a failure. The next batch reconnects.
     connection: Option<Connection>,
-    location: Location,
-    opened_file: OpenedFile,
-    timeouts: LockTimeouts,
+    database: Database,
     log: Wal,
 }
 
@@ -137,7 +129,7 @@ impl Thread {
                 job.reply(durable.clone().and(job_error.map_or(Ok(()), Err)));
             }
             match &self.connection {
-                Some(connection) => self.log.truncate_if_large(connection, &self.timeouts),
+                Some(connection) => self.log.truncate_if_large(connection, &self.database.timeouts),
                 None => self.log.close(),
             }
             next = committer.again();
@@ -150,21 +142,17 @@ impl Thread {
         batch: &mut [Box<dyn Job>],
         failures: &mut Vec<(usize, StoreError)>,
     ) -> Result<(), StoreError> {
-        let connection = match self.connection.take() {
-            Some(connection) => connection,
-            None => {
-                self.opened_file.check()?;
-                connect(&self.location, Purpose::Write, &self.timeouts)?
-            }
-        };
+        let database = &self.database;
+        let connection = self.connection.take().map_or_else(|| database.connect_for_writing(), Ok)?;
         // Check after the commit, so that no write to a file that was already gone is acknowledged.
-        let outcome = commit_jobs(&connection, &self.timeouts, batch, failures).and_then(|()| self.opened_file.check());
+        let outcome =
+            commit_jobs(&connection, &database.timeouts, batch, failures).and_then(|()| database.check_file());
         if let Err(error) = &outcome {
             tracing::warn!(%error, "a commit of the SQLite store failed; the store acknowledges none of its writes");
         }
         let clean = connection.is_autocommit() || connection.execute_batch("ROLLBACK").is_ok();
         // After a failure the connection's state is unknown, so discard it, unless it holds an in-memory database.
-        if matches!(self.location, Location::Memory) || (outcome.is_ok() && clean) {
+        if matches!(database.location, Location::Memory) || (outcome.is_ok() && clean) {
             self.connection = Some(connection);
         }
         outcome
@@ -182,10 +170,7 @@ fn commit_jobs(
         retry_while_busy(timeouts, || connection.prepare_cached("BEGIN IMMEDIATE")?.execute([]))?;
         match run_jobs(connection, batch, failures, savepoints) {
             Err(Fault::PartialWrite) if savepoints == Savepoints::Off => {
-                connection
-                    .prepare_cached("ROLLBACK")
-                    .and_then(|mut rollback| rollback.execute([]))
-                    .map_err(|error| store_error(&error))?;
+                connection.execute_batch("ROLLBACK").map_err(store_error)?;
                 failures.clear();
                 savepoints = Savepoints::On;
             }
