@@ -1,14 +1,15 @@
 //! The PostgreSQL backend: routes each request to the writer, to a dedicated connection, or to the pool.
 
 use crate::claim_cursor::ClaimCursor;
-use crate::dedicated_connection::{BEGIN, DedicatedConnection, work};
+use crate::dedicated_connection::{BEGIN, DedicatedConnection, work, work_of};
 use crate::fault::Fault;
 use crate::kernel_transaction::Tx;
 use crate::lease_clock::LeaseClock;
 use crate::listen_notify::Notifier;
 use crate::pooled_connection::Pool;
+use crate::rows::{Columns, Decoder};
 use crate::servers::{Servers, warnings};
-use crate::statements::Statements;
+use crate::statements::{Statement, Statements};
 use crate::writer::Writer;
 use crate::{claim, grants, mutation, query, workers};
 use saga_model::run::{RunId, Timestamp};
@@ -17,7 +18,7 @@ use saga_store::{Claim, Claimed, Clock, Lease, Refused, RunUpdates, StoreError, 
 use sqlx::{Connection, PgConnection};
 use std::pin::Pin;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 use tokio::sync::Mutex;
 
@@ -26,8 +27,6 @@ pub(crate) struct PgBackend {
     pub(crate) writer: Writer,
     pub(crate) servers: Servers,
     pub(crate) pool: Pool,
-    /// Whether the last commit failed because of the schema or its privileges.
-    pub(crate) schema_broken: Arc<AtomicBool>,
     pub(crate) claims: Arc<Mutex<DedicatedConnection>>,
     pub(crate) cursor: ClaimCursor,
     /// For renewals and everything that precedes one, which must not wait for a full pool.
@@ -52,6 +51,29 @@ impl PgBackend {
         self.clock.as_deref().map(Clock::reading)
     }
 
+    /// Runs one statement on the pool, and decodes its rows. `bind` is called for each attempt.
+    pub(crate) fn fetch<'a, T: Send + 'static>(
+        &'a self,
+        text: &'static str,
+        bind: impl Fn(Statement) -> Statement + Send + Sync + 'a,
+        decode: Decoder<T>,
+    ) -> StoreFuture<'a, Vec<T>> {
+        Box::pin(self.pool.perform(work_of(move |connection| {
+            let rows = bind(self.statements.query(text)).fetch_all(connection);
+            Box::pin(async move { rows.await?.iter().map(|row| Ok(decode(&mut Columns::of(row))?)).collect() })
+        })))
+    }
+
+    /// Like [`PgBackend::fetch`], for a statement that returns no rows.
+    pub(crate) fn execute<'a>(
+        &'a self,
+        text: &'static str,
+        bind: impl Fn(Statement) -> Statement + Send + Sync + 'a,
+    ) -> StoreFuture<'a, ()> {
+        let done = self.fetch(text, bind, |_| Ok(()));
+        Box::pin(async move { done.await.map(drop) })
+    }
+
     async fn warnings(&self) -> Result<Rows, StoreError> {
         let Some(found) = self.servers.warnings().await.map_err(Fault::into_store_error)? else {
             return Ok(Rows::default());
@@ -62,7 +84,7 @@ impl PgBackend {
     }
 
     async fn trouble(&self) -> Result<Rows, StoreError> {
-        let (statements, schema_broken) = (self.statements(), self.schema_broken.load(Ordering::Acquire));
+        let (statements, schema_broken) = (self.statements(), self.writer.schema_broken.load(Ordering::Acquire));
         let missing =
             self.pool.perform(work!(connection, [statements] grants::missing(connection, &statements, schema_broken)));
         Ok(missing.await?.into_iter().collect())

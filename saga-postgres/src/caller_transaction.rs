@@ -4,7 +4,7 @@
 use crate::PgStore;
 use crate::escape::escape;
 use crate::fault::{Fault, code};
-use crate::operators::described;
+use crate::operators::description;
 use crate::rows::Columns;
 use crate::statements::Statements;
 use crate::timestamptz::Timestamptz;
@@ -93,30 +93,24 @@ fn store_error(error: sqlx::Error) -> StoreError {
 
 impl OpenTransaction for CallerTransaction<'_> {
     async fn find(&mut self, tenant: &str, key: &str) -> Result<Option<KnownRun>, StoreError> {
-        let query = sqlx::query(self.statements.get(FIND)).bind(escape(tenant)).bind(escape(key));
+        let query = self.statements.query(FIND).bind(escape(tenant)).bind(escape(key));
         let known = query.try_map(|row| Ok((Columns::of(&row).run()?, Columns::from(&row, 1).definition()?)));
         known.fetch_optional(&mut *self.connection).await.map_err(store_error)
     }
 
     async fn first_entries(&mut self, run: RunId) -> Result<Vec<StoredEntry>, StoreError> {
         let query = sqlx::query_scalar(self.statements.get(PENDING_ENTRY)).bind(run.0);
-        match query.fetch_optional(&mut *self.connection).await.map_err(store_error)? {
-            Some(body) => Ok(vec![StoredEntry {
-                sequence: 1,
-                at: Timestamp(0),
-                kind: "started".to_owned(),
-                call: None,
-                step: None,
-                body,
-            }]),
-            None => crate::read::journal(self.connection, &self.statements, run, 0, 2)
-                .await
-                .map_err(Fault::into_store_error),
-        }
+        let Some(body) = query.fetch_optional(&mut *self.connection).await.map_err(store_error)? else {
+            let stored = crate::read::journal(&self.statements, run, 0, 2).fetch(self.connection).await;
+            return stored.map_err(Fault::into_store_error)?.into_vec();
+        };
+        let kind = "started".to_owned();
+        Ok(vec![StoredEntry { sequence: 1, at: Timestamp(0), kind, call: None, step: None, body }])
     }
 
     async fn described(&mut self, definition: &DefinitionRow) -> Result<Option<String>, StoreError> {
-        described(self.connection, &self.statements, definition).await.map_err(Fault::into_store_error)
+        let found = description(&self.statements, definition).fetch(self.connection).await;
+        Ok(found.map_err(Fault::into_store_error)?.into_vec()?.pop())
     }
 
     async fn create(&mut self, new: NewRun) -> Result<KnownRun, ClientError> {
@@ -125,7 +119,9 @@ impl OpenTransaction for CallerTransaction<'_> {
             LeaseAction::Release(Due::After(delay)) => (None, delay),
             _ => (None, Duration::ZERO),
         };
-        let query = sqlx::query(self.statements.get(ADD_RUN))
+        let query = self
+            .statements
+            .query(ADD_RUN)
             .bind(&new.tenant)
             .bind(&new.key)
             .bind(new.run.0)
@@ -148,7 +144,9 @@ impl OpenTransaction for CallerTransaction<'_> {
 
     async fn post(&mut self, tenant: &str, key: &str, post: InboxPost) -> Result<(), ClientError> {
         let (run, kind) = (post.run, ItemKind::of(&post.kind));
-        let query = sqlx::query(self.statements.get(ADD_ITEM))
+        let query = self
+            .statements
+            .query(ADD_ITEM)
             .bind(tenant)
             .bind(key)
             .bind(kind.name())

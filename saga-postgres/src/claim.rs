@@ -9,10 +9,10 @@ use crate::fault::Fault;
 use crate::rows::{self, Columns, RUN, UNCONSUMED};
 use crate::statements::Statements;
 use crate::timestamptz::Timestamptz;
-use crate::workers::{columns, distinct, interval};
+use crate::workers::{bind_definitions, interval};
 use saga_model::journal::Reason;
 use saga_model::run::{RunId, Timestamp};
-use saga_store::{Claim, Claimed, DefinitionRow, WorkerId, rules};
+use saga_store::{Claim, Claimed, WorkerId, rules};
 use sqlx::postgres::PgRow;
 use sqlx::{Executor, PgConnection};
 use std::sync::LazyLock;
@@ -132,18 +132,12 @@ pub(crate) async fn claim(
     from: Option<Position>,
 ) -> Result<(Vec<Claimed>, Scan), Fault> {
     let (due, run) = from.unwrap_or((Timestamp(0), RunId(Uuid::nil())));
-    let definitions: Vec<&DefinitionRow> = distinct(&claim.definitions);
-    let (sagas, versions, fingerprints) = columns(&definitions);
     let (tenants, limits): (Vec<_>, Vec<_>) =
         claim.limits.named().map(|(tenant, limits)| (escape(tenant), i64::from(limits))).unzip();
     if !claim.limits.is_none() {
         (&mut *connection).execute(statements.get(LOCK_CLAIMS)).await?;
     }
-    let found = sqlx::query(statements.get(&CLAIM))
-        .bind(clock.map(Timestamptz))
-        .bind(sagas)
-        .bind(versions)
-        .bind(fingerprints)
+    let found = bind_definitions(statements.query(&CLAIM).bind(clock.map(Timestamptz)), &claim.definitions)
         .bind(i64::from(claim.limit))
         .bind(escape(&claim.worker.0))
         .bind(interval(claim.lease))
@@ -169,12 +163,13 @@ pub(crate) async fn claim(
             Err(cause) => {
                 let run = Columns::from(row, 1).run()?;
                 tracing::error!(%run, %cause, "cannot read a run's row; the run is quarantined");
-                let message = rules::cause(&format!("the run's row cannot be read: {cause}"));
-                let query = sqlx::query(statements.get(QUARANTINE_UNREADABLE))
+                let message = rules::cause(&rules::unreadable_row(cause));
+                let query = statements
+                    .query(QUARANTINE_UNREADABLE)
                     .bind(run.0)
                     .bind(escape(&message))
                     .bind(Reason::JournalBroken.name())
-                    .bind(interval(UNREADABLE_RETRY));
+                    .bind(interval(rules::UNREADABLE_RETRY));
                 query.execute(&mut *connection).await?;
             }
         }
@@ -191,15 +186,10 @@ fn decode_scan(found: &PgRow) -> Result<Scan, sqlx::Error> {
 }
 
 fn decode_claimed(found: &PgRow) -> Result<Claimed, sqlx::Error> {
-    let (summary, _) = rows::run(&mut Columns::from(found, 1))?;
-    let more = &mut Columns::from(found, 1 + rows::RUN_COLUMNS);
-    let row = saga_store::RunRow { unconsumed_signals: more.number()?, ..summary };
-    let (at, lost_by) = (more.timestamp()?, more.maybe_text()?.map(WorkerId));
+    let from = &mut Columns::from(found, 1);
+    let (row, at, lost_by) = (rows::run_with_signals(from)?, from.timestamp()?, from.maybe_text()?.map(WorkerId));
     Ok(Claimed { row, at, due: Columns::of(found).timestamp()?, lost_by })
 }
-
-/// The delay before an undecodable row is claimed again, in case it has been repaired.
-const UNREADABLE_RETRY: Duration = Duration::from_secs(300);
 
 /// Constraints reject most undecodable rows, but they can be dropped.
 const QUARANTINE_UNREADABLE: &str = "

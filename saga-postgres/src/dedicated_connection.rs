@@ -31,7 +31,7 @@ macro_rules! work {
     ($connection:ident, [$($value:ident),*] $call:expr) => {
         $crate::dedicated_connection::work_of(move |$connection: &mut sqlx::PgConnection| {
             $(let $value = $value.clone();)*
-            Box::pin(async move { $call.await })
+            Box::pin(async move { $call.await.map_err($crate::fault::Fault::from) })
         })
     };
 }
@@ -100,7 +100,7 @@ impl DedicatedConnection {
     /// writers.
     pub(crate) async fn count_commits(&mut self, schema: &str) -> Result<(), Fault> {
         let delete = format!("DELETE FROM {schema}.saga_writers WHERE seen < clock_timestamp() - interval '7 days'");
-        self.transact(work!(connection, [delete] execute(connection, delete))).await?;
+        self.transact(work!(connection, [delete] connection.execute(AssertSqlSafe(delete)))).await?;
         self.counter = Some(CommitCounter::new(schema));
         Ok(())
     }
@@ -206,10 +206,7 @@ impl DedicatedConnection {
     }
 
     /// Looks up whether the last transaction, whose response was lost, committed. Without a counter it returns `false`,
-    /// because a retry is harmless.
-    ///
-    /// # Errors
-    /// Fails if the outcome cannot be determined. The transaction must then not be retried.
+    /// because a retry is harmless. After an error the outcome is unknown, and the transaction must not be retried.
     async fn was_committed(&mut self) -> Result<bool, Fault> {
         let Some(counter) = self.counter.clone() else { return Ok(false) };
         let until = Instant::now() + LOOKUP_TIMEOUT;
@@ -295,10 +292,7 @@ pub(crate) struct RetryState {
 }
 
 impl RetryState {
-    /// Waits until the next attempt should start.
-    ///
-    /// # Errors
-    /// Returns `fault` if it should not be retried.
+    /// Waits until the next attempt should start, or returns `fault` if it should not be retried.
     pub(crate) async fn backoff(&mut self, fault: Fault) -> Result<(), Fault> {
         let Fault::Sql(error) = &fault else { return Err(fault) };
         match classify(error) {
@@ -317,9 +311,4 @@ impl RetryState {
             _ => Err(fault),
         }
     }
-}
-
-async fn execute(connection: &mut PgConnection, sql: String) -> Result<(), Fault> {
-    connection.execute(AssertSqlSafe(sql)).await?;
-    Ok(())
 }

@@ -147,10 +147,7 @@ impl Fault {
     }
 }
 
-/// Checks the number of changed rows.
-///
-/// # Errors
-/// Returns [`Fault::WrongRowCount`] if it differs. The transaction must then be rolled back.
+/// Checks the number of changed rows. After an error, the transaction must be rolled back.
 pub(crate) fn check_row_count(expected: usize, changed: u64) -> Result<(), Fault> {
     if u64::try_from(expected).is_ok_and(|expected| expected == changed) {
         return Ok(());

@@ -1,13 +1,11 @@
 //! Translates a run filter to a condition on `saga_runs r` with 17 parameters.
 
 use crate::escape::escape;
-use crate::statements::Statements;
+use crate::statements::{Statement, Statements};
 use crate::timestamptz::Timestamptz;
-use saga_store::{RunFilter, RunQuery};
-use sqlx::postgres::{PgArguments, Postgres};
-use sqlx::query::Query;
+use saga_store::RunQuery;
 
-/// With the collation "C", `lower` folds only ASCII letters, as [`RunFilter`] documents.
+/// With the collation "C", `lower` folds only ASCII letters, as [`saga_store::RunFilter`] documents.
 const CONDITION: &str = r#"
     ($1::text[] IS NULL OR r.state = ANY($1)) AND ($2::text IS NULL OR r.saga = $2)
     AND ($3::bigint IS NULL OR r.version = $3) AND ($4::text IS NULL OR r.tenant = $4)
@@ -42,11 +40,8 @@ impl Filtered {
     }
 
     /// Picks the variant for the query, and binds its parameters.
-    pub(crate) fn query(
-        &'static self,
-        statements: &Statements,
-        RunQuery { filter, labels, after, .. }: &RunQuery,
-    ) -> Query<'static, Postgres, PgArguments> {
+    pub(crate) fn query(&'static self, statements: &Statements, query: &RunQuery) -> Statement {
+        let RunQuery { filter, labels, after, .. } = query;
         let (mut firsts, mut lasts, mut numbers) = (Vec::new(), Vec::new(), Vec::new());
         for (label, number) in labels.iter().zip(1_i64..) {
             // Adds an empty range, so that a label without ranges is still counted.
@@ -56,26 +51,25 @@ impl Filtered {
                 numbers.push(number);
             }
         }
-        let query = sqlx::query(statements.get(&self.0[usize::from(!labels.is_empty())]));
-        let (created, run) = after.map(|(created, run)| (Timestamptz(created), run.0)).unzip();
-        bind_filter(query, filter).bind(firsts).bind(lasts).bind(numbers).bind(created).bind(run)
+        let states: Vec<&str> = filter.states.iter().map(|state| state.name()).collect();
+        statements
+            .query(&self.0[usize::from(!labels.is_empty())])
+            .bind((!states.is_empty()).then_some(states))
+            .bind(filter.saga.as_deref().map(escape))
+            .bind(filter.version.map(i64::from))
+            .bind(filter.tenant.as_deref().map(escape))
+            .bind(filter.key.as_deref().map(escape))
+            .bind(filter.step.as_deref().map(escape))
+            .bind(filter.text.as_deref().map(|text| escape(text).to_ascii_lowercase()))
+            .bind(filter.reason.map(|reason| reason.name()))
+            .bind(filter.reference.as_deref().map(escape))
+            .bind(filter.created_from.map(Timestamptz))
+            .bind(filter.created_before.map(Timestamptz))
+            .bind(filter.still_since.map(Timestamptz))
+            .bind(firsts)
+            .bind(lasts)
+            .bind(numbers)
+            .bind(after.map(|(created, _)| Timestamptz(created)))
+            .bind(after.map(|(_, run)| run.0))
     }
-}
-
-/// Binds the first twelve parameters.
-fn bind_filter<'q>(query: Query<'q, Postgres, PgArguments>, filter: &RunFilter) -> Query<'q, Postgres, PgArguments> {
-    let states: Vec<&str> = filter.states.iter().map(|state| state.name()).collect();
-    query
-        .bind((!states.is_empty()).then_some(states))
-        .bind(filter.saga.as_deref().map(escape))
-        .bind(filter.version.map(i64::from))
-        .bind(filter.tenant.as_deref().map(escape))
-        .bind(filter.key.as_deref().map(escape))
-        .bind(filter.step.as_deref().map(escape))
-        .bind(filter.text.as_deref().map(|text| escape(text).to_ascii_lowercase()))
-        .bind(filter.reason.map(|reason| reason.name()))
-        .bind(filter.reference.as_deref().map(escape))
-        .bind(filter.created_from.map(Timestamptz))
-        .bind(filter.created_before.map(Timestamptz))
-        .bind(filter.still_since.map(Timestamptz))
 }

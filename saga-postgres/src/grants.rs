@@ -2,7 +2,7 @@
 
 use crate::fault::Fault;
 use crate::statements::Statements;
-use sqlx::{PgConnection, Row};
+use sqlx::PgConnection;
 
 /// Checks the tables, and the privileges that workers need on them. It checks the roles that are currently listening
 /// for notifications and, if `$1` is true, the current role: a read-only client needs fewer privileges. A column-level
@@ -44,7 +44,7 @@ pub(crate) async fn missing(
     statements: &Statements,
     is_worker: bool,
 ) -> Result<Option<String>, Fault> {
-    let found = sqlx::query(statements.get(MISSING)).persistent(false).bind(is_worker).fetch_all(connection).await?;
-    let missing: Vec<String> = found.iter().map(|row| row.try_get(0)).collect::<Result<_, _>>()?;
+    let query = sqlx::query_scalar(statements.get(MISSING)).persistent(false).bind(is_worker);
+    let missing: Vec<String> = query.fetch_all(connection).await?;
     Ok((!missing.is_empty()).then(|| format!("runs wait until this is fixed: {}", missing.join("; "))))
 }

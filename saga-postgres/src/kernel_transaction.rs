@@ -51,7 +51,7 @@ impl Transaction for Tx<'_> {
                 let now = self.now().await?;
                 Ok(load::due_notices(self.connection, self.statements, *limit, *backoff, now).await?.into())
             }
-            load => load::load(self.connection, self.statements, load).await,
+            load => load::select(self.statements, load)?.fetch(self.connection).await,
         }
     }
 

@@ -13,7 +13,7 @@ const VALID_FOR: Duration = Duration::from_secs(1);
 
 #[derive(Debug, Default)]
 pub(crate) struct LeaseClock {
-    pace: Pace,
+    jumps: Pace,
     /// The last result, and when it was computed.
     last: Mutex<Option<(Timestamp, Instant)>>,
     /// Whether the server's clock is ahead of that result.
@@ -29,7 +29,7 @@ impl LeaseClock {
 
     /// Returns the time, given a new reading of the server's clock.
     pub(crate) fn observe(&self, now: Timestamp, lease: Duration) -> Timestamp {
-        let judged = self.pace.judged(now, SystemClock.steady(), lease);
+        let judged = self.jumps.judged(now, SystemClock.steady(), lease);
         self.ahead.store(judged < now, Ordering::Relaxed);
         *self.last.lock().unwrap_or_else(PoisonError::into_inner) = Some((judged, Instant::now()));
         judged
@@ -42,6 +42,6 @@ impl LeaseClock {
 
     /// Returns the time on a clock that a test has injected.
     pub(crate) fn injected(&self, clock: &dyn Clock, now: Timestamp, lease: Duration) -> Timestamp {
-        self.pace.judged(now, clock.steady(), lease)
+        self.jumps.judged(now, clock.steady(), lease)
     }
 }

@@ -43,6 +43,7 @@ mod query;
 mod read;
 mod rows;
 mod schema;
+mod select;
 mod servers;
 mod session;
 mod statements;

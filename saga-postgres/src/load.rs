@@ -3,16 +3,15 @@
 use crate::escape::escape;
 use crate::fault::Fault;
 use crate::operators::{self, UNDELIVERED};
-use crate::query::{Select, lenient, strict};
-use crate::rows::{self, Columns, REVIEW, RUN, RUN_COLUMNS, UNCONSUMED, ids};
+use crate::rows::{self, Columns, REVIEW, RUN, UNCONSUMED, ids};
+use crate::select::{Select, lenient, strict};
 use crate::statements::{Statements, sql};
 use crate::timestamptz::Timestamptz;
 use crate::write_back::column;
 use saga_model::run::{RunId, Timestamp};
-use saga_store::backend::{Load, OpenReview, Rows, unsupported};
+use saga_store::backend::{Load, OpenReview, unsupported};
 use saga_store::rules;
 use saga_store::working::{ItemKind, LoadedItem, LoadedRun};
-use sqlx::postgres::PgRow;
 use sqlx::{PgConnection, Row};
 use std::time::Duration;
 use uuid::Uuid;
@@ -47,7 +46,7 @@ pub(crate) async fn runs(
     for row in &select.bind(ids(runs)).bind(clock.map(Timestamptz)).fetch_all(connection).await? {
         now = Columns::of(row).timestamp()?;
         if Columns::from(row, 1).next::<Option<Uuid>>()?.is_some() {
-            found.push(run(row, 1)?);
+            found.push(run(&mut Columns::from(row, 1))?);
         }
     }
     Ok((found, now))
@@ -71,14 +70,14 @@ pub(crate) async fn due_notices(
     );
     let mut reviews = Vec::new();
     for row in &select.bind(Timestamptz(now)).bind(i64::from(limit)).fetch_all(&mut *connection).await? {
-        match rows::open_review(row) {
+        match rows::open_review(&mut Columns::of(row)) {
             Ok(review) => reviews.push(review),
             Err(cause) => {
                 tracing::warn!(%cause, "cannot read a review: its owner gets no notice");
                 let (run, number): (Uuid, i64) = (row.try_get("run")?, row.try_get("review")?);
                 let attempts = rows::notice_attempts(row).saturating_add(1);
                 let due = Timestamptz(rules::notify_again(now, backoff, attempts));
-                let update = sqlx::query(statements.get(POSTPONE_NOTICE)).bind(run).bind(number);
+                let update = statements.query(POSTPONE_NOTICE).bind(run).bind(number);
                 update.bind(due).bind(i64::from(attempts)).execute(&mut *connection).await?;
             }
         }
@@ -86,13 +85,8 @@ pub(crate) async fn due_notices(
     Ok(reviews)
 }
 
-/// Performs every other [`Load`].
-pub(crate) async fn load(connection: &mut PgConnection, statements: &Statements, load: &Load) -> Result<Rows, Fault> {
-    let (statement, decode) = select(statements, load)?;
-    Ok(decode(&statement.fetch_all(connection).await?)?)
-}
-
-fn select(statements: &Statements, load: &Load) -> Result<Select, Fault> {
+/// Returns the statement for any other [`Load`].
+pub(crate) fn select(statements: &Statements, load: &Load) -> Result<Select, Fault> {
     Ok(match load {
         Load::RunsByKey(keys) => {
             let select = sql!(
@@ -100,49 +94,42 @@ fn select(statements: &Statements, load: &Load) -> Result<Select, Fault> {
                 "SELECT {RUN}, r.input_digest, r.quarantined_as FROM unnest($1::text[], $2::text[]) k (tenant, key)
                  JOIN {{schema}}.saga_runs r ON r.tenant = k.tenant AND r.key = k.key"
             );
-            (
-                select.bind(column(keys, |key| escape(&key.0))).bind(column(keys, |key| escape(&key.1))),
-                strict(|row| run(row, 0)),
-            )
+            strict(select.bind(column(keys, |key| escape(&key.0))).bind(column(keys, |key| escape(&key.1))), run)
         }
         Load::Items { pending, ids: wanted } => {
-            let select = sqlx::query(statements.get(ITEMS)).bind(ids(pending));
-            (select.bind(column(wanted, |(run, _)| run.0)).bind(column(wanted, |(_, id)| escape(id))), strict(item))
+            let select = statements.query(ITEMS).bind(ids(pending));
+            strict(select.bind(column(wanted, |(run, _)| run.0)).bind(column(wanted, |(_, id)| escape(id))), item)
         }
         Load::JournalEnds(runs) => {
             let text = "SELECT run, max(sequence) FROM {schema}.saga_journal WHERE run = ANY($1) GROUP BY run";
-            let decode = |row: &PgRow| Ok((Columns::of(row).run()?, Columns::from(row, 1).number()?));
-            (sqlx::query(statements.get(text)).bind(ids(runs)), strict(decode))
+            strict(statements.query(text).bind(ids(runs)), |from| Ok((from.run()?, from.number()?)))
         }
         Load::Reviews(runs) => {
             let select = sql!(statements, "SELECT {REVIEW} FROM {{schema}}.saga_reviews WHERE run = ANY($1)");
-            let decode =
-                |row: &PgRow| rows::review(row).map(|(review, due, attempts)| (review, due.zip(Some(attempts))));
-            (select.bind(ids(runs)), strict(decode))
+            strict(select.bind(ids(runs)), rows::review)
         }
         Load::UnlockedRuns(runs) => {
             let select = sql!(
                 statements,
                 "SELECT {RUN}, {UNCONSUMED} FROM {{schema}}.saga_runs r WHERE r.run = ANY($1) FOR UPDATE OF r SKIP LOCKED"
             );
-            (select.bind(ids(runs)), lenient(rows::run_with_signals))
+            lenient(select.bind(ids(runs)), rows::run_with_signals)
         }
         Load::OpenReview { run, review } => {
             let select = sql!(
                 statements,
                 "SELECT {REVIEW} FROM {{schema}}.saga_reviews WHERE run = $1 AND review = $2 AND settled_at IS NULL FOR UPDATE"
             );
-            (select.bind(run.0).bind(i64::from(*review)), strict(rows::open_review))
+            strict(select.bind(run.0).bind(i64::from(*review)), rows::open_review)
         }
         // The table has one row, which has the number 0 and an empty hash before the first record.
         Load::AuditEnd => {
-            let select = sqlx::query(statements.get("SELECT number, hash FROM {schema}.saga_audit_end FOR UPDATE"));
-            (select, strict(|row| Ok((Columns::of(row).number()?, Columns::from(row, 1).text()?))))
+            let select = statements.query("SELECT number, hash FROM {schema}.saga_audit_end FOR UPDATE");
+            strict(select, |from| Ok((from.number()?, from.text()?)))
         }
         Load::SchedulePlan(name) => {
-            let select =
-                sqlx::query(statements.get("SELECT plan FROM {schema}.saga_schedules WHERE name = $1 FOR UPDATE"));
-            (select.bind(name), strict(|row| row.try_get::<String, _>(0)))
+            let select = statements.query("SELECT plan FROM {schema}.saga_schedules WHERE name = $1 FOR UPDATE");
+            strict(select.bind(name), |from| from.next::<String>())
         }
         Load::UndeliveredMessage(id) => {
             let select = sql!(
@@ -151,20 +138,18 @@ fn select(statements: &Statements, load: &Load) -> Result<Select, Fault> {
                 UNDELIVERED[0],
                 UNDELIVERED[1]
             );
-            (select.bind(*id), strict(operators::undelivered))
+            strict(select.bind(*id), operators::undelivered)
         }
         other => return Err(unsupported(other).into()),
     })
 }
 
-fn run(row: &PgRow, first_column: usize) -> Result<LoadedRun, sqlx::Error> {
-    let (summary, cancel) = rows::run(&mut Columns::from(row, first_column))?;
-    let more = &mut Columns::from(row, first_column + RUN_COLUMNS);
-    Ok(LoadedRun { row: summary, cancel, input_digest: more.text()?, aside: more.maybe_reason()? })
+fn run(from: &mut Columns<'_>) -> Result<LoadedRun, sqlx::Error> {
+    let (row, cancel) = rows::run(from)?;
+    Ok(LoadedRun { row, cancel, input_digest: from.text()?, aside: from.maybe_reason()? })
 }
 
-fn item(row: &PgRow) -> Result<(RunId, LoadedItem), sqlx::Error> {
-    let from = &mut Columns::of(row);
+fn item(from: &mut Columns<'_>) -> Result<(RunId, LoadedItem), sqlx::Error> {
     let (run, number, at) = (from.run()?, from.number()?, from.timestamp()?);
     let kind = ItemKind::named(&from.text()?, from.maybe_text()?);
     Ok((run, LoadedItem { number, at, kind, once: from.maybe_text()?, taken: from.maybe_timestamp()? }))

@@ -3,13 +3,15 @@
 use crate::dedicated_connection::{BEGIN, DedicatedConnection, RetryState, Work, work};
 use crate::fault::Fault;
 use crate::servers::Servers;
-use sqlx::{Executor, PgConnection};
+use sqlx::Executor;
 use std::io;
 use std::time::{Duration, Instant};
 
 /// Without this, the server finishes a statement and keeps its locks after the client has gone. Not every platform
 /// supports the setting.
 const END_WITH_CLIENT: &str = "DO $$ BEGIN PERFORM set_config('client_connection_check_interval', '1s', true); EXCEPTION WHEN OTHERS THEN NULL; END $$";
+
+const IS_BUSY: &str = "SELECT EXISTS (SELECT FROM pg_stat_activity WHERE pid = $1 AND state IS DISTINCT FROM 'idle')";
 
 /// Runs and commits `work`, with retries. `work` must be idempotent.
 pub(crate) async fn transact(
@@ -59,7 +61,8 @@ async fn until_lost(observer: &mut DedicatedConnection, process: i32, interval: 
     let (started, mut misses) = (Instant::now(), 0);
     while misses < 2 {
         tokio::time::sleep(interval).await;
-        match observer.perform_once(work!(connection, [process] is_busy(connection, process))).await {
+        let is_busy = work!(connection, [] sqlx::query_scalar(IS_BUSY).bind(process).fetch_one(connection));
+        match observer.perform_once(is_busy).await {
             // An error such as "too many connections" shows that the server is alive.
             Ok(true) | Err(Fault::Sql(sqlx::Error::Database(_))) => {
                 misses = 0;
@@ -69,9 +72,4 @@ async fn until_lost(observer: &mut DedicatedConnection, process: i32, interval: 
         }
     }
     Fault::Sql(sqlx::Error::Io(io::Error::new(io::ErrorKind::TimedOut, "the connection was lost during a migration")))
-}
-
-async fn is_busy(connection: &mut PgConnection, process: i32) -> Result<bool, Fault> {
-    let sql = "SELECT EXISTS (SELECT FROM pg_stat_activity WHERE pid = $1 AND state IS DISTINCT FROM 'idle')";
-    Ok(sqlx::query_scalar(sql).bind(process).fetch_one(connection).await?)
 }

@@ -2,8 +2,8 @@
 
 use crate::escape::escape;
 use crate::fault::{Fault, check_row_count};
-use crate::rows::bigint;
-use crate::statements::Statements;
+use crate::rows::{bigint, bind_definition};
+use crate::statements::{Statement, Statements};
 use crate::timestamptz::Timestamptz;
 use crate::workers::{self, interval};
 use crate::write_back::{column, escape_optional};
@@ -11,9 +11,7 @@ use saga_model::run::Timestamp;
 use saga_store::audit::AuditEntry;
 use saga_store::backend::{Assignment, Mutation, unsupported};
 use saga_store::{BatchRow, PausedRow, ScheduleRow};
-use sqlx::postgres::PgArguments;
-use sqlx::query::Query;
-use sqlx::{PgConnection, Postgres};
+use sqlx::PgConnection;
 
 /// Deletes messages whose current attempt is the given one. If another relay has taken a message since, deleting it
 /// would let the next message of its key overtake it.
@@ -28,49 +26,43 @@ pub(crate) const DELIVERED: &str = "
         FOR UPDATE OF k SKIP LOCKED)
     DELETE FROM {schema}.saga_outbox_keys k USING last WHERE k.key = last.key";
 
+const PUT_DESCRIPTION: &str = "
+    INSERT INTO {schema}.saga_definitions (saga, version, fingerprint, machine) VALUES ($1, $2, $3, $4)
+    ON CONFLICT (saga, version, fingerprint) DO UPDATE SET machine = excluded.machine";
+
 pub(crate) async fn apply(
     connection: &mut PgConnection,
     statements: &Statements,
     mutation: &Mutation,
     clock: Option<Timestamp>,
 ) -> Result<bool, Fault> {
-    match mutation {
+    let sequence = match mutation {
         Mutation::EnrollWorker { worker, definitions, lease, retention } => {
-            workers::enroll(connection, statements, worker, definitions, (*lease, *retention), clock).await?;
+            workers::enroll(statements, worker, definitions, (*lease, *retention), clock)
         }
-        Mutation::ReleaseWorker(worker) => workers::leave(connection, statements, worker, clock).await?,
-        Mutation::PutDescriptions(rows) => {
-            let text =
-                "INSERT INTO {schema}.saga_definitions (saga, version, fingerprint, machine) VALUES ($1, $2, $3, $4)
-                        ON CONFLICT (saga, version, fingerprint) DO UPDATE SET machine = excluded.machine";
-            for (definition, description) in rows {
-                let insert = sqlx::query(statements.get(text))
-                    .bind(escape(&definition.saga))
-                    .bind(i64::from(definition.version));
-                insert
-                    .bind(definition.fingerprint.to_string())
-                    .bind(escape(description))
-                    .execute(&mut *connection)
-                    .await?;
-            }
-        }
-        mutation => {
-            let changed = statement(statements, mutation)?.execute(connection).await?.rows_affected();
-            match mutation {
-                Mutation::SwapRegister { .. } | Mutation::StopBatch { .. } => return Ok(changed == 1),
-                Mutation::RetireKeys(handovers) => check_row_count(handovers.len(), changed)?,
-                Mutation::DeleteRuns(runs) => check_row_count(runs.len(), changed)?,
-                Mutation::AppendAudit(_) => check_row_count(1, changed)?,
-                _ => {}
-            }
-        }
+        Mutation::ReleaseWorker(worker) => workers::leave(statements, worker, clock),
+        Mutation::PutDescriptions(rows) => column(rows, |(definition, text)| {
+            bind_definition(statements.query(PUT_DESCRIPTION), definition).bind(escape(text))
+        }),
+        mutation => vec![statement(statements, mutation)?],
+    };
+    let mut changed = 0;
+    for statement in sequence {
+        changed = statement.execute(&mut *connection).await?.rows_affected();
+    }
+    match mutation {
+        Mutation::SwapRegister { .. } | Mutation::StopBatch { .. } => return Ok(changed == 1),
+        Mutation::RetireKeys(handovers) => check_row_count(handovers.len(), changed)?,
+        Mutation::DeleteRuns(runs) => check_row_count(runs.len(), changed)?,
+        Mutation::AppendAudit(_) => check_row_count(1, changed)?,
+        _ => {}
     }
     Ok(true)
 }
 
 /// Returns the statement for a mutation that needs only one.
-fn statement(statements: &Statements, mutation: &Mutation) -> Result<Query<'static, Postgres, PgArguments>, Fault> {
-    let sql = |text| sqlx::query(statements.get(text));
+fn statement(statements: &Statements, mutation: &Mutation) -> Result<Statement, Fault> {
+    let sql = |text| statements.query(text);
     Ok(match mutation {
         Mutation::SetClaimFigures(worker, claims) => {
             let update = sql("UPDATE {schema}.saga_workers SET taken_over = $2, waited = $3 WHERE worker = $1");

@@ -2,8 +2,8 @@
 
 use crate::escape::escape;
 use crate::fault::Fault;
-use crate::read::decode_all;
-use crate::rows::{self, Columns, REVIEW, REVIEW_COLUMNS, bigint};
+use crate::rows::{self, Columns, REVIEW, bigint, bind_page};
+use crate::select::{Select, lenient};
 use crate::statements::Statements;
 use saga_model::journal::Action;
 use saga_model::run::RunId;
@@ -12,7 +12,6 @@ use saga_store::{
     BatchRow, DefinitionRow, DescriptionRow, ListedReview, NewBatch, Page, PausedRow, Proposal, ReviewFilter,
     UndeliveredRow,
 };
-use sqlx::PgConnection;
 use sqlx::postgres::PgRow;
 use std::sync::LazyLock;
 use uuid::Uuid;
@@ -31,26 +30,18 @@ static REVIEWS: LazyLock<String> = LazyLock::new(|| {
     )
 });
 
-pub(crate) async fn reviews(
-    connection: &mut PgConnection,
-    statements: &Statements,
-    filter: &ReviewFilter,
-    page: Page,
-) -> Result<Vec<ListedReview>, Fault> {
-    let query = sqlx::query(statements.get(&REVIEWS))
+pub(crate) fn reviews(statements: &Statements, filter: &ReviewFilter, page: Page) -> Select {
+    let select = statements
+        .query(&REVIEWS)
         .bind(filter.settled)
         .bind(filter.run.map(|run| run.0))
         .bind(filter.saga.as_deref().map(escape))
         .bind(filter.owner.as_deref().map(escape))
         .bind(filter.reason.map(|reason| reason.name()))
-        .bind(filter.assignee.as_deref().map(escape))
-        .bind(bigint(page.skip))
-        .bind(i64::from(page.limit));
-    Ok(decode_all(&query.fetch_all(connection).await?, |row| {
-        let (review, ..) = rows::review(row)?;
-        let from = &mut Columns::from(row, REVIEW_COLUMNS);
+        .bind(filter.assignee.as_deref().map(escape));
+    lenient(bind_page(select, page), |from| {
         Ok(ListedReview {
-            review,
+            review: rows::review(from)?.0,
             tenant: from.text()?,
             key: from.text()?,
             definition: from.definition()?,
@@ -58,7 +49,7 @@ pub(crate) async fn reviews(
             assignee: from.maybe_text()?,
             proposal: proposal(from)?,
         })
-    }))
+    })
 }
 
 fn proposal(from: &mut Columns<'_>) -> Result<Option<Proposal>, sqlx::Error> {
@@ -68,18 +59,9 @@ fn proposal(from: &mut Columns<'_>) -> Result<Option<Proposal>, sqlx::Error> {
     Ok(by.zip(at).zip(action).map(|((by, at), action)| Proposal { by, at, action, note, body }))
 }
 
-const DESCRIBED: &str =
-    "SELECT machine FROM {schema}.saga_definitions WHERE saga = $1 AND version = $2 AND fingerprint = $3";
-
-pub(crate) async fn described(
-    connection: &mut PgConnection,
-    statements: &Statements,
-    definition: &DefinitionRow,
-) -> Result<Option<String>, Fault> {
-    let query =
-        sqlx::query(statements.get(DESCRIBED)).bind(escape(&definition.saga)).bind(i64::from(definition.version));
-    let row = query.bind(definition.fingerprint.to_string()).fetch_optional(connection).await?;
-    Ok(row.and_then(|row| Columns::of(&row).text().ok()))
+pub(crate) fn description(statements: &Statements, definition: &DefinitionRow) -> Select {
+    let text = "SELECT machine FROM {schema}.saga_definitions WHERE saga = $1 AND version = $2 AND fingerprint = $3";
+    lenient(rows::bind_definition(statements.query(text), definition), |from| from.text())
 }
 
 const DESCRIPTIONS: &str = "
@@ -88,24 +70,18 @@ const DESCRIPTIONS: &str = "
             WHERE r.saga = d.saga AND r.version = d.version AND r.fingerprint = d.fingerprint AND NOT r.ended)
     FROM {schema}.saga_definitions d ORDER BY d.saga, d.version, d.fingerprint";
 
-pub(crate) async fn descriptions(
-    connection: &mut PgConnection,
-    statements: &Statements,
-) -> Result<Vec<DescriptionRow>, Fault> {
-    Ok(decode_all(&sqlx::query(statements.get(DESCRIPTIONS)).fetch_all(connection).await?, |row| {
-        let from = &mut Columns::of(row);
+pub(crate) fn descriptions(statements: &Statements) -> Select {
+    lenient(statements.query(DESCRIPTIONS), |from| {
         Ok(DescriptionRow { definition: from.definition()?, machine: from.text()?, open: from.number()? })
-    }))
+    })
 }
 
-const PAUSED: &str = "SELECT saga, version, paused_by, at, why FROM {schema}.saga_paused ORDER BY saga, version";
-
-pub(crate) async fn paused(connection: &mut PgConnection, statements: &Statements) -> Result<Vec<PausedRow>, Fault> {
-    Ok(decode_all(&sqlx::query(statements.get(PAUSED)).fetch_all(connection).await?, |row| {
-        let from = &mut Columns::of(row);
+pub(crate) fn pauses(statements: &Statements) -> Select {
+    let text = "SELECT saga, version, paused_by, at, why FROM {schema}.saga_paused ORDER BY saga, version";
+    lenient(statements.query(text), |from| {
         let (saga, version, by, at) = (from.text()?, from.small_number()?, from.text()?, from.timestamp()?);
         Ok(PausedRow { saga, version, by, at, why: from.text()? })
-    }))
+    })
 }
 
 const BATCHES: &str = "
@@ -115,19 +91,12 @@ const BATCHES: &str = "
     FROM {schema}.saga_batches b WHERE $1::uuid IS NULL OR b.batch = $1
     ORDER BY b.at DESC, b.batch DESC OFFSET $2 LIMIT $3";
 
-/// Returns one batch, or a page of all.
-pub(crate) async fn batches(
-    connection: &mut PgConnection,
-    statements: &Statements,
-    one: Option<Uuid>,
-    page: Page,
-) -> Result<Vec<BatchRow>, Fault> {
-    let query = sqlx::query(statements.get(BATCHES)).bind(one).bind(bigint(page.skip)).bind(i64::from(page.limit));
-    Ok(decode_all(&query.fetch_all(connection).await?, batch_row))
+/// Selects the batch `id`, or a page of all.
+pub(crate) fn batches(statements: &Statements, id: Option<Uuid>, page: Page) -> Select {
+    lenient(bind_page(statements.query(BATCHES).bind(id), page), batch_row)
 }
 
-fn batch_row(row: &PgRow) -> Result<BatchRow, sqlx::Error> {
-    let from = &mut Columns::of(row);
+fn batch_row(from: &mut Columns<'_>) -> Result<BatchRow, sqlx::Error> {
     let (batch, what, items) = (from.next()?, from.text()?, from.next::<String>()?);
     let items = serde_json::from_str(&items)
         .map_err(|error| sqlx::Error::ColumnDecode { index: "items".to_owned(), source: error.into() })?;
@@ -154,28 +123,23 @@ static AUDIT: LazyLock<[String; 2]> = LazyLock::new(|| {
     })
 });
 
-pub(crate) async fn audit(
-    connection: &mut PgConnection,
-    statements: &Statements,
-    filter: &AuditFilter,
-    after: u64,
-    limit: u32,
-) -> Result<Vec<AuditEntry>, Fault> {
-    let query = sqlx::query(statements.get(&AUDIT[usize::from(filter.newest_first)]))
+pub(crate) fn audit(statements: &Statements, filter: &AuditFilter, after: u64, limit: u32) -> Select {
+    let select = statements
+        .query(&AUDIT[usize::from(filter.newest_first)])
         .bind(bigint(after))
         .bind(filter.run.map(|run| run.0))
         .bind(filter.batch)
         .bind(filter.actor.as_deref().map(escape))
         .bind(filter.action.as_deref().map(escape))
         .bind(i64::from(limit));
-    let entry = |row: &PgRow| {
-        let from = &mut Columns::of(row);
-        let (text, hash, number, actor, action) =
-            (from.next()?, from.next()?, from.number()?, from.text()?, from.text()?);
-        let run = from.next::<Option<Uuid>>()?.map(RunId);
-        Ok(AuditEntry::from_row(text, hash, (number, &actor, &action, run, from.next()?))?)
-    };
-    query.fetch_all(connection).await?.iter().map(entry).collect()
+    Select(select, Box::new(|rows| rows.iter().map(audit_entry).collect()))
+}
+
+fn audit_entry(row: &PgRow) -> Result<AuditEntry, Fault> {
+    let from = &mut Columns::of(row);
+    let (text, hash, number, actor, action) = (from.next()?, from.next()?, from.number()?, from.text()?, from.text()?);
+    let run = from.next::<Option<Uuid>>()?.map(RunId);
+    Ok(AuditEntry::from_row(text, hash, (number, &actor, &action, run, from.next()?))?)
 }
 
 /// The starts of two statements whose rows [`undelivered`] decodes: for dead letters, and for messages being retried.
@@ -187,8 +151,7 @@ pub(crate) const UNDELIVERED: [&str; 2] = [
 ];
 
 /// Decodes a message, and whether a relay is sending it.
-pub(crate) fn undelivered(row: &PgRow) -> Result<(UndeliveredRow, bool), sqlx::Error> {
-    let from = &mut Columns::of(row);
+pub(crate) fn undelivered(from: &mut Columns<'_>) -> Result<(UndeliveredRow, bool), sqlx::Error> {
     let message = UndeliveredRow {
         message: from.next()?,
         key: from.text()?,

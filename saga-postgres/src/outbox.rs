@@ -2,18 +2,14 @@
 //!
 //! A writer locks the message's key until it commits, so the messages of a key are numbered in commit order.
 
-use crate::dedicated_connection::work;
-use crate::escape::{escape, unescape};
-use crate::fault::Fault;
+use crate::escape::escape;
 use crate::mutation::DELIVERED;
-use crate::statements::Statements;
-use crate::timestamptz::Timestamptz;
+use crate::rows::Columns;
 use crate::workers::interval;
+use crate::write_back::column;
 use crate::{PgStore, PgTransaction};
 use saga_store::outbox::{AfterFailure, Delivery, Message, Outbox, Targets};
 use saga_store::{StoreFuture, rules};
-use sqlx::postgres::PgRow;
-use sqlx::{PgConnection, Row};
 use std::time::Duration;
 use uuid::Uuid;
 
@@ -79,8 +75,8 @@ impl PgTransaction {
         let (id, body) = (Uuid::now_v7(), body.into());
         let accepted = self.targets.accept(topic, key, &body);
         accepted.map_err(|undeliverable| sqlx::Error::Encode(Box::new(undeliverable)))?;
-        let statement = self.statements.get(WRITE);
-        sqlx::query(statement).bind(id).bind(escape(key)).bind(escape(topic)).bind(body).execute(&mut **self).await?;
+        let insert = self.statements.query(WRITE).bind(id).bind(escape(key)).bind(escape(topic)).bind(body);
+        insert.execute(&mut **self).await?;
         Ok(id)
     }
 }
@@ -90,17 +86,14 @@ const NO_REASON: &str = "the relay gave no reason";
 
 impl Outbox for PgStore {
     fn take(&self, after: &str, limit: u32, hold: Duration) -> StoreFuture<'_, Vec<Message>> {
-        let (statements, after) = (self.backend().statements(), escape(after).into_owned());
-        let limit = i64::from(limit);
-        let take = work!(connection, [statements, after] take(connection, statements.get(TAKE), after, limit, hold));
-        Box::pin(self.backend().pool.perform(take))
+        let (after, limit) = (escape(after).into_owned(), i64::from(limit));
+        self.backend().fetch(TAKE, move |take| take.bind(limit).bind(interval(hold)).bind(&after), message)
     }
 
     fn delivered(&self, deliveries: Vec<Delivery>) -> StoreFuture<'_, ()> {
-        let statements = self.backend().statements();
-        let delete =
-            work!(connection, [statements, deliveries] delete(connection, statements.get(DELIVERED), deliveries));
-        Box::pin(self.backend().pool.perform(delete))
+        self.backend().execute(DELIVERED, move |delete| {
+            delete.bind(column(&deliveries, |delivery| delivery.message)).bind(column(&deliveries, attempt))
+        })
     }
 
     fn failed(&self, delivery: Delivery, pause: Duration) -> StoreFuture<'_, ()> {
@@ -108,10 +101,15 @@ impl Outbox for PgStore {
     }
 
     fn undelivered(&self, delivery: Delivery, reason: String, next: AfterFailure) -> StoreFuture<'_, ()> {
-        let (statements, reason) = (self.backend().statements(), escape(&rules::cause(&reason)).into_owned());
-        Box::pin(self.backend().pool.perform(
-            work!(connection, [statements, reason] undelivered(connection, &statements, delivery, reason, next)),
-        ))
+        let (id, attempt, reason) = (delivery.message, attempt(&delivery), escape(&rules::cause(&reason)).into_owned());
+        match next {
+            AfterFailure::Retry { pause } => self
+                .backend()
+                .execute(FAILED, move |update| update.bind(id).bind(attempt).bind(interval(pause)).bind(&reason)),
+            AfterFailure::Dead { holds_key } => self
+                .backend()
+                .execute(GIVE_UP, move |insert| insert.bind(id).bind(attempt).bind(&reason).bind(holds_key)),
+        }
     }
 
     fn targets(&self) -> Targets {
@@ -119,58 +117,19 @@ impl Outbox for PgStore {
     }
 }
 
-async fn take(
-    connection: &mut PgConnection,
-    statement: sqlx::SqlStr,
-    after: String,
-    limit: i64,
-    hold: Duration,
-) -> Result<Vec<Message>, Fault> {
-    let rows = sqlx::query(statement).bind(limit).bind(interval(hold)).bind(after).fetch_all(connection).await?;
-    rows.iter().map(message).collect()
-}
-
-fn message(row: &PgRow) -> Result<Message, Fault> {
-    let unsigned = |number: i64| u64::try_from(number).unwrap_or_default();
+fn message(from: &mut Columns<'_>) -> Result<Message, sqlx::Error> {
     Ok(Message {
-        id: row.try_get("id")?,
-        key: unescape(row.try_get("key")?),
-        number: unsigned(row.try_get("number")?),
-        topic: unescape(row.try_get("topic")?),
-        body: row.try_get("body")?,
-        attempt: u32::try_from(row.try_get::<i32, _>("attempts")?).unwrap_or_default(),
-        written: row.try_get::<Timestamptz, _>("written")?.0,
+        id: from.next()?,
+        key: from.text()?,
+        number: u64::try_from(from.next::<i64>()?).unwrap_or_default(),
+        topic: from.text()?,
+        body: from.next()?,
+        attempt: u32::try_from(from.next::<i32>()?).unwrap_or_default(),
+        written: from.timestamp()?,
     })
 }
 
 /// Returns the attempt number in its column's type.
 fn attempt(delivery: &Delivery) -> i32 {
     i32::try_from(delivery.attempt).unwrap_or(i32::MAX)
-}
-
-async fn delete(
-    connection: &mut PgConnection,
-    statement: sqlx::SqlStr,
-    deliveries: Vec<Delivery>,
-) -> Result<(), Fault> {
-    let messages: Vec<Uuid> = deliveries.iter().map(|delivery| delivery.message).collect();
-    let attempts: Vec<i32> = deliveries.iter().map(attempt).collect();
-    sqlx::query(statement).bind(messages).bind(attempts).execute(connection).await?;
-    Ok(())
-}
-
-async fn undelivered(
-    connection: &mut PgConnection,
-    statements: &Statements,
-    delivery: Delivery,
-    reason: String,
-    next: AfterFailure,
-) -> Result<(), Fault> {
-    let bind_delivery = |statement| sqlx::query(statement).bind(delivery.message).bind(attempt(&delivery));
-    let query = match next {
-        AfterFailure::Retry { pause } => bind_delivery(statements.get(FAILED)).bind(interval(pause)).bind(reason),
-        AfterFailure::Dead { holds_key } => bind_delivery(statements.get(GIVE_UP)).bind(reason).bind(holds_key),
-    };
-    query.execute(connection).await?;
-    Ok(())
 }

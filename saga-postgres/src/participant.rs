@@ -34,9 +34,7 @@ pub struct Participant {
 
 impl Participant {
     /// Creates a participant whose tables are in this schema. The name may contain lower-case letters, digits and `_`.
-    ///
-    /// # Errors
-    /// Returns [`StoreError::NotAStore`] if the name is not valid.
+    /// Any other name is a [`StoreError::NotAStore`].
     pub fn in_schema(schema: &str) -> Result<Participant, StoreError> {
         Ok(Participant { schema: schema::name(schema)?.into() })
     }
@@ -57,9 +55,6 @@ impl Participant {
     }
 
     /// Creates the schema and its tables, unless they exist.
-    ///
-    /// # Errors
-    /// Returns an error if the database is unreachable or rejects the statements.
     pub async fn install(&self, connection: &mut PgConnection) -> Result<(), sqlx::Error> {
         let schema = &self.schema;
         let installed = format!(
@@ -88,9 +83,7 @@ impl Participant {
     }
 
     /// Records a request to undo, and returns how to handle it. A later action with this key gets [`Action::Undone`].
-    ///
-    /// # Errors
-    /// See [`Participant::action`].
+    /// Fails like [`Participant::action`].
     pub async fn undo(&self, tx: &mut PgConnection, key: &str) -> Result<Undo, sqlx::Error> {
         if self.insert_request(tx, key, true).await? {
             return Ok(Undo::Nothing);
@@ -114,9 +107,7 @@ impl Participant {
 
     /// Records a message, and returns whether this consumer sees it for the first time. An outbox delivers at least
     /// once, so write the message's effects in the same transaction, and only if it is new.
-    ///
-    /// # Errors
-    /// See [`Participant::action`].
+    /// Fails like [`Participant::action`].
     pub async fn is_new(&self, tx: &mut PgConnection, consumer: &str, message: Uuid) -> Result<bool, sqlx::Error> {
         let insert = format!(
             "INSERT INTO {}.saga_messages (consumer, id) VALUES ($1, $2) ON CONFLICT (consumer, id) DO NOTHING",
@@ -128,9 +119,6 @@ impl Participant {
 
     /// Deletes records older than `older_than`, and returns their number. A forgotten request or message counts as new,
     /// so choose a duration longer than any of them can be in flight.
-    ///
-    /// # Errors
-    /// Returns an error if the database fails.
     pub async fn forget(&self, connection: &mut PgConnection, older_than: Duration) -> Result<u64, sqlx::Error> {
         let interval = crate::workers::interval(older_than);
         let mut deleted = 0;

@@ -5,9 +5,8 @@ use crate::dedicated_connection::{RetryState, Work};
 use crate::fault::Fault;
 use crate::servers::{Primary, Servers};
 use saga_store::StoreError;
+use sqlx::Postgres;
 use sqlx::pool::PoolConnection;
-use sqlx::{PgConnection, Postgres};
-use std::ops::{Deref, DerefMut};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
@@ -25,19 +24,6 @@ pub(crate) struct Borrowed {
     pub(crate) primary: Arc<Primary>,
     /// Whether to close the connection on drop, so that the pool can replace it.
     pub(crate) is_broken: bool,
-}
-
-impl Deref for Borrowed {
-    type Target = PgConnection;
-    fn deref(&self) -> &PgConnection {
-        &self.connection
-    }
-}
-
-impl DerefMut for Borrowed {
-    fn deref_mut(&mut self) -> &mut PgConnection {
-        &mut self.connection
-    }
 }
 
 /// sqlx pings each returned connection without a timeout. This adds one, after which the connection is closed and the
@@ -67,10 +53,8 @@ impl Pool {
         Pool { servers, growing: Arc::default() }
     }
 
-    /// Borrows a connection to the primary.
-    ///
-    /// # Errors
-    /// Fails if there is no primary, or no usable connection within the pool's acquire timeout.
+    /// Borrows a connection to the primary. Fails if there is no primary, or no usable connection within the pool's
+    /// acquire timeout.
     pub(crate) async fn borrow(&self) -> Result<Borrowed, Fault> {
         loop {
             let primary = self.servers.primary().await?;
@@ -109,7 +93,7 @@ impl Pool {
                 },
             };
             let mut borrowed = Borrowed { connection, primary: Arc::clone(primary), is_broken: false };
-            if is_checked || primary.with_timeout(primary.check(&mut borrowed)).await.is_ok() {
+            if is_checked || primary.with_timeout(primary.check(&mut borrowed.connection)).await.is_ok() {
                 return Ok(borrowed);
             }
             borrowed.is_broken = true;

@@ -4,17 +4,17 @@ use crate::escape::escape;
 use crate::fault::Fault;
 use crate::filter::Filtered;
 use crate::operators::{self, UNDELIVERED};
-use crate::read::{self, decode_all};
-use crate::rows::{self, Columns, ENTRY, ITEM, REVIEW, RUN, UNCONSUMED, bigint, ids};
+use crate::read;
+use crate::rows::{self, Columns, ENTRY, ITEM, REVIEW, RUN, UNCONSUMED, bigint, bind_page, ids};
+use crate::select::{Select, lenient, strict};
 use crate::statements::{Statements, sql};
 use crate::timestamptz::Timestamptz;
-use crate::workers::{columns, interval};
+use crate::workers::{bind_definitions, interval};
 use crate::write_back::column;
 use saga_model::run::{RunId, Timestamp};
 use saga_store::ScheduleRow;
 use saga_store::backend::{Query, Rows, unsupported};
-use sqlx::postgres::{PgArguments, PgRow};
-use sqlx::{PgConnection, Postgres, Row};
+use sqlx::PgConnection;
 use std::sync::LazyLock;
 
 static LIST: LazyLock<Filtered> = LazyLock::new(|| {
@@ -62,98 +62,58 @@ const DUE_SCHEDULES: &str = "
     WHERE $1::text[] IS NULL OR saga = ANY($1)
     ORDER BY due NULLS FIRST LIMIT $3";
 
-/// Decodes all rows of a result.
-pub(crate) type Decoder = Box<dyn FnOnce(&[PgRow]) -> Result<Rows, sqlx::Error> + Send>;
-
-/// A statement with its parameters, and the decoder for its result.
-pub(crate) type Select = (sqlx::query::Query<'static, Postgres, PgArguments>, Decoder);
-
-/// Fails on a row that cannot be decoded.
-pub(crate) fn strict<T: Send + 'static>(decode: fn(&PgRow) -> Result<T, sqlx::Error>) -> Decoder {
-    Box::new(move |rows| rows.iter().map(decode).collect())
-}
-
-/// Logs and skips a row that cannot be decoded.
-pub(crate) fn lenient<T: Send + 'static>(decode: fn(&PgRow) -> Result<T, sqlx::Error>) -> Decoder {
-    Box::new(move |rows| Ok(decode_all(rows, decode).into()))
-}
-
 pub(crate) async fn query(
     connection: &mut PgConnection,
     statements: &Statements,
     query: &Query,
     clock: Option<Timestamp>,
 ) -> Result<Rows, Fault> {
-    Ok(match query {
-        Query::Journal { run, after, limit } => {
-            read::journal(connection, statements, *run, *after, *limit).await?.into()
-        }
-        Query::Journals { runs, limit } => read::journals(connection, statements, runs, *limit).await?.into(),
-        Query::Quarantined(page) => read::quarantined(connection, statements, *page).await?.into(),
-        Query::Workers { grace } => read::workers(connection, statements, clock, *grace).await?.into(),
-        Query::Health => vec![read::health(connection, statements, clock).await?].into(),
-        Query::ListedReviews(filter, page) => operators::reviews(connection, statements, filter, *page).await?.into(),
-        Query::Description(of) => operators::described(connection, statements, of).await?.into_iter().collect(),
-        Query::Descriptions => operators::descriptions(connection, statements).await?.into(),
-        Query::Pauses => operators::paused(connection, statements).await?.into(),
-        Query::Batches { id, page } => operators::batches(connection, statements, *id, *page).await?.into(),
-        Query::Audit { filter, after, limit } => {
-            operators::audit(connection, statements, filter, *after, *limit).await?.into()
-        }
-        query => {
-            let (statement, decode) = select(statements, query, clock.map(Timestamptz))?;
-            decode(&statement.fetch_all(connection).await?)?
-        }
-    })
+    match query {
+        Query::Journals { runs, limit } => Ok(read::journals(connection, statements, runs, *limit).await?.into()),
+        Query::Health => Ok(vec![read::health(connection, statements, clock).await?].into()),
+        query => select(statements, query, clock.map(Timestamptz))?.fetch(connection).await,
+    }
 }
 
 /// Lookups of runs are not `persistent`: a plan cached while the table was small would keep scanning all of it.
 fn select(statements: &Statements, query: &Query, clock: Option<Timestamptz>) -> Result<Select, Fault> {
-    let run_ids = || strict(|row| Columns::of(row).run());
+    let run_ids = |statement| strict(statement, |from| from.run());
+    let run_rows = |statement| lenient(statement, rows::run_with_signals);
     Ok(match query {
         Query::RunsById(runs) => {
             let select =
                 sql!(statements, "SELECT {RUN}, {UNCONSUMED} FROM {{schema}}.saga_runs r WHERE r.run = ANY($1)");
-            (select.persistent(false).bind(ids(runs)), lenient(rows::run_with_signals))
+            run_rows(select.persistent(false).bind(ids(runs)))
         }
         Query::RunByKey { tenant, key } => {
             let select = sql!(
                 statements,
                 "SELECT {RUN}, {UNCONSUMED} FROM {{schema}}.saga_runs r WHERE r.tenant = $1 AND r.key = $2"
             );
-            (select.persistent(false).bind(escape(tenant)).bind(escape(key)), lenient(rows::run_with_signals))
+            run_rows(select.persistent(false).bind(escape(tenant)).bind(escape(key)))
         }
-        Query::Runs(query, page) => (
-            LIST.query(statements, query).bind(bigint(page.skip)).bind(i64::from(page.limit)),
-            lenient(rows::run_with_signals),
-        ),
-        Query::RunCounts(query) => (
-            COUNT.query(statements, query),
-            lenient(|row| Ok((Columns::of(row).state()?, Columns::from(row, 1).number()?))),
-        ),
+        Query::Runs(query, page) => run_rows(bind_page(LIST.query(statements, query), *page)),
+        Query::RunCounts(query) => lenient(COUNT.query(statements, query), |from| Ok((from.state()?, from.number()?))),
         Query::EndedRuns(runs) => {
             let text = "SELECT a.run FROM unnest($1::uuid[]) a (run) LEFT JOIN {schema}.saga_runs r ON r.run = a.run
                         WHERE r.run IS NULL OR r.ended";
-            (sqlx::query(statements.get(text)).bind(ids(runs)), run_ids())
+            run_ids(statements.query(text).bind(ids(runs)))
         }
         Query::RunIds(range) => {
-            let select = sqlx::query(statements.get("SELECT run FROM {schema}.saga_runs WHERE run BETWEEN $1 AND $2"));
-            (select.persistent(false).bind(range.start().0).bind(range.end().0), run_ids())
+            let select = statements.query("SELECT run FROM {schema}.saga_runs WHERE run BETWEEN $1 AND $2");
+            run_ids(select.persistent(false).bind(range.start().0).bind(range.end().0))
         }
         Query::RunKeys(ranges) => {
             // `OFFSET 0` forces one index lookup for each range.
             let text = "SELECT r.* FROM unnest($1::text[], $2::text[], $3::text[]) k (tenant, first, last), LATERAL (
                             SELECT run, tenant, key FROM {schema}.saga_runs
                             WHERE tenant = k.tenant AND key BETWEEN k.first AND k.last OFFSET 0) r";
-            let select = sqlx::query(statements.get(text))
+            let select = statements
+                .query(text)
                 .bind(column(ranges, |(tenant, _)| escape(tenant)))
                 .bind(column(ranges, |(_, keys)| escape(keys.start())))
                 .bind(column(ranges, |(_, keys)| escape(keys.end())));
-            let decode = |row: &PgRow| {
-                let from = &mut Columns::of(row);
-                Ok((from.run()?, from.text()?, from.text()?))
-            };
-            (select, strict(decode))
+            strict(select, |from| Ok((from.run()?, from.text()?, from.text()?)))
         }
         Query::OldRuns { before, after: (created, run), limit } => {
             // The condition on `created` is implied, but only that column is indexed.
@@ -163,28 +123,24 @@ fn select(statements: &Statements, query: &Query, clock: Option<Timestamptz>) ->
                  WHERE r.ended AND r.created < $1 AND r.updated < $1 AND (r.created, r.run) > ($2, $3)
                  ORDER BY r.created, r.run LIMIT $4"
             );
-            (
-                select.bind(Timestamptz(*before)).bind(Timestamptz(*created)).bind(run.0).bind(i64::from(*limit)),
-                lenient(rows::run_with_signals),
-            )
+            run_rows(select.bind(Timestamptz(*before)).bind(Timestamptz(*created)).bind(run.0).bind(i64::from(*limit)))
         }
+        Query::Quarantined(page) => read::quarantined(statements, *page),
         Query::Orphans { grace, limit } => {
-            (sqlx::query(statements.get(ORPHANS)).bind(clock).bind(interval(*grace)).bind(i64::from(*limit)), run_ids())
+            run_ids(statements.query(ORPHANS).bind(clock).bind(interval(*grace)).bind(i64::from(*limit)))
         }
         Query::OtherFingerprints(definitions) => {
             let text = "SELECT (SELECT count(*) FROM {schema}.saga_runs r
                                 WHERE r.saga = d.saga AND r.version = d.version AND r.fingerprint <> d.fingerprint AND NOT r.ended)
                         FROM unnest($1::text[], $2::bigint[], $3::text[]) WITH ORDINALITY d (saga, version, fingerprint, place)
                         ORDER BY d.place";
-            let (sagas, versions, fingerprints) = columns(&Vec::from_iter(definitions));
-            let select = sqlx::query(statements.get(text)).bind(sagas).bind(versions).bind(fingerprints);
-            (select, strict(|row| Columns::of(row).number()))
+            strict(bind_definitions(statements.query(text), definitions), |from| from.number())
         }
+        Query::Journal { run, after, limit } => read::journal(statements, *run, *after, *limit),
         Query::EntriesOfKind { runs, kind } => {
             let select =
-                sql!(statements, "SELECT {ENTRY}, run FROM {{schema}}.saga_journal WHERE run = ANY($1) AND kind = $2");
-            let decode = |row: &PgRow| Ok((Columns::from(row, rows::ENTRY_COLUMNS).run()?, rows::entry(row)?));
-            (select.bind(ids(runs)).bind(*kind), strict(decode))
+                sql!(statements, "SELECT run, {ENTRY} FROM {{schema}}.saga_journal WHERE run = ANY($1) AND kind = $2");
+            strict(select.bind(ids(runs)).bind(*kind), |from| Ok((from.run()?, rows::entry(from)?)))
         }
         Query::BlobUses(owners) => {
             // The GIN index has the texts between the quotes of a body, which include the owners' IDs.
@@ -194,30 +150,28 @@ fn select(statements: &Statements, query: &Query, clock: Option<Timestamptz>) ->
                  WHERE kind = 'uses_blobs' AND string_to_array(encode(body, 'escape'), '\"') && $1::text[]
                      AND (SELECT NOT r.ended FROM {{schema}}.saga_runs r WHERE r.run = e.run)"
             );
-            (select.bind(column(owners, RunId::to_string)), strict(rows::entry))
+            strict(select.bind(column(owners, RunId::to_string)), rows::entry)
         }
         Query::Inbox { run, after, limit } => {
             let select = sql!(
                 statements,
                 "SELECT {ITEM} FROM {{schema}}.saga_inbox WHERE run = $1 AND number > $2 AND taken IS NULL ORDER BY number LIMIT $3"
             );
-            (select.bind(run.0).bind(bigint(*after)).bind(i64::from(*limit)), lenient(rows::item))
+            lenient(select.bind(run.0).bind(bigint(*after)).bind(i64::from(*limit)), rows::item)
         }
         Query::DeduplicatedItem { run, id } => {
             let select = sql!(
                 statements,
-                "SELECT {ITEM}, run FROM {{schema}}.saga_inbox WHERE run = $1 AND once = $2
+                "SELECT run, {ITEM} FROM {{schema}}.saga_inbox WHERE run = $1 AND once = $2
                  UNION ALL
-                 SELECT {ITEM}, run FROM {{schema}}.saga_inbox
+                 SELECT run, {ITEM} FROM {{schema}}.saga_inbox
                  WHERE turn_of = (SELECT r.tenant || chr(10) || r.key FROM {{schema}}.saga_runs r WHERE r.run = $1) AND once = $2"
             );
-            let decode = |row: &PgRow| Ok((Columns::from(row, rows::ITEM_COLUMNS).run()?, rows::item(row)?));
-            (select.bind(run.0).bind(escape(id)), strict(decode))
+            strict(select.bind(run.0).bind(escape(id)), |from| Ok((from.run()?, rows::item(from)?)))
         }
         Query::RememberedItems(runs) => {
             let text = "SELECT run, taken FROM {schema}.saga_inbox WHERE run = ANY($1) AND turn_of IS NOT NULL AND taken IS NOT NULL";
-            let decode = |row: &PgRow| Ok((Columns::of(row).run()?, Columns::from(row, 1).timestamp()?));
-            (sqlx::query(statements.get(text)).bind(ids(runs)), strict(decode))
+            strict(statements.query(text).bind(ids(runs)), |from| Ok((from.run()?, from.timestamp()?)))
         }
         Query::Reviews { only_open, page } => {
             let select = sql!(
@@ -225,52 +179,51 @@ fn select(statements: &Statements, query: &Query, clock: Option<Timestamptz>) ->
                 "SELECT {REVIEW} FROM {{schema}}.saga_reviews WHERE settled_at IS NULL OR NOT $1
                  ORDER BY opened, run, review OFFSET $2 LIMIT $3"
             );
-            (
-                select.bind(*only_open).bind(bigint(page.skip)).bind(i64::from(page.limit)),
-                lenient(|row| Ok(rows::review(row)?.0)),
-            )
+            lenient(bind_page(select.bind(*only_open), *page), |from| Ok(rows::review(from)?.0))
         }
+        Query::ListedReviews(filter, page) => operators::reviews(statements, filter, *page),
         Query::OpenReviews(runs) => {
             let select = sql!(
                 statements,
                 "SELECT {REVIEW} FROM {{schema}}.saga_reviews WHERE run = ANY($1) AND settled_at IS NULL"
             );
-            (select.bind(ids(runs)), strict(rows::open_review))
+            strict(select.bind(ids(runs)), rows::open_review)
         }
         Query::HasDueNotices => {
             let text = "SELECT coalesce(min(notify_at) <= coalesce($1, now()), false) FROM {schema}.saga_reviews";
-            (sqlx::query(statements.get(text)).bind(clock), strict(|row| row.try_get::<bool, _>(0)))
+            strict(statements.query(text).bind(clock), |from| from.next::<bool>())
         }
+        Query::Workers { grace } => read::workers(statements, clock, *grace),
+        Query::Description(definition) => operators::description(statements, definition),
+        Query::Descriptions => operators::descriptions(statements),
+        Query::Pauses => operators::pauses(statements),
+        Query::Batches { id, page } => operators::batches(statements, *id, *page),
+        Query::Audit { filter, after, limit } => operators::audit(statements, filter, *after, *limit),
         Query::UndeliveredMessages(page) => {
             let select = sql!(
                 statements,
                 "{} ORDER BY at NULLS LAST, written, id OFFSET $1 LIMIT $2",
                 UNDELIVERED.join(" UNION ALL ")
             );
-            (
-                select.bind(bigint(page.skip)).bind(i64::from(page.limit)),
-                strict(|row| Ok(operators::undelivered(row)?.0)),
-            )
+            strict(bind_page(select, *page), |from| Ok(operators::undelivered(from)?.0))
         }
         Query::Schedules { from, limit } => {
             let text = "SELECT * FROM {schema}.saga_schedules WHERE name >= $1 ORDER BY name LIMIT $2";
-            (sqlx::query(statements.get(text)).bind(escape(from)).bind(i64::from(*limit)), strict(schedule))
+            strict(statements.query(text).bind(escape(from)).bind(i64::from(*limit)), schedule)
         }
         Query::DueSchedules { sagas, at, limit } => {
-            let select = sqlx::query(statements.get(DUE_SCHEDULES));
-            (select.bind(sagas).bind(Timestamptz(*at)).bind(i64::from(*limit)), strict(schedule))
+            strict(statements.query(DUE_SCHEDULES).bind(sagas).bind(Timestamptz(*at)).bind(i64::from(*limit)), schedule)
         }
         Query::Registers { from, limit } => {
             let text = "SELECT name, value FROM {schema}.saga_registers WHERE name >= $1 ORDER BY name LIMIT $2";
-            let decode = |row: &PgRow| Ok((Columns::of(row).text()?, Columns::from(row, 1).text()?));
-            (sqlx::query(statements.get(text)).bind(escape(from)).bind(i64::from(*limit)), strict(decode))
+            let select = statements.query(text).bind(escape(from)).bind(i64::from(*limit));
+            strict(select, |from| Ok((from.text()?, from.text()?)))
         }
         other => return Err(unsupported(other).into()),
     })
 }
 
-fn schedule(row: &PgRow) -> Result<ScheduleRow, sqlx::Error> {
-    let from = &mut Columns::of(row);
+fn schedule(from: &mut Columns<'_>) -> Result<ScheduleRow, sqlx::Error> {
     Ok(ScheduleRow {
         name: from.text()?,
         saga: from.text()?,

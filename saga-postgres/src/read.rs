@@ -1,52 +1,28 @@
 //! Reads of journals, runs and workers. A row that cannot be decoded is left out of a list and logged.
 
 use crate::fault::Fault;
-use crate::rows::{self, Columns, ENTRY, ENTRY_COLUMNS, bigint, ids};
-use crate::statements::Statements;
+use crate::rows::{self, Columns, ENTRY, bigint, bind_page, ids};
+use crate::select::{Select, decodable, lenient};
+use crate::statements::{Statements, sql};
 use crate::timestamptz::Timestamptz;
 use crate::workers::interval;
 use saga_model::decide::State;
 use saga_model::journal::Reason;
 use saga_model::run::{RunId, Timestamp};
+use saga_store::backend::Rows;
 use saga_store::{ClaimFigures, Health, Page, Quarantined, StoredEntry, WorkerId, WorkerRow, rules};
+use sqlx::PgConnection;
 use sqlx::postgres::PgRow;
-use sqlx::{PgConnection, Row};
 use std::collections::HashMap;
-use std::sync::LazyLock;
 use std::time::Duration;
 
-/// Decodes rows, and logs and skips those that fail.
-pub(crate) fn decode_all<T>(found: &[PgRow], read: impl Fn(&PgRow) -> Result<T, sqlx::Error>) -> Vec<T> {
-    let readable = |row| match read(row) {
-        Ok(value) => Some(value),
-        Err(cause) => {
-            tracing::warn!(%cause, "skipping a row that cannot be decoded");
-            None
-        }
-    };
-    found.iter().filter_map(readable).collect()
+pub(crate) fn journal(statements: &Statements, run: RunId, after: u64, limit: u32) -> Select {
+    let select = sql!(
+        statements,
+        "SELECT {ENTRY} FROM {{schema}}.saga_journal WHERE run = $1 AND sequence > $2 ORDER BY sequence LIMIT $3"
+    );
+    lenient(select.bind(run.0).bind(bigint(after)).bind(i64::from(limit)), rows::entry)
 }
-
-static JOURNAL: LazyLock<String> = LazyLock::new(|| {
-    format!("SELECT {ENTRY} FROM {{schema}}.saga_journal WHERE run = $1 AND sequence > $2 ORDER BY sequence LIMIT $3")
-});
-
-pub(crate) async fn journal(
-    connection: &mut PgConnection,
-    statements: &Statements,
-    run: RunId,
-    after: u64,
-    limit: u32,
-) -> Result<Vec<StoredEntry>, Fault> {
-    let query = sqlx::query(statements.get(&JOURNAL)).bind(run.0).bind(bigint(after)).bind(i64::from(limit));
-    Ok(decode_all(&query.fetch_all(connection).await?, rows::entry))
-}
-
-static JOURNALS: LazyLock<String> = LazyLock::new(|| {
-    format!(
-        "SELECT {ENTRY}, run FROM {{schema}}.saga_journal WHERE run = ANY($1) AND sequence <= $2 ORDER BY run, sequence"
-    )
-});
 
 pub(crate) async fn journals(
     connection: &mut PgConnection,
@@ -54,10 +30,13 @@ pub(crate) async fn journals(
     runs: &[RunId],
     limit: u32,
 ) -> Result<Vec<Vec<StoredEntry>>, Fault> {
-    let query = sqlx::query(statements.get(&JOURNALS)).bind(ids(runs)).bind(i64::from(limit));
-    let entry = |row: &PgRow| Ok((Columns::from(row, ENTRY_COLUMNS).run()?, rows::entry(row)?));
+    let select = sql!(
+        statements,
+        "SELECT run, {ENTRY} FROM {{schema}}.saga_journal WHERE run = ANY($1) AND sequence <= $2 ORDER BY run, sequence"
+    );
+    let found = select.bind(ids(runs)).bind(i64::from(limit)).fetch_all(connection).await?;
     let mut journals: HashMap<RunId, Vec<StoredEntry>> = HashMap::new();
-    for (run, entry) in decode_all(&query.fetch_all(connection).await?, entry) {
+    for (run, entry) in decodable(&found, |from| Ok((from.run()?, rows::entry(from)?))) {
         journals.entry(run).or_default().push(entry);
     }
     Ok(runs.iter().map(|run| journals.remove(run).unwrap_or_default()).collect())
@@ -69,20 +48,14 @@ const QUARANTINED: &str = "
     LEFT JOIN {schema}.saga_reviews v ON v.run = r.run AND v.review = 0 AND v.settled_at IS NULL
     WHERE r.quarantined IS NOT NULL ORDER BY r.run OFFSET $1 LIMIT $2";
 
-pub(crate) async fn quarantined(
-    connection: &mut PgConnection,
-    statements: &Statements,
-    page: Page,
-) -> Result<Vec<Quarantined>, Fault> {
-    let query = sqlx::query(statements.get(QUARANTINED)).bind(bigint(page.skip)).bind(i64::from(page.limit));
-    Ok(decode_all(&query.fetch_all(connection).await?, |row| {
-        let from = &mut Columns::of(row);
+pub(crate) fn quarantined(statements: &Statements, page: Page) -> Select {
+    lenient(bind_page(statements.query(QUARANTINED), page), |from| {
         let (run, fence) = (from.run()?.to_string(), Some(from.number()?).filter(|fence| *fence > 0));
         let reason = from.maybe_reason()?.unwrap_or(Reason::JournalBroken);
         let cause = from.maybe_text()?.unwrap_or_default();
         let owner = from.maybe_text()?.unwrap_or_else(|| rules::OPERATORS.to_owned());
         Ok(Quarantined { run, fence, owner, reason, cause, since: from.maybe_timestamp()? })
-    }))
+    })
 }
 
 const WORKERS: &str = "
@@ -91,15 +64,13 @@ const WORKERS: &str = "
     FROM {schema}.saga_workers w LEFT JOIN {schema}.saga_worker_definitions d ON d.worker = w.worker
     WHERE w.until > coalesce($1::timestamptz, clock_timestamp()) - $2 ORDER BY w.worker, d.saga, d.version, d.fingerprint";
 
-pub(crate) async fn workers(
-    connection: &mut PgConnection,
-    statements: &Statements,
-    clock: Option<Timestamp>,
-    grace: Duration,
-) -> Result<Vec<WorkerRow>, Fault> {
+pub(crate) fn workers(statements: &Statements, clock: Option<Timestamptz>, grace: Duration) -> Select {
+    Select(statements.query(WORKERS).bind(clock).bind(interval(grace)), Box::new(group_by_worker))
+}
+
+fn group_by_worker(rows: &[PgRow]) -> Result<Rows, Fault> {
     let mut live: Vec<WorkerRow> = Vec::new();
-    let query = sqlx::query(statements.get(WORKERS)).bind(clock.map(Timestamptz)).bind(interval(grace));
-    for row in &query.fetch_all(connection).await? {
+    for row in rows {
         let from = &mut Columns::of(row);
         let (worker, until) = (WorkerId(from.text()?), from.timestamp()?);
         let claims = ClaimFigures { taken_over: from.number()?, waited: Duration::from_micros(from.number()?) };
@@ -112,7 +83,7 @@ pub(crate) async fn workers(
             last.definitions.push(from.definition()?);
         }
     }
-    Ok(live)
+    Ok(live.into())
 }
 
 const STATES: &str = "SELECT state, count(*) FROM {schema}.saga_runs GROUP BY state";
@@ -133,18 +104,18 @@ pub(crate) async fn health(
     clock: Option<Timestamp>,
 ) -> Result<Health, Fault> {
     let mut counted: HashMap<String, u64> = HashMap::new();
-    for row in &sqlx::query(statements.get(STATES)).fetch_all(&mut *connection).await? {
+    for row in &statements.query(STATES).fetch_all(&mut *connection).await? {
         let from = &mut Columns::of(row);
         counted.insert(from.next()?, from.number()?);
     }
-    let row = sqlx::query(statements.get(HEALTH)).bind(clock.map(Timestamptz)).fetch_one(connection).await?;
-    let number = |index| -> Result<u64, sqlx::Error> { Ok(row.try_get::<i64, _>(index)?.unsigned_abs()) };
+    let row = statements.query(HEALTH).bind(clock.map(Timestamptz)).fetch_one(connection).await?;
+    let from = &mut Columns::of(&row);
     Ok(Health {
         runs: State::ALL.map(|state| (state, counted.get(state.name()).copied().unwrap_or(0))).to_vec(),
-        due: number(0)?,
-        open_reviews: number(1)?,
-        quarantined: number(2)?,
-        workers: number(3)?,
-        without_worker: number(4)?,
+        due: from.number()?,
+        open_reviews: from.number()?,
+        quarantined: from.number()?,
+        workers: from.number()?,
+        without_worker: from.number()?,
     })
 }

@@ -3,6 +3,7 @@
 //! Constraints reject most invalid data. A value that still cannot be decoded is an error for that row only.
 
 use crate::escape;
+use crate::statements::Statement;
 use crate::timestamptz::Timestamptz;
 use saga_model::decide::State;
 use saga_model::definition::Fingerprint;
@@ -10,7 +11,8 @@ use saga_model::exchange::FailureReport;
 use saga_model::journal::Reason;
 use saga_model::run::{CallNumber, RunId, Timestamp};
 use saga_store::backend::OpenReview;
-use saga_store::{DefinitionRow, InboxItem, ReviewRow, RunRow, StoredEntry, WorkerId};
+use saga_store::working::ToTell;
+use saga_store::{DefinitionRow, InboxItem, Page, ReviewRow, RunRow, StoredEntry, WorkerId};
 use sqlx::postgres::{PgRow, Postgres};
 use sqlx::{Decode, Row, Type};
 
@@ -21,6 +23,9 @@ pub(crate) struct Columns<'r> {
 }
 
 type Read<T> = Result<T, sqlx::Error>;
+
+/// A function that decodes one row.
+pub(crate) type Decoder<T> = fn(&mut Columns<'_>) -> Read<T>;
 
 impl<'r> Columns<'r> {
     pub(crate) fn of(row: &'r PgRow) -> Columns<'r> {
@@ -148,8 +153,7 @@ pub(crate) const UNCONSUMED: &str = "CASE WHEN r.inbox_last = 0 THEN 0 ELSE (SEL
      WHERE i.run = r.run AND i.taken IS NULL AND i.kind = 'signal') END";
 
 /// Decodes a run from the columns of [`RUN`] followed by [`UNCONSUMED`].
-pub(crate) fn run_with_signals(row: &PgRow) -> Read<RunRow> {
-    let from = &mut Columns::of(row);
+pub(crate) fn run_with_signals(from: &mut Columns<'_>) -> Read<RunRow> {
     let (run, _) = run(from)?;
     Ok(RunRow { unconsumed_signals: from.number()?, ..run })
 }
@@ -157,12 +161,8 @@ pub(crate) fn run_with_signals(row: &PgRow) -> Read<RunRow> {
 /// The columns that [`entry`] decodes.
 pub(crate) const ENTRY: &str = "sequence, at, kind, call, step, body";
 
-/// The number of columns in [`ENTRY`].
-pub(crate) const ENTRY_COLUMNS: usize = 6;
-
 /// Decodes a journal entry. Its body is validated later, when the journal is folded.
-pub(crate) fn entry(row: &PgRow) -> Read<StoredEntry> {
-    let from = &mut Columns::of(row);
+pub(crate) fn entry(from: &mut Columns<'_>) -> Read<StoredEntry> {
     Ok(StoredEntry {
         sequence: from.number()?,
         at: from.timestamp()?,
@@ -176,12 +176,8 @@ pub(crate) fn entry(row: &PgRow) -> Read<StoredEntry> {
 /// The columns that [`item`] decodes.
 pub(crate) const ITEM: &str = "number, at, body, sent_by, note";
 
-/// The number of columns in [`ITEM`].
-pub(crate) const ITEM_COLUMNS: usize = 5;
-
 /// Decodes an inbox item. Its body is validated later, when the item is consumed.
-pub(crate) fn item(row: &PgRow) -> Read<InboxItem> {
-    let from = &mut Columns::of(row);
+pub(crate) fn item(from: &mut Columns<'_>) -> Read<InboxItem> {
     Ok(InboxItem {
         number: from.number()?,
         at: from.timestamp()?,
@@ -196,11 +192,10 @@ pub(crate) const REVIEW: &str = "run, saga, review, call, step, reason, owner, l
      requested_by, requested_at, decision, settled_by, settled_at, notify_at, notify_tries";
 
 /// The number of columns in [`REVIEW`].
-pub(crate) const REVIEW_COLUMNS: usize = 19;
+const REVIEW_COLUMNS: usize = 19;
 
-/// Decodes a review, the time at which to notify its owner, and the number of notification attempts.
-pub(crate) fn review(row: &PgRow) -> Read<(ReviewRow, Option<Timestamp>, u32)> {
-    let from = &mut Columns::of(row);
+/// Decodes a review and its pending notice.
+pub(crate) fn review(from: &mut Columns<'_>) -> Read<(ReviewRow, Option<ToTell>)> {
     let review = ReviewRow {
         run: from.run()?,
         saga: from.text()?,
@@ -220,19 +215,31 @@ pub(crate) fn review(row: &PgRow) -> Read<(ReviewRow, Option<Timestamp>, u32)> {
             _ => None,
         },
     };
-    Ok((review, from.maybe_timestamp()?, from.small_number()?))
+    Ok((review, from.maybe_timestamp()?.zip(Some(from.small_number()?))))
 }
 
 /// Decodes an unsettled review from the columns of [`REVIEW`].
-pub(crate) fn open_review(row: &PgRow) -> Read<OpenReview> {
+pub(crate) fn open_review(from: &mut Columns<'_>) -> Read<OpenReview> {
+    let row = from.row;
     let (run, number) = (Columns::of(row).run()?, Columns::from(row, 2).small_number()?);
-    let decoded = review(row).inspect_err(|cause| tracing::warn!(%run, %cause, "cannot read a review"));
-    Ok(OpenReview::new(run, number, notice_attempts(row), decoded.ok().map(|(review, ..)| review)))
+    let decoded = review(from).inspect_err(|cause| tracing::warn!(%run, %cause, "cannot read a review"));
+    Ok(OpenReview::new(run, number, notice_attempts(row), decoded.ok().map(|(review, _)| review)))
 }
 
 /// Decodes the last column of [`REVIEW`]. A damaged count starts again at zero.
 pub(crate) fn notice_attempts(row: &PgRow) -> u32 {
     Columns::from(row, REVIEW_COLUMNS - 1).small_number().unwrap_or_default()
+}
+
+/// Binds the offset and the limit.
+pub(crate) fn bind_page(statement: Statement, page: Page) -> Statement {
+    statement.bind(bigint(page.skip)).bind(i64::from(page.limit))
+}
+
+/// Binds the saga, version and fingerprint.
+pub(crate) fn bind_definition(statement: Statement, definition: &DefinitionRow) -> Statement {
+    let DefinitionRow { saga, version, fingerprint } = definition;
+    statement.bind(escape::escape(saga)).bind(i64::from(*version)).bind(fingerprint.to_string())
 }
 
 /// Returns the runs as an array parameter.

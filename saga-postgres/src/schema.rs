@@ -6,7 +6,8 @@ use crate::long_transaction;
 use crate::servers::Servers;
 use crate::session::DURABLE_STORAGE;
 use saga_store::StoreError;
-use sqlx::{AssertSqlSafe, Executor, PgConnection, Row};
+use sqlx::postgres::PgRow;
+use sqlx::{AssertSqlSafe, Executor, FromRow, PgConnection};
 
 /// The name and SQL of each migration. The first is schema version 1.
 const MIGRATIONS: &[(&str, &str)] = &[
@@ -39,6 +40,8 @@ const MIGRATIONS: &[(&str, &str)] = &[
     ("commit_as_owner", include_str!("migrations/009_commit_as_owner.sql")),
 ];
 
+const NEWEST: u32 = MIGRATIONS.len() as u32;
+
 /// The locks that migrations need on busy tables: migration number, table and mode. They are taken up front, in the
 /// order that workers use. If taken after building an index, they would deadlock with the workers on every attempt.
 const LOCKS: &[(u32, &str, &str)] = &[
@@ -50,10 +53,6 @@ const LOCKS: &[(u32, &str, &str)] = &[
 ];
 
 /// Validates a schema name, and returns it as a quoted identifier.
-///
-/// # Errors
-/// Returns [`StoreError::NotAStore`] unless it has 1 to 63 lower-case letters, digits and `_`, and starts with no
-/// digit.
 pub(crate) fn name(schema: &str) -> Result<String, StoreError> {
     let is_valid = |character: char| character.is_ascii_lowercase() || character.is_ascii_digit() || character == '_';
     let first = schema.chars().next().is_some_and(|first| !first.is_ascii_digit());
@@ -95,44 +94,47 @@ fn record(schema: &str, number: u32, name: &str) -> String {
     format!("INSERT INTO {schema}.saga_migrations (number, name) VALUES ({number}, '{name}');")
 }
 
-/// Migrates the schema to the latest version. Several processes may call this concurrently.
-///
-/// # Errors
-/// Returns [`StoreError::NewerSchema`], [`StoreError::Unsafe`] for a database that is not UTF-8,
-/// [`StoreError::NotAStore`] for a missing privilege, or [`StoreError::Unavailable`].
+/// Migrates the schema to the latest version. Several processes may call this concurrently. For the errors, see
+/// [`crate::PgOptions::open`].
 pub(crate) async fn migrate(
     servers: &Servers,
     dedicated: &mut DedicatedConnection,
     observer: &mut DedicatedConnection,
     schema: &str,
 ) -> Result<(), Fault> {
-    let schema = schema.to_owned();
-    let name = schema.clone();
-    let found = dedicated.transact(work!(connection, [name] applied(connection, &name))).await?;
-    let known = MIGRATIONS.len() as u32;
+    let found = version(dedicated, schema).await?;
     if let Some(reason) = encoding_problem(dedicated).await? {
         match found {
-            None => return Err(Fault::Store(StoreError::Unsafe(reason))),
+            None => return Err(StoreError::Unsafe(reason).into()),
             // An earlier release created this store, and its data must stay accessible.
             Some(_) => tracing::warn!(why = reason, "some text cannot be stored; runs that contain it are quarantined"),
         }
     }
-    match found {
-        Some(found) if found > known => Err(Fault::Store(StoreError::NewerSchema { found, known })),
-        Some(found) if found == known => Ok(()),
-        _ => {
-            let name = schema.clone();
-            let role = dedicated.perform(work!(connection, [] role(connection))).await?;
-            tracing::info!(from = found.unwrap_or(0), to = known, "migrating the schema; writes may wait meanwhile");
+    match found.unwrap_or(0) {
+        NEWEST => Ok(()),
+        found if found > NEWEST => Err(StoreError::NewerSchema { found, known: NEWEST }.into()),
+        from => {
+            let (role,): (String,) = select_one(dedicated, "SELECT current_user::text").await?;
+            tracing::info!(from, to = NEWEST, "migrating the schema; writes may wait meanwhile");
+            let name = schema.to_owned();
             let work = work!(connection, [name] apply(connection, &name));
             let applied = long_transaction::transact(servers, dedicated, observer, work).await;
-            applied.map_err(|fault| with_advice(fault, &role, &schema))
+            applied.map_err(|fault| with_advice(fault, &role, schema))
         }
     }
 }
 
-async fn role(connection: &mut PgConnection) -> Result<String, Fault> {
-    Ok(sqlx::query_scalar("SELECT current_user::text").fetch_one(connection).await?)
+/// Returns the number of the last applied migration, or `None` if there is no store.
+async fn version(dedicated: &mut DedicatedConnection, schema: &str) -> Result<Option<u32>, Fault> {
+    let name = schema.to_owned();
+    dedicated.transact(work!(connection, [name] applied(connection, &name))).await
+}
+
+async fn select_one<T>(dedicated: &mut DedicatedConnection, sql: &'static str) -> Result<T, Fault>
+where
+    T: for<'r> FromRow<'r, PgRow> + Send + Unpin + 'static,
+{
+    dedicated.perform(work!(connection, [] sqlx::query_as(sql).fetch_one(connection))).await
 }
 
 /// Adds advice if a migration lacks a privilege or a lock.
@@ -151,7 +153,8 @@ fn with_advice(fault: Fault, role: &str, schema: &str) -> Fault {
 
 /// Returns a message with advice if the database's encoding is not UTF-8.
 async fn encoding_problem(dedicated: &mut DedicatedConnection) -> Result<Option<String>, Fault> {
-    let (database, encoding) = dedicated.perform(work!(connection, [] encoding(connection))).await?;
+    let sql = "SELECT current_database()::text, current_setting('server_encoding')";
+    let (database, encoding): (String, String) = select_one(dedicated, sql).await?;
     Ok((encoding != "UTF8").then(|| {
         format!(
             "the database {database} has the encoding {encoding}, which cannot store all text. Create and use another one: \
@@ -160,25 +163,14 @@ async fn encoding_problem(dedicated: &mut DedicatedConnection) -> Result<Option<
     }))
 }
 
-async fn encoding(connection: &mut PgConnection) -> Result<(String, String), Fault> {
-    let sql = "SELECT current_database()::text, current_setting('server_encoding')";
-    let row = sqlx::query(sql).fetch_one(connection).await?;
-    Ok((row.try_get(0)?, row.try_get(1)?))
-}
-
 /// Checks that the schema has the latest version, without changing it.
-///
-/// # Errors
-/// Returns [`StoreError::OlderSchema`], [`StoreError::NewerSchema`], or [`StoreError::NotAStore`] if there is no store.
 pub(crate) async fn check_version(dedicated: &mut DedicatedConnection, schema: &str) -> Result<(), Fault> {
-    let (name, known) = (schema.to_owned(), MIGRATIONS.len() as u32);
-    let found = dedicated.transact(work!(connection, [name] applied(connection, &name))).await?;
-    match found {
+    match version(dedicated, schema).await? {
         None => Err(Fault::Store(StoreError::NotAStore(format!(
             "the database has no store in the schema {schema}: create it first with `saga store migrate`, or name another schema"
         )))),
-        Some(found) if found > known => Err(Fault::Store(StoreError::NewerSchema { found, known })),
-        Some(found) if found < known => Err(Fault::Store(StoreError::OlderSchema { found, known })),
+        Some(found) if found > NEWEST => Err(StoreError::NewerSchema { found, known: NEWEST }.into()),
+        Some(found) if found < NEWEST => Err(StoreError::OlderSchema { found, known: NEWEST }.into()),
         Some(_) => Ok(()),
     }
 }
@@ -204,26 +196,21 @@ async fn apply(connection: &mut PgConnection, schema: &str) -> Result<(), Fault>
     Ok(())
 }
 
-/// Returns the number of the last applied migration, or `None` if there is no store.
+/// Like [`version`], in an open transaction.
 async fn applied(connection: &mut PgConnection, schema: &str) -> Result<Option<u32>, Fault> {
-    let exists = sqlx::query("SELECT to_regclass($1) IS NOT NULL")
-        .bind(format!("{schema}.saga_migrations"))
-        .fetch_one(&mut *connection)
-        .await?;
-    if !exists.try_get::<bool, _>(0)? {
+    let table = format!("{schema}.saga_migrations");
+    let exists = sqlx::query_scalar::<_, bool>("SELECT to_regclass($1) IS NOT NULL").bind(&table);
+    if !exists.fetch_one(&mut *connection).await? {
         return Ok(None);
     }
-    let last = format!("SELECT coalesce(max(number), 0) FROM {schema}.saga_migrations");
-    let row = sqlx::query(AssertSqlSafe(last)).fetch_one(connection).await?;
-    Ok(Some(u32::try_from(row.try_get::<i64, _>(0)?).unwrap_or(u32::MAX)))
+    let last = sqlx::query_scalar::<_, i64>(AssertSqlSafe(format!("SELECT coalesce(max(number), 0) FROM {table}")));
+    Ok(Some(u32::try_from(last.fetch_one(connection).await?).unwrap_or(u32::MAX)))
 }
 
-/// Checks that the server makes commits durable.
-///
-/// # Errors
-/// Returns [`StoreError::Unsafe`] if it does not.
+/// Returns [`StoreError::Unsafe`] unless the server makes commits durable.
 pub(crate) async fn check_durability(dedicated: &mut DedicatedConnection, durable_storage: bool) -> Result<(), Fault> {
-    let (fsync, commit) = dedicated.perform(work!(connection, [] settings(connection))).await?;
+    let sql = "SELECT current_setting('fsync'), current_setting('synchronous_commit')";
+    let (fsync, commit): (String, String) = select_one(dedicated, sql).await?;
     if fsync != "on" && !durable_storage || commit == "off" {
         let message = format!(
             "the server runs with fsync = {fsync} and synchronous_commit = {commit}, and neither may be off. {DURABLE_STORAGE}"
@@ -231,11 +218,4 @@ pub(crate) async fn check_durability(dedicated: &mut DedicatedConnection, durabl
         return Err(Fault::Store(StoreError::Unsafe(message)));
     }
     Ok(())
-}
-
-async fn settings(connection: &mut PgConnection) -> Result<(String, String), Fault> {
-    let row = sqlx::query("SELECT current_setting('fsync'), current_setting('synchronous_commit')")
-        .fetch_one(connection)
-        .await?;
-    Ok((row.try_get(0)?, row.try_get(1)?))
 }

@@ -13,10 +13,7 @@ pub(crate) const DURABLE_STORAGE: &str = "If the storage itself makes commits du
                                           use `PgOptions::durable_storage()` or `--durable-storage`";
 
 /// Awaits a request with a timeout. Without one, a server that vanishes would block it until TCP gives up, which takes
-/// 15 minutes to hours.
-///
-/// # Errors
-/// Reports a timeout as a connection failure. The caller must then close the connection.
+/// 15 minutes to hours. A timeout counts as a connection failure, so the caller must then close the connection.
 pub(crate) async fn with_timeout<T>(
     limit: Duration,
     request: impl Future<Output = Result<T, impl Into<Fault>>>,
@@ -86,10 +83,7 @@ impl Session {
         self.options(server).connect().await
     }
 
-    /// Applies the settings in one statement.
-    ///
-    /// # Errors
-    /// Fails if the statement fails or the server is a standby.
+    /// Applies the settings in one statement. Fails if the server is a standby.
     pub(crate) async fn set_up(&self, connection: &mut PgConnection) -> Result<(), sqlx::Error> {
         let set = |(name, value): &(&str, String)| format!(", set_config('{name}', '{value}', false)");
         let settings: String = self.settings.iter().map(set).collect();
@@ -99,9 +93,6 @@ impl Session {
 
 /// Checks that the server accepts writes. After a failover, connections and the address may still lead to the old
 /// primary.
-///
-/// # Errors
-/// Fails if the server is a standby or does not respond.
 pub(crate) async fn check_writable(connection: &mut PgConnection) -> Result<(), sqlx::Error> {
     check_and_select(connection, "").await
 }

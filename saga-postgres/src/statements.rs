@@ -1,11 +1,15 @@
 //! A cache of SQL statements with the schema name substituted.
 
-use sqlx::{AssertSqlSafe, SqlSafeStr, SqlStr};
+use sqlx::postgres::PgArguments;
+use sqlx::{AssertSqlSafe, Postgres, SqlSafeStr, SqlStr};
 use std::collections::HashMap;
 use std::sync::{Arc, PoisonError, RwLock};
 
 /// The placeholder for the schema name.
 const SCHEMA: &str = "{schema}";
+
+/// A statement with the parameters that are bound so far.
+pub(crate) type Statement = sqlx::query::Query<'static, Postgres, PgArguments>;
 
 /// The statements of one schema.
 #[derive(Debug)]
@@ -31,13 +35,17 @@ impl Statements {
             statement
         })
     }
+
+    pub(crate) fn query(&self, text: &'static str) -> Statement {
+        sqlx::query(self.get(text))
+    }
 }
 
 /// Starts a query. The text is a format string that is evaluated once, so `{{schema}}` stands for the schema.
 macro_rules! sql {
     ($statements:expr, $($text:tt)+) => {{
         static TEXT: std::sync::LazyLock<String> = std::sync::LazyLock::new(|| format!($($text)+));
-        sqlx::query($statements.get(&TEXT))
+        $statements.query(&TEXT)
     }};
 }
 pub(crate) use sql;

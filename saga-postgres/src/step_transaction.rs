@@ -38,7 +38,7 @@ fn settings(within: Duration) -> String {
 /// step fails, times out or is lost. Do not commit it yourself, or the effect would exist without a journal entry. As
 /// always in PostgreSQL, a failed statement aborts the whole transaction: return an error, or use a savepoint.
 pub struct PgTransaction {
-    connection: Borrowed,
+    borrowed: Borrowed,
     pub(crate) statements: Arc<Statements>,
     pub(crate) targets: Targets,
 }
@@ -46,7 +46,7 @@ pub struct PgTransaction {
 /// Rolls back an uncommitted transaction when the connection returns to the pool.
 impl Drop for PgTransaction {
     fn drop(&mut self) {
-        PgTransactionManager::start_rollback(&mut self.connection);
+        PgTransactionManager::start_rollback(self);
     }
 }
 
@@ -59,13 +59,13 @@ impl fmt::Debug for PgTransaction {
 impl Deref for PgTransaction {
     type Target = PgConnection;
     fn deref(&self) -> &PgConnection {
-        &self.connection
+        &self.borrowed.connection
     }
 }
 
 impl DerefMut for PgTransaction {
     fn deref_mut(&mut self) -> &mut PgConnection {
-        &mut self.connection
+        &mut self.borrowed.connection
     }
 }
 
@@ -76,16 +76,16 @@ impl TransactionalStore<PgTransaction> for PgStore {
 
     fn begin(&self, within: Duration) -> StoreFuture<'_, PgTransaction> {
         Box::pin(async move {
-            let connection = self.backend().pool.borrow().await.map_err(Fault::into_store_error)?;
-            let primary = Arc::clone(&connection.primary);
+            let borrowed = self.backend().pool.borrow().await.map_err(Fault::into_store_error)?;
+            let primary = Arc::clone(&borrowed.primary);
             let mut open =
-                PgTransaction { connection, statements: self.backend().statements(), targets: self.targets.clone() };
+                PgTransaction { borrowed, statements: self.backend().statements(), targets: self.targets.clone() };
             let begun = async {
                 PgTransactionManager::begin(&mut open, Some(BEGIN.into_sql_str())).await?;
                 open.execute(AssertSqlSafe(settings(within))).await
             };
             if let Err(fault) = primary.with_timeout(begun).await {
-                open.connection.is_broken = fault.is_lost();
+                open.borrowed.is_broken = fault.is_lost();
                 return Err(fault.into_store_error());
             }
             Ok(open)
@@ -94,7 +94,7 @@ impl TransactionalStore<PgTransaction> for PgStore {
 
     fn roll_back(&self, mut transaction: PgTransaction) -> StoreFuture<'_, ()> {
         Box::pin(async move {
-            let primary = Arc::clone(&transaction.connection.primary);
+            let primary = Arc::clone(&transaction.borrowed.primary);
             let rolled_back = async {
                 // The step may have left savepoints open.
                 while PgTransactionManager::get_transaction_depth(&transaction) > 0 {
@@ -104,7 +104,7 @@ impl TransactionalStore<PgTransaction> for PgStore {
             };
             let rolled_back = primary.with_timeout(rolled_back).await;
             rolled_back.map_err(|fault| {
-                transaction.connection.is_broken = true;
+                transaction.borrowed.is_broken = true;
                 fault.into_store_error()
             })
         })
@@ -122,11 +122,11 @@ impl PgStore {
         append: Append,
     ) -> Result<Result<Written, Refused>, StoreError> {
         let (backend, operations) = (self.backend(), [Operation::from(Write::Append(append))]);
-        let primary = Arc::clone(&transaction.connection.primary);
+        let primary = Arc::clone(&transaction.borrowed.primary);
         // Every early return drops the transaction, which rolls it back.
         let mut tx = Tx::new(&mut transaction, &backend.statements, backend.reading());
         let (done, due) = (primary.with_timeout(execute(&mut tx, &operations)).await, tx.due);
-        transaction.connection.is_broken = done.as_ref().is_err_and(Fault::is_lost);
+        transaction.borrowed.is_broken = done.as_ref().is_err_and(Fault::is_lost);
         let written = match done {
             Ok(mut results) => match results.pop() {
                 Some(Ok(Outcome::Written(written))) => written,
@@ -148,10 +148,7 @@ impl PgStore {
 }
 
 /// Returns a refusal if the transaction certainly did not commit: the data was rejected, or the step ignored a failed
-/// statement.
-///
-/// # Errors
-/// Returns any other fault, after which the outcome is unknown.
+/// statement. After any other fault the outcome is unknown, so it is returned as an error.
 fn rejected(fault: Fault) -> Result<Refused, StoreError> {
     if matches!(&fault, Fault::Sql(error) if code(error) == "25P02") {
         let message = "a statement of the step failed, but the step did not answer with an error";

@@ -39,10 +39,7 @@ impl fmt::Debug for PgStore {
 }
 
 impl PgStore {
-    /// Opens the store in the schema `saga` of the database at this URL.
-    ///
-    /// # Errors
-    /// See [`PgOptions::open`].
+    /// Opens the store in the schema `saga` of the database at this URL. Fails like [`PgOptions::open`].
     pub async fn open(url: &str) -> Result<PgStore, StoreError> {
         PgOptions::url(url).open().await
     }
@@ -69,55 +66,6 @@ impl PgStore {
         // Users call this for each transaction, which must not cost a handshake.
         primary.renew_pool(Duration::from_secs(10)).await;
         Ok(primary.pool.clone())
-    }
-
-    async fn with(options: PgOptions) -> Result<PgStore, StoreError> {
-        let schema = schema::name(&options.schema)?;
-        let servers = options.servers().await?;
-        let PgOptions { clock, listen, existing, durable_storage, answer_within: timeout, .. } = options;
-        let planned = || {
-            let mut dedicated = DedicatedConnection::to(&servers);
-            dedicated.use_generic_plans();
-            dedicated
-        };
-        let (mut dedicated, mut claims) = (DedicatedConnection::to(&servers), planned());
-        check_own_sessions(&mut dedicated, &mut claims, timeout).await?;
-        schema::check_durability(&mut dedicated, durable_storage).await.map_err(Fault::into_store_error)?;
-        let newest = if existing {
-            schema::check_version(&mut dedicated, &schema).await
-        } else {
-            schema::migrate(&servers, &mut dedicated, &mut claims, &schema).await
-        };
-        newest.map_err(Fault::into_store_error)?;
-        dedicated.use_generic_plans();
-        dedicated.count_commits(&schema).await.map_err(Fault::into_store_error)?;
-        let statements = Arc::new(Statements::new(&schema));
-        let notifier = listen.then(|| Notifier::start(&servers, &schema));
-        let cursor = ClaimCursor::new(notifier.clone());
-        let schema_broken = Arc::default();
-        let writer = Writer::start(
-            dedicated,
-            Arc::clone(&statements),
-            clock.clone(),
-            cursor.clone(),
-            Arc::clone(&schema_broken),
-        );
-        let backend = PgBackend {
-            writer,
-            schema_broken,
-            pool: Pool::new(servers.clone()),
-            claims: Arc::new(Mutex::new(claims)),
-            cursor,
-            leases: Arc::new(Mutex::new(planned())),
-            journals: Arc::new(Mutex::new(planned())),
-            operators: Arc::new(Mutex::new(DedicatedConnection::counting(&servers, &schema))),
-            statements,
-            clock,
-            lease_clock: Arc::default(),
-            notifier,
-            servers,
-        };
-        Ok(PgStore { kernel: Kernel::new(backend), targets: Targets::default() })
     }
 
     pub(crate) fn backend(&self) -> &PgBackend {
@@ -155,6 +103,42 @@ impl PgOptions {
     ///   shares sessions between clients, or a [replicated](PgOptions::replicated) primary has no synchronous standby.
     /// - [`StoreError::Unavailable`] if the server is unreachable or is a standby.
     pub async fn open(self) -> Result<PgStore, StoreError> {
-        PgStore::with(self).await
+        let schema = schema::name(&self.schema)?;
+        let servers = self.servers().await?;
+        let PgOptions { clock, listen, existing, durable_storage, answer_within: timeout, .. } = self;
+        let planned = || {
+            let mut dedicated = DedicatedConnection::to(&servers);
+            dedicated.use_generic_plans();
+            dedicated
+        };
+        let (mut dedicated, mut claims) = (DedicatedConnection::to(&servers), planned());
+        check_own_sessions(&mut dedicated, &mut claims, timeout).await?;
+        schema::check_durability(&mut dedicated, durable_storage).await.map_err(Fault::into_store_error)?;
+        let newest = if existing {
+            schema::check_version(&mut dedicated, &schema).await
+        } else {
+            schema::migrate(&servers, &mut dedicated, &mut claims, &schema).await
+        };
+        newest.map_err(Fault::into_store_error)?;
+        dedicated.use_generic_plans();
+        dedicated.count_commits(&schema).await.map_err(Fault::into_store_error)?;
+        let statements = Arc::new(Statements::new(&schema));
+        let notifier = listen.then(|| Notifier::start(&servers, &schema));
+        let cursor = ClaimCursor::new(notifier.clone());
+        let backend = PgBackend {
+            writer: Writer::start(dedicated, &statements, &clock, &cursor),
+            pool: Pool::new(servers.clone()),
+            claims: Arc::new(Mutex::new(claims)),
+            cursor,
+            leases: Arc::new(Mutex::new(planned())),
+            journals: Arc::new(Mutex::new(planned())),
+            operators: Arc::new(Mutex::new(DedicatedConnection::counting(&servers, &schema))),
+            statements,
+            clock,
+            lease_clock: Arc::default(),
+            notifier,
+            servers,
+        };
+        Ok(PgStore { kernel: Kernel::new(backend), targets: Targets::default() })
     }
 }

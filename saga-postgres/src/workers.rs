@@ -3,12 +3,12 @@
 use crate::escape::escape;
 use crate::fault::Fault;
 use crate::rows::Columns;
-use crate::statements::Statements;
+use crate::statements::{Statement, Statements};
 use crate::timestamptz::Timestamptz;
+use crate::write_back::column;
 use saga_model::run::Timestamp;
 use saga_store::{DefinitionRow, Lease, WorkerId};
 use sqlx::PgConnection;
-use sqlx::Row;
 use sqlx::postgres::types::PgInterval;
 use std::time::Duration;
 
@@ -18,18 +18,18 @@ pub(crate) fn interval(duration: Duration) -> PgInterval {
     PgInterval { months: 0, days: 0, microseconds: i64::try_from(duration.as_micros()).unwrap_or(longest).min(longest) }
 }
 
-/// Sorts definitions and removes duplicates.
-pub(crate) fn distinct(definitions: &[DefinitionRow]) -> Vec<&DefinitionRow> {
-    let mut definitions: Vec<&DefinitionRow> = definitions.iter().collect();
-    definitions.sort_by_key(|definition| (&definition.saga, definition.version, definition.fingerprint.0));
-    definitions.dedup();
-    definitions
+/// Binds three arrays: the sagas, versions and fingerprints.
+pub(crate) fn bind_definitions(statement: Statement, definitions: &[DefinitionRow]) -> Statement {
+    statement
+        .bind(column(definitions, |definition| escape(&definition.saga)))
+        .bind(column(definitions, |definition| i64::from(definition.version)))
+        .bind(column(definitions, |definition| definition.fingerprint.to_string()))
 }
 
-pub(crate) fn columns(definitions: &[&DefinitionRow]) -> (Vec<String>, Vec<i64>, Vec<String>) {
-    let sagas = definitions.iter().map(|definition| escape(&definition.saga).into_owned()).collect();
-    let versions = definitions.iter().map(|definition| i64::from(definition.version)).collect();
-    (sagas, versions, definitions.iter().map(|definition| definition.fingerprint.to_string()).collect())
+/// Binds the four parameters from which a statement computes the end of a worker's lease.
+fn bind_lease(statement: Statement, worker: &WorkerId, clock: Option<Timestamp>, lease: Duration) -> Statement {
+    let latest = Timestamptz(Timestamp::LATEST);
+    statement.bind(escape(&worker.0)).bind(clock.map(Timestamptz)).bind(interval(lease)).bind(latest)
 }
 
 const RENEW_WORKER: &str = "
@@ -50,20 +50,12 @@ pub(crate) async fn renew(
     lease: Duration,
     clock: Option<Timestamp>,
 ) -> Result<Vec<Lease>, Fault> {
+    bind_lease(statements.query(RENEW_WORKER), worker, clock, lease).execute(&mut *connection).await?;
     let mut held = Vec::new();
-    for (statement, leases) in [(statements.get(RENEW_WORKER), false), (statements.get(RENEW_RUNS), true)] {
-        let query = sqlx::query(statement)
-            .bind(escape(&worker.0))
-            .bind(clock.map(Timestamptz))
-            .bind(interval(lease))
-            .bind(Timestamptz(Timestamp::LATEST));
-        let found = query.fetch_all(&mut *connection).await?;
-        for row in found.iter().filter(|_| leases) {
-            let from = &mut Columns::of(row);
-            held.push(Lease { run: from.run()?, fence: from.number()?, inbox_last: from.number()? });
-        }
+    for row in &bind_lease(statements.query(RENEW_RUNS), worker, clock, lease).fetch_all(connection).await? {
+        let from = &mut Columns::of(row);
+        held.push(Lease { run: from.run()?, fence: from.number()?, inbox_last: from.number()? });
     }
-    held.sort_by_key(|lease| lease.run);
     Ok(held)
 }
 
@@ -81,29 +73,19 @@ const ADD_DEFINITIONS: &str = "
     INSERT INTO {schema}.saga_worker_definitions (worker, saga, version, fingerprint)
     SELECT $1, d.* FROM unnest($2::text[], $3::bigint[], $4::text[]) d";
 
-pub(crate) async fn enroll(
-    connection: &mut PgConnection,
+pub(crate) fn enroll(
     statements: &Statements,
     worker: &WorkerId,
     definitions: &[DefinitionRow],
     (lease, retention): (Duration, Duration),
     clock: Option<Timestamp>,
-) -> Result<(), Fault> {
-    let worker = escape(&worker.0);
-    let (sagas, versions, fingerprints) = columns(&Vec::from_iter(definitions));
-    let forget = sqlx::query(statements.get(FORGET_WORKERS)).bind(clock.map(Timestamptz)).bind(interval(retention));
-    forget.execute(&mut *connection).await?;
-    let enroll = sqlx::query(statements.get(ENROLL))
-        .bind(&worker)
-        .bind(clock.map(Timestamptz))
-        .bind(interval(lease))
-        .bind(Timestamptz(Timestamp::LATEST));
-    enroll.execute(&mut *connection).await?;
-    sqlx::query(statements.get(FORGET_DEFINITIONS)).bind(&worker).execute(&mut *connection).await?;
-    let add =
-        sqlx::query(statements.get(ADD_DEFINITIONS)).bind(&worker).bind(&sagas).bind(&versions).bind(&fingerprints);
-    add.execute(connection).await?;
-    Ok(())
+) -> Vec<Statement> {
+    vec![
+        statements.query(FORGET_WORKERS).bind(clock.map(Timestamptz)).bind(interval(retention)),
+        bind_lease(statements.query(ENROLL), worker, clock, lease),
+        statements.query(FORGET_DEFINITIONS).bind(escape(&worker.0)),
+        bind_definitions(statements.query(ADD_DEFINITIONS).bind(escape(&worker.0)), definitions),
+    ]
 }
 
 const LEAVE: &str = "
@@ -115,20 +97,11 @@ const LEAVE_RUNS: &str = "
     UPDATE {schema}.saga_runs r SET worker = NULL, due = coalesce($2::timestamptz, clock_timestamp())
     FROM held WHERE r.run = held.run";
 
-pub(crate) async fn leave(
-    connection: &mut PgConnection,
-    statements: &Statements,
-    worker: &WorkerId,
-    clock: Option<Timestamp>,
-) -> Result<(), Fault> {
-    for statement in [statements.get(LEAVE), statements.get(LEAVE_RUNS)] {
-        sqlx::query(statement).bind(escape(&worker.0)).bind(clock.map(Timestamptz)).execute(&mut *connection).await?;
-    }
-    Ok(())
+pub(crate) fn leave(statements: &Statements, worker: &WorkerId, clock: Option<Timestamp>) -> Vec<Statement> {
+    [LEAVE, LEAVE_RUNS].map(|text| statements.query(text).bind(escape(&worker.0)).bind(clock.map(Timestamptz))).into()
 }
 
 /// Returns the time on the server's clock.
 pub(crate) async fn now(connection: &mut PgConnection) -> Result<Timestamp, Fault> {
-    let row = sqlx::query("SELECT clock_timestamp()").fetch_one(connection).await?;
-    Ok(row.try_get::<Timestamptz, _>(0)?.0)
+    Ok(sqlx::query_scalar::<_, Timestamptz>("SELECT clock_timestamp()").fetch_one(connection).await?.0)
 }

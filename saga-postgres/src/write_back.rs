@@ -3,14 +3,13 @@
 use crate::escape::escape;
 use crate::fault::{Fault, check_row_count};
 use crate::rows::bigint;
-use crate::statements::Statements;
+use crate::statements::{Statement, Statements};
 use crate::timestamptz::Timestamptz;
-use saga_model::run::RunId;
+use saga_model::run::{RunId, Timestamp};
 use saga_store::working::{Changes, LoadedRun, NewItem, ToTell};
 use saga_store::{ReviewRow, StoredEntry};
 use sqlx::PgConnection;
 use std::borrow::Cow;
-use uuid::Uuid;
 
 /// If another transaction has taken a key or an ID meanwhile, the conflict makes the kernel decide again.
 const CREATE_RUNS: &str = "
@@ -67,37 +66,33 @@ pub(crate) async fn write_back(
     changes: Changes,
 ) -> Result<(), Fault> {
     let Changes { mut created, changed, entries, items, taken, reviews } = changes;
-    if !created.is_empty() {
-        // The same order as in `fast_path::write`, to prevent deadlocks.
-        created.sort_by(|one, other| (&one.row.tenant, &one.row.key).cmp(&(&other.row.tenant, &other.row.key)));
-        check_row_count(created.len(), create(&mut *connection, statements, &created).await?)?;
-    }
-    if !changed.is_empty() {
-        let query = bind_mutable_columns(sqlx::query(statements.get(CHANGE_RUNS)), &changed);
-        check_row_count(changed.len(), query.execute(&mut *connection).await?.rows_affected())?;
-    }
-    if !entries.is_empty() {
-        let count = entries.len();
-        check_row_count(count, add_entries(&mut *connection, statements, entries).await?)?;
-    }
-    if !items.is_empty() {
-        let count = items.len();
-        check_row_count(count, add_items(&mut *connection, statements, items).await?)?;
-    }
-    if !taken.is_empty() {
-        let runs: Vec<Uuid> = taken.iter().map(|(run, ..)| run.0).collect();
-        let numbers: Vec<i64> = taken.iter().map(|(_, number, _)| bigint(*number)).collect();
-        let at: Vec<Timestamptz> = taken.iter().map(|(.., at)| Timestamptz(*at)).collect();
-        let query = sqlx::query(statements.get(TAKE_ITEMS)).bind(runs).bind(numbers).bind(at);
-        check_row_count(taken.len(), query.execute(&mut *connection).await?.rows_affected())?;
-    }
-    for (review, notice) in reviews {
-        check_row_count(1, upsert_review(&mut *connection, statements, &review, notice).await?)?;
+    // The same order as in `fast_path::write`, to prevent deadlocks.
+    created.sort_by(|one, other| (&one.row.tenant, &one.row.key).cmp(&(&other.row.tenant, &other.row.key)));
+    write(connection, statements, CREATE_RUNS, &created, bind_new_runs).await?;
+    write(connection, statements, CHANGE_RUNS, &changed, bind_mutable_columns).await?;
+    write(connection, statements, ADD_ENTRIES, &entries, bind_entries).await?;
+    write(connection, statements, ADD_ITEMS, &items, bind_items).await?;
+    write(connection, statements, TAKE_ITEMS, &taken, bind_taken).await?;
+    for (review, notice) in &reviews {
+        let upsert = bind_review(statements.query(UPSERT_REVIEW), review, *notice);
+        check_row_count(1, upsert.execute(&mut *connection).await?.rows_affected())?;
     }
     Ok(())
 }
 
-type Query<'q> = sqlx::query::Query<'q, sqlx::Postgres, sqlx::postgres::PgArguments>;
+/// Writes all rows in one statement, unless there are none.
+async fn write<R>(
+    connection: &mut PgConnection,
+    statements: &Statements,
+    text: &'static str,
+    rows: &[R],
+    bind: fn(Statement, &[R]) -> Statement,
+) -> Result<(), Fault> {
+    if rows.is_empty() {
+        return Ok(());
+    }
+    check_row_count(rows.len(), bind(statements.query(text), rows).execute(connection).await?.rows_affected())
+}
 
 /// Collects one column of many rows, as an array parameter.
 pub(crate) fn column<'r, R, T>(rows: &'r [R], of: impl Fn(&'r R) -> T) -> Vec<T> {
@@ -109,8 +104,8 @@ pub(crate) fn escape_optional(text: Option<&String>) -> Option<Cow<'_, str>> {
 }
 
 /// Binds the mutable columns, which come first in both the insert and the update.
-fn bind_mutable_columns<'q>(query: Query<'q>, runs: &'q [LoadedRun]) -> Query<'q> {
-    query
+fn bind_mutable_columns(statement: Statement, runs: &[LoadedRun]) -> Statement {
+    statement
         .bind(column(runs, |run| run.row.run.0))
         .bind(column(runs, |run| run.row.state.name()))
         .bind(column(runs, |run| escape_optional(run.row.step.as_ref())))
@@ -129,12 +124,8 @@ fn bind_mutable_columns<'q>(query: Query<'q>, runs: &'q [LoadedRun]) -> Query<'q
         .bind(column(runs, |run| Timestamptz(run.row.updated)))
 }
 
-async fn create(
-    connection: &mut PgConnection,
-    statements: &Statements,
-    runs: &[LoadedRun],
-) -> Result<u64, sqlx::Error> {
-    let query = bind_mutable_columns(sqlx::query(statements.get(CREATE_RUNS)), runs)
+fn bind_new_runs(statement: Statement, runs: &[LoadedRun]) -> Statement {
+    bind_mutable_columns(statement, runs)
         .bind(column(runs, |run| escape(&run.row.key)))
         .bind(column(runs, |run| escape(&run.row.definition.saga)))
         .bind(column(runs, |run| i64::from(run.row.definition.version)))
@@ -142,56 +133,47 @@ async fn create(
         .bind(column(runs, |run| escape(&run.input_digest)))
         .bind(column(runs, |run| escape(&run.row.owner)))
         .bind(column(runs, |run| Timestamptz(run.row.created)))
-        .bind(column(runs, |run| escape(&run.row.tenant)));
-    Ok(query.execute(connection).await?.rows_affected())
+        .bind(column(runs, |run| escape(&run.row.tenant)))
 }
 
-async fn add_entries(
-    connection: &mut PgConnection,
-    statements: &Statements,
-    entries: Vec<(RunId, StoredEntry)>,
-) -> Result<u64, sqlx::Error> {
-    let query = sqlx::query(statements.get(ADD_ENTRIES))
-        .bind(column(&entries, |(run, _)| run.0))
-        .bind(column(&entries, |(_, entry)| bigint(entry.sequence)))
-        .bind(column(&entries, |(_, entry)| Timestamptz(entry.at)))
-        .bind(column(&entries, |(_, entry)| escape(&entry.kind)))
-        .bind(column(&entries, |(_, entry)| entry.call.map(|call| i64::from(call.0))))
-        .bind(column(&entries, |(_, entry)| escape_optional(entry.step.as_ref())))
-        .bind(column(&entries, |(_, entry)| entry.body.as_slice()));
-    Ok(query.execute(connection).await?.rows_affected())
+fn bind_entries(statement: Statement, entries: &[(RunId, StoredEntry)]) -> Statement {
+    statement
+        .bind(column(entries, |(run, _)| run.0))
+        .bind(column(entries, |(_, entry)| bigint(entry.sequence)))
+        .bind(column(entries, |(_, entry)| Timestamptz(entry.at)))
+        .bind(column(entries, |(_, entry)| escape(&entry.kind)))
+        .bind(column(entries, |(_, entry)| entry.call.map(|call| i64::from(call.0))))
+        .bind(column(entries, |(_, entry)| escape_optional(entry.step.as_ref())))
+        .bind(column(entries, |(_, entry)| entry.body.as_slice()))
 }
 
-async fn add_items(
-    connection: &mut PgConnection,
-    statements: &Statements,
-    items: Vec<(RunId, NewItem)>,
-) -> Result<u64, sqlx::Error> {
-    let query = sqlx::query(statements.get(ADD_ITEMS))
-        .bind(column(&items, |(run, _)| run.0))
-        .bind(column(&items, |(_, new)| bigint(new.item.number)))
-        .bind(column(&items, |(_, new)| Timestamptz(new.item.at)))
-        .bind(column(&items, |(_, new)| new.kind.name()))
-        .bind(column(&items, |(_, new)| new.kind.signal().map(escape)))
-        .bind(column(&items, |(_, new)| new.kind.review().map(i64::from)))
-        .bind(column(&items, |(_, new)| new.item.body.as_slice()))
-        .bind(column(&items, |(_, new)| escape(&new.item.by)))
-        .bind(column(&items, |(_, new)| escape(&new.item.note)))
-        .bind(column(&items, |(_, new)| escape_optional(new.once.as_ref())))
-        .bind(column(&items, |(_, new)| new.taken.map(Timestamptz)));
-    Ok(query.execute(connection).await?.rows_affected())
+fn bind_items(statement: Statement, items: &[(RunId, NewItem)]) -> Statement {
+    statement
+        .bind(column(items, |(run, _)| run.0))
+        .bind(column(items, |(_, new)| bigint(new.item.number)))
+        .bind(column(items, |(_, new)| Timestamptz(new.item.at)))
+        .bind(column(items, |(_, new)| new.kind.name()))
+        .bind(column(items, |(_, new)| new.kind.signal().map(escape)))
+        .bind(column(items, |(_, new)| new.kind.review().map(i64::from)))
+        .bind(column(items, |(_, new)| new.item.body.as_slice()))
+        .bind(column(items, |(_, new)| escape(&new.item.by)))
+        .bind(column(items, |(_, new)| escape(&new.item.note)))
+        .bind(column(items, |(_, new)| escape_optional(new.once.as_ref())))
+        .bind(column(items, |(_, new)| new.taken.map(Timestamptz)))
 }
 
-async fn upsert_review(
-    connection: &mut PgConnection,
-    statements: &Statements,
-    review: &ReviewRow,
-    notice: Option<ToTell>,
-) -> Result<u64, sqlx::Error> {
+fn bind_taken(statement: Statement, taken: &[(RunId, u64, Timestamp)]) -> Statement {
+    statement
+        .bind(column(taken, |(run, ..)| run.0))
+        .bind(column(taken, |(_, number, _)| bigint(*number)))
+        .bind(column(taken, |(.., at)| Timestamptz(*at)))
+}
+
+fn bind_review(statement: Statement, review: &ReviewRow, notice: Option<ToTell>) -> Statement {
     let json = |value: serde_json::Result<String>| value.unwrap_or_else(|error| error.to_string());
     let (requested_by, requested_at) = review.requested.as_ref().map(|(by, at)| (escape(by), Timestamptz(*at))).unzip();
     let settled = review.settled.as_ref();
-    let query = sqlx::query(statements.get(UPSERT_REVIEW))
+    statement
         .bind(review.run.0)
         .bind(escape(&review.saga))
         .bind(i64::from(review.review))
@@ -210,6 +192,5 @@ async fn upsert_review(
         .bind(settled.map(|(.., at)| Timestamptz(*at)))
         .bind(notice.map(|(at, _)| Timestamptz(at)))
         .bind(notice.map_or(0, |(_, attempts)| i64::from(attempts)))
-        .bind(i64::from(review.level));
-    Ok(query.execute(connection).await?.rows_affected())
+        .bind(i64::from(review.level))
 }

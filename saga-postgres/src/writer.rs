@@ -45,6 +45,8 @@ pub(crate) struct Writer {
     queue: Arc<CommitQueue<Job>>,
     connections: WriteConnections,
     runtime: Handle,
+    /// Whether the last commit failed because of the schema or its privileges.
+    pub(crate) schema_broken: Arc<AtomicBool>,
 }
 
 type WriteConnections = [Arc<tokio::sync::Mutex<WriteConnection>>; 2];
@@ -52,26 +54,22 @@ type WriteConnections = [Arc<tokio::sync::Mutex<WriteConnection>>; 2];
 impl Writer {
     pub(crate) fn start(
         dedicated: DedicatedConnection,
-        statements: Arc<Statements>,
-        clock: Option<Arc<dyn Clock>>,
-        cursor: ClaimCursor,
-        schema_broken: Arc<AtomicBool>,
+        statements: &Arc<Statements>,
+        clock: &Option<Arc<dyn Clock>>,
+        cursor: &ClaimCursor,
     ) -> Writer {
-        let in_doubt = Arc::default();
-        let connection = |dedicated| {
-            let (statements, clock, cursor) = (Arc::clone(&statements), clock.clone(), cursor.clone());
-            WriteConnection {
-                dedicated,
-                statements,
-                clock,
-                cursor,
-                in_doubt: Arc::clone(&in_doubt),
-                schema_broken: Arc::clone(&schema_broken),
-            }
+        let (in_doubt, schema_broken) = Default::default();
+        let connection = |dedicated| WriteConnection {
+            dedicated,
+            statements: Arc::clone(statements),
+            clock: clock.clone(),
+            cursor: cursor.clone(),
+            in_doubt: Arc::clone(&in_doubt),
+            schema_broken: Arc::clone(&schema_broken),
         };
         let second = dedicated.another();
         let connections = [dedicated, second].map(connection).map(tokio::sync::Mutex::new).map(Arc::new);
-        Writer { queue: CommitQueue::new(GROUPING), connections, runtime: Handle::current() }
+        Writer { queue: CommitQueue::new(GROUPING), connections, runtime: Handle::current(), schema_broken }
     }
 
     /// Commits the operations, and returns once they are durable. The commit continues if the future is dropped.
@@ -99,8 +97,7 @@ async fn serve(connections: WriteConnections, first: Committer<Job>) {
     let mut next = Some(first);
     while let Some(committer) = next {
         let replies = lock_connection(&connections).await.commit_all(committer.group()).await;
-        // Rejoin the queue before replying: a caller may write again at once, and should find the first connection
-        // free.
+        // Do this before replying: a caller may write again at once, and should find the first connection free.
         next = committer.again();
         for (sender, results) in replies {
             // The caller may have dropped its future.
@@ -135,7 +132,7 @@ async fn lock_connection([first, second]: &WriteConnections) -> OwnedMutexGuard<
 }
 
 async fn connect(mut second: OwnedMutexGuard<WriteConnection>) {
-    if let Err(fault) = second.dedicated.perform(work!(connection, [] ping(connection))).await {
+    if let Err(fault) = second.dedicated.perform(work!(connection, [] connection.ping())).await {
         tracing::debug!(error = %fault.into_store_error(), "cannot open a second connection for writes; continuing with one");
         tokio::time::sleep(RECONNECT_DELAY).await;
     }
@@ -151,12 +148,7 @@ struct WriteConnection {
     cursor: ClaimCursor,
     /// Shared by both connections, because a write may be retried on the other one.
     in_doubt: Arc<Mutex<InDoubtWrites>>,
-    /// Whether the last commit failed because of the schema or its privileges.
     schema_broken: Arc<AtomicBool>,
-}
-
-async fn ping(connection: &mut PgConnection) -> Result<(), Fault> {
-    Ok(connection.ping().await?)
 }
 
 impl WriteConnection {
@@ -264,7 +256,7 @@ impl WriteConnection {
         let (statements, clock) = (Arc::clone(&self.statements), self.clock.clone());
         let (all, in_doubt): (Arc<[SharedOperation]>, _) = (operations.into(), self.in_doubt().clone());
         let work = work!(connection, [statements, clock, all, in_doubt] execute_batch(connection, &statements, clock.as_deref().map(Clock::reading), &all, &in_doubt));
-        let Done { results, due } = self.dedicated.transact(work).await?;
+        let (results, due) = self.dedicated.transact(work).await?;
         self.schema_broken.store(false, Ordering::Release);
         self.cursor.mark_due(due);
         operations.iter().filter_map(|operation| operation.as_write()).for_each(|write| self.in_doubt().settle(write));
@@ -302,20 +294,14 @@ impl WriteConnection {
     }
 }
 
-/// The results of a transaction that is not committed yet.
-struct Done {
-    results: WriteResults,
-    /// See [`Tx::due`].
-    due: Option<Timestamp>,
-}
-
+/// Executes operations in an open transaction. Also returns [`Tx::due`].
 async fn execute_batch(
     connection: &mut PgConnection,
     statements: &Statements,
     clock: Option<Timestamp>,
     operations: &[SharedOperation],
     in_doubt: &InDoubtWrites,
-) -> Result<Done, Fault> {
+) -> Result<(WriteResults, Option<Timestamp>), Fault> {
     let mut tx = Tx::new(connection, statements, clock);
     let mut results = execute(&mut tx, operations).await?;
     let due = tx.due;
@@ -327,5 +313,5 @@ async fn execute_batch(
             *result = Ok(Outcome::Written(done));
         }
     }
-    Ok(Done { results, due })
+    Ok((results, due))
 }

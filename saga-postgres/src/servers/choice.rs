@@ -46,7 +46,6 @@ impl Chooser {
         Chooser { answers, replicated, newest: None, is_refused: false }
     }
 
-    /// # Errors
     /// Fails if no server is safe to use at the moment.
     pub(super) fn choose(&mut self) -> Result<Choice, StoreError> {
         let chosen = self.best().and_then(|best| match (best, self.newest) {

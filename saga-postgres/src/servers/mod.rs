@@ -43,10 +43,8 @@ impl Servers {
         Ok(Servers { current, watcher: Some(watcher), timeout })
     }
 
-    /// Returns the primary. During a failover, waits for one for up to the response timeout.
-    ///
-    /// # Errors
-    /// Fails if no server is safe to use.
+    /// Returns the primary, or an error if no server is safe to use. During a failover, waits for one for up to the
+    /// response timeout.
     pub(crate) async fn primary(&self) -> Result<Arc<Primary>, Fault> {
         let is_decided = |current: &Current| !matches!(current, Err(StoreError::Unavailable(_)));
         if !is_decided(&self.current.borrow()) {

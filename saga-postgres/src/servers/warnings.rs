@@ -4,7 +4,7 @@ use super::choice::{Answer, NO_STANDBY};
 use super::report::Report;
 use crate::fault::Fault;
 use crate::statements::Statements;
-use sqlx::{PgConnection, Row};
+use sqlx::PgConnection;
 
 /// The tolerated clock difference, in seconds.
 const MAX_DRIFT: f64 = 2.0;
@@ -28,8 +28,7 @@ const PRIMARY_CHECKS: &str = "
     HAVING count(*) > 0";
 
 pub(crate) async fn for_primary(connection: &mut PgConnection, statements: &Statements) -> Result<Vec<String>, Fault> {
-    let rows = sqlx::query(statements.get(PRIMARY_CHECKS)).fetch_all(connection).await?;
-    Ok(rows.iter().map(|row| row.try_get(0)).collect::<Result<_, _>>()?)
+    Ok(sqlx::query_scalar(statements.get(PRIMARY_CHECKS)).fetch_all(connection).await?)
 }
 
 /// Returns warnings about each server. `primary` is an index into `answers`.
