@@ -119,9 +119,7 @@ impl OpenTransaction for CallerTransaction<'_> {
             LeaseAction::Release(Due::After(delay)) => (None, delay),
             _ => (None, Duration::ZERO),
         };
-        let query = self
-            .statements
-            .query(ADD_RUN)
+        let query = sqlx::query(self.statements.get(ADD_RUN))
             .bind(&new.tenant)
             .bind(&new.key)
             .bind(new.run.0)
@@ -144,9 +142,7 @@ impl OpenTransaction for CallerTransaction<'_> {
 
     async fn post(&mut self, tenant: &str, key: &str, post: InboxPost) -> Result<(), ClientError> {
         let (run, kind) = (post.run, ItemKind::of(&post.kind));
-        let query = self
-            .statements
-            .query(ADD_ITEM)
+        let query = sqlx::query(self.statements.get(ADD_ITEM))
             .bind(tenant)
             .bind(key)
             .bind(kind.name())

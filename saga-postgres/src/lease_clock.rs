@@ -24,15 +24,15 @@ impl LeaseClock {
     /// Returns the time, or `None` if the server's clock must be read first.
     pub(crate) fn cached(&self) -> Option<Timestamp> {
         let last = *self.last.lock().unwrap_or_else(PoisonError::into_inner);
-        last.filter(|(_, read)| read.elapsed() < VALID_FOR).map(|(judged, read)| judged.plus(read.elapsed()))
+        last.filter(|(_, read)| read.elapsed() < VALID_FOR).map(|(time, read)| time.plus(read.elapsed()))
     }
 
     /// Returns the time, given a new reading of the server's clock.
     pub(crate) fn observe(&self, now: Timestamp, lease: Duration) -> Timestamp {
-        let judged = self.jumps.judged(now, SystemClock.steady(), lease);
-        self.ahead.store(judged < now, Ordering::Relaxed);
-        *self.last.lock().unwrap_or_else(PoisonError::into_inner) = Some((judged, Instant::now()));
-        judged
+        let time = self.jumps.judged(now, SystemClock.steady(), lease);
+        self.ahead.store(time < now, Ordering::Relaxed);
+        *self.last.lock().unwrap_or_else(PoisonError::into_inner) = Some((time, Instant::now()));
+        time
     }
 
     /// Returns whether the clock has jumped, and workers may not have renewed their leases since.

@@ -106,8 +106,8 @@ impl Participant {
     }
 
     /// Records a message, and returns whether this consumer sees it for the first time. An outbox delivers at least
-    /// once, so write the message's effects in the same transaction, and only if it is new.
-    /// Fails like [`Participant::action`].
+    /// once, so write the message's effects in the same transaction, and only if it is new. Fails like
+    /// [`Participant::action`].
     pub async fn is_new(&self, tx: &mut PgConnection, consumer: &str, message: Uuid) -> Result<bool, sqlx::Error> {
         let insert = format!(
             "INSERT INTO {}.saga_messages (consumer, id) VALUES ($1, $2) ON CONFLICT (consumer, id) DO NOTHING",

@@ -145,7 +145,7 @@ impl DueRuns for Due<'_> {
     }
 
     async fn next_tenant(&mut self, after: Option<&str>) -> Result<Option<String>, Fault> {
-        let mut first: Option<String> = None;
+        let mut tenants = Vec::new();
         let mut statement = self.connection.prepare_cached(if after.is_some() { NEXT_TENANT } else { FIRST_TENANT })?;
         for DefinitionRow { saga, version, fingerprint } in self.definitions {
             let fingerprint = fingerprint.to_string();
@@ -153,11 +153,9 @@ impl DueRuns for Due<'_> {
                 Some(after) => statement.query(params![saga, version, fingerprint, after])?,
                 None => statement.query(params![saga, version, fingerprint])?,
             };
-            if let Some(row) = rows.next()? {
-                first = first.into_iter().chain([Columns::new(row).text_or_empty()]).min();
-            }
+            tenants.extend(rows.next()?.map(|row| Columns::new(row).text_or_empty()));
         }
-        Ok(first)
+        Ok(tenants.into_iter().min())
     }
 
     async fn leased(&mut self) -> Result<HashMap<String, usize>, Fault> {
