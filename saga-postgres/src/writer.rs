@@ -13,7 +13,7 @@ use crate::statements::Statements;
 use crate::uncancellable::Uncancellable;
 use saga_model::run::Timestamp;
 use saga_store::backend::{Operation, Outcome, execute, fast_path_candidates};
-use saga_store::group_commit::{CommitQueue, Grouping, Turn};
+use saga_store::group_commit::{CommitQueue, Committer, Grouping};
 use saga_store::{Clock, Refused, StoreError};
 use sqlx::{Connection, PgConnection};
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -43,46 +43,44 @@ struct Job {
 #[derive(Clone)]
 pub(crate) struct Writer {
     queue: Arc<CommitQueue<Job>>,
-    committers: Committers,
+    connections: WriteConnections,
     runtime: Handle,
+    /// Whether the last commit failed because of the schema or its privileges.
+    pub(crate) schema_broken: Arc<AtomicBool>,
 }
 
-type Committers = [Arc<tokio::sync::Mutex<Committer>>; 2];
+type WriteConnections = [Arc<tokio::sync::Mutex<WriteConnection>>; 2];
 
 impl Writer {
     pub(crate) fn start(
         dedicated: DedicatedConnection,
-        statements: Arc<Statements>,
-        clock: Option<Arc<dyn Clock>>,
-        cursor: ClaimCursor,
-        schema_broken: Arc<AtomicBool>,
+        statements: &Arc<Statements>,
+        clock: &Option<Arc<dyn Clock>>,
+        cursor: &ClaimCursor,
     ) -> Writer {
-        let in_doubt = Arc::default();
-        let committer = |dedicated| {
-            let (statements, clock, cursor) = (Arc::clone(&statements), clock.clone(), cursor.clone());
-            Committer {
-                dedicated,
-                statements,
-                clock,
-                cursor,
-                in_doubt: Arc::clone(&in_doubt),
-                schema_broken: Arc::clone(&schema_broken),
-            }
+        let (in_doubt, schema_broken) = Default::default();
+        let connection = |dedicated| WriteConnection {
+            dedicated,
+            statements: Arc::clone(statements),
+            clock: clock.clone(),
+            cursor: cursor.clone(),
+            in_doubt: Arc::clone(&in_doubt),
+            schema_broken: Arc::clone(&schema_broken),
         };
         let second = dedicated.another();
-        let committers = [dedicated, second].map(committer).map(tokio::sync::Mutex::new).map(Arc::new);
-        Writer { queue: CommitQueue::new(GROUPING), committers, runtime: Handle::current() }
+        let connections = [dedicated, second].map(connection).map(tokio::sync::Mutex::new).map(Arc::new);
+        Writer { queue: CommitQueue::new(GROUPING), connections, runtime: Handle::current(), schema_broken }
     }
 
     /// Commits the operations, and returns once they are durable. The commit continues if the future is dropped.
     pub(crate) async fn perform(&self, operations: Vec<SharedOperation>) -> Result<WriteResults, StoreError> {
         let (sender, mut receiver) = oneshot::channel();
         let weight = operations.len();
-        if let Some(turn) = self.queue.push(Job { operations, sender }, weight) {
+        if let Some(committer) = self.queue.push(Job { operations, sender }, weight) {
             // Commit in the caller's task. With a spawned task, the runtime would move every commit to another thread.
             tokio::select! {
                 biased;
-                () = Uncancellable::new(serve(self.committers.clone(), turn), &self.runtime) => {}
+                () = Uncancellable::new(serve(self.connections.clone(), committer), &self.runtime) => {}
                 results = &mut receiver => return results.map_err(|_| writer_stopped())?,
             }
         }
@@ -95,13 +93,12 @@ fn writer_stopped() -> StoreError {
 }
 
 /// Commits the queued groups until the queue is empty.
-async fn serve(committers: Committers, first: Turn<Job>) {
+async fn serve(connections: WriteConnections, first: Committer<Job>) {
     let mut next = Some(first);
-    while let Some(turn) = next {
-        let replies = lock_committer(&committers).await.commit_all(turn.group()).await;
-        // Take the next turn before replying: a caller may write again at once, and should find the first connection
-        // free.
-        next = turn.again();
+    while let Some(committer) = next {
+        let replies = lock_connection(&connections).await.commit_all(committer.group()).await;
+        // Do this before replying: a caller may write again at once, and should find the first connection free.
+        next = committer.again();
         for (sender, results) in replies {
             // The caller may have dropped its future.
             drop(sender.send(results));
@@ -113,7 +110,7 @@ async fn serve(committers: Committers, first: Turn<Job>) {
 ///
 /// The second takes work only once it is connected, and connects in the background when work is waiting. That way, a
 /// server that refuses or ignores new connections cannot fail a write that the first could do.
-async fn lock_committer([first, second]: &Committers) -> OwnedMutexGuard<Committer> {
+async fn lock_connection([first, second]: &WriteConnections) -> OwnedMutexGuard<WriteConnection> {
     let connected = async {
         loop {
             let second = Arc::clone(second).lock_owned().await;
@@ -134,8 +131,8 @@ async fn lock_committer([first, second]: &Committers) -> OwnedMutexGuard<Committ
     Arc::clone(second).try_lock_owned().ok().filter(|second| second.dedicated.is_ready()).unwrap_or(free)
 }
 
-async fn connect(mut second: OwnedMutexGuard<Committer>) {
-    if let Err(fault) = second.dedicated.perform(work!(connection, [] ping(connection))).await {
+async fn connect(mut second: OwnedMutexGuard<WriteConnection>) {
+    if let Err(fault) = second.dedicated.perform(work!(connection, [] connection.ping())).await {
         tracing::debug!(error = %fault.into_store_error(), "cannot open a second connection for writes; continuing with one");
         tokio::time::sleep(RECONNECT_DELAY).await;
     }
@@ -144,22 +141,17 @@ async fn connect(mut second: OwnedMutexGuard<Committer>) {
 type Reply = (oneshot::Sender<Result<WriteResults, StoreError>>, Result<WriteResults, StoreError>);
 
 /// One of the two connections, and what it needs to commit.
-struct Committer {
+struct WriteConnection {
     dedicated: DedicatedConnection,
     statements: Arc<Statements>,
     clock: Option<Arc<dyn Clock>>,
     cursor: ClaimCursor,
     /// Shared by both connections, because a write may be retried on the other one.
     in_doubt: Arc<Mutex<InDoubtWrites>>,
-    /// Whether the last commit failed because of the schema or its privileges.
     schema_broken: Arc<AtomicBool>,
 }
 
-async fn ping(connection: &mut PgConnection) -> Result<(), Fault> {
-    Ok(connection.ping().await?)
-}
-
-impl Committer {
+impl WriteConnection {
     async fn commit_all(&mut self, batch: Vec<Job>) -> Vec<Reply> {
         let operations: Vec<SharedOperation> = batch.iter().flat_map(|job| job.operations.iter().cloned()).collect();
         let (results, failure) = self.commit_operations(&operations).await;
@@ -264,7 +256,7 @@ impl Committer {
         let (statements, clock) = (Arc::clone(&self.statements), self.clock.clone());
         let (all, in_doubt): (Arc<[SharedOperation]>, _) = (operations.into(), self.in_doubt().clone());
         let work = work!(connection, [statements, clock, all, in_doubt] execute_batch(connection, &statements, clock.as_deref().map(Clock::reading), &all, &in_doubt));
-        let Done { results, due } = self.dedicated.transact(work).await?;
+        let (results, due) = self.dedicated.transact(work).await?;
         self.schema_broken.store(false, Ordering::Release);
         self.cursor.mark_due(due);
         operations.iter().filter_map(|operation| operation.as_write()).for_each(|write| self.in_doubt().settle(write));
@@ -302,20 +294,14 @@ impl Committer {
     }
 }
 
-/// The results of a transaction that is not committed yet.
-struct Done {
-    results: WriteResults,
-    /// See [`Tx::due`].
-    due: Option<Timestamp>,
-}
-
+/// Executes operations in an open transaction. Also returns [`Tx::due`].
 async fn execute_batch(
     connection: &mut PgConnection,
     statements: &Statements,
     clock: Option<Timestamp>,
     operations: &[SharedOperation],
     in_doubt: &InDoubtWrites,
-) -> Result<Done, Fault> {
+) -> Result<(WriteResults, Option<Timestamp>), Fault> {
     let mut tx = Tx::new(connection, statements, clock);
     let mut results = execute(&mut tx, operations).await?;
     let due = tx.due;
@@ -327,5 +313,5 @@ async fn execute_batch(
             *result = Ok(Outcome::Written(done));
         }
     }
-    Ok(Done { results, due })
+    Ok((results, due))
 }

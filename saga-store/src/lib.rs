@@ -53,7 +53,7 @@ pub use rows::{
     ClaimFigures, Claimed, DefinitionRow, Health, InboxItem, Lease, Notice, Page, Proposal, Quarantined, ReviewRow,
     RunFilter, RunRow, StoredEntry, WorkerId, WorkerRow,
 };
-pub use run_query::{RunQuery, RunWalk};
+pub use run_query::{RunPages, RunPages as RunWalk, RunQuery};
 pub use saga_model::key::RunIdPattern;
 pub use schedules::{ScheduleRow, ScheduleStore, ScheduleWrite};
 pub use updates::{Heard, Listener, RunUpdates};
@@ -64,7 +64,6 @@ pub use writes::{
 
 use saga_model::run::{RunId, Timestamp};
 use std::any::Any;
-use std::future::Future;
 use std::pin::Pin;
 use std::time::Duration;
 
@@ -198,16 +197,16 @@ pub trait Store: Any + Send + Sync {
         })
     }
 
-    /// The IDs of the stored runs that match the pattern, in any order; almost always one or none. Keys in the
-    /// [UUID form](saga_model::key::KeyForm::Uuid) are resolved by it.
+    /// Returns the IDs of the stored runs that match the pattern, in any order; almost always one or none. It resolves
+    /// effect keys in the [UUID form](saga_model::key::KeyForm::Uuid).
     ///
     /// Read [`RunIdPattern::range`] from the index of run IDs, and keep those that [`RunIdPattern::matches`]. The
     /// default has no index: it lists runs, newest first, until a page has a match.
     fn runs_matching(&self, pattern: RunIdPattern) -> StoreFuture<'_, Vec<RunId>> {
         Box::pin(async move {
-            let mut walk = RunWalk::new(RunFilter::default());
+            let mut pages = RunPages::new(RunFilter::default());
             loop {
-                let rows = walk.next(self).await?;
+                let rows = pages.next(self).await?;
                 let runs: Vec<RunId> = rows.iter().map(|row| row.run).filter(|run| pattern.matches(*run)).collect();
                 if rows.is_empty() || !runs.is_empty() {
                     return Ok(runs);
@@ -271,8 +270,8 @@ pub trait Store: Any + Send + Sync {
     /// who still needs a notice.
     fn notified(&self, notice: &Notice) -> StoreFuture<'_, ()>;
 
-    /// Like [`Store::notified`], but schedules another notice for `at`, with a fresh attempt count. The default sends
-    /// no reminders.
+    /// Like [`Store::notified`], but schedules another notice for `at`, with a fresh attempt count. If two workers
+    /// report the same notice, the later call wins, even after `notified`. The default sends no reminders.
     fn remind(&self, notice: &Notice, at: Timestamp) -> StoreFuture<'_, ()> {
         let _ = at;
         self.notified(notice)
@@ -354,8 +353,11 @@ pub trait Store: Any + Send + Sync {
         None
     }
 
-    /// Returns whether the store has an optional capability. An engine asks for those that its sagas need when it
-    /// starts.
+    /// Returns whether the store has an optional capability.
+    ///
+    /// When an engine starts, it asks for [`Capability::EndlessSagas`] and [`Capability::Registers`], each only if a
+    /// registered saga needs it. `Ok(false)` stops the start. An `Err` does not, because it is no evidence that the
+    /// capability is missing.
     ///
     /// The default inspects the other methods, so it is correct for any store and any wrapper. To detect
     /// [`Store::begin_again`], it calls that method for a run that does not exist.

@@ -21,18 +21,15 @@ pub struct RunQuery {
 /// Iterates over all matching runs, newest first, in constant memory. Concurrent inserts and deletes never make it skip
 /// another run.
 #[derive(Debug, Clone)]
-pub struct RunWalk(RunQuery);
+pub struct RunPages(RunQuery);
 
-impl RunWalk {
+impl RunPages {
     /// Starts at the newest matching run.
-    pub fn new(query: impl Into<RunQuery>) -> RunWalk {
-        RunWalk(query.into())
+    pub fn new(query: impl Into<RunQuery>) -> RunPages {
+        RunPages(query.into())
     }
 
     /// Returns the next page, which is empty at the end.
-    ///
-    /// # Errors
-    /// Fails if the store does not respond.
     pub async fn next(&mut self, store: &(impl Store + ?Sized)) -> Result<Vec<RunRow>, StoreError> {
         let rows = store.query_runs(self.0.clone(), LONGEST_BATCH).await?;
         self.0.after = rows.last().map(|row| (row.created, row.run)).or(self.0.after);
