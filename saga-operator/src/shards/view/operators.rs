@@ -53,6 +53,14 @@ impl ShardedStore {
         self.on(last, |store| store.act(change, deed)).await
     }
 
+    /// Finds the shard of a purged run by its audit records. The first shard is the last choice, because it also
+    /// records actions on runs that no shard has.
+    async fn shard_of_purged(&self, run: RunId) -> Result<usize, StoreError> {
+        let filter = AuditFilter { run: Some(run), ..AuditFilter::default() };
+        let records = self.all(move |store| store.audit(filter, 0, 1)).await?;
+        Ok(records.iter().rposition(|records| !records.is_empty()).unwrap_or(0))
+    }
+
     async fn purge(&self, ended_for: Duration, limit: u32, deed: AuditRecord) -> Acted {
         let mut purged: Vec<RunId> = Vec::new();
         for place in self.places() {
@@ -212,7 +220,14 @@ impl OperatorStateStore for ShardedStore {
                 let message = "an action with stored state must concern one shard, because no transaction spans two";
                 return Err(StoreError::NotAStore(message.to_owned()));
             }
-            let (shard, change) = parts.pop().unwrap_or((0, change));
+            let (mut shard, change) = parts.pop().unwrap_or((0, change));
+            // `split` falls back to the first shard for a purged run, but the run's state is still on its own shard.
+            // No other change can succeed without the run.
+            if let (0, Change::Record, Some(run)) = (shard, &change, record.run)
+                && self.locate(run).await?.is_none()
+            {
+                shard = self.shard_of_purged(run).await?;
+            }
             self.on(shard, |store| Box::pin(async { state_of(store)?.act_with_state(change, state, record).await }))
                 .await
         })
