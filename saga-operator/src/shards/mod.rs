@@ -1,8 +1,6 @@
-//! Several stores side by side, for more throughput than one gives. Each tenant has all its runs on one of them, its *shard*.
+//! Sharding by tenant. All runs of a tenant are in one store, its *shard*.
 //!
-//! A child has the tenant of its parent, so a family of runs stays on one shard, and no commit spans two. A [`ShardTable`] says which tenant is where.
-//! [`Shards`] holds a store, a client or an engine for each shard, so that a shard that fails holds up no other. [`ShardedStore`] shows all of them to
-//! operators as one store.
+//! A child inherits its parent's tenant, so a family stays on one shard and no commit spans two.
 
 mod table;
 mod view;
@@ -17,68 +15,68 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::task::JoinSet;
 
-/// One store, client or engine for each shard of a table.
+/// One store, client or engine for each shard of a [`ShardTable`], so that a failing shard does not block the others.
 #[derive(Debug, Clone)]
 pub struct Shards<T> {
     table: Arc<ShardTable>,
-    parts: Arc<[T]>,
+    values: Arc<[T]>,
 }
 
-/// Something failed for one shard.
+/// An error on one shard.
 #[derive(Debug, thiserror::Error)]
 #[error("shard `{shard}`: {error}")]
 #[non_exhaustive]
 pub struct ShardError<E> {
     /// The name of the shard.
     pub shard: String,
-    /// What failed.
+    /// The underlying error.
     pub error: E,
 }
 
 impl ShardTable {
-    /// Opens the store of each shard. `open` gets its address.
+    /// Opens the store of each shard by calling `open` with its address.
     ///
     /// # Errors
-    /// The first error of `open`.
+    /// Returns the first error of `open`.
     pub async fn open<T, E>(self, open: impl AsyncFn(&str) -> Result<T, E>) -> Result<Shards<T>, ShardError<E>> {
-        let parts = self.addresses().map(|(_, address)| address.to_owned()).collect();
-        let addresses: Shards<String> = Shards { table: Arc::new(self), parts };
+        let values = self.addresses().map(|(_, address)| address.to_owned()).collect();
+        let addresses: Shards<String> = Shards { table: Arc::new(self), values };
         addresses.try_map(async |address| open(address).await).await
     }
 }
 
 impl<T> Shards<T> {
-    /// That of the shard which has this tenant.
+    /// Returns the value for this tenant's shard.
     pub fn of(&self, tenant: &str) -> &T {
-        &self.parts[self.table.place_of(tenant)]
+        &self.values[self.table.index_of(tenant)]
     }
 
-    /// All of them, with the names of their shards.
+    /// Iterates over the shards' names and values, in table order.
     pub fn iter(&self) -> impl Iterator<Item = (&str, &T)> {
-        self.table.addresses().map(|(name, _)| name).zip(self.parts.iter())
+        self.table.addresses().map(|(name, _)| name).zip(self.values.iter())
     }
 
-    /// Makes something else of each, such as a client of each store.
-    pub fn map<U>(&self, make: impl FnMut(&T) -> U) -> Shards<U> {
-        Shards { table: Arc::clone(&self.table), parts: self.parts.iter().map(make).collect() }
+    /// Converts each value, for example from a store to a client.
+    pub fn map<U>(&self, convert: impl FnMut(&T) -> U) -> Shards<U> {
+        Shards { table: Arc::clone(&self.table), values: self.values.iter().map(convert).collect() }
     }
 
-    /// Makes something else of each, one after the other, such as an engine on each store.
+    /// Converts the values one at a time with a fallible function, for example to start an engine on each store.
     ///
     /// # Errors
-    /// The first error of `make`.
-    pub async fn try_map<U, E>(&self, make: impl AsyncFn(&T) -> Result<U, E>) -> Result<Shards<U>, ShardError<E>> {
-        let mut parts = Vec::new();
-        for (place, part) in self.parts.iter().enumerate() {
-            let failed = |error| ShardError { shard: self.table.name(place).to_owned(), error };
-            parts.push(make(part).await.map_err(failed)?);
+    /// Returns the first error of `convert`.
+    pub async fn try_map<U, E>(&self, convert: impl AsyncFn(&T) -> Result<U, E>) -> Result<Shards<U>, ShardError<E>> {
+        let mut values = Vec::new();
+        for (shard, value) in self.values.iter().enumerate() {
+            let failed = |error| ShardError { shard: self.table.name(shard).to_owned(), error };
+            values.push(convert(value).await.map_err(failed)?);
         }
-        Ok(Shards { table: Arc::clone(&self.table), parts: parts.into() })
+        Ok(Shards { table: Arc::clone(&self.table), values: values.into() })
     }
 }
 
 impl<S: OperatorStore + Clone> Shards<S> {
-    /// All stores as one, for the console, for lists, and to find a run by its ID.
+    /// Combines all stores into one, for the console, for lists and for lookups by run ID.
     pub fn view(&self) -> ShardedStore {
         ShardedStore::new(self.map(|store| Arc::new(store.clone()) as Arc<dyn OperatorStore>))
     }
@@ -90,10 +88,10 @@ impl Shards<Client> {
         self.of(tenant).start(start).tenant(tenant)
     }
 
-    /// Finds the run of this tenant with this key.
+    /// Finds this tenant's run by its key.
     ///
     /// # Errors
-    /// As [`Client::find`].
+    /// Fails like [`Client::find`].
     pub async fn find<S: SagaType>(&self, tenant: &str, key: &str) -> Result<Option<Handle<S>>, ClientError> {
         self.of(tenant).find(key).tenant(tenant).await
     }
@@ -105,21 +103,21 @@ impl<P: Send + Sync + 'static> Shards<Engine<P>> {
         self.of(tenant).start(start).tenant(tenant)
     }
 
-    /// Finds the run of this tenant with this key.
+    /// Finds this tenant's run by its key.
     ///
     /// # Errors
-    /// As [`Client::find`].
+    /// Fails like [`Client::find`].
     pub async fn find<S: SagaType>(&self, tenant: &str, key: &str) -> Result<Option<Handle<S>>, ClientError> {
         self.of(tenant).find(key).tenant(tenant).await
     }
 
-    /// Stops all engines at the same time: see [`Engine::stop`].
+    /// Stops all engines concurrently. Returns whether [`Engine::stop`] returned `true` for all of them.
     pub async fn stop(&self, grace: Duration) -> bool {
-        let stop = |place: usize| {
-            let engines = Arc::clone(&self.parts);
-            async move { engines[place].stop(grace).await }
+        let stop = |shard: usize| {
+            let engines = Arc::clone(&self.values);
+            async move { engines[shard].stop(grace).await }
         };
-        let stopping: JoinSet<bool> = (0..self.parts.len()).map(stop).collect();
+        let stopping: JoinSet<bool> = (0..self.values.len()).map(stop).collect();
         stopping.join_all().await.into_iter().all(|handed_over| handed_over)
     }
 }

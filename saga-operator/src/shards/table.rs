@@ -1,23 +1,26 @@
-//! The table from tenant to shard. Decides that a tenant that it does not name is on the first shard: a hash would move tenants when a shard is added.
+//! The mapping from tenants to shards.
+//!
+//! Unlisted tenants are on the first shard, because hashing would move tenants whenever a shard is added.
 
 use saga_store::limits;
 use serde::Deserialize;
 use std::collections::BTreeMap;
 use std::fmt;
 
-/// Says which shards there are, and on which of them each tenant has its runs.
+/// The list of shards, and the tenants on each.
 ///
-/// Read it with [`ShardTable::from_json`], or with serde as a part of your own configuration. It never prints an address, which may have a password.
+/// Parse it with [`ShardTable::from_json`], or deserialize it as part of your own configuration. Its `Debug` output
+/// omits the addresses, which may contain passwords.
 #[derive(Clone, Deserialize)]
-#[serde(try_from = "Written")]
+#[serde(try_from = "UncheckedTable")]
 pub struct ShardTable {
     shards: Vec<Shard>,
-    places: BTreeMap<String, usize>,
+    by_tenant: BTreeMap<String, usize>,
 }
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields, expecting = r#"{"shards": [..]}"#)]
-struct Written {
+struct UncheckedTable {
     shards: Vec<Shard>,
 }
 
@@ -30,88 +33,92 @@ struct Shard {
     tenants: Vec<String>,
 }
 
-/// What is wrong with a table of shards.
+/// The error for an invalid [`ShardTable`].
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{0}")]
 pub struct BadShardTable(String);
 
-impl TryFrom<Written> for ShardTable {
+impl TryFrom<UncheckedTable> for ShardTable {
     type Error = BadShardTable;
 
-    fn try_from(Written { shards }: Written) -> Result<ShardTable, BadShardTable> {
-        let wrong = |words: String| Err(BadShardTable(words));
+    fn try_from(UncheckedTable { shards }: UncheckedTable) -> Result<ShardTable, BadShardTable> {
+        let invalid = |message: String| Err(BadShardTable(message));
         if shards.is_empty() {
-            return wrong("the table has no shard: it needs at least one".to_owned());
+            return invalid("the table has no shards: at least one is required".to_owned());
         }
-        let mut places = BTreeMap::new();
-        for (place, Shard { name, address, tenants }) in shards.iter().enumerate() {
-            let is_plain = |letter: char| letter.is_alphanumeric() || "-_.".contains(letter);
+        let mut by_tenant = BTreeMap::new();
+        for (index, Shard { name, address, tenants }) in shards.iter().enumerate() {
+            let is_plain = |character: char| character.is_alphanumeric() || "-_.".contains(character);
             if name.is_empty() || !name.chars().all(is_plain) {
-                return wrong(format!("shard {} needs a name of letters, digits, `-`, `_` and `.`", place + 1));
+                return invalid(format!(
+                    "shard {} needs a name of alphanumeric characters, `-`, `_` or `.`",
+                    index + 1
+                ));
             }
             if address.trim().is_empty() {
-                return wrong(format!("the shard `{name}` has no address"));
+                return invalid(format!("the shard `{name}` has no address"));
             }
-            if shards[..place].iter().any(|other| other.name == *name) {
-                return wrong(format!("two shards are called `{name}`: give each its own name"));
+            if shards[..index].iter().any(|other| other.name == *name) {
+                return invalid(format!("two shards are called `{name}`: give each its own name"));
             }
-            if let Some(other) = shards[..place].iter().find(|other| other.address == *address) {
-                return wrong(format!("the shards `{}` and `{name}` have the same address", other.name));
+            if let Some(other) = shards[..index].iter().find(|other| other.address == *address) {
+                return invalid(format!("the shards `{}` and `{name}` have the same address", other.name));
             }
             for tenant in tenants {
                 if limits::name("a tenant", tenant).is_err() || tenant.trim() != tenant {
-                    return wrong(format!(
-                        "{tenant:?} on the shard `{name}` is no tenant: write 1 to 255 bytes without spaces around them"
+                    return invalid(format!(
+                        "{tenant:?} on the shard `{name}` is not a valid tenant: expected 1 to 255 bytes without surrounding spaces"
                     ));
                 }
-                if let Some(other) = places.insert(tenant.clone(), place).filter(|other| *other != place) {
+                if let Some(other) = by_tenant.insert(tenant.clone(), index).filter(|other| *other != index) {
                     let other = &shards[other].name;
-                    return wrong(format!(
+                    return invalid(format!(
                         "the tenant `{tenant}` is on the shards `{other}` and `{name}`: keep the one that has its runs"
                     ));
                 }
             }
         }
-        Ok(ShardTable { shards, places })
+        Ok(ShardTable { shards, by_tenant })
     }
 }
 
 impl ShardTable {
-    /// Reads `{"shards": [{"name": "one", "address": "postgres://.."}, {"name": "two", "address": "postgres://..", "tenants": ["acme"]}]}`.
+    /// Parses a table such as `{"shards": [{"name": "eu", "address": "postgres://..", "tenants": ["acme"]}]}`.
+    /// `tenants` is optional.
     ///
     /// # Errors
-    /// When the text has another form, or names a shard, an address or a tenant twice.
+    /// Fails if the JSON is malformed, a name is invalid, or two shards share a name, an address or a tenant.
     pub fn from_json(text: &str) -> Result<ShardTable, BadShardTable> {
         serde_json::from_str(text.trim_start_matches('\u{feff}')).map_err(|error| {
-            let words = error.to_string();
-            // serde quotes a text that stands in a wrong place, and that may be an address.
-            BadShardTable(match words.rsplit_once(", expected ").filter(|_| words.contains("://")) {
-                Some((_, expected)) => format!("an address stands in a wrong place: expected {expected}"),
-                None => words,
+            let message = error.to_string();
+            // serde quotes a misplaced string in its error, and that string may be an address with a password.
+            BadShardTable(match message.rsplit_once(", expected ").filter(|_| message.contains("://")) {
+                Some((_, expected)) => format!("found an address in the wrong position: expected {expected}"),
+                None => message,
             })
         })
     }
 
-    /// The name of the shard that has the runs of this tenant. The first shard has all tenants that the table does not name, and the runs without a tenant.
+    /// Returns the name of this tenant's shard. Unlisted tenants and runs without a tenant are on the first shard.
     pub fn shard_of(&self, tenant: &str) -> &str {
-        self.name(self.place_of(tenant))
+        self.name(self.index_of(tenant))
     }
 
-    /// The names of the shards with their addresses, in the order of the table.
+    /// Iterates over the shards' names and addresses, in table order.
     pub fn addresses(&self) -> impl Iterator<Item = (&str, &str)> {
         self.shards.iter().map(|shard| (shard.name.as_str(), shard.address.as_str()))
     }
 
-    pub(super) fn place_of(&self, tenant: &str) -> usize {
-        self.places.get(tenant).copied().unwrap_or(0)
+    pub(super) fn index_of(&self, tenant: &str) -> usize {
+        self.by_tenant.get(tenant).copied().unwrap_or(0)
     }
 
-    pub(super) fn name(&self, place: usize) -> &str {
-        &self.shards[place].name
+    pub(super) fn name(&self, index: usize) -> &str {
+        &self.shards[index].name
     }
 
     pub(super) fn tenants(&self) -> impl Iterator<Item = &str> {
-        self.places.keys().map(String::as_str)
+        self.by_tenant.keys().map(String::as_str)
     }
 }
 
@@ -132,7 +139,7 @@ mod tests {
     }
 
     #[test]
-    fn tenants_that_are_not_named_are_on_the_first_shard() {
+    fn unlisted_tenants_are_on_the_first_shard() {
         let table = table(r#"{"name": "a", "address": "URL1"}, {"name": "b", "address": "URL2", "tenants": ["acme"]}"#)
             .unwrap();
         assert_eq!(["acme", "Acme", ""].map(|tenant| table.shard_of(tenant)), ["b", "a", "a"]);
@@ -140,13 +147,13 @@ mod tests {
     }
 
     #[test]
-    fn a_wrong_table_says_why_and_keeps_its_passwords() {
-        for (shards, words) in [
+    fn errors_give_the_reason_and_hide_passwords() {
+        for (shards, fragment) in [
             ("", "no shard"),
             (r#""URL""#, r#"expected {"name""#),
             (r#"{"name": "URL", "address": "a"}"#, "shard 1 needs a name"),
             (r#"{"name": "a", "address": "URL", "tenant": ["x"]}"#, "unknown field `tenant`"),
-            (r#"{"name": "a", "address": "URL", "tenants": ["x "]}"#, "is no tenant"),
+            (r#"{"name": "a", "address": "URL", "tenants": ["x "]}"#, "is not a valid tenant"),
             (r#"{"name": "a", "address": "URL"}, {"name": "b", "address": "URL"}"#, "the same address"),
             (
                 r#"{"name": "a", "address": "1", "tenants": ["x"]}, {"name": "b", "address": "2", "tenants": ["x"]}"#,
@@ -154,7 +161,7 @@ mod tests {
             ),
         ] {
             let error = table(shards).unwrap_err().to_string();
-            assert!(error.contains(words) && !error.contains("hunter2"), "{shards}: {error}");
+            assert!(error.contains(fragment) && !error.contains("hunter2"), "{shards}: {error}");
         }
     }
 }

@@ -1,5 +1,7 @@
-//! The audit records of all shards. Decides their order: oldest first goes shard after shard, so that an export has each chain of hashes whole; newest
-//! first goes by time, for people.
+//! The audit logs of all shards as one list.
+//!
+//! Oldest first, it goes shard by shard, so that an export keeps each hash chain intact. Newest first, it is ordered by
+//! time, for people to read.
 
 use super::ShardedStore;
 use saga_model::run::Timestamp;
@@ -9,30 +11,30 @@ use std::cmp::Reverse;
 
 type Entries = Result<Vec<AuditEntry>, StoreError>;
 
-/// The shard of a record, and its number there.
-fn taken_apart(number: u64) -> (usize, u64) {
-    let place = usize::try_from(number / ShardedStore::AUDIT_NUMBERS).unwrap_or(usize::MAX);
-    (place, number % ShardedStore::AUDIT_NUMBERS)
+/// Splits a record's number in the view into its shard and its number on that shard.
+fn split_number(number: u64) -> (usize, u64) {
+    let shard = usize::try_from(number / ShardedStore::AUDIT_NUMBERS).unwrap_or(usize::MAX);
+    (shard, number % ShardedStore::AUDIT_NUMBERS)
 }
 
-fn moment(entry: &AuditEntry) -> (Timestamp, u64) {
+fn sort_key(entry: &AuditEntry) -> (Timestamp, u64) {
     (entry.recorded.at, entry.recorded.number)
 }
 
 impl ShardedStore {
-    /// `after` is a number of this shard. The answer has those of the view.
-    async fn audit_of(&self, place: usize, filter: AuditFilter, after: u64, limit: u32) -> Entries {
-        let mut entries = self.read(place, |store| store.audit(filter, after, limit)).await?;
-        entries.iter_mut().for_each(|entry| entry.recorded.number += place as u64 * ShardedStore::AUDIT_NUMBERS);
+    /// Reads one shard's records. `after` is a number on that shard, but the results have the view's numbers.
+    async fn audit_of(&self, shard: usize, filter: AuditFilter, after: u64, limit: u32) -> Entries {
+        let mut entries = self.read(shard, |store| store.audit(filter, after, limit)).await?;
+        entries.iter_mut().for_each(|entry| entry.recorded.number += shard as u64 * ShardedStore::AUDIT_NUMBERS);
         Ok(entries)
     }
 
     pub(super) async fn audit_page(&self, filter: AuditFilter, after: u64, limit: u32) -> Entries {
         if let Some(run) = filter.run
-            && let Some((place, _)) = self.locate(run).await?
-            && (after == 0 || taken_apart(after).0 == place)
+            && let Some((shard, _)) = self.locate(run).await?
+            && (after == 0 || split_number(after).0 == shard)
         {
-            return self.audit_of(place, filter, taken_apart(after).1, limit).await;
+            return self.audit_of(shard, filter, split_number(after).1, limit).await;
         }
         match filter.newest_first {
             true => self.audit_before(filter, after, limit).await,
@@ -41,9 +43,9 @@ impl ShardedStore {
     }
 
     async fn audit_after(&self, filter: AuditFilter, after: u64, limit: u32) -> Entries {
-        let ((first, mut after), mut entries) = (taken_apart(after), Vec::new());
-        for place in first..self.places().end {
-            entries.extend(self.audit_of(place, filter.clone(), std::mem::take(&mut after), limit).await?);
+        let ((first, mut after), mut entries) = (split_number(after), Vec::new());
+        for shard in first..self.indices().end {
+            entries.extend(self.audit_of(shard, filter.clone(), std::mem::take(&mut after), limit).await?);
             if entries.len() >= limit as usize {
                 break;
             }
@@ -53,34 +55,36 @@ impl ShardedStore {
     }
 
     async fn audit_before(&self, filter: AuditFilter, before: u64, limit: u32) -> Entries {
-        let (own, number) = taken_apart(before);
-        let last = if number > 0 && self.places().contains(&own) { self.moment_of(own, number).await? } else { None };
+        let (cursor_shard, number) = split_number(before);
+        let has_cursor = number > 0 && self.indices().contains(&cursor_shard);
+        let last = if has_cursor { self.sort_key_of(cursor_shard, number).await? } else { None };
         let mut entries = Vec::new();
-        for place in self.places() {
+        for shard in self.indices() {
             let before = match last {
-                Some(_) if place == own => number,
-                Some(last) => self.first_later(place, last).await?,
+                Some(_) if shard == cursor_shard => number,
+                Some(last) => self.first_number_from(shard, last).await?,
                 None => 0,
             };
-            entries.extend(self.audit_of(place, filter.clone(), before, limit).await?);
+            entries.extend(self.audit_of(shard, filter.clone(), before, limit).await?);
         }
-        entries.sort_by_key(|entry| Reverse(moment(entry)));
+        entries.sort_by_key(|entry| Reverse(sort_key(entry)));
         entries.truncate(limit as usize);
         Ok(entries)
     }
 
-    async fn moment_of(&self, place: usize, number: u64) -> Result<Option<(Timestamp, u64)>, StoreError> {
-        Ok(self.audit_of(place, AuditFilter::default(), number - 1, 1).await?.first().map(moment))
+    async fn sort_key_of(&self, shard: usize, number: u64) -> Result<Option<(Timestamp, u64)>, StoreError> {
+        Ok(self.audit_of(shard, AuditFilter::default(), number - 1, 1).await?.first().map(sort_key))
     }
 
-    /// The number of the shard's first record after this moment, by halving: its numbers have no gaps.
-    async fn first_later(&self, place: usize, than: (Timestamp, u64)) -> Result<u64, StoreError> {
+    /// Returns the number of the shard's first record at or after `position`. A binary search works because the numbers
+    /// have no gaps.
+    async fn first_number_from(&self, shard: usize, position: (Timestamp, u64)) -> Result<u64, StoreError> {
         let newest_first = AuditFilter { newest_first: true, ..AuditFilter::default() };
-        let newest = self.read(place, |store| store.audit(newest_first, 0, 1)).await?;
+        let newest = self.read(shard, |store| store.audit(newest_first, 0, 1)).await?;
         let (mut low, mut high) = (1, newest.first().map_or(0, |entry| entry.recorded.number) + 1);
         while low < high {
             let middle = low.midpoint(high);
-            if self.moment_of(place, middle).await?.is_some_and(|at| at < than) {
+            if self.sort_key_of(shard, middle).await?.is_some_and(|at| at < position) {
                 low = middle + 1
             } else {
                 high = middle

@@ -1,4 +1,4 @@
-//! All shards as one store. Decides which shard a request goes to, and that an answer about all of them is whole or an error.
+//! All shards as one store: request routing, and merging of results.
 
 mod audit;
 mod batches;
@@ -20,20 +20,21 @@ use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use tokio::task::JoinSet;
 
-/// The shards of so many runs are remembered: those of the largest batch, and as many again.
-const MOST_KNOWN: usize = 200_000;
+/// The number of runs whose shard is cached: twice the size of the largest batch.
+const CACHE_CAPACITY: usize = 200_000;
 
-/// The stores of all shards as one, for an [`OperatorClient`](crate::OperatorClient) or a [`Client`](saga_engine::Client). It runs no workers: start an
-/// engine on each store.
+/// The stores of all shards as one, for an [`OperatorClient`](crate::OperatorClient) or a
+/// [`Client`](saga_engine::Client). It cannot run workers: start an engine on each shard's store instead.
 ///
-/// Lists and counts ask every shard, and fail with the name of one that does not answer. The runs of the other shards can still be read and acted on.
+/// Lists and counts query every shard. If one is down, they fail with its name rather than return a partial result.
+/// Runs on the other shards can still be read and acted on.
 #[derive(Clone)]
 pub struct ShardedStore {
     shards: Shards<Arc<dyn OperatorStore>>,
-    /// A run never moves.
-    known: Arc<Mutex<HashMap<RunId, usize>>>,
-    /// For each shard, whether it has stopped answering.
-    away: Arc<[AtomicBool]>,
+    /// The shard of each run that was looked up. It never goes stale, because runs do not move.
+    cache: Arc<Mutex<HashMap<RunId, usize>>>,
+    /// For each shard, whether it has stopped responding.
+    is_down: Arc<[AtomicBool]>,
 }
 
 impl fmt::Debug for ShardedStore {
@@ -43,81 +44,82 @@ impl fmt::Debug for ShardedStore {
 }
 
 impl ShardedStore {
-    /// Each shard keeps audit records of its own, with their own chain of hashes. Here, those of the second shard have this added to their numbers, those
-    /// of the third twice this, and so on.
+    /// The offset between the audit numbers of consecutive shards. Each shard has its own audit log and hash chain; the
+    /// view adds this offset to the second shard's numbers, twice the offset to the third's, and so on.
     pub const AUDIT_NUMBERS: u64 = 1_000_000_000;
 
-    /// Shows these stores as one. [`Shards::view`] does the same for stores of one type.
+    /// Combines these stores into one. [`Shards::view`] does the same for stores of one type.
     pub fn new(shards: Shards<Arc<dyn OperatorStore>>) -> ShardedStore {
-        let away = shards.parts.iter().map(|_| AtomicBool::new(false)).collect();
-        ShardedStore { shards, known: Arc::default(), away }
+        let is_down = shards.values.iter().map(|_| AtomicBool::new(false)).collect();
+        ShardedStore { shards, cache: Arc::default(), is_down }
     }
 
-    fn name(&self, place: usize) -> &str {
-        self.shards.table.name(place)
+    fn name(&self, shard: usize) -> &str {
+        self.shards.table.name(shard)
     }
 
-    fn places(&self) -> std::ops::Range<usize> {
-        0..self.shards.parts.len()
+    fn indices(&self) -> std::ops::Range<usize> {
+        0..self.shards.values.len()
     }
 
-    fn named(&self, place: usize, error: StoreError) -> StoreError {
-        let words = match error {
-            StoreError::Unavailable(words) => words,
+    fn shard_error(&self, shard: usize, error: StoreError) -> StoreError {
+        let message = match error {
+            StoreError::Unavailable(message) => message,
             error => error.to_string(),
         };
-        StoreError::Unavailable(format!("shard `{}`: {words}", self.name(place)))
+        StoreError::Unavailable(format!("shard `{}`: {message}", self.name(shard)))
     }
 
-    /// Asks one shard.
+    /// Sends a request to one shard.
     async fn on<'a, T>(
         &'a self,
-        place: usize,
-        ask: impl FnOnce(&'a dyn OperatorStore) -> StoreFuture<'a, T>,
+        shard: usize,
+        request: impl FnOnce(&'a dyn OperatorStore) -> StoreFuture<'a, T>,
     ) -> Result<T, StoreError> {
-        ask(&*self.shards.parts[place]).await.map_err(|error| self.named(place, error))
+        request(&*self.shards.values[shard]).await.map_err(|error| self.shard_error(shard, error))
     }
 
-    fn ask_all<T: Send + 'static>(&self, ask: impl Ask<T>) -> JoinSet<(usize, Result<T, StoreError>)> {
-        let asked = |place: usize| {
-            let (view, ask) = (self.clone(), ask.clone());
-            async move { (place, view.read(place, ask).await) }
+    fn send_to_all<T: Send + 'static>(&self, request: impl Request<T>) -> JoinSet<(usize, Result<T, StoreError>)> {
+        let send = |shard: usize| {
+            let (view, request) = (self.clone(), request.clone());
+            async move { (shard, view.read(shard, request).await) }
         };
-        self.places().map(asked).collect()
+        self.indices().map(send).collect()
     }
 
-    /// The answer or the error of each shard, in their order.
-    async fn each<T: Send + 'static>(&self, ask: impl Ask<T>) -> Vec<Result<T, StoreError>> {
-        let mut answers = self.ask_all(ask).join_all().await;
-        answers.sort_by_key(|(place, _)| *place);
-        answers.into_iter().map(|(_, answer)| answer).collect()
+    /// Returns the result of each shard, in table order.
+    async fn each<T: Send + 'static>(&self, request: impl Request<T>) -> Vec<Result<T, StoreError>> {
+        let mut results = self.send_to_all(request).join_all().await;
+        results.sort_by_key(|(shard, _)| *shard);
+        results.into_iter().map(|(_, result)| result).collect()
     }
 
-    /// The answers of all shards, in their order.
-    async fn all<T: Send + 'static>(&self, ask: impl Ask<T>) -> Result<Vec<T>, StoreError> {
-        self.each(ask).await.into_iter().collect()
+    /// Returns the responses of all shards in table order, or the first error.
+    async fn all<T: Send + 'static>(&self, request: impl Request<T>) -> Result<Vec<T>, StoreError> {
+        self.each(request).await.into_iter().collect()
     }
 
-    /// The answers of the shards that answer, if any does. For what the page of one run asks beside that run.
-    async fn available<T: Send + 'static>(&self, ask: impl Ask<T>) -> Result<Vec<T>, StoreError> {
-        let mut answers = self.each(ask).await;
-        if answers.iter().any(Result::is_ok) {
-            answers.retain(Result::is_ok);
+    /// Returns the responses of the shards that succeed, and fails only if none does. This keeps the page of a single
+    /// run working while another shard is down.
+    async fn available<T: Send + 'static>(&self, request: impl Request<T>) -> Result<Vec<T>, StoreError> {
+        let mut results = self.each(request).await;
+        if results.iter().any(Result::is_ok) {
+            results.retain(Result::is_ok);
         }
-        answers.into_iter().collect()
+        results.into_iter().collect()
     }
 
-    /// The rows of all shards, one shard after the other.
-    async fn joined<T: Send + 'static>(&self, ask: impl Ask<Vec<T>>) -> Result<Vec<T>, StoreError> {
-        Ok(self.all(ask).await?.into_iter().flatten().collect())
+    /// Concatenates the rows of all shards, in table order.
+    async fn joined<T: Send + 'static>(&self, request: impl Request<Vec<T>>) -> Result<Vec<T>, StoreError> {
+        Ok(self.all(request).await?.into_iter().flatten().collect())
     }
 
-    /// The first shard that finds something. One that fails matters only if no other finds it.
-    async fn any<T: Send + 'static>(&self, ask: impl Ask<Option<T>>) -> Result<Option<(usize, T)>, StoreError> {
-        let (mut asked, mut failure) = (self.ask_all(ask), None);
-        while let Some(answer) = asked.join_next().await {
-            match answer {
-                Ok((place, Ok(Some(found)))) => return Ok(Some((place, found))),
+    /// Returns the first `Some` to arrive, with its shard. An error is returned only if no shard finds anything.
+    async fn any<T: Send + 'static>(&self, request: impl Request<Option<T>>) -> Result<Option<(usize, T)>, StoreError> {
+        let (mut pending, mut failure) = (self.send_to_all(request), None);
+        while let Some(result) = pending.join_next().await {
+            match result {
+                Ok((shard, Ok(Some(found)))) => return Ok(Some((shard, found))),
                 Ok((_, Ok(None))) => {}
                 Ok((_, Err(error))) => failure = Some(error),
                 Err(error) => failure = Some(StoreError::Unavailable(error.to_string())),
@@ -126,20 +128,20 @@ impl ShardedStore {
         failure.map_or(Ok(None), Err)
     }
 
-    /// One page of a list that each shard has in the order of `key`.
+    /// Returns one page of the merged list. Each shard must sort its rows by `key`.
     async fn merged<T: Send + 'static, K: Ord>(
         &self,
         page: Page,
         read: impl for<'a> Fn(&'a dyn OperatorStore, Page) -> StoreFuture<'a, Vec<T>> + Clone + Send + Sync + 'static,
         key: impl Fn(&T) -> K,
     ) -> Result<Vec<T>, StoreError> {
-        let mut rows = self.beginnings(page, read).await?;
+        let mut rows = self.rows_through(page, read).await?;
         rows.sort_by_key(key);
-        Ok(part(rows, page))
+        Ok(paginate(rows, page))
     }
 
-    /// Of each shard, the rows up to the end of this page.
-    async fn beginnings<T: Send + 'static>(
+    /// Reads each shard's list from its start to the end of `page`.
+    async fn rows_through<T: Send + 'static>(
         &self,
         page: Page,
         read: impl for<'a> Fn(&'a dyn OperatorStore, Page) -> StoreFuture<'a, Vec<T>> + Clone + Send + Sync + 'static,
@@ -150,7 +152,7 @@ impl ShardedStore {
                 let mut rows = Vec::new();
                 for skip in (0..end).step_by(LONGEST_BATCH as usize) {
                     let limit = u32::try_from(end - skip).unwrap_or(LONGEST_BATCH).min(LONGEST_BATCH);
-                    // A short page is not the last one: a store leaves out rows that it cannot read.
+                    // A short page need not be the last, because a store omits rows that it cannot read.
                     let more = read(store, Page { skip, limit }).await?;
                     if more.is_empty() {
                         break;
@@ -163,41 +165,41 @@ impl ShardedStore {
         .await
     }
 
-    fn known(&self) -> MutexGuard<'_, HashMap<RunId, usize>> {
-        self.known.lock().unwrap_or_else(PoisonError::into_inner)
+    fn cache(&self) -> MutexGuard<'_, HashMap<RunId, usize>> {
+        self.cache.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// The run with its shard.
+    /// Finds a run and its shard.
     async fn locate(&self, run: RunId) -> Result<Option<(usize, RunRow)>, StoreError> {
-        let known = self.known().get(&run).copied();
-        if let Some(place) = known {
-            return Ok(self.read(place, |store| store.run(run)).await?.map(|row| (place, row)));
+        let cached = self.cache().get(&run).copied();
+        if let Some(shard) = cached {
+            return Ok(self.read(shard, |store| store.run(run)).await?.map(|row| (shard, row)));
         }
         let found = self.any(move |store| store.run(run)).await?;
-        let mut known = self.known();
-        if known.len() >= MOST_KNOWN {
-            known.clear();
+        let mut cache = self.cache();
+        if cache.len() >= CACHE_CAPACITY {
+            cache.clear();
         }
-        known.extend(found.as_ref().map(|(place, _)| (run, *place)));
+        cache.extend(found.as_ref().map(|(shard, _)| (run, *shard)));
         Ok(found)
     }
 
-    /// The shard of a run. Of one that there is not, the first: it answers as for any such run.
-    async fn place_of(&self, run: RunId) -> Result<usize, StoreError> {
-        let known = self.known().get(&run).copied();
-        match known {
-            Some(place) => Ok(place),
-            None => Ok(self.locate(run).await?.map_or(0, |(place, _)| place)),
+    /// Returns the shard of a run. An unknown run goes to the first shard, which responds as any store would.
+    async fn shard_of(&self, run: RunId) -> Result<usize, StoreError> {
+        let cached = self.cache().get(&run).copied();
+        match cached {
+            Some(shard) => Ok(shard),
+            None => Ok(self.locate(run).await?.map_or(0, |(shard, _)| shard)),
         }
     }
 }
 
-/// A request that can go to every shard.
-trait Ask<T>: for<'a> FnOnce(&'a dyn OperatorStore) -> StoreFuture<'a, T> + Clone + Send + 'static {}
+/// A request that can be cloned for every shard.
+trait Request<T>: for<'a> FnOnce(&'a dyn OperatorStore) -> StoreFuture<'a, T> + Clone + Send + 'static {}
 
-impl<T, F: for<'a> FnOnce(&'a dyn OperatorStore) -> StoreFuture<'a, T> + Clone + Send + 'static> Ask<T> for F {}
+impl<T, F: for<'a> FnOnce(&'a dyn OperatorStore) -> StoreFuture<'a, T> + Clone + Send + 'static> Request<T> for F {}
 
-fn part<T>(rows: Vec<T>, page: Page) -> Vec<T> {
+fn paginate<T>(rows: Vec<T>, page: Page) -> Vec<T> {
     let skip = usize::try_from(page.skip).unwrap_or(usize::MAX);
     rows.into_iter().skip(skip).take(page.limit.min(LONGEST_BATCH) as usize).collect()
 }

@@ -1,7 +1,7 @@
-//! What operators ask of the view. Decides on which shards an action happens; each of them records its part.
+//! [`OperatorStore`] for the view. Each shard that an action affects records its own part.
 
-use super::ShardedStore;
-use super::runs::by_state;
+use super::runs::{is_paused, sum_by_state};
+use super::{ShardedStore, paginate};
 use saga_model::decide::State;
 use saga_model::run::{RunId, Timestamp};
 use saga_store::audit::{AuditEntry, AuditFilter, AuditRecord};
@@ -13,44 +13,44 @@ use saga_store::{
 use std::time::Duration;
 use uuid::Uuid;
 
-type Acted = Result<Result<Changed, Refused>, StoreError>;
+type ActionResult = Result<Result<Changed, Refused>, StoreError>;
+type ActionFuture<'a> = StoreFuture<'a, Result<Changed, Refused>>;
 
 impl ShardedStore {
-    /// The shards that a change concerns, each with its part.
-    async fn split(&self, change: &Change, deed: &AuditRecord) -> Result<Vec<(usize, Change)>, StoreError> {
-        let places = match change {
+    /// Returns the shards that a change affects, each with its part of the change.
+    async fn split(&self, change: &Change, record: &AuditRecord) -> Result<Vec<(usize, Change)>, StoreError> {
+        let shards = match change {
             Change::Freeze(batch) => return self.split_batch(batch).await,
-            Change::Stop(batch) => self.batch_parts(*batch).await?.into_iter().map(|(place, _)| place).collect(),
-            Change::Begin(new) => vec![self.shards.table.place_of(&new.tenant)],
+            Change::Stop(batch) => self.batch_parts(*batch).await?.into_iter().map(|(shard, _)| shard).collect(),
+            Change::Begin(new) => vec![self.shards.table.index_of(&new.tenant)],
             Change::Pause { saga, version } | Change::Resume { saga, version } => {
                 let paused = self.all(|store| store.paused()).await?;
-                let is_paused =
-                    |place: usize| paused[place].iter().any(|row| (&row.saga, row.version) == (saga, *version));
-                self.places().filter(|place| is_paused(*place) == matches!(change, Change::Resume { .. })).collect()
+                let is_resume = matches!(change, Change::Resume { .. });
+                self.indices().filter(|shard| is_paused(&paused[*shard], saga, *version) == is_resume).collect()
             }
-            Change::Post(post) => vec![self.place_in(post.run, deed.batch).await?],
+            Change::Post(post) => vec![self.shard_in_batch(post.run, record.batch).await?],
             Change::Assign { run, .. } | Change::Propose { run, .. } | Change::Withdraw { run, .. } => {
-                vec![self.place_in(*run, deed.batch).await?]
+                vec![self.shard_in_batch(*run, record.batch).await?]
             }
-            Change::Record | Change::Refuse(_) | Change::Purge { .. } => match deed.run {
-                Some(run) => vec![self.place_in(run, deed.batch).await?],
+            Change::Record | Change::Refuse(_) | Change::Purge { .. } => match record.run {
+                Some(run) => vec![self.shard_in_batch(run, record.batch).await?],
                 None => Vec::new(),
             },
         };
-        Ok(places.into_iter().map(|place| (place, change.clone())).collect())
+        Ok(shards.into_iter().map(|shard| (shard, change.clone())).collect())
     }
 
-    /// Ends at the first shard that refuses.
-    async fn act_on_all(&self, change: Change, deed: AuditRecord) -> Acted {
-        let mut parts = self.split(&change, &deed).await?;
-        // The first shard records what concerns none.
+    /// Applies a change shard by shard, and stops at the first refusal.
+    async fn act_on_all(&self, change: Change, record: AuditRecord) -> ActionResult {
+        let mut parts = self.split(&change, &record).await?;
+        // An action that affects no shard is recorded on the first.
         let (last, change) = parts.pop().unwrap_or((0, change));
-        for (place, part) in parts {
-            if let Err(refused) = self.on(place, |store| store.act(part, deed.clone())).await? {
+        for (shard, part) in parts {
+            if let Err(refused) = self.on(shard, |store| store.act(part, record.clone())).await? {
                 return Ok(Err(refused));
             }
         }
-        self.on(last, |store| store.act(change, deed)).await
+        self.on(last, |store| store.act(change, record)).await
     }
 
     /// Finds the shard of a purged run by its audit records. The first shard is the last choice, because it also
@@ -61,14 +61,14 @@ impl ShardedStore {
         Ok(records.iter().rposition(|records| !records.is_empty()).unwrap_or(0))
     }
 
-    async fn purge(&self, ended_for: Duration, limit: u32, deed: AuditRecord) -> Acted {
+    async fn purge(&self, ended_for: Duration, limit: u32, record: AuditRecord) -> ActionResult {
         let mut purged: Vec<RunId> = Vec::new();
-        for place in self.places() {
+        for shard in self.indices() {
             let limit = limit.saturating_sub(u32::try_from(purged.len()).unwrap_or(limit));
             if limit == 0 {
                 break;
             }
-            match self.on(place, |store| store.act(Change::Purge { ended_for, limit }, deed.clone())).await? {
+            match self.on(shard, |store| store.act(Change::Purge { ended_for, limit }, record.clone())).await? {
                 Ok(Changed::Purged(runs)) => purged.extend(runs),
                 other => return Ok(other),
             }
@@ -77,7 +77,7 @@ impl ShardedStore {
     }
 }
 
-/// Whether this store could not deliver the message.
+/// Returns `Some` if the message is among this store's undelivered ones.
 async fn has_message(store: &dyn OperatorStore, message: Uuid) -> Result<Option<()>, StoreError> {
     let mut page = Page::first(LONGEST_BATCH);
     loop {
@@ -90,34 +90,30 @@ async fn has_message(store: &dyn OperatorStore, message: Uuid) -> Result<Option<
 }
 
 impl OperatorStore for ShardedStore {
-    fn act(&self, change: Change, deed: AuditRecord) -> StoreFuture<'_, Result<Changed, Refused>> {
+    fn act(&self, change: Change, record: AuditRecord) -> ActionFuture<'_> {
         match change {
-            Change::Purge { ended_for, limit } => Box::pin(self.purge(ended_for, limit, deed)),
-            change => Box::pin(self.act_on_all(change, deed)),
+            Change::Purge { ended_for, limit } => Box::pin(self.purge(ended_for, limit, record)),
+            change => Box::pin(self.act_on_all(change, record)),
         }
     }
 
-    fn change_review(
-        &self,
-        run: RunId,
-        change: ReviewChange,
-        deed: AuditRecord,
-    ) -> StoreFuture<'_, Result<Changed, Refused>> {
-        Box::pin(
-            async move { self.on(self.place_of(run).await?, |store| store.change_review(run, change, deed)).await },
-        )
+    fn change_review(&self, run: RunId, change: ReviewChange, record: AuditRecord) -> ActionFuture<'_> {
+        Box::pin(async move {
+            let shard = self.shard_of(run).await?;
+            self.on(shard, |store| store.change_review(run, change, record)).await
+        })
     }
 
     fn removable(&self, runs: Vec<RunId>) -> StoreFuture<'_, Vec<RunId>> {
         Box::pin(self.joined(move |store| store.removable(runs)))
     }
 
-    fn remove(&self, runs: Vec<RunId>, deed: AuditRecord) -> StoreFuture<'_, Result<Changed, Refused>> {
+    fn remove(&self, runs: Vec<RunId>, record: AuditRecord) -> ActionFuture<'_> {
         Box::pin(async move {
             let mut removed: Vec<RunId> = Vec::new();
-            // Each shard removes those that it has.
-            for place in self.places() {
-                match self.on(place, |store| store.remove(runs.clone(), deed.clone())).await? {
+            // Each shard ignores the runs that it does not have.
+            for shard in self.indices() {
+                match self.on(shard, |store| store.remove(runs.clone(), record.clone())).await? {
                     Ok(Changed::Purged(runs)) => removed.extend(runs),
                     other => return Ok(other),
                 }
@@ -131,13 +127,13 @@ impl OperatorStore for ShardedStore {
     }
 
     fn count(&self, filter: RunFilter) -> StoreFuture<'_, Vec<(State, u64)>> {
-        Box::pin(async move { Ok(by_state(&self.joined(move |store| store.count(filter)).await?)) })
+        Box::pin(async move { Ok(sum_by_state(&self.joined(move |store| store.count(filter)).await?)) })
     }
 
     fn questions(&self, filter: ReviewFilter, page: Page) -> StoreFuture<'_, Vec<ListedReview>> {
         Box::pin(async move {
             if let Some(run) = filter.run {
-                return self.read(self.place_of(run).await?, |store| store.questions(filter, page)).await;
+                return self.read(self.shard_of(run).await?, |store| store.questions(filter, page)).await;
             }
             let oldest_first = |row: &ListedReview| (row.review.opened, row.review.run, row.review.review);
             self.merged(page, move |store, page| store.questions(filter.clone(), page), oldest_first).await
@@ -158,11 +154,11 @@ impl OperatorStore for ShardedStore {
     }
 
     fn batches(&self, page: Page) -> StoreFuture<'_, Vec<BatchRow>> {
-        Box::pin(self.whole_batches(page))
+        Box::pin(self.merged_batches(page))
     }
 
     fn batch(&self, batch: Uuid) -> StoreFuture<'_, Option<BatchRow>> {
-        Box::pin(self.whole_batch(batch))
+        Box::pin(self.merged_batch(batch))
     }
 
     fn warnings(&self) -> StoreFuture<'_, Vec<String>> {
@@ -174,25 +170,20 @@ impl OperatorStore for ShardedStore {
         Box::pin(self.merged(page, |store, page| store.undelivered_messages(page), dead_first))
     }
 
-    fn settle_message(
-        &self,
-        message: Uuid,
-        action: MessageAction,
-        deed: AuditRecord,
-    ) -> StoreFuture<'_, Result<Changed, Refused>> {
+    fn settle_message(&self, message: Uuid, action: MessageAction, record: AuditRecord) -> ActionFuture<'_> {
         Box::pin(async move {
             let found = self.any(move |store| Box::pin(has_message(store, message))).await?;
-            self.on(found.map_or(0, |(place, ())| place), |store| store.settle_message(message, action, deed)).await
+            self.on(found.map_or(0, |(shard, ())| shard), |store| store.settle_message(message, action, record)).await
         })
     }
 
     fn operator_state(&self) -> Option<&dyn OperatorStateStore> {
-        self.shards.parts.iter().all(|store| store.operator_state().is_some()).then_some(self)
+        self.shards.values.iter().all(|store| store.operator_state().is_some()).then_some(self)
     }
 }
 
 fn state_of(store: &dyn OperatorStore) -> Result<&dyn OperatorStateStore, StoreError> {
-    store.operator_state().ok_or_else(|| StoreError::NotAStore("it keeps no operator state".to_owned()))
+    store.operator_state().ok_or_else(|| StoreError::NotAStore("it does not support operator state".to_owned()))
 }
 
 /// A state is stored on the shard that records its action: that of the run, or the first one.
@@ -204,16 +195,11 @@ impl OperatorStateStore for ShardedStore {
                 self.joined(move |store| Box::pin(async move { state_of(store)?.states_from(&from, limit).await }));
             let mut states = states.await?;
             states.sort();
-            Ok(super::part(states, Page::first(limit)))
+            Ok(paginate(states, Page::first(limit)))
         })
     }
 
-    fn act_with_state(
-        &self,
-        change: Change,
-        state: StateChange,
-        record: AuditRecord,
-    ) -> StoreFuture<'_, Result<Changed, Refused>> {
+    fn act_with_state(&self, change: Change, state: StateChange, record: AuditRecord) -> ActionFuture<'_> {
         Box::pin(async move {
             let mut parts = self.split(&change, &record).await?;
             if parts.len() > 1 || matches!(change, Change::Purge { .. }) {

@@ -1,4 +1,4 @@
-//! Notices that a shard does not answer. Decides that reads of it then fail at once until it is back: a store by itself waits long for its server.
+//! Outage detection. While a shard is down, reads fail immediately instead of waiting for its store's long timeout.
 
 use super::ShardedStore;
 use saga_store::{OperatorStore, StoreError, StoreFuture};
@@ -7,49 +7,50 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 use tokio::time::{sleep, timeout};
 
-/// A read may take any time, as long as its shard tells the time within this.
-const PATIENCE: Duration = Duration::from_secs(3);
+/// The time in which a shard must respond to a probe. A read may take any time while the probes succeed.
+const PROBE_TIMEOUT: Duration = Duration::from_secs(3);
 
-/// The time between two such questions.
-const PAUSE: Duration = Duration::from_secs(1);
+/// The pause between two probes.
+const PROBE_INTERVAL: Duration = Duration::from_secs(1);
 
-async fn answers(store: &dyn OperatorStore) -> bool {
-    timeout(PATIENCE, store.now()).await.is_ok_and(|now| now.is_ok())
+async fn responds(store: &dyn OperatorStore) -> bool {
+    timeout(PROBE_TIMEOUT, store.now()).await.is_ok_and(|now| now.is_ok())
 }
 
 impl ShardedStore {
-    /// Reads from one shard. Not for writes: nobody would know what became of them.
+    /// Reads from one shard, and gives up if it goes down. Never use it for a write, whose outcome would be unknown.
     pub(super) async fn read<'a, T>(
         &'a self,
-        place: usize,
-        ask: impl FnOnce(&'a dyn OperatorStore) -> StoreFuture<'a, T>,
+        shard: usize,
+        request: impl FnOnce(&'a dyn OperatorStore) -> StoreFuture<'a, T>,
     ) -> Result<T, StoreError> {
-        if !self.away[place].load(Ordering::Relaxed) {
+        if !self.is_down[shard].load(Ordering::Relaxed) {
             tokio::select! {
-                answer = self.on(place, ask) => return answer,
-                () = self.gone(place) => {}
+                result = self.on(shard, request) => return result,
+                () = self.wait_for_outage(shard) => {}
             }
         }
-        let words = "it does not answer. `saga --shard NAME` works on another one alone".to_owned();
-        Err(self.named(place, StoreError::Unavailable(words)))
+        let message = "it does not answer: use `saga --shard NAME` to work on another shard".to_owned();
+        Err(self.shard_error(shard, StoreError::Unavailable(message)))
     }
 
-    /// Ends when the shard no longer answers. A task then waits for its return, for as long as the view lives.
-    async fn gone(&self, place: usize) {
-        let store = Arc::clone(&self.shards.parts[place]);
+    /// Completes when a probe fails, and marks the shard as down. A background task then probes it until it recovers or
+    /// the view is dropped.
+    async fn wait_for_outage(&self, shard: usize) {
+        let store = Arc::clone(&self.shards.values[shard]);
         loop {
-            sleep(PAUSE).await;
-            if !answers(&*store).await {
+            sleep(PROBE_INTERVAL).await;
+            if !responds(&*store).await {
                 break;
             }
         }
-        if !self.away[place].swap(true, Ordering::Relaxed) {
-            let away = Arc::downgrade(&self.away);
+        if !self.is_down[shard].swap(true, Ordering::Relaxed) {
+            let is_down = Arc::downgrade(&self.is_down);
             tokio::spawn(async move {
-                while away.strong_count() > 0 && !answers(&*store).await {
-                    sleep(PAUSE).await;
+                while is_down.strong_count() > 0 && !responds(&*store).await {
+                    sleep(PROBE_INTERVAL).await;
                 }
-                away.upgrade().inspect(|away| away[place].store(false, Ordering::Relaxed));
+                is_down.upgrade().inspect(|is_down| is_down[shard].store(false, Ordering::Relaxed));
             });
         }
     }

@@ -1,6 +1,6 @@
-//! What clients ask of the view: runs, and lists of them. Decides that it refuses workers, whose leases and clocks belong to one shard.
+//! [`Store`] for the view. It serves clients but rejects workers, because leases and clocks belong to one shard.
 
-use super::ShardedStore;
+use super::{ShardedStore, paginate};
 use saga_model::decide::State;
 use saga_model::run::{RunId, Timestamp};
 use saga_store::{
@@ -12,12 +12,17 @@ use std::cmp::Reverse;
 use std::time::Duration;
 
 fn no_workers<'a, T: Send + 'a>() -> StoreFuture<'a, T> {
-    let words = "a `ShardedStore` runs no workers: start an engine on the store of each shard, with `Shards::try_map`";
-    Box::pin(std::future::ready(Err(StoreError::NotAStore(words.to_owned()))))
+    let message =
+        "a `ShardedStore` cannot run workers: start an engine on the store of each shard, with `Shards::try_map`";
+    Box::pin(std::future::ready(Err(StoreError::NotAStore(message.to_owned()))))
 }
 
-/// The sum for each state, in the order of [`State::ALL`].
-pub(super) fn by_state(counts: &[(State, u64)]) -> Vec<(State, u64)> {
+fn newest_first(row: &RunRow) -> Reverse<(Timestamp, RunId)> {
+    Reverse((row.created, row.run))
+}
+
+/// Sums the counts of each state, in the order of [`State::ALL`].
+pub(super) fn sum_by_state(counts: &[(State, u64)]) -> Vec<(State, u64)> {
     let sum = |state: State| {
         let counts = counts.iter().filter(|(counted, _)| *counted == state).map(|(_, count)| *count);
         counts.reduce(u64::saturating_add).map(|sum| (state, sum))
@@ -25,7 +30,11 @@ pub(super) fn by_state(counts: &[(State, u64)]) -> Vec<(State, u64)> {
     State::ALL.into_iter().filter_map(sum).collect()
 }
 
-/// Each saga that one of the shards has paused, once.
+pub(super) fn is_paused(paused: &[PausedRow], saga: &str, version: u32) -> bool {
+    paused.iter().any(|row| row.saga == saga && row.version == version)
+}
+
+/// Returns the saga versions that are paused on any shard, without duplicates.
 pub(super) fn paused_anywhere(shards: &[Vec<PausedRow>]) -> Vec<PausedRow> {
     let mut paused = shards.concat();
     paused.sort_by_key(|row| (row.saga.clone(), row.version));
@@ -34,28 +43,28 @@ pub(super) fn paused_anywhere(shards: &[Vec<PausedRow>]) -> Vec<PausedRow> {
 }
 
 impl ShardedStore {
-    /// Commits the writes in their order, neighbours on one shard together.
+    /// Commits the writes in order. Consecutive writes to one shard share a commit.
     async fn commit_into(
         &self,
         writes: Vec<Write>,
-        answers: &mut Vec<Result<Written, Refused>>,
+        results: &mut Vec<Result<Written, Refused>>,
     ) -> Result<(), StoreError> {
         let mut groups: Vec<(usize, Vec<Write>)> = Vec::new();
         for write in writes {
-            let place = match &write {
-                Write::Create(new) => self.shards.table.place_of(&new.tenant),
-                Write::Append(append) => self.place_of(append.run).await?,
-                Write::Post(post) => self.place_of(post.run).await?,
+            let shard = match &write {
+                Write::Create(new) => self.shards.table.index_of(&new.tenant),
+                Write::Append(append) => self.shard_of(append.run).await?,
+                Write::Post(post) => self.shard_of(post.run).await?,
             };
-            match groups.last_mut().filter(|(last, _)| *last == place) {
+            match groups.last_mut().filter(|(last, _)| *last == shard) {
                 Some((_, group)) => group.push(write),
-                None => groups.push((place, vec![write])),
+                None => groups.push((shard, vec![write])),
             }
         }
-        for (place, group) in groups {
-            let expected = answers.len() + group.len();
-            answers.extend(self.on(place, |store| store.commit(group)).await?);
-            if answers.len() < expected {
+        for (shard, group) in groups {
+            let expected = results.len() + group.len();
+            results.extend(self.on(shard, |store| store.commit(group)).await?);
+            if results.len() < expected {
                 break;
             }
         }
@@ -65,27 +74,25 @@ impl ShardedStore {
 
 impl Store for ShardedStore {
     fn now(&self) -> StoreFuture<'_, Timestamp> {
-        Box::pin(
-            async move { Ok(self.available(|store| store.now()).await?.into_iter().max().unwrap_or(Timestamp(0))) },
-        )
+        Box::pin(async { Ok(self.available(|store| store.now()).await?.into_iter().max().unwrap_or(Timestamp(0))) })
     }
 
     fn commit(&self, writes: Vec<Write>) -> StoreFuture<'_, Vec<Result<Written, Refused>>> {
         Box::pin(async move {
-            let mut answers = Vec::new();
-            match self.commit_into(writes, &mut answers).await {
-                Err(error) if answers.is_empty() => Err(error),
-                _ => Ok(answers),
+            let mut results = Vec::new();
+            match self.commit_into(writes, &mut results).await {
+                Err(error) if results.is_empty() => Err(error),
+                _ => Ok(results),
             }
         })
     }
 
     fn journal(&self, run: RunId, after: u64, limit: u32) -> StoreFuture<'_, Vec<StoredEntry>> {
-        Box::pin(async move { self.read(self.place_of(run).await?, |store| store.journal(run, after, limit)).await })
+        Box::pin(async move { self.read(self.shard_of(run).await?, |store| store.journal(run, after, limit)).await })
     }
 
     fn inbox(&self, run: RunId, after: u64, limit: u32) -> StoreFuture<'_, Vec<InboxItem>> {
-        Box::pin(async move { self.read(self.place_of(run).await?, |store| store.inbox(run, after, limit)).await })
+        Box::pin(async move { self.read(self.shard_of(run).await?, |store| store.inbox(run, after, limit)).await })
     }
 
     fn deduplication(&self) -> Option<&dyn DeduplicationStore> {
@@ -96,35 +103,34 @@ impl Store for ShardedStore {
         Box::pin(async move { Ok(self.locate(run).await?.map(|(_, row)| row)) })
     }
 
-    /// A shard that fails matters only if no other has the run.
+    /// Returns a shard's error only if no other shard has a match.
     fn runs_matching(&self, pattern: RunIdPattern) -> StoreFuture<'_, Vec<RunId>> {
         Box::pin(async move {
-            let answers = self.each(move |store| store.runs_matching(pattern)).await;
-            let runs: Vec<RunId> = answers.iter().flatten().flatten().copied().collect();
-            answers.into_iter().find_map(Result::err).filter(|_| runs.is_empty()).map_or(Ok(runs), Err)
+            let results = self.each(move |store| store.runs_matching(pattern)).await;
+            let runs: Vec<RunId> = results.iter().flatten().flatten().copied().collect();
+            results.into_iter().find_map(Result::err).filter(|_| runs.is_empty()).map_or(Ok(runs), Err)
         })
     }
 
     fn find(&self, tenant: &str, key: &str) -> StoreFuture<'_, Option<RunRow>> {
-        let (place, tenant, key) = (self.shards.table.place_of(tenant), tenant.to_owned(), key.to_owned());
-        Box::pin(async move { self.read(place, |store| store.find(&tenant, &key)).await })
+        let (shard, tenant, key) = (self.shards.table.index_of(tenant), tenant.to_owned(), key.to_owned());
+        Box::pin(async move { self.read(shard, |store| store.find(&tenant, &key)).await })
     }
 
     fn list(&self, filter: RunFilter, page: Page) -> StoreFuture<'_, Vec<RunRow>> {
-        let newest_first = |row: &RunRow| Reverse((row.created, row.run));
         Box::pin(self.merged(page, move |store, page| store.list(filter.clone(), page), newest_first))
     }
 
     fn query_runs(&self, query: RunQuery, limit: u32) -> StoreFuture<'_, Vec<RunRow>> {
         Box::pin(async move {
             let mut rows = self.joined(move |store| store.query_runs(query, limit)).await?;
-            rows.sort_by_key(|row| Reverse((row.created, row.run)));
-            Ok(super::part(rows, Page::first(limit)))
+            rows.sort_by_key(newest_first);
+            Ok(paginate(rows, Page::first(limit)))
         })
     }
 
     fn shards(&self) -> Vec<&dyn Store> {
-        self.shards.parts.iter().map(|store| &**store as &dyn Store).collect()
+        self.shards.values.iter().map(|store| &**store as &dyn Store).collect()
     }
 
     fn reviews(&self, only_open: bool, page: Page) -> StoreFuture<'_, Vec<ReviewRow>> {
@@ -146,7 +152,7 @@ impl Store for ShardedStore {
     }
 
     fn schedules(&self) -> Option<&dyn ScheduleStore> {
-        self.shards.parts.iter().all(|store| store.schedules().is_some()).then_some(self)
+        self.shards.values.iter().all(|store| store.schedules().is_some()).then_some(self)
     }
 
     fn workers(&self) -> StoreFuture<'_, Vec<WorkerRow>> {
@@ -156,8 +162,8 @@ impl Store for ShardedStore {
     fn trouble(&self) -> StoreFuture<'_, Option<String>> {
         Box::pin(async move {
             let mut all = self.each(|store| store.trouble()).await.into_iter().enumerate();
-            let found = all.find_map(|(place, trouble)| Some((place, trouble.ok()??)));
-            Ok(found.map(|(place, words)| format!("shard `{}`: {words}", self.name(place))))
+            let found = all.find_map(|(shard, trouble)| Some((shard, trouble.ok()??)));
+            Ok(found.map(|(shard, message)| format!("shard `{}`: {message}", self.name(shard))))
         })
     }
 
@@ -167,7 +173,7 @@ impl Store for ShardedStore {
             let sum = |figure: fn(&Health) -> u64| all.iter().map(figure).sum();
             let runs: Vec<(State, u64)> = all.iter().flat_map(|health| health.runs.clone()).collect();
             Ok(Health {
-                runs: by_state(&runs),
+                runs: sum_by_state(&runs),
                 due: sum(|health| health.due),
                 open_reviews: sum(|health| health.open_reviews),
                 quarantined: sum(|health| health.quarantined),
@@ -214,9 +220,9 @@ impl DeduplicationStore for ShardedStore {
     fn sent_once(&self, run: RunId, once: &str) -> StoreFuture<'_, Option<(RunId, InboxItem)>> {
         let once = once.to_owned();
         Box::pin(async move {
-            let place = self.place_of(run).await?;
-            let Some(part) = self.shards.parts[place].deduplication() else { return Ok(None) };
-            self.read(place, |_| part.sent_once(run, &once)).await
+            let shard = self.shard_of(run).await?;
+            let Some(ids) = self.shards.values[shard].deduplication() else { return Ok(None) };
+            self.read(shard, |_| ids.sent_once(run, &once)).await
         })
     }
 }

@@ -1,17 +1,18 @@
-//! The schedules of all shards. Decides that the view changes those that exist and declares none: a schedule belongs to the shard of its tenant.
+//! [`ScheduleStore`] for the view. It changes existing schedules but creates none, because a schedule belongs on its
+//! tenant's shard.
 
 use super::ShardedStore;
 use saga_model::run::Timestamp;
 use saga_store::{OperatorStore, ScheduleRow, ScheduleStore, ScheduleWrite, StoreError, StoreFuture};
 
-fn table(store: &dyn OperatorStore) -> Result<&dyn ScheduleStore, StoreError> {
-    store.schedules().ok_or_else(|| StoreError::NotAStore("it keeps no schedules".to_owned()))
+fn schedules(store: &dyn OperatorStore) -> Result<&dyn ScheduleStore, StoreError> {
+    store.schedules().ok_or_else(|| StoreError::NotAStore("it does not support schedules".to_owned()))
 }
 
 impl ShardedStore {
-    /// Those of each shard.
-    pub(super) async fn schedules_of_all(&self, from: String, limit: u32) -> Result<Vec<Vec<ScheduleRow>>, StoreError> {
-        self.all(move |store| Box::pin(async move { table(store)?.schedules_from(&from, limit).await })).await
+    /// Returns one list of schedules per shard.
+    pub(super) async fn all_schedules(&self, from: String, limit: u32) -> Result<Vec<Vec<ScheduleRow>>, StoreError> {
+        self.all(move |store| Box::pin(async move { schedules(store)?.schedules_from(&from, limit).await })).await
     }
 }
 
@@ -19,7 +20,7 @@ impl ScheduleStore for ShardedStore {
     fn schedules_from(&self, from: &str, limit: u32) -> StoreFuture<'_, Vec<ScheduleRow>> {
         let from = from.to_owned();
         Box::pin(async move {
-            let mut rows = self.schedules_of_all(from, limit).await?.concat();
+            let mut rows = self.all_schedules(from, limit).await?.concat();
             rows.sort_by(|one, other| one.name.cmp(&other.name));
             rows.truncate(limit as usize);
             Ok(rows)
@@ -33,8 +34,8 @@ impl ScheduleStore for ShardedStore {
         limit: u32,
     ) -> StoreFuture<'_, Vec<ScheduleRow>> {
         Box::pin(async move {
-            let due =
-                self.joined(move |store| Box::pin(async move { table(store)?.due_schedules(sagas, at, limit).await }));
+            let due = self
+                .joined(move |store| Box::pin(async move { schedules(store)?.due_schedules(sagas, at, limit).await }));
             let mut rows = due.await?;
             rows.sort_by_key(|row| row.due.unwrap_or(Timestamp::LATEST));
             rows.truncate(limit as usize);
@@ -44,17 +45,19 @@ impl ScheduleStore for ShardedStore {
 
     fn write_schedule(&self, write: ScheduleWrite) -> StoreFuture<'_, bool> {
         Box::pin(async move {
-            let found = self.schedules_of_all(write.name.clone(), 1).await?;
-            let has_it = |place: &usize| found[*place].iter().any(|row| row.name == write.name);
-            let words = match self.places().filter(has_it).collect::<Vec<usize>>()[..] {
-                [place] => {
-                    return self.on(place, |store| Box::pin(async { table(store)?.write_schedule(write).await })).await;
+            let found = self.all_schedules(write.name.clone(), 1).await?;
+            let has_schedule = |shard: &usize| found[*shard].iter().any(|row| row.name == write.name);
+            let message = match self.indices().filter(has_schedule).collect::<Vec<usize>>()[..] {
+                [shard] => {
+                    return self
+                        .on(shard, |store| Box::pin(async { schedules(store)?.write_schedule(write).await }))
+                        .await;
                 }
                 [] if write.expected.is_some() => return Ok(false),
                 [] => "a schedule belongs to one shard: declare it on `shards.of(tenant)`",
-                _ => "several shards have a schedule of this name: change it on one of them (`saga --shard NAME`)",
+                _ => "several shards have a schedule with this name: change it on one of them (`saga --shard NAME`)",
             };
-            Err(StoreError::NotAStore(words.to_owned()))
+            Err(StoreError::NotAStore(message.to_owned()))
         })
     }
 }

@@ -1,4 +1,4 @@
-//! Tests of the view of two shards in memory.
+//! Tests of the view over two in-memory shards.
 
 use crate::shards::{ShardTable, Shards};
 use saga_model::run::{RunId, Timestamp};
