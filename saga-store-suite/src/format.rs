@@ -1,7 +1,20 @@
-//! Answers in words that are the same for every store: no identities, no absolute times.
+//! Results as text that is the same for every store, so without IDs or absolute times.
 
 use saga_model::run::Timestamp;
-use saga_store::{Refused, ReviewRow, RunRow, Written};
+use saga_store::{Changed, Refused, ReviewRow, RunRow, Written};
+
+pub(crate) fn join(items: impl IntoIterator<Item: ToString>, separator: &str) -> String {
+    items.into_iter().map(|item| item.to_string()).collect::<Vec<_>>().join(separator)
+}
+
+pub(crate) fn join_or(items: impl IntoIterator<Item: ToString>, separator: &str, if_empty: &str) -> String {
+    let text = join(items, separator);
+    if text.is_empty() { if_empty.to_owned() } else { text }
+}
+
+pub(crate) fn keys(rows: &[RunRow]) -> String {
+    join(rows.iter().map(|row| &row.key), " ")
+}
 
 pub(crate) fn written(outcome: &Result<Written, Refused>) -> String {
     match outcome {
@@ -9,6 +22,14 @@ pub(crate) fn written(outcome: &Result<Written, Refused>) -> String {
         Ok(Written::Existing(row)) => format!("existing {}", row.key),
         Ok(Written::Appended { .. }) => "appended".to_owned(),
         Ok(Written::Posted { number, .. }) => format!("posted {number}"),
+        Err(refused) => refusal(refused),
+    }
+}
+
+pub(crate) fn changed(outcome: &Result<Changed, Refused>) -> String {
+    match outcome {
+        Ok(Changed::Done { .. }) => "done".to_owned(),
+        Ok(Changed::Purged(runs)) => format!("{} removed", runs.len()),
         Err(refused) => refusal(refused),
     }
 }
@@ -36,25 +57,31 @@ pub(crate) fn refusal(refused: &Refused) -> String {
     }
 }
 
-/// A head at an instant.
-pub(crate) fn head(row: &RunRow, now: Timestamp) -> String {
+/// Describes a run's row, as in `running length 2 fence 1 leased due later claims 0 inbox 3 signals 1`. `claims` counts
+/// the claims without progress, `inbox` is the last item's number, and `signals` counts the unconsumed ones.
+pub(crate) fn summary(row: &RunRow, now: Timestamp) -> String {
     let due = match row.due {
         None => "never due",
         Some(due) if due <= now => "due",
         Some(_) => "due later",
     };
     let owner = if row.worker.is_some() { "leased" } else { "free" };
-    let mut words =
+    let mut text =
         format!("{} length {} fence {} {owner} {due} claims {}", row.state, row.length, row.fence, row.claims);
     if row.inbox_last > 0 {
-        words.push_str(&format!(" inbox {} signals {}", row.inbox_last, row.unconsumed_signals));
+        text.push_str(&format!(" inbox {} signals {}", row.inbox_last, row.unconsumed_signals));
     }
     for (flag, name) in
-        [(row.cancel_requested, " cancel"), (row.past_pivot, " pivot"), (row.quarantined.is_some(), " aside")]
+        [(row.cancel_requested, " cancel"), (row.past_pivot, " pivot"), (row.quarantined.is_some(), " quarantined")]
     {
-        words.push_str(if flag { name } else { "" });
+        text.push_str(if flag { name } else { "" });
     }
-    words
+    text
+}
+
+/// Lists the actions that a review offers.
+pub(crate) fn actions(row: Option<&ReviewRow>) -> String {
+    format!("may {}", join(row.iter().flat_map(|row| &row.actions).map(|action| action.name()), ", "))
 }
 
 pub(crate) fn review(row: &ReviewRow) -> String {

@@ -37,13 +37,11 @@ pub use bench::Bench;
 pub use minimal_store::MinimalStore;
 
 use saga_model::run::Timestamp;
-use saga_store::{ManualClock, OperatorStore, Store, StoreError};
-use std::future::Future;
+use saga_store::{ManualClock, OperatorStore, Store};
 use std::pin::Pin;
 use std::sync::Arc;
-use std::time::Duration;
 
-/// A new, empty store.
+/// A new, empty store for one case.
 #[derive(Clone)]
 pub struct Fresh {
     store: Arc<dyn Store>,
@@ -58,43 +56,44 @@ impl std::fmt::Debug for Fresh {
 }
 
 impl Fresh {
-    /// A good time for a clock to begin at: 2026-03-12T03:11:13Z.
+    /// A suitable start time for a manual clock: 2026-03-12T03:11:13Z.
     pub const START: Timestamp = Timestamp(1_773_285_073_000_000);
 
-    /// A new store that runs by a clock of its own.
+    /// Wraps a store. The cases about operators are skipped.
     pub fn new(store: impl Store) -> Fresh {
         Fresh { store: Arc::new(store), operators: None, clock: None }
     }
 
-    /// The same, of a store that operators work with: it is asked about that, too.
+    /// Wraps a store that supports operators, and includes the cases about them.
     pub fn with_operators(store: impl OperatorStore) -> Fresh {
         let store = Arc::new(store);
         Fresh { store: store.clone(), operators: Some(store), clock: None }
     }
 
-    /// The clock that the store runs by.
+    /// Passes the manual clock that the store uses. Without one, cases wait in real time, and those that must set the
+    /// clock are skipped.
     #[must_use]
     pub fn with_clock(self, clock: ManualClock) -> Fresh {
         Fresh { clock: Some(clock), ..self }
     }
 }
 
-type CaseFuture<'a> = Pin<Box<dyn Future<Output = Result<Vec<String>, StoreError>> + Send + 'a>>;
+type CaseFuture<'a> = Pin<Box<dyn Future<Output = bench::Lines> + Send + 'a>>;
 
 /// One case of the suite.
 #[derive(Clone, Copy)]
 pub struct Case {
-    /// What is true of a store that passes.
+    /// The behaviour that the case requires of a store.
     pub name: &'static str,
-    /// The answer, a line for each thing that was looked at.
+    /// The expected output, with one line per observation.
     pub expected: &'static [&'static str],
-    /// Whether the clock must be movable.
+    /// Whether the case requires [`Fresh::with_clock`].
     pub moves_clock: bool,
-    /// Whether it is about operators.
+    /// Whether the case requires [`Fresh::with_operators`].
     pub asks_operators: bool,
-    /// Whether a store has the optional part that the case is about.
+    /// Returns whether a store has the optional capability that the case tests.
     applies: fn(&Fresh) -> bool,
-    play: for<'a> fn(&'a Bench) -> CaseFuture<'a>,
+    run: for<'a> fn(&'a Bench) -> CaseFuture<'a>,
 }
 
 impl std::fmt::Debug for Case {
@@ -104,16 +103,16 @@ impl std::fmt::Debug for Case {
 }
 
 impl Case {
-    /// Plays the case with a new store; the answer, a line for each thing that was looked at.
+    /// Runs the case on a new store, and returns the output to compare with [`Case::expected`].
     pub async fn answer(&self, fresh: Fresh) -> Vec<String> {
-        let bench = Bench::new(fresh, Duration::from_millis(200));
-        (self.play)(&bench).await.unwrap_or_else(|error| vec![format!("the store failed: {error}")])
+        (self.run)(&Bench::new(fresh)).await.unwrap_or_else(|error| vec![format!("the store failed: {error}")])
     }
 }
 
-/// Writes a list of cases: name, function, expected lines. `clock` marks those that need a movable clock.
+/// Defines a module's cases, each as `"name", function => [expected lines];`. The function receives the [`Bench`],
+/// followed by any arguments in parentheses. `#[clock]` marks a case that requires a manual clock.
 macro_rules! cases {
-    ($($(#[$needs:ident])? $name:literal, $play:path => [$($line:expr),* $(,)?];)*) => {
+    ($($(#[$needs:ident])? $name:literal, $run:ident $(($($argument:expr),*))? => [$($line:expr),* $(,)?];)*) => {
         pub(crate) fn cases() -> Vec<$crate::Case> {
             vec![$($crate::Case {
                 name: $name,
@@ -121,15 +120,21 @@ macro_rules! cases {
                 asks_operators: false,
                 applies: |_| true,
                 moves_clock: [$(stringify!($needs),)? ""][0] == "clock",
-                play: |bench| Box::pin($play(bench)),
+                run: |bench| Box::pin($run(bench $($(, $argument)*)?)),
             }),*]
         }
     };
 }
 use cases;
 
-/// All cases.
+/// Returns all cases.
 pub fn suite() -> Vec<Case> {
+    let only_if = |applies: fn(&Fresh) -> bool, cases: Vec<Case>| -> Vec<Case> {
+        cases.into_iter().map(|case| Case { applies, ..case }).collect()
+    };
+    let for_operators =
+        |cases: Vec<Case>| cases.into_iter().map(|case| Case { asks_operators: true, ..case }).collect();
+    let has_state = |fresh: &Fresh| fresh.operators.as_ref().is_some_and(|store| store.operator_state().is_some());
     [
         creation::cases(),
         fencing::cases(),
@@ -149,74 +154,59 @@ pub fn suite() -> Vec<Case> {
         time::cases(),
         lists::cases(),
         batches::cases(),
-        schedules::cases()
-            .into_iter()
-            .map(|case| Case { applies: |fresh| fresh.store.schedules().is_some(), ..case })
-            .collect(),
-        registers::cases()
-            .into_iter()
-            .map(|case| Case { asks_operators: true, applies: |fresh| fresh.store.registers().is_some(), ..case })
-            .collect(),
-        retention::cases()
-            .into_iter()
-            .map(|case| Case { asks_operators: true, applies: |fresh| fresh.store.deduplication().is_some(), ..case })
-            .collect(),
-        operators::cases().into_iter().map(|case| Case { asks_operators: true, ..case }).collect(),
+        only_if(|fresh| fresh.store.schedules().is_some(), schedules::cases()),
+        only_if(|fresh| fresh.store.registers().is_some(), for_operators(registers::cases())),
+        only_if(|fresh| fresh.store.deduplication().is_some(), for_operators(retention::cases())),
+        for_operators(operators::cases()),
         pagination::cases(),
-        operator_state::cases()
-            .into_iter()
-            .map(|case| Case { asks_operators: true, applies: operator_state::applies, ..case })
-            .collect(),
+        only_if(has_state, for_operators(operator_state::cases())),
     ]
     .concat()
 }
 
-/// The answer of a store to every case: name and lines. `fresh` makes a new, empty store.
+/// Runs every applicable case, and returns its name and output. `fresh` must create a new, empty store.
 pub async fn answers<F: Future<Output = Fresh>>(fresh: impl Fn() -> F) -> Vec<(&'static str, Vec<String>)> {
-    answers_to(suite(), fresh).await
+    run_cases(suite(), fresh).await.into_iter().map(|(case, output)| (case.name, output)).collect()
 }
 
-async fn answers_to<F: Future<Output = Fresh>>(
+async fn run_cases<F: Future<Output = Fresh>>(
     cases: impl IntoIterator<Item = Case>,
     fresh: impl Fn() -> F,
-) -> Vec<(&'static str, Vec<String>)> {
-    let mut answers = Vec::new();
+) -> Vec<(Case, Vec<String>)> {
+    let mut outputs = Vec::new();
     for case in cases {
         let fresh = fresh().await;
         let has_operators = fresh.operators.is_some() || !case.asks_operators;
         if has_operators && (case.applies)(&fresh) && (fresh.clock.is_some() || !case.moves_clock) {
-            answers.push((case.name, case.answer(fresh).await));
+            outputs.push((case, case.answer(fresh).await));
         }
     }
-    answers
+    outputs
 }
 
-/// Plays all cases.
+/// Runs every applicable case. `fresh` must create a new, empty store.
 ///
 /// # Panics
-/// With the list of the cases that failed: what was expected, and what was answered.
+/// Panics if a case fails, with the expected and actual output of each failed case.
 pub async fn run<F: Future<Output = Fresh>>(fresh: impl Fn() -> F) {
     run_part(0, 1, fresh).await;
 }
 
-/// Plays the cases of one part, from 0, of so many. By a clock that cannot be moved, most cases wait for leases to end: parts can wait together, each
-/// in a store of its own.
+/// Splits the suite into `parts` parts, and runs the one with the zero-based index `part`.
+///
+/// Without a manual clock, most cases wait for leases to expire, so running the parts concurrently saves time.
 ///
 /// # Panics
-/// As [`run`].
-#[allow(clippy::panic, reason = "this is how a test fails")]
+/// Panics like [`run`].
+#[allow(clippy::panic, reason = "a test fails by panicking")]
 pub async fn run_part<F: Future<Output = Fresh>>(part: usize, parts: usize, fresh: impl Fn() -> F) {
-    let expected: std::collections::HashMap<_, _> =
-        suite().into_iter().map(|case| (case.name, case.expected)).collect();
-    let failed: Vec<String> = answers_to(suite().into_iter().skip(part).step_by(parts), fresh)
-        .await
-        .into_iter()
-        .filter(|(name, answer)| expected.get(name).is_none_or(|lines| lines != answer))
-        .map(|(name, answer)| {
-            let lines = expected.get(name).map_or_else(String::new, |lines| lines.join("\n    "));
-            format!("{name}\n  expected\n    {lines}\n  answered\n    {}", answer.join("\n    "))
-        })
-        .collect();
+    let mut failed = Vec::new();
+    for (case, output) in run_cases(suite().into_iter().skip(part).step_by(parts), fresh).await {
+        if output != case.expected {
+            let (expected, actual) = (case.expected.join("\n    "), output.join("\n    "));
+            failed.push(format!("{}\n  expected\n    {expected}\n  actual\n    {actual}", case.name));
+        }
+    }
     if !failed.is_empty() {
         panic!("{} cases failed:\n\n{}", failed.len(), failed.join("\n\n"));
     }

@@ -1,74 +1,74 @@
-//! Workers: who lives, what they can run, and what nobody can run.
+//! Worker enrollment, health figures, and the sweep for runs whose definition no worker has.
 
-use super::bench::{Bench, append, definition, head_in, new_run, worker_id};
-use super::format;
+use super::bench::{Bench, Lines, Result};
+use super::format::{self, join, join_or};
+use super::requests::{append, definition, new_run, transition, worker_id};
 use saga_model::decide::State;
 use saga_model::definition::Fingerprint;
 use saga_model::journal::Reason;
-use saga_store::{Append, DefinitionRow, NewRun, Page, QuarantineRequest, StoreError, Write};
-
-type Lines = Result<Vec<String>, StoreError>;
+use saga_store::{DefinitionRow, Health, NewRun, WorkerRow, Write};
 
 super::cases! {
-    "a worker is listed with its definitions until it is not heard of", listed =>
-        ["w1/1: approval 1, refund 2", "w1/1: approval 1, refund 2", "nobody"];
-    "a worker that enrols again has what it said last", again => ["w1/1: refund 2"];
-    "a machine that was changed under an unchanged version is counted", changed => ["0 0", "2 0", "1 0"];
-    "a worker that leaves is not listed, and its leases end now", leaves =>
-        ["nobody", "claimed a fence 2", "running length 1 fence 1 leased due later claims 1"];
-    "a worker that left does not come back by renewing", left => ["nobody"];
+    "a worker is listed with its definitions until it stops renewing", listed =>
+        ["w1/1: approval 1, refund 2", "w1/1: approval 1, refund 2", "no workers"];
+    "enrolling again replaces a worker's definitions", enrolls_again => ["w1/1: refund 2"];
+    "enrolling counts the open runs with the same version but another fingerprint", changed => ["0 0", "2 0", "1 0"];
+    "a worker that leaves is no longer listed, and its leases end immediately", leaves =>
+        ["no workers", "claimed a fence 2", "running length 1 fence 1 leased due later claims 1"];
+    "a renewal does not enroll a worker that has left", left => ["no workers"];
     "health counts runs by state", by_state =>
         ["running 2, waiting 1, unwinding 0, review 0, completed 1, refused 0, cancelled 0, abandoned 0"];
-    "health counts what is due, also where a lease has ended", due => ["due 1", "due 2"];
-    "health counts workers and open runs that none of them can run", without_worker =>
-        ["1 workers, 1 without", "0 workers, 2 without"];
-    "a due run that no worker can run is set aside after the grace, and stays due", missing =>
-        ["nothing", "a", "running length 1 fence 0 free due claims 0 aside",
-         "0 definition_missing of approval for editors", "no running worker has approval v1 with fingerprint fedcba9876543210",
-         "may escalate, abandon", "nothing"];
-    "nobody is asked about a run whose definition a worker had within the grace", recently =>
+    "health counts due runs, including those with an expired lease", due => ["due 1", "due 2"];
+    "health counts workers, and open runs whose definition no worker has", without_worker =>
+        ["1 workers, 1 runs without one", "0 workers, 2 runs without one"];
+    "a due run whose definition no worker has is quarantined after the grace period, and stays due", missing =>
+        ["nothing", "a", "running length 1 fence 0 free due claims 0 quarantined",
+         "0 definition_missing of approval for editors",
+         "no running worker has approval v1 with fingerprint fedcba9876543210", "may escalate, abandon", "nothing"];
+    "a sweep skips a run whose definition a worker had within the grace period", recently =>
         ["enrolled 0", "lost: nothing", "lost for long: a", "left: nothing", "left for long: b"];
-    "nobody is asked about a run that is not due, is held, has ended or is set aside already", not_stuck =>
-        ["nothing", "held when its lease ended: held"];
-    "the question closes when a worker with the definition takes the run", taken =>
-        ["a", "claimed a fence 1", "appended", "0 definition_missing of approval for editors settled: repaired by the store",
-         "nothing"];
-    "missing runs are set aside oldest due first, a page at a time, by whichever worker looks", pages =>
-        ["a b", "c d", "e", "nothing", "5 open", "5 in all, by four at once"];
-    "an empty store is healthy", empty => ["8 states, 0 runs, 0 due, 0 reviews, 0 aside, 0 workers, 0 without"];
+    "a sweep skips suspended, leased, ended and quarantined runs", not_stuck =>
+        ["nothing", "after its lease expired: leased"];
+    "the quarantine review is settled when a worker with the definition continues the run", worker_returns =>
+        ["a", "claimed a fence 1", "appended",
+         "0 definition_missing of approval for editors settled: repaired by the store", "nothing"];
+    "sweeps go in order of due time, up to the limit, and find each run once", pages =>
+        ["a b", "c d", "e", "nothing", "5 open", "4 concurrent sweeps found 5"];
+    "all health figures of an empty store are 0", empty =>
+        ["8 states, 0 runs, 0 due, 0 reviews, 0 quarantined, 0 workers, 0 without"];
 }
 
 fn refund() -> DefinitionRow {
     DefinitionRow { saga: "refund".to_owned(), version: 2, fingerprint: Fingerprint(u64::MAX) }
 }
 
-async fn workers(bench: &Bench) -> Result<String, StoreError> {
+async fn workers(bench: &Bench) -> Result<String> {
     let rows = bench.store.workers().await?;
-    let words = |row: &saga_store::WorkerRow| {
-        let definitions: Vec<String> =
-            row.definitions.iter().map(|definition| format!("{} {}", definition.saga, definition.version)).collect();
-        format!("{}: {}", row.worker, definitions.join(", "))
+    let describe = |row: &WorkerRow| {
+        let definitions =
+            row.definitions.iter().map(|definition| format!("{} {}", definition.saga, definition.version));
+        format!("{}: {}", row.worker, join(definitions, ", "))
     };
-    Ok(if rows.is_empty() { "nobody".to_owned() } else { rows.iter().map(words).collect::<Vec<_>>().join("; ") })
+    Ok(join_or(rows.iter().map(describe), "; ", "no workers"))
 }
 
-async fn enroll(bench: &Bench, definitions: Vec<DefinitionRow>) -> Result<String, StoreError> {
-    let others = bench.store.enroll(&worker_id("w1"), definitions, bench.ticks(5)).await?;
-    Ok(others.iter().map(u64::to_string).collect::<Vec<_>>().join(" "))
+/// Enrolls `w1`. Returns, for each definition, the number of open runs with another fingerprint.
+async fn enroll(bench: &Bench, definitions: Vec<DefinitionRow>) -> Result<String> {
+    Ok(join(bench.store.enroll(&worker_id("w1"), definitions, bench.ticks(5)).await?, " "))
 }
 
 async fn listed(bench: &Bench) -> Lines {
     enroll(bench, vec![refund(), definition(), refund()]).await?;
     let first = workers(bench).await?;
-    bench.pass(3).await;
+    bench.advance(3).await;
     bench.store.renew(&worker_id("w1"), bench.ticks(5)).await?;
-    bench.pass(3).await;
+    bench.advance(3).await;
     let renewed = workers(bench).await?;
-    bench.pass(3).await;
+    bench.advance(3).await;
     Ok(vec![first, renewed, workers(bench).await?])
 }
 
-async fn again(bench: &Bench) -> Lines {
+async fn enrolls_again(bench: &Bench) -> Lines {
     enroll(bench, vec![definition()]).await?;
     enroll(bench, vec![refund()]).await?;
     Ok(vec![workers(bench).await?])
@@ -80,7 +80,7 @@ async fn changed(bench: &Bench) -> Lines {
     let other = || DefinitionRow { fingerprint: Fingerprint(1), ..definition() };
     let mut lines =
         vec![enroll(bench, vec![definition(), refund()]).await?, enroll(bench, vec![other(), refund()]).await?];
-    bench.write(Write::Append(Append { head: head_in(State::Completed), ..append(first, 1) })).await?;
+    bench.append(transition(first, State::Completed)).await?;
     lines.push(enroll(bench, vec![other(), refund()]).await?);
     Ok(lines)
 }
@@ -90,7 +90,7 @@ async fn leaves(bench: &Bench) -> Lines {
     bench.leased("a", "w1").await?;
     let other = bench.leased("b", "w2").await?;
     bench.store.leave(&worker_id("w1")).await?;
-    Ok(vec![workers(bench).await?, bench.claimed("w3").await?, bench.head(other).await?])
+    Ok(vec![workers(bench).await?, bench.claim_all("w3").await?, bench.summary(other).await?])
 }
 
 async fn left(bench: &Bench) -> Lines {
@@ -100,22 +100,24 @@ async fn left(bench: &Bench) -> Lines {
     Ok(vec![workers(bench).await?])
 }
 
-async fn by_state(bench: &Bench) -> Lines {
+/// Creates a leased, a due, a suspended and an ended run.
+async fn create_mixed_runs(bench: &Bench) -> Result<()> {
     bench.leased("a", "w1").await?;
-    bench.write(Write::Create(new_run("b"))).await?;
-    bench.resting("c").await?;
-    bench.ended("d").await?;
+    bench.create(new_run("b")).await?;
+    bench.suspended("c").await?;
+    bench.ended("d").await.map(drop)
+}
+
+async fn by_state(bench: &Bench) -> Lines {
+    create_mixed_runs(bench).await?;
     let runs = bench.store.health().await?.runs;
-    Ok(vec![runs.iter().map(|(state, count)| format!("{state} {count}")).collect::<Vec<_>>().join(", ")])
+    Ok(vec![join(runs.iter().map(|(state, count)| format!("{state} {count}")), ", ")])
 }
 
 async fn due(bench: &Bench) -> Lines {
-    bench.leased("a", "w1").await?;
-    bench.write(Write::Create(new_run("b"))).await?;
-    bench.resting("c").await?;
-    bench.ended("d").await?;
+    create_mixed_runs(bench).await?;
     let before = bench.store.health().await?.due;
-    bench.pass(5).await;
+    bench.advance(5).await;
     Ok(vec![format!("due {before}"), format!("due {}", bench.store.health().await?.due)])
 }
 
@@ -123,116 +125,88 @@ async fn without_worker(bench: &Bench) -> Lines {
     enroll(bench, vec![definition()]).await?;
     bench.leased("a", "w1").await?;
     bench.ended("b").await?;
-    bench.write(Write::Create(NewRun { definition: refund(), ..new_run("c") })).await?;
-    let words = |health: saga_store::Health| format!("{} workers, {} without", health.workers, health.without_worker);
-    let before = words(bench.store.health().await?);
-    bench.pass(5).await;
-    Ok(vec![before, words(bench.store.health().await?)])
+    bench.create(NewRun { definition: refund(), ..new_run("c") }).await?;
+    let describe = |health: Health| format!("{} workers, {} runs without one", health.workers, health.without_worker);
+    let before = describe(bench.store.health().await?);
+    bench.advance(5).await;
+    Ok(vec![before, describe(bench.store.health().await?)])
 }
 
-/// The keys of the runs that are set aside now, in the order of the answer.
-async fn swept(bench: &Bench, limit: u32) -> Result<String, StoreError> {
+/// Sweeps with a grace period of 3 ticks, and returns the keys of the runs that it quarantined.
+async fn sweep(bench: &Bench, limit: u32) -> Result<String> {
     let mut keys = Vec::new();
     for run in bench.store.sweep(bench.ticks(3), limit).await? {
         keys.extend(bench.store.run(run).await?.map(|row| row.key));
     }
-    Ok(if keys.is_empty() { "nothing".to_owned() } else { keys.join(" ") })
+    Ok(join_or(keys, " ", "nothing"))
 }
 
 async fn missing(bench: &Bench) -> Lines {
-    let new = new_run("a");
-    let run = new.run;
-    bench.write(Write::Create(new)).await?;
-    bench.pass(2).await;
-    let mut lines = vec![swept(bench, 9).await?];
-    bench.pass(2).await;
-    lines.extend([swept(bench, 9).await?, bench.head(run).await?]);
-    let row = bench.store.reviews(true, Page::first(9)).await?.pop();
+    let run = bench.insert(new_run("a")).await?;
+    bench.advance(2).await;
+    let mut lines = vec![sweep(bench, 9).await?];
+    bench.advance(2).await;
+    lines.extend([sweep(bench, 9).await?, bench.summary(run).await?]);
+    let row = bench.open_review().await?;
     lines.extend(row.as_ref().map(format::review));
     lines.extend(row.as_ref().map(|row| row.last.message.clone()));
-    lines.extend(row.map(|row| {
-        let actions: Vec<&str> = row.actions.iter().map(|action| action.name()).collect();
-        format!("may {}", actions.join(", "))
-    }));
-    bench.pass(9).await;
-    lines.push(swept(bench, 9).await?);
+    lines.push(format::actions(row.as_ref()));
+    bench.advance(9).await;
+    lines.push(sweep(bench, 9).await?);
     Ok(lines)
 }
 
 async fn recently(bench: &Bench) -> Lines {
-    bench.write(Write::Create(new_run("a"))).await?;
+    bench.create(new_run("a")).await?;
     let mut lines = vec![format!("enrolled {}", enroll(bench, vec![definition()]).await?)];
-    // The worker is believed to live for 5 ticks; the grace is 3.
-    bench.pass(7).await;
-    lines.push(format!("lost: {}", swept(bench, 9).await?));
-    bench.pass(2).await;
-    lines.push(format!("lost for long: {}", swept(bench, 9).await?));
-    bench.write(Write::Create(new_run("b"))).await?;
+    // The enrollment lasts 5 ticks, and the grace period 3 more.
+    bench.advance(7).await;
+    lines.push(format!("lost: {}", sweep(bench, 9).await?));
+    bench.advance(2).await;
+    lines.push(format!("lost for long: {}", sweep(bench, 9).await?));
+    bench.create(new_run("b")).await?;
     enroll(bench, vec![definition()]).await?;
-    bench.pass(4).await;
+    bench.advance(4).await;
     bench.store.leave(&worker_id("w1")).await?;
-    bench.pass(2).await;
-    lines.push(format!("left: {}", swept(bench, 9).await?));
-    bench.pass(2).await;
-    lines.push(format!("left for long: {}", swept(bench, 9).await?));
+    bench.advance(2).await;
+    lines.push(format!("left: {}", sweep(bench, 9).await?));
+    bench.advance(2).await;
+    lines.push(format!("left for long: {}", sweep(bench, 9).await?));
     Ok(lines)
 }
 
 async fn not_stuck(bench: &Bench) -> Lines {
-    bench.resting("resting").await?;
+    bench.suspended("suspended").await?;
     bench.ended("ended").await?;
-    let aside = bench.leased("aside", "w1").await?;
-    let broken =
-        QuarantineRequest { run: aside, fence: None, reason: Reason::JournalBroken, cause: "broken".to_owned() };
-    bench.store.quarantine(broken, bench.ticks(0)).await?.ok();
-    bench.leased_for("held", "w1", 8).await?;
-    bench.pass(7).await;
-    let before = swept(bench, 9).await?;
-    bench.pass(5).await;
-    Ok(vec![before, format!("held when its lease ended: {}", swept(bench, 9).await?)])
+    bench.quarantine(bench.leased("quarantined", "w1").await?, None, Reason::JournalBroken, "broken", 0).await?;
+    bench.leased_for("leased", "w1", 8).await?;
+    bench.advance(7).await;
+    let before = sweep(bench, 9).await?;
+    bench.advance(5).await;
+    Ok(vec![before, format!("after its lease expired: {}", sweep(bench, 9).await?)])
 }
 
-async fn taken(bench: &Bench) -> Lines {
-    let new = new_run("a");
-    let run = new.run;
-    bench.write(Write::Create(new)).await?;
-    bench.pass(4).await;
-    let mut lines = vec![swept(bench, 9).await?];
-    lines.push(bench.claimed("w1").await?);
-    lines.push(bench.write(Write::Append(append(run, 1))).await?);
-    let rows = bench.store.reviews(false, Page::first(9)).await?;
-    lines.extend(rows.iter().map(format::review));
-    lines.push(swept(bench, 9).await?);
+async fn worker_returns(bench: &Bench) -> Lines {
+    let run = bench.insert(new_run("a")).await?;
+    bench.advance(4).await;
+    let mut lines = vec![sweep(bench, 9).await?, bench.claim_all("w1").await?];
+    lines.extend([bench.append(append(run, 1)).await?, bench.reviews().await?, sweep(bench, 9).await?]);
     Ok(lines)
 }
 
 async fn pages(bench: &Bench) -> Lines {
-    for key in ["a", "b", "c", "d", "e"] {
-        let other = DefinitionRow { version: if key == "b" { 7 } else { 1 }, ..definition() };
-        bench.write(Write::Create(NewRun { definition: other, ..new_run(key) })).await?;
-        bench.pass(1).await;
-    }
-    bench.pass(3).await;
+    let other_version = NewRun { definition: DefinitionRow { version: 7, ..definition() }, ..new_run("b") };
+    bench.create_in_order([new_run("a"), other_version, new_run("c"), new_run("d"), new_run("e")]).await?;
+    bench.advance(3).await;
     let mut lines = Vec::new();
     for _ in 0..4 {
-        lines.push(swept(bench, 2).await?);
+        lines.push(sweep(bench, 2).await?);
     }
     lines.push(format!("{} open", bench.store.health().await?.open_reviews));
-    for key in ["f", "g", "h", "i", "j"] {
-        bench.write(Write::Create(new_run(key))).await?;
-    }
-    bench.pass(4).await;
-    let looks: Vec<_> = (0..4)
-        .map(|_| {
-            let (store, grace) = (bench.store.clone(), bench.ticks(3));
-            tokio::spawn(async move { store.sweep(grace, 9).await })
-        })
-        .collect();
-    let mut found = 0;
-    for look in looks {
-        found += look.await.map_err(|error| StoreError::Unavailable(error.to_string()))??.len();
-    }
-    lines.push(format!("{found} in all, by four at once"));
+    bench.write_each(["f", "g", "h", "i", "j"].map(new_run).map(Write::Create)).await?;
+    bench.advance(4).await;
+    let found = bench.concurrently(4, |bench, _| async move { bench.store.sweep(bench.ticks(3), 9).await }).await?;
+    lines.push(format!("4 concurrent sweeps found {}", found.concat().len()));
     Ok(lines)
 }
 
@@ -240,7 +214,7 @@ async fn empty(bench: &Bench) -> Lines {
     let health = bench.store.health().await?;
     let runs: u64 = health.runs.iter().map(|(_, count)| count).sum();
     Ok(vec![format!(
-        "{} states, {runs} runs, {} due, {} reviews, {} aside, {} workers, {} without",
+        "{} states, {runs} runs, {} due, {} reviews, {} quarantined, {} workers, {} without",
         health.runs.len(),
         health.due,
         health.open_reviews,

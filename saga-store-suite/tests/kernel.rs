@@ -3,18 +3,18 @@
 
 use saga_model::decide::State;
 use saga_model::run::{RunId, Timestamp};
-use saga_store::audit::{Actor, ActorKind, AuditFilter, AuditRecord};
+use saga_store::audit::{AuditFilter, AuditRecord};
 use saga_store::backend::{Backend, Job, JobOutput, Kernel, Mutation, Query, Rows};
 use saga_store::{
     Capability, Change, Changed, Claim, Claimed, Lease, ManualClock, MemoryBackend, MemoryStore, NewRun, OperatorStore,
     Refused, RunFilter, RunWalk, Store, StoreFuture, WorkerId, Write,
 };
-use saga_store_suite::requests::{append, head_in, new_run};
+use saga_store_suite::requests::{append, audit_record, head_in, new_run};
 use saga_store_suite::{Fresh, MinimalStore, run};
 use std::sync::Arc;
 use std::time::Duration;
 
-/// Has no fast path. Like a constraint, it rejects every transaction that mentions the key `poison`.
+/// A backend without fast paths. Like a constraint, it rejects every transaction that mentions the key `poison`.
 struct Plain(MemoryBackend);
 
 impl Backend for Plain {
@@ -60,21 +60,7 @@ fn memory() -> (MemoryStore, ManualClock) {
 }
 
 fn record() -> AuditRecord {
-    let actor = Actor { id: "anna".to_owned(), name: "Anna".to_owned(), kind: ActorKind::Person };
-    let [role, origin, action, why, detail] = ["admin", "test", "test", "", ""].map(str::to_owned);
-    AuditRecord {
-        actor,
-        role,
-        origin,
-        action,
-        run: None,
-        review: None,
-        saga: None,
-        seen: None,
-        why,
-        detail,
-        batch: None,
-    }
+    audit_record("test", None)
 }
 
 /// Creates ended runs with one creation time, and IDs in ascending order from `first`.
@@ -159,7 +145,7 @@ async fn a_purge_pages_past_needed_runs() {
 }
 
 #[tokio::test]
-async fn each_page_takes_one_query_however_many_runs_share_an_instant() {
+async fn each_page_takes_one_query_however_many_runs_share_a_timestamp() {
     for size in [1, 7, 1_000, 2_500, 10_500] {
         let (store, clock) = memory();
         for first in (0..10_500).step_by(size as usize) {
