@@ -22,6 +22,7 @@ use saga_console::Proxy;
 use saga_core::RunId;
 use saga_core::journal::Reason;
 use saga_core::operator::{OperatorClient, Role};
+use saga_operator::text::parse_duration;
 use selectors::{reason, rename_until_flag, review_cursor, role, version};
 use std::fmt;
 use std::net::SocketAddr;
@@ -404,7 +405,7 @@ pub(crate) enum BatchCommand {
         #[arg(long)]
         to: Option<String>,
         /// The pause between two runs
-        #[arg(long, value_parser = humantime::parse_duration, default_value = "0s")]
+        #[arg(long, value_parser = parse_duration, default_value = "0s")]
         pause: Duration,
         #[command(flatten)]
         reason: ReasonArg,
@@ -429,7 +430,7 @@ pub(crate) enum BatchCommand {
         /// The ID of the batch
         batch: Uuid,
         /// The pause between two runs
-        #[arg(long, value_parser = humantime::parse_duration, default_value = "0s")]
+        #[arg(long, value_parser = parse_duration, default_value = "0s")]
         pause: Duration,
     },
     /// Stops a batch, leaving its remaining runs unchanged
@@ -542,7 +543,7 @@ pub(crate) enum StoreCommand {
     /// Deletes ended runs that are no longer needed, with their journals and keys. Their audit records are kept
     Purge {
         /// Only runs that ended at least this long ago, for example 90d
-        #[arg(long, value_parser = humantime::parse_duration)]
+        #[arg(long, value_parser = parse_duration)]
         ended_for: Duration,
         #[command(flatten)]
         reason: ReasonArg,

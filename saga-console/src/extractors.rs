@@ -2,10 +2,10 @@
 
 use crate::context::RequestContext;
 use crate::error::PageError;
-use crate::query::version;
 use axum::extract::{FromRequestParts, Path};
 use axum::http::request::Parts;
 use saga_core::RunId;
+use saga_operator::text::parse_version;
 use std::collections::HashMap;
 use std::str::FromStr;
 use uuid::Uuid;
@@ -72,8 +72,10 @@ impl<S: Send + Sync> FromRequestParts<S> for SagaPath {
 
     async fn from_request_parts(parts: &mut Parts, state: &S) -> Result<SagaPath, PageError> {
         let params = path_params(parts, state).await;
-        let version =
-            params.get("version").and_then(|text| version(text)).ok_or_else(|| PageError::not_found("version"))?;
+        let version = params
+            .get("version")
+            .and_then(|text| parse_version(text))
+            .ok_or_else(|| PageError::not_found("version"))?;
         Ok(SagaPath(parse_param(&params, "saga")?, version))
     }
 }

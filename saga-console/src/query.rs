@@ -161,21 +161,17 @@ pub(crate) fn pagination_only<K>(
     query.finish(pagination)
 }
 
-/// Parses a saga version, as `2` or `v2`.
-pub(crate) fn version(text: &str) -> Option<u32> {
-    text.strip_prefix(['v', 'V']).unwrap_or(text).parse().ok()
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
+    use saga_operator::text::parse_version;
 
     #[test]
     fn filter_errors_say_what_was_expected() {
         let parse_query = |text: &str| {
             let fields = Fields::parse(text.as_bytes());
             let mut query = Query::new(&fields).allow(&["do"]);
-            let parsed = (query.value("version", "a number such as 2", version), query.text("saga"));
+            let parsed = (query.value("version", "a number such as 2", parse_version), query.text("saga"));
             query.finish(parsed).map_err(|invalid| invalid.0)
         };
         assert_eq!(parse_query("version=v2&saga=&do=x").unwrap().0, Some(2));

@@ -4,6 +4,7 @@ use super::ReasonArg;
 use super::selectors::version;
 use clap::Args;
 use clap::builder::NonEmptyStringValueParser as NonEmpty;
+use saga_operator::text::parse_duration;
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -46,7 +47,7 @@ pub(crate) struct Import {
 #[derive(Debug, Args)]
 pub(crate) struct Archive {
     /// Only runs that ended at least this long ago, for example 90d
-    #[arg(long, value_name = "DURATION", value_parser = humantime::parse_duration)]
+    #[arg(long, value_name = "DURATION", value_parser = parse_duration)]
     pub(crate) ended_for: Duration,
     /// The folder to write to. The files contain all inputs and results, including those that are declared secret
     #[arg(long, value_name = "FOLDER")]
@@ -67,13 +68,13 @@ pub(crate) struct Archive {
     #[arg(long, value_name = "RUNS", default_value_t = 100, value_parser = clap::value_parser!(u16).range(1..=1000))]
     pub(crate) batch: u16,
     /// The pause between batches, which gives workers time to use the store
-    #[arg(long, value_name = "DURATION", value_parser = humantime::parse_duration, default_value = "50ms")]
+    #[arg(long, value_name = "DURATION", value_parser = parse_duration, default_value = "50ms")]
     pub(crate) pause: Duration,
     #[command(flatten)]
     pub(crate) reason: ReasonArg,
 }
 
 fn interval(text: &str) -> Result<Duration, String> {
-    let duration = humantime::parse_duration(text).map_err(|error| error.to_string())?;
+    let duration = parse_duration(text).map_err(|error| error.to_string())?;
     if duration < Duration::from_secs(1) { Err("expected at least 1s".to_owned()) } else { Ok(duration) }
 }

@@ -7,6 +7,7 @@ use saga_core::decide::State;
 use saga_core::journal::Reason;
 use saga_core::operator::Role;
 use saga_core::{RunId, Timestamp};
+use saga_operator::text::{parse_duration, parse_version};
 use std::time::Duration;
 use uuid::Uuid;
 
@@ -74,10 +75,10 @@ pub(crate) struct RunFilterArgs {
     #[arg(long, value_name = "CONDITION")]
     pub(crate) label: Vec<saga_core::store::LabelFilter>,
     /// Only runs that started at least this long ago, for example 2d
-    #[arg(long, value_parser = humantime::parse_duration)]
+    #[arg(long, value_parser = parse_duration)]
     pub(crate) older_than: Option<Duration>,
     /// Only runs that have made no progress for this long, for example 1h
-    #[arg(long, value_parser = humantime::parse_duration)]
+    #[arg(long, value_parser = parse_duration)]
     pub(crate) still_for: Option<Duration>,
     /// Only runs that started at or after this time: 2026-03-01 or '2026-03-01 14:30' in UTC, RFC 3339, or
     /// '2026-03-01[Europe/Berlin]'
@@ -120,9 +121,8 @@ fn parse_choice<T: Copy>(all: impl IntoIterator<Item = (T, &'static str)>, name:
     })
 }
 
-/// Parses `2`, or `v2` as lists print it.
 pub(super) fn version(text: &str) -> Result<u32, String> {
-    text.strip_prefix(['v', 'V']).unwrap_or(text).parse().map_err(|_| "expected a number such as 2".to_owned())
+    parse_version(text).ok_or_else(|| "expected a number such as 2".to_owned())
 }
 
 pub(super) fn role(name: &str) -> Result<Role, String> {

@@ -11,7 +11,7 @@ use saga_core::journal::{Action, Decision, Reason};
 use saga_core::operator::{
     ActionOutcome, Answer, CarriedOut, Consequences, Operator, OperatorAction, Refusal, ReviewView, is_sensitive,
 };
-use saga_operator::text::{self, stall_reason};
+use saga_operator::text::{self, stall_or_error};
 use serde::Serialize;
 use std::time::Duration;
 
@@ -195,9 +195,7 @@ async fn describe_state(operator: &Operator, run: RunId, started: std::time::Ins
         let status = operator.run(run, false).await?.status;
         let is_active = matches!(status.state, State::Running | State::Unwinding) && status.quarantined.is_none();
         if !is_active || started.elapsed() > WORKER_TIMEOUT {
-            let detail = stall_reason(&status)
-                .or_else(|| status.error.clone())
-                .map_or_else(String::new, |reason| format!(": {reason}"));
+            let detail = stall_or_error(&status).map_or_else(String::new, |reason| format!(": {reason}"));
             let hint = if is_active { format!("; follow it with `saga run show {run}`") } else { String::new() };
             return Ok(format!("{}{detail}{hint}", status.state));
         }

@@ -8,7 +8,7 @@ use saga_core::operator::{Amounts, Operator, Sums};
 use saga_core::store::limits::LONGEST_BATCH;
 use saga_core::store::{Page, RunFilter};
 use saga_core::{Amount, RunId, Status, Timestamp};
-use saga_operator::text::{age, stall_reason};
+use saga_operator::text::{age, stall_or_error};
 use serde::Serialize;
 
 /// Prints one page of runs, fetching it in several queries if it exceeds the store's page size.
@@ -75,7 +75,7 @@ fn table_cells(Listed { status, amounts }: &Listed<'_>, has_amounts: bool, now: 
         age(now, status.created),
     ];
     cells.extend(has_amounts.then(|| amounts.to_string()));
-    cells.push(one_line(&stall_or_error(status), 160));
+    cells.push(one_line(&stall_or_error(status).unwrap_or_default(), 160));
     cells
 }
 
@@ -91,17 +91,13 @@ fn csv_cells(Listed { status, amounts }: &Listed<'_>) -> Vec<String> {
         status.created.to_string(),
         status.updated.to_string(),
         amounts.to_string(),
-        stall_or_error(status),
+        stall_or_error(status).unwrap_or_default(),
     ]
 }
 
 /// Returns the state to display. The store reports a quarantined run as `running`.
 fn state(status: &Status) -> String {
     if status.quarantined.is_some() { "quarantined".to_owned() } else { status.state.to_string() }
-}
-
-fn stall_or_error(status: &Status) -> String {
-    stall_reason(status).or_else(|| status.error.clone()).unwrap_or_default()
 }
 
 #[derive(Serialize)]

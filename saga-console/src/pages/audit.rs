@@ -16,6 +16,7 @@ use saga_core::operator::Operator;
 use saga_core::store::audit::{AuditEntry, AuditFilter, Recorded};
 use saga_core::store::limits::LONGEST_BATCH;
 use saga_core::{ClientError, Timestamp};
+use saga_operator::text::audit_line;
 
 /// Parses the filter and the pagination cursor, which is a record number.
 async fn parse_filter(
@@ -142,10 +143,7 @@ pub(crate) async fn export(Extension(context): Extension<RequestContext>) -> Res
     let pages =
         stream::try_unfold((context.operator.clone(), filter, Some(first)), |(operator, filter, page)| async move {
             let Some(page) = page.filter(|page| !page.is_empty()) else { return Ok::<_, ClientError>(None) };
-            let text: String = page
-                .iter()
-                .map(|entry| format!("{{\"hash\":\"{}\",\"entry\":{}}}\n", entry.hash, entry.text))
-                .collect();
+            let text: String = page.iter().map(|entry| audit_line(entry) + "\n").collect();
             let next = next_page(&operator, &filter, &page).await?;
             Ok(Some((text, (operator, filter, next))))
         });

@@ -2,7 +2,7 @@
 
 use crate::components::{select, text_field};
 use crate::fields::Fields;
-use crate::query::{Query, version};
+use crate::query::Query;
 use crate::{calendar, display};
 use jiff::tz::TimeZone;
 use maud::{Markup, html};
@@ -11,6 +11,7 @@ use saga_core::decide::State;
 use saga_core::journal::Reason;
 use saga_core::operator::open_states;
 use saga_core::store::RunFilter;
+use saga_operator::text::{parse_duration, parse_version};
 use std::time::Duration;
 
 /// The value of `state` that matches every state.
@@ -25,7 +26,7 @@ pub(crate) fn runs(query: &mut Query<'_>, now: Timestamp) -> RunFilter {
     let every = states.contains(&None);
     let states: Vec<State> = states.into_iter().flatten().collect();
     let reasons = Vec::from_iter(Reason::every().map(Reason::name)).join(", ");
-    let before = |text: &str| parse_duration(text).map(|age| now.minus(age));
+    let before = |text: &str| parse_age(text).map(|age| now.minus(age));
     const EXPECTED_DURATION: &str = "a number followed by s, m, h or d, such as 2h";
     let labels = query.values("label", "a condition such as customer=C-17 or cents>=1000", |text| text.parse().ok());
     const EXPECTED_DATE: &str = "a day such as 2026-03-01, or a time such as 2026-03-01T14:00";
@@ -36,7 +37,7 @@ pub(crate) fn runs(query: &mut Query<'_>, now: Timestamp) -> RunFilter {
     let filter = RunFilter {
         states: if every || !states.is_empty() { states } else { open_states() },
         saga: query.text("saga"),
-        version: query.value("version", "a number such as 2", version),
+        version: query.value("version", "a number such as 2", parse_version),
         tenant: query.text("tenant"),
         key: query.text("key"),
         step: query.text("step"),
@@ -50,18 +51,11 @@ pub(crate) fn runs(query: &mut Query<'_>, now: Timestamp) -> RunFilter {
     labels.into_iter().fold(filter, RunFilter::label)
 }
 
-/// Parses a duration such as `90s`, `5m`, `2h` or `7d`.
-fn parse_duration(text: &str) -> Option<Duration> {
-    let split = text.len().checked_sub(1).filter(|split| text.is_char_boundary(*split))?;
-    let (number, unit) = text.split_at(split);
-    let seconds = match unit {
-        "s" => 1,
-        "m" => 60,
-        "h" => 3_600,
-        "d" => 86_400,
-        _ => return None,
-    };
-    number.parse::<u64>().ok()?.checked_mul(seconds).map(Duration::from_secs)
+/// Parses an age such as `90s` or `7d`. A filter accepts only one whole number and one of these units.
+fn parse_age(text: &str) -> Option<Duration> {
+    let text = text.strip_prefix('+').unwrap_or(text);
+    text.strip_suffix(['s', 'm', 'h', 'd'])?.parse::<u64>().ok()?;
+    parse_duration(text).ok()
 }
 
 const AGES: [(&str, &str); 6] =
@@ -124,9 +118,17 @@ mod tests {
         assert_eq!(parse("state=all").unwrap().states, []);
         assert_eq!(parse("state=completed&state=refused").unwrap().states, [State::Completed, State::Refused]);
         assert_eq!(parse("older=1h").unwrap().created_before, Some(Timestamp(82_800_000_000)));
-        for invalid in
-            ["state=nonsense", "older=\u{fc}", "older=1y", "still=2", "version=1.0", "reason=none", "text2=a"]
-        {
+        for invalid in [
+            "state=nonsense",
+            "older=\u{fc}",
+            "older=1y",
+            "older=1h30m",
+            "older=5ms",
+            "still=2",
+            "version=1.0",
+            "reason=none",
+            "text2=a",
+        ] {
             assert!(parse(invalid).is_err(), "{invalid}");
         }
     }

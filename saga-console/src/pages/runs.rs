@@ -16,7 +16,7 @@ use saga_core::decide::State;
 use saga_core::operator::{Amounts, BatchAction, OperatorAction};
 use saga_core::store::RunFilter;
 use saga_core::{RunId, Status, Timestamp};
-use saga_operator::text::stall_reason;
+use saga_operator::text::stall_or_error;
 use std::collections::BTreeMap;
 
 pub(crate) async fn list(Extension(context): Extension<RequestContext>) -> Result<Response, PageError> {
@@ -140,7 +140,7 @@ fn render_table(
 }
 
 fn cells(context: &RequestContext, run: &Status, now: Timestamp) -> Markup {
-    let reason = stall_reason(run).or_else(|| run.error.clone());
+    let reason = stall_or_error(run);
     html! {
         td.age data-label="Started" { (display::age(run.created, now)) }
         td.what { a href=(context.url(format_args!("/runs/{}", run.run))) title=(run.key) { (run.key) } }

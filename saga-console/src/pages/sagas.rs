@@ -13,7 +13,7 @@ use maud::{Markup, html};
 use saga_core::definition::StoredDefinition;
 use saga_core::operator::{NewStart, OperatorAction};
 use saga_core::store::PausedRow;
-use saga_operator::text::step_contract;
+use saga_operator::text::{parse_version, step_contract};
 
 pub(crate) async fn list(Extension(context): Extension<RequestContext>) -> Result<Markup, PageError> {
     let definitions = context.operator.definitions().await?;
@@ -173,7 +173,7 @@ pub(crate) async fn resume(Extension(context): Extension<RequestContext>, form: 
 
 async fn set_paused(context: &RequestContext, form: Fields, should_pause: bool) -> Result<Response, PageError> {
     let saga = form.get("saga").unwrap_or_default().to_owned();
-    let version = form.get("version").and_then(crate::query::version).unwrap_or_default();
+    let version = form.get("version").and_then(parse_version).unwrap_or_default();
     match components::submit(
         context,
         &pause_action(&saga, version, should_pause),

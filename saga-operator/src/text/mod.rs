@@ -5,5 +5,19 @@ mod time;
 mod wording;
 
 pub use csv::csv_row;
+pub use humantime::parse_duration;
 pub use time::{age, duration, period_end, period_start};
-pub use wording::{DecisionText, decision, decision_name, stall_reason, step_contract, undo};
+pub use wording::{DecisionText, decision, decision_name, stall_or_error, stall_reason, step_contract, undo};
+
+use saga_store::audit::AuditEntry;
+
+/// Parses a saga version: `2`, or `v2` as lists print it.
+pub fn parse_version(text: &str) -> Option<u32> {
+    text.strip_prefix(['v', 'V']).unwrap_or(text).parse().ok()
+}
+
+/// Formats one line of an audit export, without its line break. It contains the stored text byte for byte, so that the
+/// hash can be verified.
+pub fn audit_line(entry: &AuditEntry) -> String {
+    format!("{{\"hash\":\"{}\",\"entry\":{}}}", entry.hash, entry.text)
+}

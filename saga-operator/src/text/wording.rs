@@ -103,3 +103,8 @@ pub fn step_contract(promise: &Promise) -> String {
 pub fn stall_reason(status: &Status) -> Option<String> {
     status.quarantined.as_ref().map(|cause| format!("quarantined: {cause}")).or_else(|| status.why.clone())
 }
+
+/// Like [`stall_reason`], but falls back to the run's last error.
+pub fn stall_or_error(status: &Status) -> Option<String> {
+    stall_reason(status).or_else(|| status.error.clone())
+}
