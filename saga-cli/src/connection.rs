@@ -3,7 +3,7 @@
 use crate::arguments::{Arguments, ReviewSelector, RunSelector};
 use crate::exit::Exit;
 use saga_core::RunId;
-use saga_core::journal::{Action, Reason};
+use saga_core::journal::Action;
 use saga_core::operator::{Operator, OperatorClient, Principal, ReviewView};
 use saga_core::shards::{ShardTable, ShardedStore};
 use saga_core::store::OperatorStore;
@@ -208,9 +208,8 @@ pub(crate) async fn find_review_where(
         Some(number) => reviews.into_iter().find(|view| view.review == number),
         // Fall back to the last review, so that a person who is too late learns who decided it.
         None => {
-            let is_non_blocking = |view: &ReviewView| matches!(view.reason, Reason::AnswerWanted | Reason::Discrepancy);
             let open = reviews.iter().enumerate().filter(|(_, view)| !view.offers.is_empty());
-            let open = open.min_by_key(|(_, view)| (!fits(view), is_non_blocking(view))).map(|(index, _)| index);
+            let open = open.min_by_key(|(_, view)| (!fits(view), !view.is_blocking())).map(|(index, _)| index);
             open.map(|open| reviews.swap_remove(open)).or_else(|| reviews.pop())
         }
     };

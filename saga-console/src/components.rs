@@ -6,6 +6,7 @@ use crate::fields::Fields;
 use axum::http::StatusCode;
 use maud::{Markup, html};
 use saga_core::operator::{ActionOutcome, OperatorAction, Refusal};
+use saga_operator::is_joint_name;
 use std::fmt::Display;
 use uuid::Uuid;
 
@@ -25,8 +26,7 @@ impl FormError {
         let status = if let Refusal::Forbidden { .. } = refusal { StatusCode::FORBIDDEN } else { StatusCode::CONFLICT };
         let message = match refusal {
             Refusal::AlreadyDone { by, at, what } => {
-                // A decision that needed two people names both.
-                let were = if by.contains(" and ") { "were" } else { "was" };
+                let were = if is_joint_name(by) { "were" } else { "was" };
                 let who = if context.operator.is_self(by) {
                     "you already did this".to_owned()
                 } else {
@@ -42,11 +42,6 @@ impl FormError {
     /// Creates the error for invalid or incomplete input.
     pub(crate) fn invalid(message: impl Into<String>, submitted: Fields) -> FormError {
         FormError { status: StatusCode::UNPROCESSABLE_ENTITY, message: message.into(), submitted }
-    }
-
-    /// Creates the error for a form that another user's change has made stale.
-    pub(crate) fn conflict(message: impl Into<String>, submitted: Fields) -> FormError {
-        FormError { status: StatusCode::CONFLICT, message: message.into(), submitted }
     }
 
     /// Creates the error for a missing or mistyped confirmation. See [`confirmation_field`].
@@ -153,12 +148,11 @@ pub(crate) fn quote(text: &str) -> Markup {
 }
 
 /// Renders a JSON value, or a hint if the user may not read payloads.
-pub(crate) fn value(text: &str) -> Markup {
-    html! {
-        @match text {
-            "[not shown]" => span.hint { "hidden: you may not read values" },
-            text => code.value { (text) },
-        }
+pub(crate) fn value(context: &RequestContext, text: &str) -> Markup {
+    if context.operator.principal().payloads {
+        html! { code.value { (text) } }
+    } else {
+        html! { span.hint { "hidden: you may not read values" } }
     }
 }
 

@@ -80,10 +80,19 @@ impl From<Refused> for Refusal {
 }
 
 impl Role {
-    /// Checks a right. The `saga` command calls this for operations on store files, which have no
-    /// [`Operator`](crate::Operator).
+    /// Checks the right to import runs into a file, for which there is no [`Operator`](crate::Operator).
     #[doc(hidden)]
-    pub fn require(self, right: Right, operation: &str) -> Result<(), Refusal> {
+    pub fn authorize_import(self) -> Result<(), Refusal> {
+        self.require(Right::Purge, "import runs")
+    }
+
+    /// Checks the right to replace a store with its backup.
+    #[doc(hidden)]
+    pub fn authorize_restore(self) -> Result<(), Refusal> {
+        self.require(Right::Purge, "replace a store")
+    }
+
+    pub(crate) fn require(self, right: Right, operation: &str) -> Result<(), Refusal> {
         if self.has(right) {
             Ok(())
         } else {

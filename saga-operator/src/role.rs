@@ -2,7 +2,8 @@
 
 use saga_model::decide::State;
 use saga_model::journal::Action;
-use saga_store::audit::Actor;
+use saga_model::run::RunId;
+use saga_store::audit::{Actor, AuditRecord};
 use serde::{Deserialize, Serialize};
 use std::fmt;
 
@@ -17,6 +18,36 @@ pub struct Principal {
     pub payloads: bool,
     /// The source of the request: a network address, or the name of a program.
     pub origin: String,
+}
+
+impl Principal {
+    /// Returns the audit record of an action by this principal, without details.
+    #[doc(hidden)]
+    pub fn audit_record(&self, action: &str, run: Option<RunId>, reason: &str) -> AuditRecord {
+        AuditRecord {
+            actor: self.actor.clone(),
+            role: self.role.name().to_owned(),
+            origin: self.origin.clone(),
+            action: action.to_owned(),
+            run,
+            review: None,
+            saga: None,
+            seen: None,
+            why: reason.to_owned(),
+            detail: String::new(),
+            batch: None,
+        }
+    }
+}
+
+/// Returns the name under which a decision of two people is stored. The journal has one field for both.
+pub(crate) fn joint_name(proposer: &str, approver: &str) -> String {
+    format!("{proposer} and {approver}")
+}
+
+/// Returns whether a stored name looks like that of a proposer and an approver. Use it only for wording.
+pub fn is_joint_name(name: &str) -> bool {
+    name.contains(" and ")
 }
 
 /// Returns whether two IDs name the same person.

@@ -7,11 +7,10 @@ use crate::arguments::Archive;
 use crate::exit::Exit;
 use crate::screen::{Screen, print_message};
 use indicatif::ProgressBar;
-use saga_core::decide::State;
-use saga_core::journal::Reason;
 use saga_core::operator::{Export, Operator, OperatorAction};
-use saga_core::store::{ExportedRun, RunFilter};
+use saga_core::store::RunFilter;
 use saga_core::{RunId, Timestamp};
+use saga_operator::{KeepReason, ended_before};
 use serde::Serialize;
 use std::collections::HashMap;
 use std::path::PathBuf;
@@ -32,13 +31,24 @@ struct Archived {
     files: Vec<PathBuf>,
 }
 
+impl Archived {
+    fn count_kept(&mut self, reason: KeepReason) {
+        match reason {
+            KeepReason::OpenReview => self.kept_for_reviews += 1,
+            KeepReason::Blobs => self.kept_for_blobs += 1,
+            KeepReason::Encoded => self.kept_for_codec += 1,
+            KeepReason::NeededByOpenRun => self.kept_for_open_runs += 1,
+        }
+    }
+}
+
 fn is_zero(count: &u64) -> bool {
     *count == 0
 }
 
 pub(super) async fn perform(operator: &Operator, args: &Archive, screen: Screen) -> Result<(), Exit> {
     let before = operator.client().now().await?.minus(args.ended_for);
-    let count: u64 = operator.count(ended_runs(args, before)).await?.iter().map(|(_, count)| count).sum();
+    let count = operator.total(ended_runs(args, before)).await?;
     let description =
         format!("archive up to {count} runs that ended before {before} to {}, and remove them", args.to.display());
     let mut text = "Their keys can then start new runs. Runs with blobs or an open review are kept".to_owned();
@@ -73,13 +83,11 @@ pub(super) async fn perform(operator: &Operator, args: &Archive, screen: Screen)
 
 fn ended_runs(args: &Archive, before: Timestamp) -> RunFilter {
     RunFilter {
-        states: State::ALL.into_iter().filter(|state| state.is_terminal()).collect(),
         saga: args.saga.clone(),
         tenant: args.tenant.clone(),
         // Implied by `still_since`, but lets the store skip newer runs with an index.
         created_before: Some(before),
-        still_since: Some(before),
-        ..RunFilter::default()
+        ..ended_before(before)
     }
 }
 
@@ -135,11 +143,11 @@ async fn write(
         && let batch = export.next(args.batch.into()).await?
         && !batch.is_empty()
     {
-        let removable = export.removable(&batch).await?;
-        for mut run in batch {
+        let reasons = export.reasons_to_keep(&batch, args.also_encoded).await?;
+        for (mut run, reason) in batch.into_iter().zip(reasons) {
             definitions.extend(run.machine.take().map(|definition| (run.row.definition.clone(), definition)));
-            let has_blobs = export.has_blobs(&run).or(args.also_encoded.then_some(false));
-            if keep_and_count(&run, has_blobs, removable.contains(&run.row.run), totals) {
+            if let Some(reason) = reason {
+                totals.count_kept(reason);
                 continue;
             }
             run.machine = definitions.remove(&run.row.definition);
@@ -152,17 +160,4 @@ async fn write(
         }
     }
     file.map(|file| Ok((file.finish()?, runs))).transpose()
-}
-
-/// Returns whether the run must stay in the store, and if so counts it in `totals`.
-fn keep_and_count(run: &ExportedRun, has_blobs: Option<bool>, is_removable: bool, totals: &mut Archived) -> bool {
-    let is_disputed = run.reviews.iter().any(|review| review.reason == Reason::Discrepancy && review.settled.is_none());
-    match has_blobs {
-        _ if is_disputed => totals.kept_for_reviews += 1,
-        Some(true) => totals.kept_for_blobs += 1,
-        None => totals.kept_for_codec += 1,
-        Some(false) if is_removable => return false,
-        Some(false) => totals.kept_for_open_runs += 1,
-    }
-    true
 }

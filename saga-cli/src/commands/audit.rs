@@ -5,12 +5,12 @@ use crate::arguments::{Arguments, AuditCommand};
 use crate::connection::{no_such_run, reader};
 use crate::exit::Exit;
 use crate::screen::Screen;
-
 use saga_core::operator::Operator;
-use saga_core::shards::ShardedStore;
 use saga_core::store::audit::{AuditEntry, AuditFilter, Recorded};
 use saga_core::store::limits::LONGEST_BATCH;
-use serde::Serialize;
+use saga_operator::AuditVerifier;
+use saga_operator::text::audit_line;
+use serde_json::json;
 
 pub(super) async fn perform(arguments: &Arguments, command: &AuditCommand, screen: Screen) -> Result<(), Exit> {
     let operator = reader(arguments, false).await?;
@@ -37,48 +37,16 @@ pub(super) async fn perform(arguments: &Arguments, command: &AuditCommand, scree
             print_next_page_hint(rows.len(), *limit, rows.last().map(|last| last.number.to_string()));
             Ok(())
         }
-        AuditCommand::Export => {
-            // Byte-identical to the console's download, so that both have the same checksum.
-            for_each_record(&operator, |entry| {
-                screen.print(&format!("{{\"hash\":\"{}\",\"entry\":{}}}", entry.hash, entry.text))
-            })
-            .await
-            .map(drop)
-        }
+        AuditCommand::Export => for_each_record(&operator, |entry| screen.print(&audit_line(entry))).await.map(drop),
         AuditCommand::Verify => {
-            let (mut previous_hash, mut expected, mut hashes) = (String::new(), 1, Vec::new());
-            let entries = for_each_record(&operator, |entry| {
-                let number = entry.recorded.number;
-                // Each shard has its own hash chain.
-                let first = number - number % ShardedStore::AUDIT_NUMBERS + 1;
-                if first > expected && arguments.shards.is_some() {
-                    hashes.push(std::mem::take(&mut previous_hash));
-                    expected = first;
-                }
-                if number != expected || !entry.follows(&previous_hash) {
-                    return Err(Exit::Refused(format!(
-                        "an audit record was changed or removed: record {number} does not follow record {}",
-                        expected - 1
-                    )));
-                }
-                expected += 1;
-                previous_hash.clone_from(&entry.hash);
-                Ok(())
-            })
-            .await?;
-            hashes.push(previous_hash);
-            let hash = hashes.join(" ").trim_start().to_owned();
-            screen.one(&Verified { entries, hash: hash.clone() }, || {
+            let mut verifier = AuditVerifier::new(arguments.shards.is_some());
+            let entries = for_each_record(&operator, |entry| verifier.check(entry).map_err(Exit::Refused)).await?;
+            let hash = verifier.finish();
+            screen.one(&json!({ "entries": entries, "hash": hash }), || {
                 format!("No audit record was changed or removed. Records: {entries}. Last hash: {hash}")
             })
         }
     }
-}
-
-#[derive(Serialize)]
-struct Verified {
-    entries: u64,
-    hash: String,
 }
 
 /// Calls `each` with every audit record in order, and returns the number of records.

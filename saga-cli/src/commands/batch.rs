@@ -73,8 +73,8 @@ pub(super) async fn perform(arguments: &Arguments, command: &BatchCommand, scree
                     row.at.clone(),
                     row.by.clone(),
                     match &row.stopped_by {
-                        Some(by) => format!("{}, stopped by {by}", describe_action(&row.what)),
-                        None => describe_action(&row.what),
+                        Some(by) => format!("{}, stopped by {by}", row.action),
+                        None => row.action.clone(),
                     },
                     done,
                     refused,
@@ -99,7 +99,7 @@ pub(super) async fn perform(arguments: &Arguments, command: &BatchCommand, scree
                 let refused = operator.authorize_batch(&row).err().map(|refusal| refusal.to_string());
                 return dry_run(screen, refused, &intent, Remaining { left }, "");
             }
-            let action = describe_action(&BatchSummary::of(&row).what);
+            let action = BatchSummary::of(&row).action;
             screen.confirm(&format!("This will resume the batch for {} runs: {action}.", row.left()))?;
             run_batch(&operator, *batch, *pause, screen).await
         }
@@ -149,6 +149,9 @@ struct BatchSummary {
     at: String,
     by: String,
     what: String,
+    /// The action, for display.
+    #[serde(skip)]
+    action: String,
     why: String,
     runs: usize,
     done: u64,
@@ -159,11 +162,17 @@ struct BatchSummary {
 
 impl BatchSummary {
     fn of(row: &BatchRow) -> BatchSummary {
+        let what = row.frozen.what.trim_matches('"').to_owned();
+        let action = match BatchAction::of(row) {
+            Some(BatchAction::Escalate { owner }) => format!("escalate to {owner}"),
+            _ => what.clone(),
+        };
         BatchSummary {
             batch: row.frozen.batch,
             at: row.at.to_string(),
             by: row.by.clone(),
-            what: row.frozen.what.trim_matches('"').to_owned(),
+            what,
+            action,
             why: row.why.clone(),
             runs: row.frozen.items.len(),
             done: row.done,
@@ -171,14 +180,6 @@ impl BatchSummary {
             left: row.untouched(),
             stopped_by: row.stopped.as_ref().map(|(by, _)| by.clone()),
         }
-    }
-}
-
-/// Formats a batch's stored action for display. An escalation is stored as JSON.
-fn describe_action(stored: &str) -> String {
-    match serde_json::from_str::<BatchAction>(stored) {
-        Ok(BatchAction::Escalate { owner }) => format!("escalate to {owner}"),
-        _ => stored.to_owned(),
     }
 }
 

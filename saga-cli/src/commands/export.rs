@@ -8,7 +8,7 @@ use crate::connection::{operator, principal};
 use crate::escape::escape_json;
 use crate::exit::Exit;
 use crate::screen::Screen;
-use saga_core::operator::{OperatorAction, Right, open_states};
+use saga_core::operator::{OperatorAction, open_states};
 use saga_core::store::audit::AuditRecord;
 use saga_core::store::{Change, ExportedRun, OperatorStore, RunFilter};
 use saga_sqlite::{SqliteOptions, SqliteStore};
@@ -35,7 +35,7 @@ pub(super) async fn export_open_runs(arguments: &Arguments, args: &Journal, scre
     }
     let reason = args.reason.as_deref().unwrap_or_default();
     if screen.dry_run {
-        let count = operator.count(filter.clone()).await?.iter().map(|(_, count)| count).sum();
+        let count = operator.total(filter.clone()).await?;
         let (action, intent) = (
             OperatorAction::Export { filter: Box::new(filter) },
             format!("export {count} open runs, with no value masked"),
@@ -74,7 +74,7 @@ pub(super) async fn import(arguments: &Arguments, args: &Import, screen: Screen)
     let exists = std::fs::metadata(&args.into).is_ok_and(|file| file.len() > 0);
     let options = SqliteOptions::file(&args.into).readers(1);
     let existing = exists.then(|| options.clone().existing().open()).transpose()?;
-    let mut refused = principal.role.require(Right::Purge, "import runs").err().map(|refusal| refusal.to_string());
+    let mut refused = principal.role.authorize_import().err().map(|refusal| refusal.to_string());
     if let (None, Some(store)) = (&refused, &existing) {
         refused = store.import_refused().await?.map(|refused| format!("{into}: {refused}"));
     }
@@ -86,19 +86,7 @@ pub(super) async fn import(arguments: &Arguments, args: &Import, screen: Screen)
         let intent = format!("read {count} runs into {into}, except those that it has");
         return dry_run(screen, refused, &intent.into(), Count { count }, "");
     }
-    let audit_record = |detail| AuditRecord {
-        actor: principal.actor,
-        role: principal.role.name().to_owned(),
-        origin: principal.origin,
-        action: "import".to_owned(),
-        run: None,
-        review: None,
-        saga: None,
-        seen: None,
-        why: String::new(),
-        detail,
-        batch: None,
-    };
+    let audit_record = |detail| AuditRecord { detail, ..principal.audit_record("import", None, "") };
     if let Some(refusal) = refused {
         if let Some(store) = existing {
             drop(store.act(Change::Refuse(refusal.clone()), audit_record(String::new())).await?);

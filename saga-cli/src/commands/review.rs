@@ -9,9 +9,8 @@ use crate::escape::{key, one_line, quoted};
 use crate::exit::Exit;
 use crate::screen::{Format, Screen};
 use saga_core::journal::{Action, Decision, Reason};
-use saga_core::operator::{Expected, Operator, OperatorAction, ReviewView};
-use saga_core::store::audit::{AuditFilter, AuditRecord, Recorded};
-use saga_core::store::limits::LONGEST_BATCH;
+use saga_core::operator::{Expected, OperatorAction, ReviewView};
+use saga_core::store::audit::Recorded;
 use saga_core::store::{Page, ReviewFilter};
 use saga_core::{Payload, Timestamp};
 use saga_operator::text::{age, decision, decision_name};
@@ -72,7 +71,7 @@ pub(super) async fn perform(arguments: &Arguments, command: &ReviewCommand, scre
             let is_offered = view.offers.iter().any(|offer| offer.action == Action::MarkApplied);
             let form = if is_offered { operator.answer_form(view.run, view.review).await? } else { None };
             let result = if is_offered { operator.expected_output(view.run, view.review).await? } else { None };
-            let notes = notes(&operator, &view).await?;
+            let notes = operator.notes(&view).await?;
             let cancelled = if view.offers.is_empty() { None } else { cancelled(&operator, view.run).await? };
             let page = ReviewPage { view: &view, cancelled, result, form, notes };
             screen.one(&page, || page.text(now))
@@ -84,10 +83,15 @@ pub(super) async fn perform(arguments: &Arguments, command: &ReviewCommand, scre
                 format!("assign review {review} of run {run} to {name}"),
                 format!("give question {review} of run {run} to {name}"),
             );
-            Request::new(&operator, OperatorAction::Assign { run, review, to: to.clone() }, "", intent)
-                .await?
-                .run(screen)
-                .await
+            Request::new(
+                &operator,
+                OperatorAction::Assign { run, review, to: to.clone(), seen_assignee: None },
+                "",
+                intent,
+            )
+            .await?
+            .run(screen)
+            .await
         }
         ReviewCommand::Escalate { selector, to, reason } => {
             let view = find_review(&operator, selector).await?;
@@ -140,7 +144,7 @@ pub(super) async fn perform(arguments: &Arguments, command: &ReviewCommand, scre
             if let Some(cancelled) = cancelled(&operator, run).await? {
                 effects = format!("{cancelled}\n{effects}");
             }
-            for note in notes(&operator, &view).await? {
+            for note in operator.notes(&view).await? {
                 effects = format!("{}\n{}", effects.trim_end(), note_text(&note));
             }
             let approve = OperatorAction::Approve { run, review, proposed_at: proposed.at, seen: Some(length) };
@@ -156,7 +160,7 @@ pub(super) async fn perform(arguments: &Arguments, command: &ReviewCommand, scre
                 format!("withdraw the decision that somebody proposed about review {review} of run {run}"),
                 format!("take back what waits about question {review} of run {run}"),
             );
-            Request::new(&operator, OperatorAction::Withdraw { run, review }, &reason.text, intent)
+            Request::new(&operator, OperatorAction::Withdraw { run, review, seen_proposal: None }, &reason.text, intent)
                 .await?
                 .run(screen)
                 .await
@@ -205,15 +209,6 @@ impl ReviewPage<'_> {
 
 fn note_text(note: &Recorded) -> String {
     quoted(&format!("{} {} notes: {}", note.at, note.deed.actor.name, note.deed.why))
-}
-
-async fn notes(operator: &Operator, view: &ReviewView) -> Result<Vec<Recorded>, Exit> {
-    let filter = AuditFilter { run: Some(view.run), action: Some("note".to_owned()), ..AuditFilter::default() };
-    let entries = operator.audit(filter, 0, LONGEST_BATCH).await?;
-    let entries = entries.map_err(|answer| Exit::Refused(answer.to_string()))?;
-    let is_about = |record: &AuditRecord| record.review.is_none_or(|review| review == view.review);
-    let recorded = entries.into_iter().map(|entry| entry.recorded);
-    Ok(recorded.filter(|recorded| recorded.refused.is_none() && is_about(&recorded.deed)).collect())
 }
 
 fn decision_of(resolution: Resolution, result: Option<&str>) -> Result<Decision, Exit> {
@@ -314,9 +309,9 @@ pub(super) fn describe_review(view: &ReviewView, is_cancelled: bool, now: Timest
         let description = decision(view, offer.action, is_cancelled).description;
         // Print the name as `saga review resolve --with` accepts it.
         let name = decision_name(view, offer.action).trim_start_matches("mark_").replace('_', "-");
-        let command = match name.as_str() {
-            "answer" => " Use `saga run answer`.",
-            "escalate" => " Use `saga review escalate`.",
+        let command = match offer.action {
+            Action::MarkApplied if view.reason == Reason::AnswerWanted => " Use `saga run answer`.",
+            Action::Escalate => " Use `saga review escalate`.",
             _ => "",
         };
         text.push_str(&format!("    {name:<14}{description}{command}{approval_note}{refused}\n"));

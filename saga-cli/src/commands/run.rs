@@ -71,7 +71,7 @@ pub(super) async fn perform(arguments: &Arguments, command: &RunCommand, screen:
                 operator.run_details(find_run(&operator, selector).await?, *whole).await?,
                 operator.client().now().await?,
             );
-            screen.one(&details, || describe_run(&details, now))
+            screen.one(&details, || describe_run(&details, *payloads, now))
         }
         RunCommand::Journal(Journal { run: name, tenant, payloads, .. }) => {
             let operator = reader(*payloads).await?;
@@ -184,7 +184,8 @@ async fn cancel(operator: &Operator, selector: &RunSelector, reason: &str, scree
     request.confirmed(Confirm::Yes, describe_plan(&plan)).run_with(screen, plan).await
 }
 
-fn describe_run(RunDetails { page, amounts, step_facts, .. }: &RunDetails, now: Timestamp) -> String {
+fn describe_run(details: &RunDetails, payloads: bool, now: Timestamp) -> String {
+    let RunDetails { page, amounts, step_facts, related, trace_id, .. } = details;
     let status = &page.status;
     let mut readable = status.clone();
     readable.why = stall_reason(status);
@@ -202,19 +203,19 @@ fn describe_run(RunDetails { page, amounts, step_facts, .. }: &RunDetails, now: 
     fact("updated", &format!("{} ({} ago)", status.updated, age(now, status.updated)));
     fact("deadline", &page.deadline.map(|at| at.to_string()).unwrap_or_default());
     fact("parent", &page.parent.map(|parent| parent.to_string()).unwrap_or_default());
-    for (relation, run) in page.related() {
+    for (relation, run) in related {
         fact("related", &format!("{run} ({relation})"));
     }
     fact("journal", &page.broken.as_ref().map(|reason| format!("damaged: {reason}")).unwrap_or_default());
     fact("input", page.inputs.as_deref().unwrap_or_default());
     page.labels().for_each(|label| fact("label", label));
-    fact("trace", page.trace_id().unwrap_or_default());
+    fact("trace", trace_id.as_deref().unwrap_or_default());
     fact("shows", page.shown_state().unwrap_or_default());
     fact("result", page.result.as_deref().unwrap_or_default());
     for step in &page.steps {
         text.push_str(&describe_step(status.run, step, step_facts.get(&step.view.call)));
     }
-    if text.contains("[not shown]") {
+    if !payloads && (page.inputs.is_some() || page.shown_state().is_some()) {
         text.push_str("\n[not shown]: add `--payloads` to see inputs and results\n");
     }
     for view in &page.questions {

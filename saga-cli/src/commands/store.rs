@@ -7,9 +7,10 @@ use crate::connection::{StoreAddress, operator, reader};
 use crate::exit::Exit;
 use crate::screen::Screen;
 use saga_core::decide::State;
-use saga_core::operator::{ActionOutcome, Operator, OperatorAction, Overview, Right};
+use saga_core::operator::{ActionOutcome, Operator, OperatorAction, Overview};
+use saga_core::store::Page;
 use saga_core::store::limits::LONGEST_BATCH;
-use saga_core::store::{Page, RunFilter};
+use saga_operator::ended_before;
 use saga_operator::text::age;
 use saga_postgres::PgStore;
 use serde::Serialize;
@@ -75,7 +76,7 @@ struct Restored {
 fn restore(arguments: &Arguments, file: &Path, screen: Screen) -> Result<(), Exit> {
     let postgres_hint = "this command restores only SQLite stores. For PostgreSQL, use `pg_restore --exit-on-error --dbname=DATABASE sagas.dump`";
     let store = &sqlite_path(arguments, postgres_hint)?;
-    let refused = arguments.role.require(Right::Purge, "replace a store").err().map(|refusal| refusal.to_string());
+    let refused = arguments.role.authorize_restore().err().map(|refusal| refusal.to_string());
     let intent = Intent::from(format!("replace {store} by the backup {}", file.display()));
     let warning = "The journals lose everything that happened after the backup: read \"Backup and restore\" in the book before you start workers.";
     if screen.dry_run {
@@ -196,9 +197,7 @@ struct Purged {
 
 async fn purge(operator: &Operator, ended_for: Duration, reason: &str, screen: Screen) -> Result<(), Exit> {
     let before = operator.client().store().now().await?.minus(ended_for);
-    let ended = State::ALL.into_iter().filter(|state| state.is_terminal()).collect();
-    let filter = RunFilter { states: ended, still_since: Some(before), ..RunFilter::default() };
-    let count: u64 = operator.count(filter).await?.iter().map(|(_, count)| count).sum();
+    let count = operator.total(ended_before(before)).await?;
     let intent = format!("remove {count} runs that ended before {before}, and their keys with them");
     let request = Request::new(operator, OperatorAction::Purge { ended_for }, reason, intent)
         .await?

@@ -14,13 +14,17 @@ use saga_core::decide::State;
 use saga_core::journal::Amount;
 use saga_core::operator::{Amounts, Sums};
 use saga_core::store::RunFilter;
+use saga_operator::can_have_amounts;
 
 /// The maximum number of journals that the run list reads for its totals on each refresh.
 const MAX_JOURNALS: u64 = 500;
 
+const HELD: &str = "held";
+const LEFT_BEHIND: &str = "left behind";
+
 /// Returns the three sums with their labels.
 pub(crate) fn named(sums: Sums) -> [(&'static str, u64); 3] {
-    [("held", sums.held), ("in doubt", sums.in_doubt), ("left behind", sums.left_behind)]
+    [(HELD, sums.held), ("in doubt", sums.in_doubt), (LEFT_BEHIND, sums.left_behind)]
 }
 
 /// Renders the non-zero sums, and highlights those that need attention.
@@ -31,7 +35,7 @@ pub(crate) fn nonzero_sums(amounts: &Amounts) -> Markup {
     html! {
         @for (index, (kind, amount)) in all.filter(|(_, amount)| amount.units > 0).enumerate() {
             @if index > 0 { ", " }
-            span.amount.risk[kind != "held"] { (amount) " " small { (kind) } }
+            span.amount.risk[kind != HELD] { (amount) " " small { (kind) } }
         }
     }
 }
@@ -42,10 +46,8 @@ pub(crate) async fn totals(
     run_filter: &RunFilter,
     counts: &[(State, u64)],
 ) -> Result<Markup, PageError> {
-    let is_included = |state: &State| {
-        (!state.is_terminal() || *state == State::Abandoned)
-            && (run_filter.states.is_empty() || run_filter.states.contains(state))
-    };
+    let is_included =
+        |state: &State| can_have_amounts(*state) && (run_filter.states.is_empty() || run_filter.states.contains(state));
     let runs: u64 = counts.iter().filter(|(state, _)| is_included(state)).map(|(_, count)| count).sum();
     if runs > MAX_JOURNALS {
         let page = context.url(format_args!("/amounts{}", context.query.first_page().query_string()));
@@ -73,7 +75,7 @@ pub(crate) async fn show(Extension(context): Extension<RequestContext>) -> Resul
     let runs = |saga: &str, kind: &str| {
         let saga_query = query.with("saga", Some(saga));
         let list =
-            if kind == "left behind" { saga_query.with("state", Some(State::Abandoned.name())) } else { saga_query };
+            if kind == LEFT_BEHIND { saga_query.with("state", Some(State::Abandoned.name())) } else { saga_query };
         context.url(format_args!("/runs{}", list.query_string()))
     };
     let content = html! {

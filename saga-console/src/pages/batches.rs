@@ -15,7 +15,7 @@ use axum::Extension;
 use axum::response::{IntoResponse, Redirect, Response};
 use maud::{Markup, html};
 use saga_core::decide::State;
-use saga_core::operator::{ActionOutcome, BatchAction, OperatorAction};
+use saga_core::operator::{ActionOutcome, BatchAction, OperatorAction, Refusal};
 use saga_core::store::audit::AuditFilter;
 use saga_core::store::{BatchRow, Page, RunFilter};
 use saga_core::{RunId, Status, Timestamp};
@@ -68,12 +68,8 @@ pub(crate) async fn list(Extension(context): Extension<RequestContext>) -> Resul
     ))
 }
 
-fn action(batch: &BatchRow) -> Option<BatchAction> {
-    serde_json::from_str(&batch.frozen.what).ok()
-}
-
 fn title(batch: &BatchRow) -> String {
-    let name = action(batch).map_or("unknown action (from a newer version) on", |action| action.name());
+    let name = BatchAction::of(batch).map_or("unknown action (from a newer version) on", |action| action.name());
     let runs = batch.frozen.items.len();
     format!("{name} {runs} run{}", if runs == 1 { "" } else { "s" })
 }
@@ -268,11 +264,7 @@ pub(crate) async fn create(Extension(context): Extension<RequestContext>, form: 
     let Some(list) = list else {
         // A forbidden attempt is audited, even without a list.
         let empty = OperatorAction::CreateBatch { action: BatchAction::Cancel, items: Vec::new() };
-        if context.forbidden(&empty).is_some()
-            && let Err(refused) = components::submit(&context, &empty, None, &form).await?
-        {
-            return Err(PageError::new(refused.status, refused.message));
-        }
+        context.operator.admit(&empty, &form.text("why")).await?.map_err(|refusal| refused(&context, &refusal))?;
         let expired = FormError::invalid("Nothing was done: the preview has expired. Check the new one below.", form);
         return preview_page(&context, Some(expired)).await;
     };
@@ -414,12 +406,13 @@ pub(crate) async fn resume(
     BatchPath(batch): BatchPath,
 ) -> Result<Response, PageError> {
     let row = context.operator.batch(batch).await?.ok_or_else(|| PageError::not_found("batch"))?;
-    if let Err(refusal) = context.operator.authorize_batch(&row) {
-        // This audits the refusal.
-        let _ = context.operator.run_batch(batch, Duration::ZERO, |_| {}).await;
-        let refused = FormError::refused(&context, &refusal, Fields::default());
-        return Err(PageError::new(refused.status, refused.message));
-    }
+    context.operator.admit_batch(&row).await?.map_err(|refusal| refused(&context, &refusal))?;
     spawn_batch(&context, batch, None);
     Ok(Redirect::to(&context.url(format_args!("/batches/{batch}"))).into_response())
+}
+
+/// Converts a refusal to an error page, for a request that has no form to show again.
+fn refused(context: &RequestContext, refusal: &Refusal) -> PageError {
+    let FormError { status, message, .. } = FormError::refused(context, refusal, Fields::default());
+    PageError::new(status, message)
 }

@@ -83,7 +83,7 @@ fn proposal(forms: &ReviewForms<'_>, proposed: &Proposed) -> Markup {
         div.proposal {
             p { b { (proposed.by) } " proposes: " b { (name) } ". " small { (description) } }
             (components::quote(&proposed.why))
-            @if let Some(output) = &proposed.output { p { @if forms.asks_for_answer() { "The answer is " } @else { "The step returned " } (components::value(output)) } }
+            @if let Some(output) = &proposed.output { p { @if forms.asks_for_answer() { "The answer is " } @else { "The step returned " } (components::value(forms.context, output)) } }
             (forms.consequences(proposed.action))
             @match &forms.approval {
                 Some(refusal) => (approval_refusal(refusal)),
@@ -145,7 +145,7 @@ fn decision_form(forms: &ReviewForms<'_>, offer: &Offer) -> Markup {
                     _ => {}
                 }
                 @if offer.sensitive {
-                    @let is_mark = offer.action.name().starts_with("mark");
+                    @let is_mark = matches!(offer.action, Action::MarkApplied | Action::MarkNotApplied | Action::MarkUndone);
                     (components::reason_field(if is_mark { "How you know this (recorded as evidence)" } else { "Reason" }, true, value("why")))
                     (components::confirmation_field(confirmation(offer.action, forms.review.reason)))
                 }

@@ -13,7 +13,7 @@ use axum::Extension;
 use axum::response::{IntoResponse, Redirect, Response};
 use maud::{Markup, html};
 use saga_core::decide::State;
-use saga_core::operator::{ActionOutcome, Expected, OperatorAction, Restart, RunPage};
+use saga_core::operator::{ActionOutcome, Expected, OperatorAction, Restart, RunDetails, RunPage};
 use saga_core::{RunId, Timestamp};
 
 /// Returns the action with empty values, for checking the user's role.
@@ -30,7 +30,7 @@ pub(crate) async fn form(
 }
 
 async fn form_page(context: &RequestContext, run: RunId, form_error: Option<FormError>) -> Result<Response, PageError> {
-    let page = context.operator.run(run, true).await?;
+    let RunDetails { page, shows_input, .. } = context.operator.run_details(run, true).await?;
     let (restarts, now) = (context.operator.restarts(run).await?, context.operator.client().now().await?);
     let expected = context.operator.expected_input(run).await?;
     let content = html! {
@@ -40,7 +40,7 @@ async fn form_page(context: &RequestContext, run: RunId, form_error: Option<Form
         (warnings(context, &page, &restarts, now))
         @match context.forbidden(&empty_action(run)) {
             Some(reason) => (components::disabled_action("Start a new run", &reason)),
-            None => (input_form(&page, restarts.len(), expected.as_ref(), form_error.as_ref())),
+            None => (input_form(&page, shows_input, restarts.len(), expected.as_ref(), form_error.as_ref())),
         }
     };
     let status = form_error.as_ref().map(|form_error| form_error.status).unwrap_or_default();
@@ -59,10 +59,15 @@ fn warnings(context: &RequestContext, page: &RunPage, restarts: &[Restart], now:
     }
 }
 
-fn input_form(page: &RunPage, seen: usize, expected: Option<&Expected>, form_error: Option<&FormError>) -> Markup {
+fn input_form(
+    page: &RunPage,
+    shows_input: bool,
+    seen: usize,
+    expected: Option<&Expected>,
+    form_error: Option<&FormError>,
+) -> Markup {
     let submitted = |name: &str| form_error.and_then(|form_error| form_error.submitted.get(name)).map(str::to_owned);
-    // A hidden input is replaced by a placeholder. A real one is always a JSON object.
-    let original = page.inputs.as_ref().filter(|inputs| inputs.starts_with('{'));
+    let original = page.inputs.as_ref().filter(|_| shows_input);
     let inputs = submitted("inputs").or_else(|| original.cloned());
     html! {
         form.sheet method="post" {

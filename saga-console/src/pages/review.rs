@@ -56,7 +56,8 @@ pub(crate) async fn page(
     if let Some(proposed) = &view.proposed {
         let approve = OperatorAction::Approve { run, review, proposed_at: proposed.at, seen: None };
         approval = context.operator.plan(approve).await?.refusal;
-        withdrawal = context.operator.plan(OperatorAction::Withdraw { run, review }).await?.refusal;
+        withdrawal =
+            context.operator.plan(OperatorAction::Withdraw { run, review, seen_proposal: None }).await?.refusal;
     }
     let cancelled = run_page.status.cancel_requested && !run_page.status.state.is_terminal();
     let submitted = form_error.as_ref().map(|form_error| form_error.submitted.clone()).unwrap_or_default();
@@ -93,7 +94,7 @@ pub(crate) async fn page(
             div #news data-live { (warnings(context, &run_page, view, &plan, failed, now)) }
             div.two {
                 div {
-                    section #evidence data-live aria-label="What is known" { (evidence(&run_page, view, step, &facts, run_amounts.as_ref(), now)) }
+                    section #evidence data-live aria-label="What is known" { (evidence(context, &run_page, view, step, &facts, run_amounts.as_ref(), now)) }
                     section #notes data-live { (notes(&run_page.deeds, review, now)) }
                 }
                 section #choices data-live data-length=(version) aria-label="Decisions" { (decisions(&forms)) }
@@ -114,22 +115,13 @@ fn warnings(
     failed: Option<&HistoryEntry>,
     now: Timestamp,
 ) -> Markup {
-    let related = |recorded: &&Recorded| recorded.refused.is_none() && recorded.deed.review == Some(view.review);
-    let is_own = |recorded: &Recorded| context.operator.is_self(&recorded.deed.actor.id);
-    let cancel = run_page.deeds.iter().rfind(|recorded| recorded.deed.action == "cancel" && recorded.refused.is_none());
     let is_open = !view.offers.is_empty();
-    let own_proposal =
-        run_page.deeds.iter().filter(related).rfind(|recorded| recorded.deed.action == "propose" && is_own(recorded));
-    let closed_by = own_proposal.filter(|_| is_open && view.proposed.is_none()).and_then(|own_proposal| {
-        let ended = |recorded: &&Recorded| {
-            recorded.number > own_proposal.number && recorded.deed.gave_up_proposal_of(&own_proposal.deed.actor.id)
-        };
-        run_page.deeds.iter().filter(related).find(ended).filter(|recorded| !is_own(recorded))
-    });
+    let closed_by =
+        context.operator.proposal_rejection(run_page, view.review).filter(|_| is_open && view.proposed.is_none());
     html! {
-        @if is_open && run_page.status.cancel_requested && !matches!(view.reason, Reason::AnswerWanted | Reason::Discrepancy) {
+        @if is_open && run_page.status.cancel_requested && view.is_blocking() {
             div.notice.warn {
-                @match cancel {
+                @match run_page.cancellation() {
                     Some(cancel) => { b { (cancel.deed.actor.name) } " cancelled this run " (display::age(cancel.at, now)) " ago: " (components::quote(&cancel.deed.why)) }
                     None => "This run is being cancelled."
                 }
@@ -180,6 +172,7 @@ fn outcome(step: Option<&StepPage>, carried_out: Option<&CarriedOut>) -> Markup 
 }
 
 fn evidence(
+    context: &RequestContext,
     run_page: &RunPage,
     view: &ReviewView,
     step: Option<&StepPage>,
@@ -194,8 +187,8 @@ fn evidence(
                 Reason::AnswerWanted => {
                     dt { "Request" } dd.value { (view.last.message) }
                     @if let Some(until) = run_page.status.until.filter(|_| view.decided.is_none()) { dt { "The run waits until" } dd { (display::time(until)) } }
-                    @if let Some(inputs) = &run_page.inputs { dt { "Input of the run" } dd { (components::value(inputs)) } }
-                    @if let Some(state) = run_page.shown_state() { dt { "Published state" } dd { (components::value(state)) } }
+                    @if let Some(inputs) = &run_page.inputs { dt { "Input of the run" } dd { (components::value(context, inputs)) } }
+                    @if let Some(state) = run_page.shown_state() { dt { "Published state" } dd { (components::value(context, state)) } }
                 }
                 Reason::Discrepancy => { dt { "Difference" } dd { (failure(&view.last)) } dt { "Run state" } dd { (display::run_state(&run_page.status)) } }
                 _ => { dt { "Last result" } dd { (failure(&view.last)) } }
@@ -215,7 +208,7 @@ fn evidence(
                 @if let Some(contract) = &step.promise { dt { "Step" } dd { (step.view.step) ": " (super::steps::contract_text(contract, Some(facts))) } }
                 dt { "Effect" } dd { (step.view.state) }
                 dt { "Step key" } dd { code.break { (step.key) } (super::steps::other_key_forms(view.run, step)) @if let Some(link) = &facts.link { div { (super::steps::remote_link(link)) } } }
-                @for (name, text) in &step.view.inputs { dt { (name) } dd { (components::value(text)) } }
+                @for (name, text) in &step.view.inputs { dt { (name) } dd { (components::value(context, text)) } }
                 dt { "Attempts" } dd {
                     @for attempt in &step.tries {
                         div {

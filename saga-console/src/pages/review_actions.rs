@@ -11,7 +11,7 @@ use crate::value_form;
 use axum::Extension;
 use axum::response::{IntoResponse, Redirect, Response};
 use saga_core::journal::{Action, Decision};
-use saga_core::operator::{ActionOutcome, OperatorAction, ReviewView, is_sensitive};
+use saga_core::operator::{ActionOutcome, OperatorAction, Refusal, is_sensitive};
 use saga_core::{Payload, RunId, Timestamp};
 
 pub(crate) async fn decide(
@@ -25,8 +25,10 @@ pub(crate) async fn decide(
         return page(&context, run, review, Some(form_error)).await;
     };
     let action = decision.action();
-    let confirmation = current_review(&context, run, review)
-        .await?
+    let reviews = context.operator.run(run, false).await?.questions;
+    let confirmation = reviews
+        .iter()
+        .find(|view| view.review == review)
         .filter(|_| is_sensitive(action))
         .map(|view| confirmation(action, view.reason));
     let seen = seen(&form)?;
@@ -57,8 +59,7 @@ pub(crate) async fn approve(
     form: Fields,
 ) -> Result<Response, PageError> {
     let seen = seen(&form)?;
-    // Approve only the proposal that the page showed.
-    let proposed_at = Timestamp(form.number("proposed").and_then(|at| i64::try_from(at).ok()).unwrap_or(0));
+    let proposed_at = proposed_at(&form);
     perform(
         &context,
         (run, review),
@@ -75,14 +76,16 @@ pub(crate) async fn withdraw(
     ReviewPath(run, review): ReviewPath,
     form: Fields,
 ) -> Result<Response, PageError> {
-    if let Some(proposed) = form.get("proposed") {
-        let current = current_review(&context, run, review).await?.and_then(|view| view.proposed);
-        if current.is_none_or(|current| current.at.0.to_string() != proposed) {
-            let message = "Nothing was done: that proposal is no longer open. This page shows the current state.";
-            return page(&context, run, review, Some(FormError::conflict(message, form))).await;
-        }
+    let action =
+        OperatorAction::Withdraw { run, review, seen_proposal: form.get("proposed").map(|_| proposed_at(&form)) };
+    let Err(refusal) = context.operator.perform(&action, &form.text("why")).await? else {
+        return Ok(Redirect::to(&redirect_url(&context, run, review, None)).into_response());
+    };
+    let mut form_error = FormError::refused(&context, &refusal, form);
+    if let Refusal::Stale(_) = refusal {
+        form_error.message.push_str(" This page shows the current state.");
     }
-    perform(&context, (run, review), OperatorAction::Withdraw { run, review }, None, &form, None).await
+    page(&context, run, review, Some(form_error)).await
 }
 
 pub(crate) async fn assign(
@@ -91,23 +94,17 @@ pub(crate) async fn assign(
     form: Fields,
 ) -> Result<Response, PageError> {
     let to = form.get("to");
-    if form.has("was") {
-        let current = current_review(&context, run, review).await?.and_then(|view| view.assignee);
-        if current.as_deref() != form.get("was") {
-            let assignee = current.map_or_else(|| "nobody".to_owned(), |current| format!("\u{201c}{current}\u{201d}"));
-            let message =
-                format!("Nothing was done: the assignment has changed. The review is now assigned to {assignee}.");
-            return page(&context, run, review, Some(FormError::conflict(message, form))).await;
-        }
-    }
+    let seen_assignee = form.has("was").then(|| form.get("was").map(str::to_owned));
+    let action = OperatorAction::Assign { run, review, to: to.map(str::to_owned), seen_assignee };
     let is_known = |to: &str| context.state.people.iter().any(|(id, _)| id == to) || context.state.people.is_empty();
-    if let Some(to) = to.filter(|to| form.has("was") && !is_known(to) && form.get("anyway") != Some(to)) {
+    if let Some(to) = to.filter(|to| form.has("was") && !is_known(to) && form.get("anyway") != Some(to))
+        && !matches!(context.operator.plan(action.clone()).await?.refusal, Some(Refusal::Stale(_)))
+    {
         let message = format!(
             "Nobody with the ID \u{201c}{to}\u{201d} can log in here. To assign the review to them anyway, submit the form again."
         );
         return page(&context, run, review, Some(FormError::invalid(message, form))).await;
     }
-    let action = OperatorAction::Assign { run, review, to: to.map(str::to_owned) };
     perform(&context, (run, review), action, None, &form, None).await
 }
 
@@ -119,9 +116,9 @@ pub(crate) async fn note(
     perform(&context, (run, review), OperatorAction::Note { run, review: Some(review) }, None, &form, None).await
 }
 
-/// Reads the current state of a review.
-async fn current_review(context: &RequestContext, run: RunId, review: u32) -> Result<Option<ReviewView>, PageError> {
-    Ok(context.operator.run(run, false).await?.questions.into_iter().find(|view| view.review == review))
+/// Parses the time of the proposal that the page showed. A missing or invalid time matches no proposal.
+fn proposed_at(form: &Fields) -> Timestamp {
+    Timestamp(form.number("proposed").and_then(|at| i64::try_from(at).ok()).unwrap_or(0))
 }
 
 /// Performs an action and returns to the review. After a refusal, the page shows the current state.

@@ -13,7 +13,7 @@ use axum::Extension;
 use axum::response::{IntoResponse, Response};
 use maud::{Markup, html};
 use saga_core::decide::Planned;
-use saga_core::operator::{Amounts, HistoryEntry, OperatorAction, RunDetails, RunPage};
+use saga_core::operator::{HistoryEntry, OperatorAction, RunDetails, RunPage};
 use saga_core::store::ReviewFilter;
 use saga_core::{CallNumber, RunId, Timestamp};
 use saga_operator::text::{duration, stall_reason};
@@ -39,7 +39,8 @@ pub(crate) async fn page(
     form_error: Option<FormError>,
 ) -> Result<Response, PageError> {
     let full_values = context.query.get("whole").is_some();
-    let RunDetails { page, amounts, step_facts: facts, .. } = context.operator.run_details(run, full_values).await?;
+    let details = context.operator.run_details(run, full_values).await?;
+    let page = &details.page;
     let now = context.operator.client().now().await?;
     let status = &page.status;
     let cancel_refusal = context.refusal(OperatorAction::Cancel { run }).await?;
@@ -54,7 +55,6 @@ pub(crate) async fn page(
     let is_paused = is_open && operator.is_paused(run).await.unwrap_or_default();
     let toggle_pause = if is_paused { OperatorAction::ResumeRun { run } } else { OperatorAction::PauseRun { run } };
     let toggle_refusal = if is_open { context.refusal(toggle_pause).await? } else { None };
-    let totals = Some(amounts).filter(|amounts| !amounts.is_empty());
     let review_filter = ReviewFilter { run: Some(run), ..ReviewFilter::default() };
     let rewinds = if is_open { operator.rewinds_awaiting_approval(&review_filter).await? } else { Vec::new() };
     let content = html! {
@@ -69,23 +69,23 @@ pub(crate) async fn page(
         (components::form_error(form_error.as_ref()))
         div #stands data-live[is_open] {
             @for (_, preview) in &rewinds { (rewind::notice(context, preview, "this run")) }
-            (overview(context, &page, totals.as_ref(), now))
+            (overview(context, &details, now))
         }
-        section #questions data-live[is_open] { (review_list(context, &page, now)) }
+        section #questions data-live[is_open] { (review_list(context, page, now)) }
         section #steps data-live[is_open] {
             h2 { "Steps" }
-            (steps::table(context, &page, &facts, now))
-            @if !full_values && is_truncated(&page) {
+            (steps::table(context, page, &details.step_facts, now))
+            @if details.is_truncated {
                 p { a href={ (context.url(format_args!("/runs/{run}"))) "?whole=yes" } { "Show long values in full" } }
             }
         }
         div.two.wide {
             div {
-                section #time data-live[is_open] { h2 { "Timeline" } (timeline::draw(&page, now)) }
+                section #time data-live[is_open] { h2 { "Timeline" } (timeline::draw(page, now)) }
                 section #doings data-live[is_open] {
                     h2 { "Actions" }
-                    @if is_open { (open_run_actions(context, &page, has_signals, is_paused, toggle_refusal, form_error.as_ref())) }
-                    (general_actions(context, &page, &plan, cancel_refusal, form_error.as_ref()))
+                    @if is_open { (open_run_actions(context, page, has_signals, is_paused, toggle_refusal, form_error.as_ref())) }
+                    (general_actions(context, page, &plan, cancel_refusal, form_error.as_ref()))
                 }
                 @if !page.deeds.is_empty() {
                     section #deeds data-live[is_open] {
@@ -97,18 +97,19 @@ pub(crate) async fn page(
             section #machine data-live[is_open] {
                 h2 { "Definition" }
                 @match &page.blueprint {
-                    Some(definition) => (diagram::draw(definition, Some(&page))),
+                    Some(definition) => (diagram::draw(definition, Some(page))),
                     None => p.empty { "No worker has registered the definition of this saga." }
                 }
             }
         }
-        section #journal data-live[is_open] { (journal(context, &page, run)) }
+        section #journal data-live[is_open] { (journal(context, page, run)) }
     };
     let status = form_error.map(|form_error| form_error.status).unwrap_or_default();
     Ok((status, layout::page(context, &title, &content)).into_response())
 }
 
-fn overview(context: &RequestContext, page: &RunPage, totals: Option<&Amounts>, now: Timestamp) -> Markup {
+fn overview(context: &RequestContext, details: &RunDetails, now: Timestamp) -> Markup {
+    let RunDetails { page, amounts: totals, related, trace_id, .. } = details;
     let status = &page.status;
     html! {
         @if let Some(reason) = stall_reason(status) {
@@ -118,7 +119,7 @@ fn overview(context: &RequestContext, page: &RunPage, totals: Option<&Amounts>, 
         dl.facts.across {
             div { dt { "Started" } dd { (display::time(status.created)) ", " (display::age(status.created, now)) " ago" } }
             div { dt { "Updated" } dd { (display::age(status.updated, now)) " ago" } }
-            @if let Some(totals) = totals { div { dt { "Amounts" } dd { (amounts::nonzero_sums(totals)) } } }
+            @if !totals.is_empty() { div { dt { "Amounts" } dd { (amounts::nonzero_sums(totals)) } } }
             @if let Some(step) = &status.step { div { dt { "At step" } dd { (step) } } }
             @if let Some(error) = &status.error { div { dt { "Last error" } dd.value { (error) } } }
             @if let Some(deadline) = page.deadline.filter(|_| !status.state.is_terminal()) { div { dt { "Deadline" } dd { (display::time(deadline)) } } }
@@ -129,26 +130,18 @@ fn overview(context: &RequestContext, page: &RunPage, totals: Option<&Amounts>, 
         }
         dl.facts {
             dt { "Run" } dd { code.break { (status.run) } }
-            @for (relation, run) in page.related() { dt { "Related" } dd { a href=(context.url(format_args!("/runs/{run}"))) { (relation) } } }
-            @if let Some(inputs) = &page.inputs { dt { "Input" } dd { (components::value(inputs)) } }
+            @for (relation, run) in related { dt { "Related" } dd { a href=(context.url(format_args!("/runs/{run}"))) { (relation) } } }
+            @if let Some(inputs) = &page.inputs { dt { "Input" } dd { (components::value(context, inputs)) } }
             @for label in page.labels() { dt { "Label" } dd { code.break { (label) } } }
-            @if let Some(trace) = page.trace_id() { dt { "Trace" } dd { code.break { (trace) } } }
-            @if let Some(state) = page.shown_state() { dt { "Published state" } dd { (components::value(state)) } }
-            @if let Some(result) = &page.result { dt { "Result" } dd { (components::value(result)) } }
+            @if let Some(trace) = trace_id { dt { "Trace" } dd { code.break { (trace) } } }
+            @if let Some(state) = page.shown_state() { dt { "Published state" } dd { (components::value(context, state)) } }
+            @if let Some(result) = &page.result { dt { "Result" } dd { (components::value(context, result)) } }
         }
     }
 }
 
 fn review_list(context: &RequestContext, page: &RunPage, now: Timestamp) -> Markup {
     html! { @if !page.questions.is_empty() { h2 { "Reviews" } (reviews::table(context, &page.questions, &BTreeMap::new(), now)) } }
-}
-
-/// Returns whether any value was truncated. A truncated value ends with its size.
-fn is_truncated(page: &RunPage) -> bool {
-    let is_truncated = |text: &String| text.ends_with(" bytes)") && text.contains("\u{2026} (");
-    let step_values =
-        page.steps.iter().flat_map(|step| step.view.inputs.iter().map(|(_, text)| text).chain(&step.view.output));
-    step_values.chain(&page.inputs).chain(&page.result).any(is_truncated)
 }
 
 /// Renders the actions that only an open run has: signal, pause or resume, and rewind.
@@ -257,21 +250,21 @@ fn journal(context: &RequestContext, page: &RunPage, run: RunId) -> Markup {
                     @if let Some(gap) = before(index).map(|before| entry.at.since(before)).filter(|gap| *gap >= MIN_GAP) {
                         li.silence { (duration(gap)) " later, " time datetime=(entry.at) data-local="day" { (entry.at.to_string().get(..10).unwrap_or_default()) } }
                     }
-                    (journal_row(entry))
+                    (journal_row(context, entry))
                 }
             }
         }
     }
 }
 
-fn journal_row(entry: &HistoryEntry) -> Markup {
+fn journal_row(context: &RequestContext, entry: &HistoryEntry) -> Markup {
     html! {
         li {
             time datetime=(entry.at) title=(entry.at) data-local="clock" { (entry.at.to_string().get(11..23).unwrap_or_default()) }
             div {
                 @if let Some(step) = &entry.step { b { (step) } " " }
                 (entry.words)
-                @if let Some(payload) = &entry.payload { " " (components::value(payload)) }
+                @if let Some(payload) = &entry.payload { " " (components::value(context, payload)) }
             }
         }
     }

@@ -68,8 +68,8 @@ fn row(context: &RequestContext, run: RunId, step: &StepPage, facts: Option<&Ste
                 } @else { @for attempt in &step.tries { (attempt_details(attempt, now)) } }
             }
             td.values {
-                @for (name, text) in &view.inputs { div { span { (name) } (components::value(text)) } }
-                @if let Some(output) = &view.output { div { span { "\u{2192}" } (components::value(output)) } }
+                @for (name, text) in &view.inputs { div { span { (name) } (components::value(context, text)) } }
+                @if let Some(output) = &view.output { div { span { "\u{2192}" } (components::value(context, output)) } }
                 div { span { "key" } code.value { (step.key) } }
                 (other_key_forms(run, step))
             }

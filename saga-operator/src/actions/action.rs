@@ -8,7 +8,7 @@ use saga_model::run::{CallNumber, RunId, Timestamp};
 #[cfg(feature = "schedules")]
 use saga_model::schedule::ScheduleAction;
 use saga_store::audit::AuditRecord;
-use saga_store::{RunFilter, limits};
+use saga_store::{BatchRow, RunFilter, limits};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 use uuid::Uuid;
@@ -16,7 +16,7 @@ use uuid::Uuid;
 /// An action that an operator can request. Pass it to [`Operator::plan`](crate::Operator::plan).
 ///
 /// A field named `seen…` holds what the person saw, and the action is refused if that has changed. `None` skips the
-/// check.
+/// check. A withdrawal or an assignment that fails this check is not audited.
 #[derive(Debug, Clone, PartialEq)]
 #[non_exhaustive]
 #[allow(missing_docs, reason = "the documentation of each variant covers its fields")]
@@ -52,10 +52,12 @@ pub enum OperatorAction {
     Answer { run: RunId, review: u32, value: String },
     /// Approves the decision that another person proposed at [`proposed_at`](crate::Proposed::at).
     Approve { run: RunId, review: u32, proposed_at: Timestamp, seen: Option<u64> },
-    /// Withdraws a proposed decision. Only an approver may withdraw another person's proposal.
-    Withdraw { run: RunId, review: u32 },
-    /// Assigns an open review to a person, or to nobody. Its owner does not change.
-    Assign { run: RunId, review: u32, to: Option<String> },
+    /// Withdraws a proposed decision. Only an approver may withdraw another person's proposal. `seen_proposal` is
+    /// [`Proposed::at`](crate::Proposed::at).
+    Withdraw { run: RunId, review: u32, seen_proposal: Option<Timestamp> },
+    /// Assigns an open review to a person, or to nobody. Its owner does not change. `seen_assignee` is
+    /// [`ReviewView::assignee`](crate::ReviewView::assignee).
+    Assign { run: RunId, review: u32, to: Option<String>, seen_assignee: Option<Option<String>> },
     /// Opens a review about an effect that a remote service's records contradict, even if its run has ended. `message`
     /// states what the records show. Each discrepancy gets one review. No run is paused, because a statement may simply
     /// predate the effect.
@@ -159,8 +161,8 @@ impl OperatorAction {
             Self::Approve { run, review, seen, .. } => {
                 AuditRecord { seen: *seen, ..of_review("approve", run, review, none) }
             }
-            Self::Withdraw { run, review } => of_review("withdraw", run, review, none),
-            Self::Assign { run, review, to } => {
+            Self::Withdraw { run, review, .. } => of_review("withdraw", run, review, none),
+            Self::Assign { run, review, to, .. } => {
                 of_review("assign", run, review, format!("to {}", to.as_deref().unwrap_or("nobody")))
             }
             Self::Dispute { effect, kind, .. } => {
@@ -262,6 +264,11 @@ impl BatchAction {
             BatchAction::Escalate { owner } => Some(Decision::Escalate { owner: owner.clone() }),
             BatchAction::Abandon => Some(Decision::Abandon),
         }
+    }
+
+    /// Returns the action of a stored batch, or `None` if a newer version of this library created the batch.
+    pub fn of(batch: &BatchRow) -> Option<BatchAction> {
+        serde_json::from_str(&batch.frozen.what).ok()
     }
 
     /// Returns the name of the action, such as `cancel`.

@@ -17,7 +17,7 @@ impl Adopter for Operator {
     ) -> ClientFuture<'a, Result<RunId, Answer>> {
         Box::pin(async move {
             let id = run.run;
-            let record = AuditRecord { detail: evidence, ..self.audit_record("adopt", Some(id), reason) };
+            let record = AuditRecord { detail: evidence, ..self.principal.audit_record("adopt", Some(id), reason) };
             let unexplained = reason.trim().is_empty().then_some(Refusal::ReasonRequired);
             if let Some(refusal) = self.require(Right::Adopt).err().or(unexplained) {
                 return Ok(Err(self.record_refusal(record, refusal).await?.into()));

@@ -104,22 +104,6 @@ pub(super) fn completed_at(changed: Result<Changed, Refused>) -> Result<Timestam
 }
 
 impl Operator {
-    pub(super) fn audit_record(&self, action: &str, run: Option<RunId>, reason: &str) -> AuditRecord {
-        AuditRecord {
-            actor: self.principal.actor.clone(),
-            role: self.principal.role.name().to_owned(),
-            origin: self.principal.origin.clone(),
-            action: action.to_owned(),
-            run,
-            review: None,
-            saga: None,
-            seen: None,
-            why: reason.to_owned(),
-            detail: String::new(),
-            batch: None,
-        }
-    }
-
     pub(super) async fn write(&self, change: Change, record: AuditRecord) -> Written {
         Ok(completed_at(self.client.store.act(change, record).await?))
     }

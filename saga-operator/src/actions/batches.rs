@@ -170,11 +170,22 @@ impl Operator {
     /// Returns the refusal if the principal lacks the right for the action, or a newer version of this library created
     /// the batch.
     pub fn authorize_batch(&self, batch: &BatchRow) -> Result<BatchAction, Refusal> {
-        let action: BatchAction = serde_json::from_str(&batch.frozen.what).map_err(|_| {
+        let action = BatchAction::of(batch).ok_or_else(|| {
             Refusal::InvalidState("the batch was created by a later version of this library".to_owned())
         })?;
         self.require(action.right())?;
         Ok(action)
+    }
+
+    /// Like [`Operator::authorize_batch`], but audits a refusal. Call it before running a batch in the background.
+    pub async fn admit_batch(&self, batch: &BatchRow) -> Result<Result<BatchAction, Refusal>, ClientError> {
+        match self.authorize_batch(batch) {
+            Ok(action) => Ok(Ok(action)),
+            Err(refusal) => {
+                let record = self.principal.audit_record("work_off", None, "");
+                self.record_refusal(AuditRecord { batch: Some(batch.frozen.batch), ..record }, refusal).await.map(Err)
+            }
+        }
     }
 
     /// Runs a batch, one run at a time with a `pause` in between, and calls `progress` after each. Call it again to
@@ -192,13 +203,7 @@ impl Operator {
         let missing = || ClientError::Refused(saga_store::rules::no_such_batch(batch));
         let row = self.batch(batch).await?.ok_or_else(missing)?;
         // Check the right once: a refusal for each run would mark all of them as handled.
-        let action = match self.authorize_batch(&row) {
-            Ok(action) => action,
-            Err(refusal) => {
-                let record = AuditRecord { batch: Some(batch), ..self.audit_record("work_off", None, "") };
-                return Err(Refused::Rejected(self.record_refusal(record, refusal).await?.to_string()).into());
-            }
-        };
+        let action = self.admit_batch(&row).await?.map_err(|refusal| Refused::Rejected(refusal.to_string()))?;
         let handled = self.handled_runs(batch).await?;
         let (of, mut done) = (row.frozen.items.len(), handled.len());
         let mut polled = None::<Instant>;

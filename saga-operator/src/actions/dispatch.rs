@@ -7,7 +7,6 @@ use crate::refusal::Checked;
 use crate::{Operator, Refusal};
 use saga_engine::ClientError;
 use saga_store::MessageAction;
-use saga_store::audit::AuditRecord;
 use std::pin::Pin;
 use uuid::Uuid;
 
@@ -22,6 +21,13 @@ impl Operator {
             return self.principal.role.require(action.right(), &format!("{} schedules", change.verb()));
         }
         self.require(action.right())
+    }
+
+    /// Like [`Operator::authorize`], but audits a refusal. Use it for a submitted request that is too incomplete to be
+    /// performed.
+    pub async fn admit(&self, action: &OperatorAction, reason: &str) -> Result<Result<(), Refusal>, ClientError> {
+        let Err(refusal) = self.authorize(action) else { return Ok(Ok(())) };
+        self.record_refusal(self.attempt(Mode::Perform, action, reason).record, refusal).await.map(Err)
     }
 
     /// Checks an action against the principal's rights and the current state. Writes nothing, not even an audit record.
@@ -77,7 +83,7 @@ impl Operator {
     }
 
     fn attempt<'a>(&self, mode: Mode<'a>, action: &OperatorAction, reason: &str) -> Attempt<'a> {
-        let record: AuditRecord = action.describe(self.audit_record("", None, reason));
+        let record = action.describe(self.principal.audit_record("", None, reason));
         Attempt { mode, record, details: PlanDetails::default() }
     }
 
@@ -99,6 +105,7 @@ impl Operator {
     ) -> Pin<Box<dyn Future<Output = Step> + Send + 'a>> {
         use OperatorAction as A;
         Box::pin(async move {
+            self.check_seen(action).await?;
             self.authorize(action)?;
             if !matches!(attempt.mode, Mode::Plan) {
                 check_reason(action, attempt.reason())?;
@@ -122,8 +129,8 @@ impl Operator {
                 A::Approve { run, review, proposed_at, .. } => {
                     self.approve_proposal(attempt, *run, *review, *proposed_at).await
                 }
-                A::Withdraw { run, review } => self.withdraw_proposal(attempt, *run, *review).await,
-                A::Assign { run, review, to } => self.assign_review(attempt, *run, *review, to.clone()).await,
+                A::Withdraw { run, review, .. } => self.withdraw_proposal(attempt, *run, *review).await,
+                A::Assign { run, review, to, .. } => self.assign_review(attempt, *run, *review, to.clone()).await,
                 A::Dispute { effect, kind, message } => self.open_dispute(attempt, effect, *kind, message).await,
                 A::PauseSaga { saga, version } => self.pause_saga(attempt, saga, *version).await,
                 A::ResumeSaga { saga, version } => self.resume_saga(attempt, saga, *version).await,

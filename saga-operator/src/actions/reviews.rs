@@ -1,9 +1,11 @@
 //! Deciding and assigning reviews, and the proposals of decisions that need two people.
 
-use super::action::{decision_detail, decision_name};
+use super::action::{OperatorAction, decision_detail, decision_name};
 use super::attempt::{Attempt, Step, Stop, completed_at, refuse};
 use super::plan::ActionOutcome;
+use crate::role::joint_name;
 use crate::rules::family::Member;
+use crate::views::open_proposal;
 use crate::{Operator, Refusal, Right};
 use saga_engine::{ClientError, client::quarantine, storage::codec};
 use saga_model::decide::Command;
@@ -127,7 +129,30 @@ impl Operator {
         attempt.record.detail = format!("{}, proposed by {by} at {at}: {note}", decision_detail(review, &decision));
         attempt.details.journal_length = Some(row.length).filter(|_| !ReviewKind::of(review).is_non_blocking());
         attempt.details.proposal = Some(*at);
-        self.submit_decision(attempt, row, &decision, &format!("{by} and {}", self.id()), note).await
+        self.submit_decision(attempt, row, &decision, &joint_name(by, &self.id()), note).await
+    }
+
+    /// Refuses a withdrawal or an assignment that is based on an outdated view. The refusal is not audited, because the
+    /// person did not intend to change the current state.
+    pub(super) async fn check_seen(&self, action: &OperatorAction) -> Step<()> {
+        let stale = |message: String| Err(Stop::Final(Refusal::Stale(message)));
+        match action {
+            OperatorAction::Withdraw { run, review, seen_proposal: Some(seen) } => {
+                let row = self.client.review(*run, *review).await?;
+                if row.as_ref().and_then(open_proposal).is_none_or(|proposal| proposal.at != *seen) {
+                    return stale("that proposal is no longer open".to_owned());
+                }
+            }
+            OperatorAction::Assign { run, review, seen_assignee: Some(seen), .. } => {
+                let assignee = self.client.review(*run, *review).await?.and_then(|row| row.assignee);
+                if assignee != *seen {
+                    let name = assignee.map_or_else(|| "nobody".to_owned(), |name| format!("\u{201c}{name}\u{201d}"));
+                    return stale(format!("the assignment has changed. The review is now assigned to {name}"));
+                }
+            }
+            _ => {}
+        }
+        Ok(())
     }
 
     pub(super) async fn withdraw_proposal(&self, attempt: &mut Attempt<'_>, run: RunId, review: u32) -> Step {

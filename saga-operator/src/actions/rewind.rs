@@ -4,6 +4,7 @@ use super::attempt::{Attempt, Step, refuse};
 use super::plan::ActionOutcome;
 use super::rewind_proposals::ProposalState;
 use crate::legacy::audit_details::{self, PROPOSE_REWIND, WITHDRAW_REWIND};
+use crate::role::joint_name;
 use crate::{Operator, Refusal, RewindPreview, RewindProposal, Right};
 use saga_model::decide::directive::Directive;
 use saga_model::run::{CallNumber, RunId};
@@ -33,7 +34,7 @@ impl Operator {
             Some(proposal) if self.is_self(&proposal.by) => return refuse(Refusal::OwnProposal),
             Some(RewindProposal { by, why, .. }) => {
                 self.require(Right::Approve)?;
-                (format!("{by} and {}", self.id()), why.clone())
+                (joint_name(by, &self.id()), why.clone())
             }
         };
         let directive = Directive::Rewind { to, calls: preview.calls, by, why };

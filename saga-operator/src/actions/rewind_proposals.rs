@@ -162,7 +162,7 @@ impl Operator {
         for page in states.list::<RunProposals>().await?.chunks(LONGEST_BATCH as usize) {
             let ended = self.client.store.ended(page.iter().map(|stored| stored.value.run).collect()).await?;
             for stored in page.iter().filter(|stored| ended.contains(&stored.value.run)) {
-                let record = self.audit_record(EXPIRE, Some(stored.value.run), "the run has ended");
+                let record = self.principal.audit_record(EXPIRE, Some(stored.value.run), "the run has ended");
                 let record = AuditRecord { actor: actor.clone(), ..record };
                 // A refusal means that another operator has just removed it.
                 drop(states.act_with_state(Change::Record, StateChange::delete(stored), record).await?);

@@ -7,8 +7,7 @@ use crate::{Operator, Refusal};
 use saga_model::decide::{Command, State};
 use saga_model::payload::Payload;
 use saga_model::run::RunId;
-use saga_store::audit::AuditFilter;
-use saga_store::{Change, InboxKind, Refused, RunRow, limits};
+use saga_store::{Change, InboxKind, Refused, RunRow};
 
 impl Operator {
     /// Returns the run, and refuses if it is missing or has ended. For an ended turn, the refusal names the current
@@ -31,9 +30,7 @@ impl Operator {
             return self.finish(attempt, Change::Post(post)).await;
         }
         if row.cancel_requested {
-            let cancels = AuditFilter { run: Some(run), action: Some("cancel".to_owned()), ..AuditFilter::default() };
-            let cancels = self.client.store.audit(cancels, 0, limits::LONGEST_BATCH).await?;
-            let first = cancels.into_iter().map(|entry| entry.recorded).find(|recorded| recorded.refused.is_none());
+            let first = self.client.accepted_records(run, "cancel").await?.into_iter().next();
             let (by, at) = first.map_or(("somebody".to_owned(), row.updated), |first| (first.deed.actor.id, first.at));
             return refuse(Refusal::AlreadyDone { by, at, what: "cancel".to_owned() });
         }

@@ -106,12 +106,12 @@ impl Operator {
 
     /// Performs [`OperatorAction::Withdraw`].
     pub async fn withdraw(&self, run: RunId, review: u32, why: &str) -> Result<Answer, ClientError> {
-        self.answer_to(A::Withdraw { run, review }, why).await
+        self.answer_to(A::Withdraw { run, review, seen_proposal: None }, why).await
     }
 
     /// Performs [`OperatorAction::Assign`].
     pub async fn assign(&self, run: RunId, review: u32, to: Option<&str>) -> Result<Answer, ClientError> {
-        self.answer_to(A::Assign { run, review, to: to.map(str::to_owned) }, "").await
+        self.answer_to(A::Assign { run, review, to: to.map(str::to_owned), seen_assignee: None }, "").await
     }
 
     /// Performs [`OperatorAction::Dispute`].

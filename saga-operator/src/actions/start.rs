@@ -13,7 +13,7 @@ use saga_model::exchange::cut;
 use saga_model::journal::{Entry, Run};
 use saga_model::payload::Payload;
 use saga_model::run::{RunId, Timestamp};
-use saga_store::audit::{AuditFilter, AuditRecord};
+use saga_store::audit::AuditRecord;
 use saga_store::{Change, DefinitionRow, Due, LeaseAction, NewRun, Refused, limits};
 use serde::Serialize;
 use sha2::{Digest, Sha256};
@@ -262,9 +262,7 @@ impl Operator {
 
     /// Returns the restarts from and to a run, each with its actor and time.
     async fn restart_links(&self, run: RunId) -> Result<Vec<(RestartLink, String, Timestamp)>, ClientError> {
-        let filter = AuditFilter { run: Some(run), action: Some("start_again".to_owned()), ..AuditFilter::default() };
-        let entries = self.client.store.audit(filter, 0, limits::LONGEST_BATCH).await?;
-        let accepted = entries.into_iter().map(|entry| entry.recorded).filter(|recorded| recorded.refused.is_none());
+        let accepted = self.client.accepted_records(run, "start_again").await?.into_iter();
         Ok(accepted
             .filter_map(|entry| Some((RestartLink::decode(&entry.deed)?, entry.deed.actor.id, entry.at)))
             .collect())

@@ -1,7 +1,7 @@
 //! Tests of `plan` and `apply` on the memory store.
 
 use crate::{ActionOutcome, Answer, Operator, OperatorAction, OperatorClient, Principal, Refusal, Right, Role};
-use saga_model::run::RunId;
+use saga_model::run::{RunId, Timestamp};
 use saga_store::audit::{Actor, ActorKind, AuditFilter};
 use saga_store::{Change, MemoryStore, Refused};
 use std::sync::Arc;
@@ -42,7 +42,7 @@ async fn apply_rechecks_the_state_and_the_role() {
     let resume = OperatorAction::ResumeSaga { saga: saga.clone(), version: 1 };
     let refused = admin.plan(resume.clone()).await.unwrap();
     admin
-        .write(Change::Pause { saga, version: 1 }, admin.audit_record("pause", None, "outage"))
+        .write(Change::Pause { saga, version: 1 }, admin.principal.audit_record("pause", None, "outage"))
         .await
         .unwrap()
         .unwrap();
@@ -56,4 +56,27 @@ async fn apply_rechecks_the_state_and_the_role() {
     assert!(matches!(viewer.apply(&plan, "").await.unwrap(), Err(Refusal::Forbidden { .. })));
     assert!(matches!(admin.apply(&plan, "").await.unwrap(), Ok(ActionOutcome::Done { .. })));
     assert!(matches!(admin.apply(&plan, "").await.unwrap(), Err(Refusal::InvalidState(_))));
+}
+
+#[tokio::test]
+async fn an_outdated_view_is_refused_without_an_audit_record() {
+    let (admin, run, review) = (operator(Role::Admin), RunId::fresh(), 1);
+    let assign = |seen_assignee| OperatorAction::Assign { run, review, to: None, seen_assignee };
+    let withdraw = OperatorAction::Withdraw { run, review, seen_proposal: Some(Timestamp(1)) };
+    for action in [assign(Some(Some("bert".to_owned()))), withdraw] {
+        assert!(matches!(admin.perform(&action, "").await.unwrap(), Err(Refusal::Stale(_))));
+    }
+    assert!(audited_refusals(&admin).await.is_empty());
+    let current = admin.perform(&assign(Some(None)), "").await.unwrap();
+    assert_eq!(current, Err(Refusal::Store(Refused::ReviewNotOpen { run, review })));
+}
+
+#[tokio::test]
+async fn admit_audits_only_a_missing_right() {
+    let action = OperatorAction::Cancel { run: RunId::fresh() };
+    for (role, refusals) in [(Role::Viewer, 1), (Role::Operator, 0)] {
+        let operator = operator(role);
+        assert_eq!(operator.admit(&action, "").await.unwrap(), operator.authorize(&action));
+        assert_eq!(audited_refusals(&operator).await.len(), refusals);
+    }
 }

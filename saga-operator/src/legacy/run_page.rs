@@ -4,13 +4,15 @@ use crate::{HistoryEntry, RunPage};
 use saga_model::run::RunId;
 
 impl RunPage {
-    /// Returns the trace ID of the run, if it has one. Prefer [`RunDetails::trace_id`](crate::RunDetails::trace_id).
+    /// Returns the trace ID of the run, if it has one.
+    #[deprecated(since = "0.1.2", note = "use `RunDetails::trace_id`")]
     pub fn trace_id(&self) -> Option<&str> {
         self.moments.iter().find(|entry| entry.kind == "traced")?.words.rsplit(' ').next()
     }
 
     /// Returns the related runs other than the parent and the children, each with its relation: `previous turn`,
-    /// `next turn` or `started by this run`. Prefer [`RunDetails::related`](crate::RunDetails::related).
+    /// `next turn` or `started by this run`.
+    #[deprecated(since = "0.1.2", note = "use `RunDetails::related`")]
     pub fn related(&self) -> Vec<(&'static str, RunId)> {
         let related = |entry: &HistoryEntry| {
             let relation = match entry.kind.as_str() {

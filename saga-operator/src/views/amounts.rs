@@ -1,6 +1,7 @@
 //! The monetary value of effects, and their links into remote systems. Lists read journals only for sagas that declare
 //! an amount.
 
+use super::history::PREVIEW_BYTES;
 use super::run::{RunPage, StepPage};
 use crate::{Amounts, Operator, ReviewView};
 use saga_engine::{ClientError, Status, client::amounts, storage::codec};
@@ -46,6 +47,12 @@ pub struct RunDetails {
     /// The related runs other than the parent and the children, in journal order.
     #[serde(skip)]
     pub related: Vec<(Relation, RunId)>,
+    /// Whether [`RunPage::inputs`] is the input itself, and not a placeholder.
+    #[serde(skip)]
+    pub shows_input: bool,
+    /// Whether the input, the result or a value of a step is truncated.
+    #[serde(skip)]
+    pub is_truncated: bool,
 }
 
 /// The relation of another run to this one. `Display` describes it for people.
@@ -68,6 +75,11 @@ impl fmt::Display for Relation {
             Relation::Detached => "started by this run",
         })
     }
+}
+
+/// Returns whether a run in this state can hold an amount, have one in doubt, or have left one behind.
+pub fn can_have_amounts(state: State) -> bool {
+    !state.is_terminal() || state == State::Abandoned
 }
 
 impl Operator {
@@ -108,10 +120,8 @@ impl Operator {
     /// Fails if the store is unavailable.
     pub async fn amounts_of(&self, runs: &[Status]) -> Result<BTreeMap<RunId, Amounts>, ClientError> {
         let (sagas, store) = (self.sagas_with_amounts().await?, &*self.client.store);
-        let counts =
-            |run: &&Status| sagas.contains(&run.saga) && (!run.state.is_terminal() || run.state == State::Abandoned);
         let mut rows = Vec::new();
-        for run in runs.iter().filter(counts) {
+        for run in runs.iter().filter(|run| sagas.contains(&run.saga) && can_have_amounts(run.state)) {
             rows.extend(store.run(run.run).await?);
         }
         let mut found: BTreeMap<RunId, Amounts> = BTreeMap::new();
@@ -179,8 +189,20 @@ impl Operator {
                 _ => {}
             }
         }
-        Ok(RunDetails { page, amounts, step_facts, trace_id, related })
+        let shows_input = self.principal.payloads
+            && page.blueprint.as_ref().is_some_and(|definition| !definition.redacts)
+            && folded.is_some_and(|run| run.inputs.plain().is_ok());
+        // A truncated value exceeds the limit, because its size is appended.
+        let is_truncated = !whole && values(&page).any(|text| text.len() > PREVIEW_BYTES);
+        Ok(RunDetails { page, amounts, step_facts, trace_id, related, shows_input, is_truncated })
     }
+}
+
+/// Returns the values of a run and of its steps.
+fn values(page: &RunPage) -> impl Iterator<Item = &String> {
+    let steps = page.steps.iter().map(|step| &step.view);
+    let of_steps = steps.flat_map(|step| step.inputs.iter().map(|(_, text)| text).chain(&step.output));
+    of_steps.chain(&page.inputs).chain(&page.result)
 }
 
 fn step_facts(

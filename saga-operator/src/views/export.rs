@@ -2,10 +2,31 @@
 
 use crate::Operator;
 use saga_engine::{ClientError, storage::codec};
-use saga_model::run::RunId;
+use saga_model::decide::State;
+use saga_model::journal::Reason;
+use saga_model::run::{RunId, Timestamp};
 use saga_store::limits::LONGEST_BATCH;
-use saga_store::{DefinitionRow, ExportedRun, InboxItem, Page, ReviewFilter, RunFilter, RunRow, RunWalk};
+use saga_store::{DefinitionRow, ExportedRun, InboxItem, Page, ReviewFilter, ReviewRow, RunFilter, RunRow, RunWalk};
 use std::collections::HashSet;
+
+/// The reason why an ended run must stay in the store.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum KeepReason {
+    /// A review about a discrepancy is open.
+    OpenReview,
+    /// It has blobs, which an archive does not contain.
+    Blobs,
+    /// It may have blobs in payloads that this client cannot decode.
+    Encoded,
+    /// An open run still needs it.
+    NeededByOpenRun,
+}
+
+/// Returns the filter for the runs that ended before this time, which a purge or an archive considers.
+pub fn ended_before(before: Timestamp) -> RunFilter {
+    let states = State::ALL.into_iter().filter(|state| state.is_terminal()).collect();
+    RunFilter { states, still_since: Some(before), ..RunFilter::default() }
+}
 
 /// A cursor over whole runs, newest first. It uses constant memory. See [`Operator::export`].
 #[derive(Debug)]
@@ -95,13 +116,24 @@ impl<'a> Export<'a> {
         found
     }
 
-    /// Returns the IDs of the given runs that [`Operator::remove`] would remove now.
-    ///
-    /// # Errors
-    /// Fails if the store is unavailable.
-    pub async fn removable(&self, runs: &[ExportedRun]) -> Result<HashSet<RunId>, ClientError> {
-        let runs = runs.iter().map(|run| run.row.run).collect();
-        Ok(self.operator.client.store.removable(runs).await?.into_iter().collect())
+    /// Returns, for each run, the reason why it must not be archived, if any. `also_encoded` assumes that payloads
+    /// which cannot be decoded refer to no blobs.
+    #[doc(hidden)]
+    pub async fn reasons_to_keep(
+        &self,
+        runs: &[ExportedRun],
+        also_encoded: bool,
+    ) -> Result<Vec<Option<KeepReason>>, ClientError> {
+        let ids = runs.iter().map(|run| run.row.run).collect();
+        let removable: HashSet<RunId> = self.operator.client.store.removable(ids).await?.into_iter().collect();
+        let is_dispute = |review: &ReviewRow| review.reason == Reason::Discrepancy && review.settled.is_none();
+        let reason = |run: &ExportedRun| match self.has_blobs(run) {
+            _ if run.reviews.iter().any(is_dispute) => Some(KeepReason::OpenReview),
+            Some(true) => Some(KeepReason::Blobs),
+            None if !also_encoded => Some(KeepReason::Encoded),
+            _ => (!removable.contains(&run.row.run)).then_some(KeepReason::NeededByOpenRun),
+        };
+        Ok(runs.iter().map(reason).collect())
     }
 
     /// Makes the following runs include their definitions again. Call it at the start of each file.

@@ -1,6 +1,7 @@
 //! Read-only views of runs, reviews and the store.
 
 mod amounts;
+mod audit;
 mod effects;
 mod export;
 mod forms;
@@ -14,13 +15,15 @@ mod run;
 mod schedules;
 mod search;
 
-pub use amounts::{Relation, RunDetails, StepFacts};
+pub use amounts::{Relation, RunDetails, StepFacts, can_have_amounts};
+pub use audit::AuditVerifier;
 pub use effects::{Effect, EffectDetails, EffectState, Effects};
-pub use export::Export;
+pub use export::{Export, KeepReason, ended_before};
 pub use forms::Expected;
 pub use history::{AttemptView, HistoryEntry};
 pub use lists::UndeliveredPlace;
 pub use overview::Overview;
+pub(crate) use reviews::open_proposal;
 pub use reviews::{Consequences, Offer, Proposed, ReviewView};
 pub(crate) use rewind::{PendingRewind, RewindTarget};
 pub use rewind::{RewindPreview, RewindProposal};

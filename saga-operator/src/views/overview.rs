@@ -47,6 +47,11 @@ impl Operator {
         Ok(self.client.store.count(filter).await?)
     }
 
+    /// Counts the runs that match the filter.
+    pub async fn total(&self, filter: RunFilter) -> Result<u64, ClientError> {
+        Ok(self.count(filter).await?.iter().map(|(_, count)| count).sum())
+    }
+
     /// Lists the definitions that workers have registered.
     ///
     /// # Errors

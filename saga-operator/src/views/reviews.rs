@@ -8,7 +8,7 @@ use saga_model::decide::{Command, Plan, Planned};
 use saga_model::definition::StoredDefinition;
 use saga_model::journal::{Action, Decision, Entry, Reason, ReviewKind, Settlement};
 use saga_model::run::{CallNumber, RunId, Timestamp};
-use saga_store::{ListedReview, Proposal, limits};
+use saga_store::{ListedReview, Proposal, ReviewRow, limits};
 use serde::Serialize;
 
 /// A review: a request for a person's decision, with its evidence and the decisions that it offers.
@@ -68,6 +68,11 @@ pub enum Consequences {
 }
 
 impl ReviewView {
+    /// Returns whether the run waits while this review is open.
+    pub fn is_blocking(&self) -> bool {
+        !ReviewKind::of(self.review).is_non_blocking()
+    }
+
     /// Returns what a decision does to the effects of the run. `plan` is the result of [`Operator::preview`].
     pub fn consequences(&self, action: Action, mut plan: Vec<Planned>) -> Consequences {
         match action {
@@ -110,6 +115,12 @@ pub struct Offer {
     pub two_people: bool,
     /// The message of the refusal, if the principal cannot make this decision.
     pub refused: Option<String>,
+}
+
+/// Returns the proposal of a review, unless the review is non-blocking and settled.
+pub(crate) fn open_proposal(row: &ListedReview) -> Option<&Proposal> {
+    let ReviewRow { review, settled, .. } = &row.review;
+    row.proposal.as_ref().filter(|_| settled.is_none() || !ReviewKind::of(*review).is_non_blocking())
 }
 
 impl Operator {
@@ -161,7 +172,11 @@ impl Operator {
     }
 
     fn with_offers(&self, row: ListedReview, definition: Option<&StoredDefinition>, need_two: &[Action]) -> ReviewView {
-        let ListedReview { review, tenant, key, length, assignee, proposal, .. } = row;
+        let proposed = open_proposal(&row).cloned().map(|Proposal { by, at, action, note, body }| {
+            let output = self.proposed_output(&body, definition, row.review.step.as_deref());
+            Proposed { action, by, at, why: note, output }
+        });
+        let ListedReview { review, tenant, key, length, assignee, .. } = row;
         let decided = match (&review.settled, &review.requested) {
             (Some((what, by, at)), _) => Some(Answer::Already { by: by.clone(), at: *at, what: what.clone() }),
             (None, Some((by, at))) => {
@@ -175,12 +190,6 @@ impl Operator {
             two_people: need_two.contains(action),
             refused: decided.as_ref().map(Answer::to_string).or_else(|| self.may_not(Right::of(*action))),
         };
-        let proposed = proposal
-            .filter(|_| review.settled.is_none() || !ReviewKind::of(review.review).is_non_blocking())
-            .map(|Proposal { by, at, action, note, body }| {
-                let output = self.proposed_output(&body, definition, review.step.as_deref());
-                Proposed { action, by, at, why: note, output }
-            });
         let offers = if review.settled.is_some() { Vec::new() } else { review.actions.iter().map(offer).collect() };
         ReviewView {
             run: review.run,

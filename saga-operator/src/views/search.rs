@@ -57,7 +57,7 @@ impl Operator {
             let mut parts = vec![RunFilter { created_from: since, ..RunFilter::default() }];
             if since.is_some() {
                 let open = RunFilter { states: open_states(), ..RunFilter::default() };
-                many_open = store.count(open.clone()).await?.iter().map(|(_, count)| count).sum::<u64>() > SCAN_LIMIT;
+                many_open = self.total(open.clone()).await? > SCAN_LIMIT;
                 parts.extend((!many_open).then_some(RunFilter { created_before: since, ..open }));
             }
             for part in parts {
