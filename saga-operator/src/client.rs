@@ -6,12 +6,14 @@ use saga_engine::storage::encoding::Encoding;
 use saga_engine::{Client, ClientError, PayloadCodec};
 use saga_model::definition::{StoredDefinition, Values};
 use saga_model::run::{RunId, Timestamp};
-use saga_store::{DefinitionRow, ListedReview, OperatorStore, Page, Refused, ReviewFilter, Store, limits};
+use saga_store::{DefinitionRow, ListedReview, OperatorStore, Page, Refused, ReviewFilter, ReviewRow, Store, limits};
 use std::collections::HashMap;
 use std::fmt;
 use std::sync::{Arc, Mutex, PoisonError};
 
 /// The operator client of a store. Call [`OperatorClient::operator`] to act as a person. Cheap to clone.
+///
+/// Its async methods fail if the store is unavailable.
 #[derive(Clone)]
 pub struct OperatorClient {
     pub(crate) store: Arc<dyn OperatorStore>,
@@ -30,10 +32,20 @@ impl fmt::Debug for OperatorClient {
 
 /// An operator client bound to one principal. It checks the principal's rights for each action, and writes actions and
 /// refusals to the audit log.
+///
+/// Every async method fails if the store is unavailable. Only methods with further errors have an `Errors` section.
 #[derive(Debug, Clone)]
 pub struct Operator {
     pub(crate) client: OperatorClient,
     pub(crate) principal: Principal,
+}
+
+/// Turns a missing run or an unreadable journal into `None`. A failure of the store remains an error.
+pub(crate) fn if_readable<T>(loaded: Result<T, ClientError>) -> Result<Option<T>, ClientError> {
+    match loaded {
+        Err(error @ ClientError::Store(_)) => Err(error),
+        loaded => Ok(loaded.ok()),
+    }
 }
 
 impl OperatorClient {
@@ -61,17 +73,11 @@ impl OperatorClient {
     }
 
     /// Returns the time on the store's clock. Use it to compute ages.
-    ///
-    /// # Errors
-    /// Fails if the store is unavailable.
     pub async fn now(&self) -> Result<Timestamp, ClientError> {
         Ok(self.store.now().await?)
     }
 
     /// Returns the full definition of a saga, if a worker has registered it.
-    ///
-    /// # Errors
-    /// Fails if the store is unavailable.
     pub async fn definition(&self, row: &DefinitionRow) -> Result<Option<Arc<StoredDefinition>>, ClientError> {
         let cache = || self.definitions.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(cached) = cache().get(row) {
@@ -112,6 +118,12 @@ impl OperatorClient {
 
     pub(crate) async fn values_of(&self, run: RunId) -> Result<Values, ClientError> {
         Ok(self.values(&self.definition_row(run).await?).await?.unwrap_or_default())
+    }
+
+    /// Returns the first [`limits::LONGEST_BATCH`] matching reviews.
+    pub(crate) async fn review_rows(&self, filter: ReviewFilter) -> Result<Vec<ReviewRow>, ClientError> {
+        let rows = self.store.questions(filter, Page::first(limits::LONGEST_BATCH)).await?;
+        Ok(rows.into_iter().map(|row| row.review).collect())
     }
 
     /// Looks up an open or settled review.

@@ -267,6 +267,7 @@ impl BatchAction {
     }
 
     /// Returns the action of a stored batch, or `None` if a newer version of this library created the batch.
+    #[doc(hidden)]
     pub fn of(batch: &BatchRow) -> Option<BatchAction> {
         serde_json::from_str(&batch.frozen.what).ok()
     }

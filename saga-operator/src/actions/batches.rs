@@ -13,7 +13,8 @@ use saga_model::journal::Action;
 use saga_model::run::{RunId, Timestamp};
 use saga_store::audit::{AuditFilter, AuditRecord};
 use saga_store::{
-    BatchRow, Change, ListedReview, NewBatch, Page, Refused, ReviewFilter, RunFilter, RunRow, RunWalk, limits,
+    BatchRow, Change, ListedReview, NewBatch, Page, Refused, ReviewFilter, ReviewRow, RunFilter, RunRow, RunWalk,
+    limits,
 };
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -44,9 +45,6 @@ pub struct Progress {
 impl Operator {
     /// Selects the open runs that match the filter for a batch, and changes nothing. If the action is a decision,
     /// selects only runs with an open review that offers it, each with the number of that review.
-    ///
-    /// # Errors
-    /// Fails if the store is unavailable.
     pub async fn matching(
         &self,
         filter: RunFilter,
@@ -57,8 +55,8 @@ impl Operator {
         }
         // Exclude runs that start during the scan.
         let before = self.client.store.now().await?.min(filter.created_before.unwrap_or(Timestamp::LATEST));
-        let (mut walk, mut items) =
-            (RunWalk::new(RunFilter { created_before: Some(before), ..filter.clone() }), Vec::new());
+        let mut walk = RunWalk::new(RunFilter { created_before: Some(before), ..filter });
+        let mut items = Vec::new();
         loop {
             let rows = walk.next(&*self.client.store).await?;
             let is_last = rows.is_empty();
@@ -71,9 +69,6 @@ impl Operator {
     }
 
     /// Like [`Operator::matching`], for runs that were selected individually.
-    ///
-    /// # Errors
-    /// Fails if the store is unavailable.
     pub async fn chosen(&self, runs: &[RunId], action: &BatchAction) -> Result<Vec<(RunId, Option<u32>)>, ClientError> {
         let mut items = Vec::new();
         for run in BTreeSet::from_iter(runs) {
@@ -82,15 +77,8 @@ impl Operator {
                 None => items.extend(can_be_cancelled(&row).then_some((*run, None))),
                 Some(action) => {
                     let open = ReviewFilter { run: Some(*run), ..ReviewFilter::default() };
-                    let mut reviews = self
-                        .client
-                        .store
-                        .questions(open, Page::first(limits::LONGEST_BATCH))
-                        .await?
-                        .into_iter()
-                        .map(|row| row.review);
-                    let offering =
-                        reviews.find(|review| review.requested.is_none() && review.actions.contains(&action));
+                    let reviews = self.client.review_rows(open).await?;
+                    let offering = reviews.iter().find(|review| offers(review, action));
                     items.extend(offering.map(|review| (*run, Some(review.review))));
                 }
             }
@@ -113,11 +101,7 @@ impl Operator {
             for ListedReview { review, tenant, key, .. } in rows {
                 let is_other = filter.key.as_ref().is_some_and(|wanted| *wanted != key)
                     || filter.tenant.as_ref().is_some_and(|wanted| *wanted != tenant);
-                if is_other
-                    || review.requested.is_some()
-                    || !review.actions.contains(&action)
-                    || !seen.insert(review.run)
-                {
+                if is_other || !offers(&review, action) || !seen.insert(review.run) {
                     continue;
                 }
                 let this = RunFilter { tenant: Some(tenant), key: Some(key), ..filter.clone() };
@@ -178,6 +162,7 @@ impl Operator {
     }
 
     /// Like [`Operator::authorize_batch`], but audits a refusal. Call it before running a batch in the background.
+    #[doc(hidden)]
     pub async fn admit_batch(&self, batch: &BatchRow) -> Result<Result<BatchAction, Refusal>, ClientError> {
         match self.authorize_batch(batch) {
             Ok(action) => Ok(Ok(action)),
@@ -234,18 +219,12 @@ impl Operator {
     }
 
     /// Returns the batch with this ID, if it exists.
-    ///
-    /// # Errors
-    /// Fails if the store is unavailable.
     pub async fn batch(&self, batch: Uuid) -> Result<Option<BatchRow>, ClientError> {
         Ok(self.client.store.batch(batch).await?)
     }
 
     /// Counts the runs of a batch by their current state, which shows whether accepted actions have taken effect.
     /// Returns `None` for more than 200 runs, because each is read individually.
-    ///
-    /// # Errors
-    /// Fails if the store is unavailable.
     pub async fn batch_states(&self, batch: &BatchRow) -> Result<Option<Vec<(State, usize)>>, ClientError> {
         let items = &batch.frozen.items;
         if items.len() > MAX_COUNTED_RUNS {
@@ -271,6 +250,10 @@ impl Operator {
             }
         }
     }
+}
+
+fn offers(review: &ReviewRow, action: Action) -> bool {
+    review.requested.is_none() && review.actions.contains(&action)
 }
 
 fn can_be_cancelled(row: &RunRow) -> bool {

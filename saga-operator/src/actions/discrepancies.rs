@@ -12,9 +12,9 @@ use saga_model::decide::directive::EffectReport;
 use saga_model::decide::effect_reports::{abandoned_report, contradiction, is_abandoned_in_doubt};
 use saga_model::exchange::FailureReport;
 use saga_model::journal::{Discrepancy, Reason, ReviewKind, Run};
-use saga_model::run::{CallNumber, RunId, Timestamp};
+use saga_model::run::{CallNumber, Timestamp};
 use saga_store::audit::AuditRecord;
-use saga_store::{Page, ReviewFilter, ReviewRow, limits, rules};
+use saga_store::{ReviewFilter, ReviewRow, rules};
 
 struct Finding {
     call: CallNumber,
@@ -82,7 +82,9 @@ impl Operator {
         has_recurred: impl Fn(&[&ReviewRow]) -> bool,
         record: AuditRecord,
     ) -> Result<(u32, Result<Timestamp, Refusal>), ClientError> {
-        let (Finding { call, kind, message, pauses }, all) = (finding, self.discrepancies(run.id).await?);
+        let Finding { call, kind, message, pauses } = finding;
+        let of_run = ReviewFilter { settled: true, run: Some(run.id), ..ReviewFilter::default() };
+        let all = self.client.review_rows(ReviewFilter { reason: Some(Reason::Discrepancy), ..of_run }).await?;
         let earlier: Vec<&ReviewRow> = all.iter().filter(|review| finding.is_subject_of(review)).collect();
         let latest = earlier.iter().max_by_key(|review| review.review);
         let current = latest.filter(|review| review.settled.is_none() || !has_recurred(&earlier));
@@ -119,13 +121,5 @@ impl Operator {
             paused?;
         }
         Ok((number, opened.map_err(Refusal::from)))
-    }
-
-    /// Returns the open and settled discrepancy reviews of a run.
-    async fn discrepancies(&self, run: RunId) -> Result<Vec<ReviewRow>, ClientError> {
-        let filter =
-            ReviewFilter { settled: true, run: Some(run), reason: Some(Reason::Discrepancy), ..Default::default() };
-        let rows = self.client.store.questions(filter, Page::first(limits::LONGEST_BATCH)).await?;
-        Ok(rows.into_iter().map(|row| row.review).collect())
     }
 }

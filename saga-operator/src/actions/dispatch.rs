@@ -25,6 +25,7 @@ impl Operator {
 
     /// Like [`Operator::authorize`], but audits a refusal. Use it for a submitted request that is too incomplete to be
     /// performed.
+    #[doc(hidden)]
     pub async fn admit(&self, action: &OperatorAction, reason: &str) -> Result<Result<(), Refusal>, ClientError> {
         let Err(refusal) = self.authorize(action) else { return Ok(Ok(())) };
         self.record_refusal(self.attempt(Mode::Perform, action, reason).record, refusal).await.map(Err)

@@ -5,6 +5,7 @@
 
 use super::attempt::{Attempt, Step, Stop, Written, refuse};
 use super::plan::ActionOutcome;
+use crate::client::if_readable;
 use crate::{Operator, OperatorClient, Refusal};
 use saga_engine::ClientError;
 use saga_model::decide::directive::Directive;
@@ -12,7 +13,7 @@ use saga_model::decide::effect_reports::missing_effect;
 use saga_model::journal::{Discrepancy, End, PauseCause, Reason, Run, RunPhase, StepState, StepStatus};
 use saga_model::run::{CallNumber, RunId};
 use saga_store::audit::AuditRecord;
-use saga_store::{Change, InboxPost, Page, Refused, ReviewFilter, limits};
+use saga_store::{Change, InboxPost, Refused, ReviewFilter};
 
 impl Operator {
     pub(super) async fn pause_family(&self, attempt: &Attempt<'_>, run: RunId) -> Step {
@@ -60,21 +61,14 @@ impl Operator {
     async fn resume_beyond_abandoned(&self, start: RunId, causes: Vec<PauseCause>) -> Result<(), ClientError> {
         let (client, mut pending) = (self.engine(), vec![(start, None)]);
         while let Some((id, came_from)) = pending.pop() {
-            let run = match client.inspect(id).await {
-                Err(error @ ClientError::Store(_)) => return Err(error),
-                Err(_) => continue,
-                Ok(run) => run,
-            };
+            let Some(run) = if_readable(client.inspect(id).await)? else { continue };
             let children = run.steps().filter_map(|(_, step)| Some(step.child?.run));
             let relatives = children.chain(run.parent.map(|parent| parent.run));
             for relative in relatives.filter(|relative| Some(*relative) != came_from).collect::<Vec<_>>() {
                 pending.push((relative, Some(id)));
                 if matches!(run.ended(), Some(End::Abandoned { .. })) {
                     let end = Directive::EndPauses { causes: causes.clone(), by: self.id(), from: Some(id) };
-                    match client.post(client.directive_item(relative, &end, &self.id())?).await {
-                        Ok(_) | Err(ClientError::Refused(_)) => {}
-                        Err(error) => return Err(error),
-                    }
+                    self.propagate(relative, &end).await?;
                 }
             }
         }
@@ -91,23 +85,17 @@ impl Operator {
 
     /// Returns the reason why a paused run cannot be resumed yet, if any: a review about a missing effect of its family
     /// is open, or only an ancestor's pause holds it.
-    ///
-    /// # Errors
-    /// Fails if the store is unavailable.
     pub async fn resume_refusal(&self, run: RunId) -> Result<Option<String>, ClientError> {
-        let causes = match self.engine().pauses(run).await {
-            Err(error @ ClientError::Store(_)) => return Err(error),
-            causes => causes.unwrap_or_default(),
-        };
+        let causes = if_readable(self.engine().pauses(run).await)?.unwrap_or_default();
         let relatives = causes.iter().filter_map(|cause| match *cause {
             PauseCause::MissingEffect { run: other, .. } if other != run => Some(other),
             _ => None,
         });
         for owner in std::iter::once(run).chain(relatives).collect::<Vec<RunId>>() {
             let open = ReviewFilter { run: Some(owner), reason: Some(Reason::Discrepancy), ..Default::default() };
-            let rows = self.client.store.questions(open, Page::first(limits::LONGEST_BATCH)).await?;
-            let missing = rows.iter().find(|row| row.review.last.code.as_deref() == Some(Discrepancy::OnlyHere.name()));
-            if let Some(review) = missing.map(|row| row.review.review) {
+            let rows = self.client.review_rows(open).await?;
+            let missing = rows.iter().find(|row| row.last.code.as_deref() == Some(Discrepancy::OnlyHere.name()));
+            if let Some(review) = missing.map(|row| row.review) {
                 let location = if owner == run { String::new() } else { format!(" of run {owner}") };
                 return Ok(Some(format!(
                     "the remote service lacks one of its effects: settle review {review}{location} first, or cancel the run"
@@ -154,27 +142,30 @@ impl Operator {
     async fn pause_descendants(&self, top: RunId, cause: PauseCause, reason: &str) -> Result<(), ClientError> {
         let (client, mut pending) = (self.engine(), vec![top]);
         while let Some(parent) = pending.pop() {
-            let run = match client.inspect(parent).await {
-                Err(error @ ClientError::Store(_)) => return Err(error),
-                Err(_) => continue,
-                // The run has already propagated the end of the pause, so a child started since then would stay paused
-                // forever.
-                Ok(run) if run.pause(cause).is_some_and(|pause| pause.ended.is_some()) => continue,
-                Ok(run) => run,
-            };
+            let Some(run) = if_readable(client.inspect(parent).await)? else { continue };
+            // The run has propagated the end of the pause, so a child started since then would stay paused forever.
+            if run.pause(cause).is_some_and(|pause| pause.ended.is_some()) {
+                continue;
+            }
             let pause = Directive::PauseWithFamily { cause, by: self.id(), why: reason.to_owned(), from: Some(parent) };
             // A completed child starts no attempt, unless it is recalled.
             let is_active =
                 |call| run.step(call).is_some_and(|step| step.output().is_none() || !run.goes_forward(call));
             for (_, child) in run.live_children().filter(|(call, _)| is_active(*call)).collect::<Vec<_>>() {
-                match client.post(client.directive_item(child, &pause, &self.id())?).await {
-                    Ok(_) => pending.push(child),
-                    Err(ClientError::Refused(_)) => {}
-                    Err(error) => return Err(error),
+                if self.propagate(child, &pause).await? {
+                    pending.push(child);
                 }
             }
         }
         Ok(())
+    }
+
+    /// Posts a directive to a relative, without an audit record. Returns `false` if the store refuses it.
+    async fn propagate(&self, run: RunId, directive: &Directive) -> Result<bool, ClientError> {
+        match self.engine().post(self.engine().directive_item(run, directive, &self.id())?).await {
+            Err(ClientError::Refused(_)) => Ok(false),
+            posted => posted.map(|_| true),
+        }
     }
 
     /// Posts a directive to the inbox of a run, together with its audit record.

@@ -3,6 +3,7 @@
 use super::action::{OperatorAction, decision_detail, decision_name};
 use super::attempt::{Attempt, Step, Stop, completed_at, refuse};
 use super::plan::ActionOutcome;
+use crate::client::if_readable;
 use crate::role::joint_name;
 use crate::rules::family::Member;
 use crate::views::open_proposal;
@@ -50,12 +51,9 @@ impl Operator {
         if attempt.details.proposes {
             return self.propose_decision(attempt, &row, decision).await;
         }
-        if let Some(proposal) = &row.proposal {
+        if let Some(Proposal { by, action, .. }) = &row.proposal {
             // `AuditRecord::gave_up_proposal_of` looks for "what … proposed".
-            attempt
-                .record
-                .detail
-                .push_str(&format!("; what {} proposed ({}) is given up", proposal.by, proposal.action));
+            attempt.record.detail += &format!("; what {by} proposed ({action}) is given up");
         }
         let outcome = self.submit_decision(attempt, &row, &decision, &self.id(), attempt.reason()).await?;
         if let (Decision::Escalate { owner }, Some(_)) = (decision, &row.assignee) {
@@ -260,10 +258,8 @@ impl Operator {
 
     /// Lists the effects that abandoning a run would leave, for the audit record.
     async fn describe_effects_left(&self, run: RunId) -> Result<String, ClientError> {
-        let folded = match self.engine().inspect(run).await {
-            Ok(folded) => folded,
-            Err(error @ ClientError::Store(_)) => return Err(error),
-            Err(_) => return Ok("; which effects are left cannot be read".to_owned()),
+        let Some(folded) = if_readable(self.engine().inspect(run).await)? else {
+            return Ok("; which effects are left cannot be read".to_owned());
         };
         let left = saga_model::decide::left(&folded);
         let descendants = self.client.descendants(&folded, |call| left.contains(&call)).await?;
@@ -281,9 +277,6 @@ impl Operator {
 
 fn check_undecided(row: &ListedReview) -> Result<(), Refusal> {
     let requested = || row.review.requested.clone().map(|(by, at)| ("a decision".to_owned(), by, at));
-    row.review
-        .settled
-        .clone()
-        .or_else(requested)
-        .map_or(Ok(()), |(what, by, at)| Err(Refusal::AlreadyDone { by, at, what }))
+    let decided = row.review.settled.clone().or_else(requested);
+    decided.map_or(Ok(()), |(what, by, at)| Err(Refusal::AlreadyDone { by, at, what }))
 }

@@ -47,7 +47,7 @@ impl Operator {
         self.finish(attempt, Change::Post(self.inbox_post(attempt, run, InboxKind::Cancel, command, reason)?)).await
     }
 
-    pub(super) async fn check_signal(&self, run: RunId, signal: &str, value: &str) -> Checked<()> {
+    pub(crate) async fn check_signal(&self, run: RunId, signal: &str, value: &str) -> Checked<()> {
         let Some(row) = self.client.store.run(run).await? else { return Ok(Err(Refused::NoSuchRun(run).into())) };
         let values = self.client.values(&row.definition).await?.unwrap_or_default();
         let signals = values.signals.unwrap_or_default();

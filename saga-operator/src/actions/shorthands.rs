@@ -1,26 +1,21 @@
-//! One method for each action, and for some of its checks. They add no rules, and fail like [`Operator::apply`].
+//! One method for each action. They add no rules, and fail like [`Operator::apply`].
 
 use super::action::{BatchAction, NewStart, OperatorAction, OperatorAction as A};
 use super::plan::ActionOutcome;
-use crate::refusal::Checked;
 use crate::{Answer, Effect, Export, Operator, RewindPreview};
 use saga_engine::ClientError;
 use saga_model::journal::{Decision, Discrepancy};
 use saga_model::run::{CallNumber, RunId, Timestamp};
 #[cfg(feature = "schedules")]
 use saga_model::schedule::ScheduleAction;
-use saga_store::{DefinitionRow, RunFilter};
+use saga_store::RunFilter;
 use std::time::Duration;
 use uuid::Uuid;
 
 /// The value that an accepted action yields, or the answer if it is refused.
 type Yields<T> = Result<Result<T, Answer>, ClientError>;
 
-fn message(checked: Checked<()>) -> Result<Option<String>, ClientError> {
-    Ok(checked?.err().map(|refusal| refusal.to_string()))
-}
-
-/// Shorthands for [`Operator::perform`] and [`Operator::plan`]. `why` is the reason for the audit log.
+/// Shorthands for [`Operator::perform`]. `why` is the reason for the audit log.
 impl Operator {
     async fn answer_to(&self, action: OperatorAction, reason: &str) -> Result<Answer, ClientError> {
         Ok(self.perform(&action, reason).await?.map_or_else(Answer::from, Answer::from))
@@ -210,52 +205,8 @@ impl Operator {
         Ok(audited.map(|_| Export::new(self, filter)).map_err(Answer::from))
     }
 
-    /// Returns the definition that [`Operator::start`] would use, or the reason why the start is invalid.
-    pub async fn preview_start(&self, start: &NewStart) -> Result<Result<DefinitionRow, String>, ClientError> {
-        Ok(self.check_start(start).await?.map_err(|refusal| refusal.to_string()))
-    }
-
-    /// Returns the reason why this signal cannot be sent to the run, if any.
-    pub async fn signal_refused(&self, run: RunId, signal: &str, value: &str) -> Result<Option<String>, ClientError> {
-        message(self.check_signal(run, signal, value).await)
-    }
-
-    /// Returns the reason why a text is not a valid input of the run's saga, if any.
-    pub async fn input_refused(&self, run: RunId, input: &str) -> Result<Option<String>, ClientError> {
-        message(self.client.check_input(&self.client.definition_row(run).await?, input).await)
-    }
-
-    /// Returns the reason why the output in a decision is invalid, if any.
-    pub async fn output_refused(
-        &self,
-        run: RunId,
-        review: u32,
-        decision: &Decision,
-    ) -> Result<Option<String>, ClientError> {
-        let Some(row) = self.client.review(run, review).await? else { return Ok(None) };
-        message(self.client.check_output(&row, decision).await)
-    }
-
     /// Returns the reason why [`Operator::withdraw_rewind`] would be refused, if any.
     pub fn withdrawal_refused(&self, preview: &RewindPreview) -> Option<String> {
         self.check_rewind_withdrawal(preview).err().map(|refusal| refusal.to_string())
-    }
-
-    /// Returns the message of the refusal if the principal's role does not allow this change to schedules.
-    #[cfg(feature = "schedules")]
-    pub fn may_not_change_schedule(&self, change: ScheduleAction) -> Option<String> {
-        self.authorize(&A::ChangeSchedule { name: String::new(), change }).err().map(|refusal| refusal.to_string())
-    }
-
-    /// Returns how many times [`Operator::change_schedule`] would add to the backlog, or the message of its refusal.
-    #[cfg(feature = "schedules")]
-    pub async fn preview_schedule(
-        &self,
-        name: &str,
-        change: ScheduleAction,
-        why: &str,
-    ) -> Result<Result<usize, String>, ClientError> {
-        let plan = self.plan(A::ChangeSchedule { name: name.to_owned(), change }).await?;
-        Ok(plan.check(why).map(|()| plan.details.schedule_times).map_err(|refusal| refusal.to_string()))
     }
 }

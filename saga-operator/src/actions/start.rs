@@ -76,9 +76,6 @@ impl RunSpec<'_> {
 
 impl Operator {
     /// Returns the form for the input of a saga, or a message if the saga is not registered. See [`NewStart::version`].
-    ///
-    /// # Errors
-    /// Fails if the store is unavailable.
     pub async fn start_form(&self, saga: &str, version: Option<u32>) -> Result<Result<Form, String>, ClientError> {
         let definition = match self.choose_definition(saga, version).await? {
             Ok(definition) => definition,
@@ -91,22 +88,14 @@ impl Operator {
     }
 
     /// Lists the runs that operators have started from this one, oldest first.
-    ///
-    /// # Errors
-    /// Fails if the store is unavailable.
     pub async fn restarts(&self, run: RunId) -> Result<Vec<Restart>, ClientError> {
         let links = self.restart_links(run).await?.into_iter();
-        Ok(links
-            .filter_map(
-                |(link, by, at)| if let RestartLink::To(run) = link { Some(Restart { run, by, at }) } else { None },
-            )
-            .collect())
+        let restart =
+            |(link, by, at)| if let RestartLink::To(run) = link { Some(Restart { run, by, at }) } else { None };
+        Ok(links.filter_map(restart).collect())
     }
 
     /// Returns the first restart of a run with this input, which indicates a repeated request.
-    ///
-    /// # Errors
-    /// Fails if the store is unavailable.
     pub async fn restarted_with(&self, run: RunId, inputs: &str) -> Result<Option<Restart>, ClientError> {
         let wanted = Payload::from_bytes(inputs.as_bytes());
         for restart in self.restarts(run).await? {
@@ -134,7 +123,7 @@ impl Operator {
     }
 
     /// Validates a start, except for its key, and returns the definition that it would use.
-    pub(super) async fn check_start(&self, start: &NewStart) -> Checked<DefinitionRow> {
+    pub(crate) async fn check_start(&self, start: &NewStart) -> Checked<DefinitionRow> {
         let definition = match self.choose_definition(&start.saga, start.version).await? {
             Ok(definition) => definition,
             refused => return Ok(refused),
@@ -251,13 +240,8 @@ impl Operator {
     }
 
     async fn first_entry(&self, run: RunId) -> Result<Option<Entry>, ClientError> {
-        Ok(self
-            .client
-            .store
-            .journal(run, 0, 1)
-            .await?
-            .first()
-            .and_then(|first| codec::decode(first, self.encoding()).ok()))
+        let entries = self.client.store.journal(run, 0, 1).await?;
+        Ok(entries.first().and_then(|first| codec::decode(first, self.encoding()).ok()))
     }
 
     /// Returns the restarts from and to a run, each with its actor and time.

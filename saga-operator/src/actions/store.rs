@@ -13,9 +13,6 @@ use uuid::Uuid;
 impl Operator {
     /// Lists up to `limit` audit records that follow the record number `after`. Anyone may read the records of one run.
     /// Any other filter needs [`Right::Audit`], and a refusal is itself audited.
-    ///
-    /// # Errors
-    /// Fails if the store is unavailable.
     pub async fn audit(
         &self,
         filter: AuditFilter,

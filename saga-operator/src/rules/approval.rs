@@ -2,6 +2,7 @@
 //! amount is known to be below the threshold. Steps of descendants count like the run's own.
 
 use super::family::{Descendants, Member};
+use crate::client::if_readable;
 use crate::{OperatorClient, is_sensitive};
 use saga_engine::ClientError;
 use saga_model::decide::left;
@@ -63,11 +64,7 @@ impl OperatorClient {
         if is_disputed || affected().any(|promise| promise.two_people && !has_a_threshold(&promise.step)) {
             return Ok(true);
         }
-        let member = match self.member(review.run).await {
-            Ok(member) => member,
-            Err(error @ ClientError::Store(_)) => return Err(error),
-            Err(_) => return Ok(true),
-        };
+        let Some(member) = if_readable(self.member(review.run).await)? else { return Ok(true) };
         let calls = review.call.filter(|_| step.is_some()).map_or_else(|| left(&member.run), |call| vec![call]);
         let descendants = self.descendants(&member.run, |call| calls.contains(&call)).await?;
         Ok(needs_two_for(&member, &calls, &descendants))

@@ -1,6 +1,7 @@
 //! The family of a run. Previews and the two-person rule must also count the effects of descendants.
 
 use crate::OperatorClient;
+use crate::client::if_readable;
 use saga_engine::ClientError;
 use saga_model::contract::Reversibility;
 use saga_model::decide::{Plan, Planned, preview};
@@ -98,13 +99,12 @@ impl OperatorClient {
         let mut queue: VecDeque<_> = children(run).into_iter().filter(|(call, _)| wanted(*call)).collect();
         let mut found = Descendants::default();
         while let Some((call, child)) = queue.pop_front() {
-            match self.member(child).await {
-                Ok(member) => {
+            match if_readable(self.member(child).await)? {
+                Some(member) => {
                     queue.extend(children(&member.run).into_iter().map(|(_, grandchild)| (call, grandchild)));
                     found.members.push((call, member));
                 }
-                Err(error @ ClientError::Store(_)) => return Err(error),
-                Err(_) => found.unknown.push(call),
+                None => found.unknown.push(call),
             }
         }
         Ok(found)

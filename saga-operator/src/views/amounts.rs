@@ -3,6 +3,7 @@
 
 use super::history::PREVIEW_BYTES;
 use super::run::{RunPage, StepPage};
+use crate::client::if_readable;
 use crate::{Amounts, Operator, ReviewView};
 use saga_engine::{ClientError, Status, client::amounts, storage::codec};
 use saga_model::decide::State;
@@ -90,9 +91,6 @@ impl Operator {
     }
 
     /// Returns the names of the sagas that have a step with an amount.
-    ///
-    /// # Errors
-    /// Fails if the store is unavailable.
     pub async fn sagas_with_amounts(&self) -> Result<BTreeSet<String>, ClientError> {
         let has_amounts = |(_, values): &(String, Values)| values.step_notes.values().any(|notes| notes.has_worth);
         Ok(self.all_values().await?.into_iter().filter(has_amounts).map(|(saga, _)| saga).collect())
@@ -100,9 +98,6 @@ impl Operator {
 
     /// Sums, by saga, the amounts that the matching runs hold, have in doubt or have left behind. This reads the
     /// journal of every matching run that is open or abandoned.
-    ///
-    /// # Errors
-    /// Fails if the store is unavailable.
     pub async fn amounts(&self, filter: RunFilter) -> Result<Vec<(String, Amounts)>, ClientError> {
         let mut sums = Vec::new();
         for saga in self.sagas_with_amounts().await? {
@@ -115,9 +110,6 @@ impl Operator {
     }
 
     /// Returns the amounts of the given runs. Runs without amounts are omitted.
-    ///
-    /// # Errors
-    /// Fails if the store is unavailable.
     pub async fn amounts_of(&self, runs: &[Status]) -> Result<BTreeMap<RunId, Amounts>, ClientError> {
         let (sagas, store) = (self.sagas_with_amounts().await?, &*self.client.store);
         let mut rows = Vec::new();
@@ -135,9 +127,6 @@ impl Operator {
     }
 
     /// Returns the value of the effect under each review, keyed by run and review number.
-    ///
-    /// # Errors
-    /// Fails if the store is unavailable.
     pub async fn amounts_in_review(
         &self,
         reviews: &[ReviewView],
@@ -145,20 +134,14 @@ impl Operator {
         let (sagas, mut found) = (self.sagas_with_amounts().await?, BTreeMap::new());
         for review in reviews.iter().filter(|review| sagas.contains(&review.saga)) {
             let Some(call) = review.call else { continue };
-            match self.engine().inspect(review.run).await {
-                Ok(run) => found.extend(run.amount(call).map(|amount| ((review.run, review.review), amount.clone()))),
-                Err(error @ ClientError::Store(_)) => return Err(error),
-                // An unreadable journal must not hide the review about it.
-                Err(_) => {}
-            }
+            // An unreadable journal must not hide the review about it.
+            let Some(run) = if_readable(self.engine().inspect(review.run).await)? else { continue };
+            found.extend(run.amount(call).map(|amount| ((review.run, review.review), amount.clone())));
         }
         Ok(found)
     }
 
     /// Returns the amounts and links of the given steps. Steps with neither are omitted.
-    ///
-    /// # Errors
-    /// Fails if the store is unavailable.
     pub async fn step_facts(
         &self,
         run: RunId,

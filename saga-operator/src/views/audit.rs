@@ -28,6 +28,7 @@ impl RunPage {
 
 impl Operator {
     /// Returns the notes on a review and on its run, oldest first.
+    #[doc(hidden)]
     pub async fn notes(&self, review: &ReviewView) -> Result<Vec<Recorded>, ClientError> {
         let mut notes = self.client.accepted_records(review.run, "note").await?;
         notes.retain(|note| note.deed.review.is_none_or(|number| number == review.review));

@@ -119,18 +119,12 @@ impl Effects<'_> {
     }
 
     /// Returns the next page of effects, or `None` at the end.
-    ///
-    /// # Errors
-    /// Fails if the store is unavailable.
     pub async fn next(&mut self) -> Result<Option<Vec<Effect>>, ClientError> {
         let page = self.next_with_details().await?;
         Ok(page.map(|page| page.into_iter().map(|details| details.effect).collect()))
     }
 
     /// Like [`Effects::next`], with the labels and the output of each effect.
-    ///
-    /// # Errors
-    /// Fails if the store is unavailable.
     pub async fn next_with_details(&mut self) -> Result<Option<Vec<EffectDetails>>, ClientError> {
         let (store, encoding) = (&*self.operator.client.store, self.operator.encoding());
         let Some(walk) = self.walks.last_mut() else { return Ok(None) };
@@ -170,9 +164,6 @@ impl Effects<'_> {
 impl Operator {
     /// Returns a cursor over the effects of a step that were first sent within `period`, for one tenant or for all. The
     /// inner error is a message for the user if no saga has that step.
-    ///
-    /// # Errors
-    /// Fails if the store is unavailable.
     pub async fn effects(
         &self,
         step: &str,
@@ -231,9 +222,6 @@ impl Operator {
     }
 
     /// Returns the time when the journal recorded the undo of an effect, if it has.
-    ///
-    /// # Errors
-    /// Fails if the store is unavailable.
     pub async fn undone_at(&self, effect: &Effect) -> Result<Option<Timestamp>, ClientError> {
         let mut after = 0;
         loop {

@@ -11,6 +11,7 @@ use std::collections::HashSet;
 
 /// The reason why an ended run must stay in the store.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
 pub enum KeepReason {
     /// A review about a discrepancy is open.
     OpenReview,
@@ -45,9 +46,6 @@ impl<'a> Export<'a> {
     }
 
     /// Returns up to `limit` more runs, or an empty list at the end.
-    ///
-    /// # Errors
-    /// Fails if the store is unavailable.
     pub async fn next(&mut self, limit: usize) -> Result<Vec<ExportedRun>, ClientError> {
         loop {
             if self.rows.is_empty() {
@@ -75,11 +73,9 @@ impl<'a> Export<'a> {
             }
             let all = ReviewFilter { settled: true, run: Some(row.run), ..ReviewFilter::default() };
             let mut reviews = Vec::new();
+            let page_at = |skip: usize| Page { skip: skip as u64, limit: LONGEST_BATCH };
             while reviews.len() % LONGEST_BATCH as usize == 0
-                && let page = client
-                    .store
-                    .questions(all.clone(), Page { skip: reviews.len() as u64, limit: LONGEST_BATCH })
-                    .await?
+                && let page = client.store.questions(all.clone(), page_at(reviews.len())).await?
                 && !page.is_empty()
             {
                 reviews.extend(page.into_iter().map(|row| row.review));

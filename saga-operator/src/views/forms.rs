@@ -72,9 +72,6 @@ impl Operator {
     }
 
     /// Describes the output of the step under review, or returns `None` if its type is unknown.
-    ///
-    /// # Errors
-    /// Fails if the store is unavailable.
     pub async fn expected_output(&self, run: RunId, review: u32) -> Result<Option<Expected>, ClientError> {
         let Some(row) = self.client.review(run, review).await? else { return Ok(None) };
         Ok(self.client.output_shape(&row).await?.and_then(|(_, shape)| Expected::of(&shape)))

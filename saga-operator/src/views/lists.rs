@@ -36,9 +36,6 @@ impl UndeliveredPlace {
 impl Operator {
     /// Lists runs, newest first. Use [`Operator::runs_after`] for the next page, because offsets shift as runs start
     /// and end.
-    ///
-    /// # Errors
-    /// Fails if the store is unavailable.
     pub async fn runs(&self, filter: RunFilter, page: Page) -> Result<Vec<Status>, ClientError> {
         self.statuses(self.client.store.list(filter, page).await?).await
     }
@@ -55,23 +52,17 @@ impl Operator {
     }
 
     /// Lists up to `limit` runs that match a query with label conditions or a position, newest first.
-    ///
-    /// # Errors
-    /// Fails if the store is unavailable.
     pub async fn query_runs(&self, query: RunQuery, limit: u32) -> Result<Vec<Status>, ClientError> {
         self.statuses(self.client.store.query_runs(query, limit).await?).await
     }
 
-    async fn statuses(&self, rows: Vec<RunRow>) -> Result<Vec<Status>, ClientError> {
+    pub(super) async fn statuses(&self, rows: Vec<RunRow>) -> Result<Vec<Status>, ClientError> {
         let context = StatusContext::of(&*self.client.store).await?;
         Ok(rows.into_iter().map(|row| Status::from_row(row, Some(&context))).collect())
     }
 
     /// Lists reviews, oldest first. Use [`Operator::reviews_after`] for the next page, because offsets shift as reviews
     /// are settled.
-    ///
-    /// # Errors
-    /// Fails if the store is unavailable.
     pub async fn reviews(&self, filter: ReviewFilter, page: Page) -> Result<Vec<ReviewView>, ClientError> {
         self.review_views(self.client.store.questions(filter, page).await?).await
     }
@@ -96,9 +87,6 @@ impl Operator {
     }
 
     /// Lists up to `limit` open reviews with another person's proposal, oldest first.
-    ///
-    /// # Errors
-    /// Fails if the store is unavailable.
     pub async fn reviews_awaiting_approval(
         &self,
         filter: ReviewFilter,
@@ -129,26 +117,17 @@ impl Operator {
 
     /// Lists quarantined runs, and runs whose row cannot be read. Use [`Operator::quarantined_after`] for the next
     /// page.
-    ///
-    /// # Errors
-    /// Fails if the store is unavailable.
     pub async fn quarantined(&self, page: Page) -> Result<Vec<Quarantined>, ClientError> {
         Ok(self.client.store.quarantined(page).await?)
     }
 
     /// Lists up to `limit` quarantined runs that follow the one with this [`Quarantined::run`].
-    ///
-    /// # Errors
-    /// Fails if the store is unavailable.
     pub async fn quarantined_after(&self, run: &str, limit: u32) -> Result<Vec<Quarantined>, ClientError> {
         let key = |row: &Quarantined| row.run.clone();
         Ok(after(|page| self.client.store.quarantined(page), key, &run.to_owned(), limit).await?)
     }
 
     /// Lists batches, newest first. Use [`Operator::batches_after`] for the next page.
-    ///
-    /// # Errors
-    /// Fails if the store is unavailable.
     pub async fn batches(&self, page: Page) -> Result<Vec<BatchRow>, ClientError> {
         Ok(self.client.store.batches(page).await?)
     }
@@ -166,17 +145,11 @@ impl Operator {
 
     /// Lists undelivered outbox messages: first the dead letters, then those that a relay still retries, each oldest
     /// first. Use [`Operator::undelivered_after`] for the next page, because offsets shift as messages leave the list.
-    ///
-    /// # Errors
-    /// Fails if the store is unavailable.
     pub async fn undelivered(&self, page: Page) -> Result<Vec<UndeliveredRow>, ClientError> {
         Ok(self.client.store.undelivered_messages(page).await?)
     }
 
     /// Lists up to `limit` undelivered messages that follow `place`.
-    ///
-    /// # Errors
-    /// Fails if the store is unavailable.
     pub async fn undelivered_after(
         &self,
         place: UndeliveredPlace,

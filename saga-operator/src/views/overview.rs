@@ -25,9 +25,6 @@ pub struct Overview {
 
 impl Operator {
     /// Returns a summary of the store and its workers.
-    ///
-    /// # Errors
-    /// Fails if the store is unavailable.
     pub async fn overview(&self) -> Result<Overview, ClientError> {
         let store = &self.client.store;
         Ok(Overview {
@@ -40,22 +37,17 @@ impl Operator {
     }
 
     /// Counts the runs that match the filter, by state. States without runs are omitted.
-    ///
-    /// # Errors
-    /// Fails if the store is unavailable.
     pub async fn count(&self, filter: RunFilter) -> Result<Vec<(State, u64)>, ClientError> {
         Ok(self.client.store.count(filter).await?)
     }
 
     /// Counts the runs that match the filter.
+    #[doc(hidden)]
     pub async fn total(&self, filter: RunFilter) -> Result<u64, ClientError> {
         Ok(self.count(filter).await?.iter().map(|(_, count)| count).sum())
     }
 
     /// Lists the definitions that workers have registered.
-    ///
-    /// # Errors
-    /// Fails if the store is unavailable.
     pub async fn definitions(&self) -> Result<Vec<(DescriptionRow, Option<Arc<StoredDefinition>>)>, ClientError> {
         let mut definitions = Vec::new();
         for row in self.client.store.machines().await? {
@@ -66,9 +58,6 @@ impl Operator {
     }
 
     /// Returns warnings about the store itself, such as a file that keeps growing, each with its remedy.
-    ///
-    /// # Errors
-    /// Fails if the store is unavailable.
     pub async fn warnings(&self) -> Result<Vec<String>, ClientError> {
         let trouble = self.client.store.trouble().await?;
         let warnings = trouble.into_iter().chain(self.client.store.warnings().await?);

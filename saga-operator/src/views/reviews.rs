@@ -69,6 +69,7 @@ pub enum Consequences {
 
 impl ReviewView {
     /// Returns whether the run waits while this review is open.
+    #[doc(hidden)]
     pub fn is_blocking(&self) -> bool {
         !ReviewKind::of(self.review).is_non_blocking()
     }
@@ -138,9 +139,6 @@ impl Operator {
     }
 
     /// Returns the progress of a decision that was accepted when the journal had the length `seen`.
-    ///
-    /// # Errors
-    /// Fails if the store is unavailable.
     pub async fn carried_out(&self, run: RunId, review: u32, seen: u64) -> Result<CarriedOut, ClientError> {
         for stored in self.client.store.journal(run, seen, limits::LONGEST_BATCH).await? {
             match codec::decode(&stored, self.encoding()) {

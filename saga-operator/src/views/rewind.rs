@@ -158,9 +158,6 @@ impl Operator {
     ///
     /// The filter's `owner` is compared with the owner of the run. A filter by review reason or assignee matches no
     /// rewind.
-    ///
-    /// # Errors
-    /// Fails if the store is unavailable.
     pub async fn rewinds_awaiting_approval(
         &self,
         filter: &ReviewFilter,

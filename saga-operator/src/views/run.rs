@@ -4,6 +4,7 @@ use super::history::{AttemptView, HistoryEntry, PREVIEW_BYTES, PayloadFilter, at
 use super::reviews::ReviewView;
 use crate::Operator;
 use saga_engine::client::step_view::{self, MASK, StepView};
+use saga_engine::storage::encoding::Encoding;
 use saga_engine::{ClientError, Status, key_of, storage::codec};
 use saga_model::definition::{Fingerprint, Promise, StoredDefinition};
 use saga_model::journal::{End, Entry, Phase, Run};
@@ -152,9 +153,6 @@ impl Operator {
     }
 
     /// Returns the latest entry of `page` in which a worker rejected a decision about this review.
-    ///
-    /// # Errors
-    /// Fails if the store is unavailable.
     pub async fn last_failed_decision<'a>(
         &self,
         page: &'a RunPage,
@@ -174,22 +172,15 @@ impl Operator {
     }
 }
 
-fn steps(
-    run: &Run,
-    entries: &[StoredEntry],
-    encoding: &saga_engine::storage::encoding::Encoding,
-    filter: PayloadFilter<'_>,
-) -> Vec<StepPage> {
+fn steps(run: &Run, entries: &[StoredEntry], encoding: &Encoding, filter: PayloadFilter<'_>) -> Vec<StepPage> {
     let mut tries = attempts(entries, encoding);
     let page = |mut step: StepView| {
         step.inputs = step.inputs.into_iter().map(|(name, text)| (name, filter.text(text))).collect();
         step.output = step.output.map(|output| filter.text(output));
+        let adopted_key = run.step(step.call).and_then(|known| known.key.clone());
         StepPage {
             promise: filter.definition.and_then(|known| known.step(&step.step)).cloned(),
-            key: run
-                .step(step.call)
-                .and_then(|known| known.key.clone())
-                .unwrap_or_else(|| key_of(run.id, step.call, &step.step, Phase::Forward)),
+            key: adopted_key.unwrap_or_else(|| key_of(run.id, step.call, &step.step, Phase::Forward)),
             tries: tries.remove(&step.call).unwrap_or_default(),
             view: step,
         }

@@ -8,9 +8,6 @@ use saga_engine::client::schedules::stored::existing;
 
 impl Operator {
     /// Lists up to `limit` schedules whose names sort after `after`. Pass `""` for the first page.
-    ///
-    /// # Errors
-    /// Fails if the store is unavailable.
     pub async fn schedules(&self, after: &str, limit: u32) -> Result<Vec<ScheduleStatus>, ClientError> {
         let Some(table) = self.client.store.schedules() else { return Ok(Vec::new()) };
         let (now, mut listed) = (self.client.now().await?, Vec::new());

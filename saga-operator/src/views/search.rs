@@ -2,7 +2,7 @@
 //! runs.
 
 use crate::{Operator, open_states};
-use saga_engine::{ClientError, Status, client::status::StatusContext};
+use saga_engine::{ClientError, Status};
 use saga_model::run::{RunId, Timestamp};
 use saga_store::{Page, RunFilter, RunQuery, RunRow};
 use serde::Serialize;
@@ -29,9 +29,6 @@ pub struct SearchResult {
 impl Operator {
     /// Searches open and ended runs by ID, key, label, the idempotency key of a step, or the remote reference in a
     /// review. Also matches text within the key, the last error and the reason why the run is not progressing.
-    ///
-    /// # Errors
-    /// Fails if the store is unavailable.
     pub async fn search(&self, text: &str) -> Result<SearchResult, ClientError> {
         let (store, text) = (&self.client.store, text.trim());
         let mut found: Vec<RunRow> = Vec::new();
@@ -49,11 +46,8 @@ impl Operator {
                 query.labels.push(condition);
                 found.extend(store.query_runs(query, MAX_RESULTS).await?);
             }
-            since = store
-                .list(RunFilter::default(), Page { skip: SCAN_LIMIT, limit: 1 })
-                .await?
-                .pop()
-                .map(|row| row.created);
+            let beyond_limit = store.list(RunFilter::default(), Page { skip: SCAN_LIMIT, limit: 1 }).await?;
+            since = beyond_limit.last().map(|row| row.created);
             let mut parts = vec![RunFilter { created_from: since, ..RunFilter::default() }];
             if since.is_some() {
                 let open = RunFilter { states: open_states(), ..RunFilter::default() };
@@ -67,22 +61,13 @@ impl Operator {
                 found.extend(store.list(with_text, Page::first(MAX_RESULTS)).await?);
             }
         }
-        let mut rows: Vec<RunRow> = Vec::new();
-        for row in found {
-            if rows.len() < MAX_RESULTS as usize && rows.iter().all(|known| known.run != row.run) {
-                rows.push(row);
-            }
-        }
-        let context = StatusContext::of(&**store).await?;
-        let runs = rows.into_iter().map(|row| Status::from_row(row, Some(&context))).collect();
-        Ok(SearchResult { runs, since, many_open })
+        let mut seen = BTreeSet::new();
+        let rows = found.into_iter().filter(|row| seen.insert(row.run)).take(MAX_RESULTS as usize).collect();
+        Ok(SearchResult { runs: self.statuses(rows).await?, since, many_open })
     }
 
     /// Looks up a run by its ID, its key, `tenant/key`, or the idempotency key of one of its steps or undos in any
     /// [form](saga_model::key::KeyForm). `tenant` is the tenant of the key, or empty for none.
-    ///
-    /// # Errors
-    /// Fails if the store is unavailable.
     pub async fn run_named(&self, tenant: &str, name: &str) -> Result<Option<RunId>, ClientError> {
         let store = &self.client.store;
         let parse_id = |text: &str| text.parse::<RunId>().ok();
@@ -109,9 +94,6 @@ impl Operator {
 
     /// Like [`Operator::run_named`] without a tenant, but also accepts the ID of a purged run, whose audit records
     /// remain.
-    ///
-    /// # Errors
-    /// Fails if the store is unavailable.
     pub async fn resolve_run(&self, name: &str) -> Result<Option<RunId>, ClientError> {
         Ok(self.run_named("", name).await?.or_else(|| name.parse().ok()))
     }

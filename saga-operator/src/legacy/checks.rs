@@ -1,0 +1,70 @@
+//! Released methods that check a single action. [`Operator::plan`] checks any action.
+
+#[cfg(feature = "schedules")]
+use crate::OperatorAction;
+use crate::refusal::Checked;
+use crate::{NewStart, Operator};
+use saga_engine::ClientError;
+use saga_model::journal::Decision;
+use saga_model::run::RunId;
+#[cfg(feature = "schedules")]
+use saga_model::schedule::ScheduleAction;
+use saga_store::DefinitionRow;
+
+fn message(checked: Checked<()>) -> Result<Option<String>, ClientError> {
+    Ok(checked?.err().map(|refusal| refusal.to_string()))
+}
+
+impl Operator {
+    /// Returns the definition that [`Operator::start`] would use, or the reason why the start is invalid.
+    #[deprecated(since = "0.1.2", note = "use `plan`")]
+    pub async fn preview_start(&self, start: &NewStart) -> Result<Result<DefinitionRow, String>, ClientError> {
+        Ok(self.check_start(start).await?.map_err(|refusal| refusal.to_string()))
+    }
+
+    /// Returns the reason why this signal cannot be sent to the run, if any.
+    #[deprecated(since = "0.1.2", note = "use `plan`")]
+    pub async fn signal_refused(&self, run: RunId, signal: &str, value: &str) -> Result<Option<String>, ClientError> {
+        message(self.check_signal(run, signal, value).await)
+    }
+
+    /// Returns the reason why a text is not a valid input of the run's saga, if any.
+    #[deprecated(since = "0.1.2", note = "use `plan`")]
+    pub async fn input_refused(&self, run: RunId, input: &str) -> Result<Option<String>, ClientError> {
+        message(self.client.check_input(&self.client.definition_row(run).await?, input).await)
+    }
+
+    /// Returns the reason why the output in a decision is invalid, if any.
+    #[deprecated(since = "0.1.2", note = "use `plan`")]
+    pub async fn output_refused(
+        &self,
+        run: RunId,
+        review: u32,
+        decision: &Decision,
+    ) -> Result<Option<String>, ClientError> {
+        let Some(row) = self.client.review(run, review).await? else { return Ok(None) };
+        message(self.client.check_output(&row, decision).await)
+    }
+
+    /// Returns the message of the refusal if the principal's role does not allow this change to schedules.
+    #[cfg(feature = "schedules")]
+    #[deprecated(since = "0.1.2", note = "use `authorize`")]
+    pub fn may_not_change_schedule(&self, change: ScheduleAction) -> Option<String> {
+        self.authorize(&OperatorAction::ChangeSchedule { name: String::new(), change })
+            .err()
+            .map(|refusal| refusal.to_string())
+    }
+
+    /// Returns how many times [`Operator::change_schedule`] would add to the backlog, or the message of its refusal.
+    #[cfg(feature = "schedules")]
+    #[deprecated(since = "0.1.2", note = "use `plan`")]
+    pub async fn preview_schedule(
+        &self,
+        name: &str,
+        change: ScheduleAction,
+        why: &str,
+    ) -> Result<Result<usize, String>, ClientError> {
+        let plan = self.plan(OperatorAction::ChangeSchedule { name: name.to_owned(), change }).await?;
+        Ok(plan.check(why).map(|()| plan.details.schedule_times).map_err(|refusal| refusal.to_string()))
+    }
+}
