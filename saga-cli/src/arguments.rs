@@ -13,7 +13,7 @@ pub(crate) use reconcile::Reconcile;
 pub(crate) use retention::{Archive, Import, Journal};
 pub(crate) use run_control::{ControlCommand, InputCommand, Start, ValueArgs};
 pub(crate) use schedule::{ScheduleArgs, ScheduleCommand};
-pub(crate) use selectors::{AuditFilterArgs, ReasonArg, ReviewSelector, RunFilterArgs, RunSelector, StateArg};
+pub(crate) use selectors::{AuditFilterArgs, ReasonArg, ReviewSelector, RunFilterArgs, RunSelector};
 
 use crate::screen::Format;
 use clap::{Parser, Subcommand, ValueEnum};
@@ -24,10 +24,8 @@ use saga_core::journal::Reason;
 use saga_core::operator::{OperatorClient, Role};
 use saga_operator::text::parse_duration;
 use selectors::{reason, rename_until_flag, review_cursor, role, version};
-use std::fmt;
 use std::net::SocketAddr;
 use std::path::PathBuf;
-use std::sync::Arc;
 use std::time::Duration;
 use uuid::Uuid;
 
@@ -38,7 +36,7 @@ use uuid::Uuid;
 ///
 /// Exit codes: 0 success; 1 the store failed; 2 invalid or incomplete arguments; 3 refused; 4 partial success, or
 /// `store check` or `reconcile` found a problem.
-#[derive(Debug, Parser)]
+#[derive(Parser)]
 #[command(name = "saga", version, max_term_width = 110)]
 pub(crate) struct Arguments {
     /// The path of a SQLite file, or postgres://user@host/database (several hosts are allowed). Other users of the
@@ -78,36 +76,13 @@ pub(crate) struct Arguments {
     #[arg(long, global = true)]
     pub(crate) dry_run: bool,
     #[arg(skip)]
-    pub(crate) prepare: Prepare,
+    pub(crate) prepare: Option<Prepare>,
     #[command(subcommand)]
     pub(crate) command: Command,
 }
 
 /// A hook that configures the operator client before its first use.
-#[derive(Clone)]
-pub(crate) struct Prepare(Arc<dyn Fn(OperatorClient) -> OperatorClient + Send + Sync>);
-
-impl Prepare {
-    pub(crate) fn new(prepare: impl Fn(OperatorClient) -> OperatorClient + Send + Sync + 'static) -> Prepare {
-        Prepare(Arc::new(prepare))
-    }
-
-    pub(crate) fn apply(&self, client: OperatorClient) -> OperatorClient {
-        (self.0)(client)
-    }
-}
-
-impl Default for Prepare {
-    fn default() -> Self {
-        Prepare::new(|client| client)
-    }
-}
-
-impl fmt::Debug for Prepare {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("Prepare")
-    }
-}
+pub(crate) type Prepare = Box<dyn Fn(OperatorClient) -> OperatorClient + Send + Sync>;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {

@@ -117,8 +117,8 @@ fn looks_like_address(text: &str) -> bool {
 
 /// Opens the existing store and returns its operator client.
 pub(crate) async fn client(arguments: &Arguments) -> Result<OperatorClient, Exit> {
-    let store = StoreAddress::of(arguments)?.open(arguments, false).await?;
-    Ok(arguments.prepare.apply(OperatorClient::new(store)))
+    let client = OperatorClient::new(StoreAddress::of(arguments)?.open(arguments, false).await?);
+    Ok(if let Some(prepare) = &arguments.prepare { prepare(client) } else { client })
 }
 
 /// Returns the name of the person who runs this command.
@@ -138,15 +138,13 @@ fn account_name() -> Option<String> {
 
 /// Opens the store as the person who runs this command. `payloads` grants the right to read inputs and results.
 pub(crate) async fn operator(arguments: &Arguments, payloads: bool) -> Result<Operator, Exit> {
-    operator_named(arguments, actor_name(arguments)?, payloads).await
+    let principal = principal(arguments, payloads)?;
+    Ok(client(arguments).await?.operator(principal))
 }
 
 /// Like [`operator`], for read-only commands, which do not require a name.
 pub(crate) async fn reader(arguments: &Arguments, payloads: bool) -> Result<Operator, Exit> {
-    operator_named(arguments, actor_name(arguments).unwrap_or_else(|_| "unknown".to_owned()), payloads).await
-}
-
-async fn operator_named(arguments: &Arguments, name: String, payloads: bool) -> Result<Operator, Exit> {
+    let name = actor_name(arguments).unwrap_or_else(|_| "unknown".to_owned());
     Ok(client(arguments).await?.operator(principal_named(arguments, name, payloads)))
 }
 

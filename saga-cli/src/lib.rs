@@ -42,7 +42,7 @@ pub fn run(
     arguments: impl IntoIterator<Item = OsString>,
     prepare: impl Fn(OperatorClient) -> OperatorClient + Send + Sync + 'static,
 ) -> ExitCode {
-    run_with(arguments.into_iter().collect(), Prepare::new(prepare))
+    run_with(arguments.into_iter().collect(), Box::new(prepare))
 }
 
 /// Kept non-generic so that the commands' futures are compiled once, not in every program that calls [`run`].
@@ -55,7 +55,7 @@ fn run_with(arguments: Vec<OsString>, prepare: Prepare) -> ExitCode {
             return ExitCode::from(u8::try_from(error.exit_code()).unwrap_or(2));
         }
     };
-    arguments.prepare = prepare;
+    arguments.prepare = Some(prepare);
     let runtime = match tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build() {
         Ok(runtime) => runtime,
         Err(error) => return exit::Exit::Failed(format!("cannot start the async runtime: {error}")).report(),

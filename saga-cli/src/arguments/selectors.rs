@@ -20,7 +20,7 @@ pub(crate) struct ReasonArg {
 }
 
 /// Selects one run.
-#[derive(Debug, Args)]
+#[derive(Debug, Clone, Args)]
 pub(crate) struct RunSelector {
     /// The ID or the key of the run
     pub(crate) run: String,
@@ -129,16 +129,12 @@ pub(super) fn role(name: &str) -> Result<Role, String> {
     parse_choice(Role::ALL.map(|role| (role, role.name())), name)
 }
 
-/// A value of `--state`.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum StateArg {
-    All,
-    One(State),
-}
+/// A value of `--state`, or `None` for `all`. The alias keeps clap from treating the value as optional.
+type StateArg = Option<State>;
 
 fn state(name: &str) -> Result<StateArg, String> {
-    let states = State::ALL.into_iter().map(|state| (StateArg::One(state), state.name()));
-    parse_choice(states.chain([(StateArg::All, "all")]), name)
+    let states = State::ALL.into_iter().map(|state| (Some(state), state.name()));
+    parse_choice(states.chain([(None, "all")]), name)
 }
 
 pub(super) fn review_cursor(text: &str) -> Result<(RunId, u32), String> {

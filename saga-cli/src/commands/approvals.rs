@@ -4,7 +4,7 @@ use crate::escape::key;
 use crate::exit::Exit;
 use crate::screen::Screen;
 use saga_core::operator::{Operator, ReviewView, RewindPreview};
-use saga_core::store::ReviewFilter;
+use saga_core::store::{ReviewFilter, RunRow};
 use saga_operator::text::decision_name;
 use serde::Serialize;
 
@@ -26,12 +26,8 @@ pub(super) async fn list(operator: &Operator, filter: ReviewFilter, limit: u32, 
     let reviews = operator.reviews_awaiting_approval(filter.clone(), limit.saturating_add(1)).await?;
     let mut rows: Vec<Proposal> = reviews.into_iter().map(|review| Proposal::Review(Box::new(review))).collect();
     for (run, preview) in operator.rewinds_awaiting_approval(&filter).await? {
-        rows.push(Proposal::Rewind {
-            tenant: run.tenant,
-            key: run.key,
-            saga: run.definition.saga,
-            preview: Box::new(preview),
-        });
+        let RunRow { tenant, key, definition, .. } = run;
+        rows.push(Proposal::Rewind { tenant, key, saga: definition.saga, preview: Box::new(preview) });
     }
     let has_more = rows.len() > limit as usize;
     rows.truncate(limit as usize);

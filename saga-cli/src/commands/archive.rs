@@ -1,7 +1,7 @@
 //! `saga store archive`. A run is deleted only after a file that contains all of it is durable.
 
+use super::print_answer;
 use super::request::{Confirm, Request};
-use super::{Count, print_answer};
 use crate::archive_files::{self, NewFile};
 use crate::arguments::Archive;
 use crate::exit::Exit;
@@ -12,6 +12,7 @@ use saga_core::store::RunFilter;
 use saga_core::{RunId, Timestamp};
 use saga_operator::{KeepReason, ended_before};
 use serde::Serialize;
+use serde_json::json;
 use std::collections::HashMap;
 use std::path::PathBuf;
 
@@ -37,7 +38,7 @@ impl Archived {
             KeepReason::OpenReview => self.kept_for_reviews += 1,
             KeepReason::Blobs => self.kept_for_blobs += 1,
             KeepReason::Encoded => self.kept_for_codec += 1,
-            KeepReason::NeededByOpenRun => self.kept_for_open_runs += 1,
+            _ => self.kept_for_open_runs += 1,
         }
     }
 }
@@ -60,7 +61,7 @@ pub(super) async fn perform(operator: &Operator, args: &Archive, screen: Screen)
     let request = Request::new(operator, action, &args.reason.text, description)
         .await?
         .confirmed(Confirm::Typed(count.to_string()), text);
-    if !request.confirm_or_dry_run(screen, Count { count })? {
+    if !request.confirm_or_dry_run(screen, json!({ "count": count }))? {
         return Ok(());
     }
     if request.refusal().is_some() {

@@ -34,7 +34,7 @@ pub(super) async fn perform(arguments: &Arguments, command: &AuditCommand, scree
             let rows: Vec<Recorded> = entries.into_iter().map(|entry| entry.recorded).collect();
             let names = ["#", "AT", "WHO", "WHAT", "RUN", "REASON", "REFUSED BECAUSE"];
             screen.list(&rows, &names, "no audit records match", |row| cells(row, screen))?;
-            print_next_page_hint(rows.len(), *limit, rows.last().map(|last| last.number.to_string()));
+            print_next_page_hint(rows.len(), *limit, rows.last().map(|last| last.number));
             Ok(())
         }
         AuditCommand::Export => for_each_record(&operator, |entry| screen.print(&audit_line(entry))).await.map(drop),

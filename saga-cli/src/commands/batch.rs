@@ -4,6 +4,7 @@ use super::request::{Confirm, Request};
 use super::{Intent, dry_run, print_next_page_hint};
 use crate::arguments::{Arguments, BatchActionArg, BatchCommand, RunSelector};
 use crate::connection::{find_run, operator, reader};
+use crate::escape::one_line;
 use crate::exit::Exit;
 use crate::screen::{Screen, print_message};
 use indicatif::{ProgressBar, ProgressStyle};
@@ -11,6 +12,7 @@ use saga_core::RunId;
 use saga_core::operator::{ActionOutcome, Answer, BatchAction, Operator, OperatorAction};
 use saga_core::store::{BatchRow, Page};
 use serde::Serialize;
+use serde_json::json;
 use std::collections::BTreeMap;
 use std::time::Duration;
 use uuid::Uuid;
@@ -27,23 +29,18 @@ pub(super) async fn perform(arguments: &Arguments, command: &BatchCommand, scree
             } else {
                 select_runs(&operator, runs, filter.tenant.as_deref().unwrap_or_default(), &action).await?
             };
+            let (name, count) = (action.name(), items.len());
             let report_skipped = |()| match skipped {
                 0 => Ok(()),
-                _ => Err(Exit::Partial(format!("{skipped} of the selected runs do not allow {}", action.name()))),
+                _ => Err(Exit::Partial(format!("{skipped} of the selected runs do not allow {name}"))),
             };
-            let intent = format!("{} {} runs", action.name(), items.len());
             let sample: Vec<RunId> = items.iter().take(5).map(|(run, _)| *run).collect();
             let ids = sample.iter().map(RunId::to_string).collect::<Vec<_>>().join("\n  ");
             let text = if sample.is_empty() { String::new() } else { format!("For example:\n  {ids}") };
-            let (name, details) = (action.name(), DryRunDetails { count: items.len(), sample });
-            let request = Request::new(
-                &operator,
-                OperatorAction::CreateBatch { action: action.clone(), items },
-                &reason.text,
-                intent,
-            )
-            .await?;
-            if details.count == 0 && (skipped > 0 || !screen.dry_run) {
+            let details = json!({ "count": count, "sample": sample });
+            let create = OperatorAction::CreateBatch { action, items };
+            let request = Request::new(&operator, create, &reason.text, format!("{name} {count} runs")).await?;
+            if count == 0 && (skipped > 0 || !screen.dry_run) {
                 let which = if runs.is_empty() { "no run matches these filters and" } else { "no chosen run" };
                 let empty = format!("{which} allows {name}");
                 return match screen.dry_run {
@@ -51,7 +48,7 @@ pub(super) async fn perform(arguments: &Arguments, command: &BatchCommand, scree
                     false => Err(Exit::Refused(empty)),
                 };
             }
-            match request.confirmed(Confirm::Typed(details.count.to_string()), text).submit(screen, details).await? {
+            match request.confirmed(Confirm::Typed(count.to_string()), text).submit(screen, details).await? {
                 Some(ActionOutcome::BatchCreated { batch, .. }) => {
                     run_batch(&operator, batch, *pause, screen).await.and_then(report_skipped)
                 }
@@ -66,38 +63,31 @@ pub(super) async fn perform(arguments: &Arguments, command: &BatchCommand, scree
             let rows: Vec<BatchSummary> = batches.iter().map(BatchSummary::of).collect();
             let names = ["BATCH", "AT", "BY", "ACTION", "ACCEPTED", "REFUSED", "LEFT", "REASON"];
             screen.list(&rows, &names, "no batches", |row| {
-                let numbers = [row.done, row.refused, row.left].map(|number| number.to_string());
-                let [done, refused, left] = numbers;
+                let [done, refused, left] = [row.done, row.refused, row.left].map(|number| number.to_string());
+                let stopped = row.stopped_by.as_ref().map_or_else(String::new, |by| format!(", stopped by {by}"));
+                let action = format!("{}{stopped}", row.action);
                 vec![
                     row.batch.to_string(),
                     row.at.clone(),
                     row.by.clone(),
-                    match &row.stopped_by {
-                        Some(by) => format!("{}, stopped by {by}", row.action),
-                        None => row.action.clone(),
-                    },
+                    action,
                     done,
                     refused,
                     left,
                     row.why.clone(),
                 ]
             })?;
-            print_next_page_hint(rows.len(), *limit, rows.last().map(|last| last.batch.to_string()));
+            print_next_page_hint(rows.len(), *limit, rows.last().map(|last| last.batch));
             Ok(())
         }
-        BatchCommand::Show { batch } => {
-            let row = operator.batch(*batch).await?;
-            let row = row.ok_or_else(|| Exit::Refused(format!("there is no batch {batch}: see `saga batch list`")))?;
-            print_batch(&operator, screen, &row).await
-        }
+        BatchCommand::Show { batch } => print_batch(&operator, screen, &find_batch(&operator, *batch).await?).await,
         BatchCommand::Resume { batch, pause } => {
-            let row = operator.batch(*batch).await?;
-            let row = row.ok_or_else(|| Exit::Refused(format!("there is no batch {batch}: see `saga batch list`")))?;
+            let row = find_batch(&operator, *batch).await?;
             if screen.dry_run {
                 let left = row.left();
                 let intent = Intent::new(format!("resume the batch for {left} runs"), format!("work off {left} runs"));
                 let refused = operator.authorize_batch(&row).err().map(|refusal| refusal.to_string());
-                return dry_run(screen, refused, &intent, Remaining { left }, "");
+                return dry_run(screen, refused, &intent, json!({ "left": left }), "");
             }
             let action = BatchSummary::of(&row).action;
             screen.confirm(&format!("This will resume the batch for {} runs: {action}.", row.left()))?;
@@ -108,6 +98,11 @@ pub(super) async fn perform(arguments: &Arguments, command: &BatchCommand, scree
             Request::new(&operator, action, &reason.text, format!("stop batch {batch}")).await?.run(screen).await
         }
     }
+}
+
+async fn find_batch(operator: &Operator, batch: Uuid) -> Result<BatchRow, Exit> {
+    let row = operator.batch(batch).await?;
+    row.ok_or_else(|| Exit::Refused(format!("there is no batch {batch}: see `saga batch list`")))
 }
 
 /// Returns the named runs that allow the action, and the number of those that do not.
@@ -129,17 +124,6 @@ async fn select_runs(
         print_message(&format!("skipped: `{name}` does not allow {}", action.name()));
     }
     Ok((items, runs.len()))
-}
-
-#[derive(Serialize)]
-struct DryRunDetails {
-    count: usize,
-    sample: Vec<RunId>,
-}
-
-#[derive(Serialize)]
-struct Remaining {
-    left: u64,
 }
 
 /// A batch without its items, of which there may be many.
@@ -208,11 +192,8 @@ async fn run_batch(operator: &Operator, batch: Uuid, pause: Duration, screen: Sc
         proposed += u64::from(matches!(progress.answer, Answer::Proposed { .. }));
         bar.set_length(progress.of as u64);
         bar.set_position(progress.done as u64);
-        if let Answer::Refused { .. } | Answer::Already { .. } = &progress.answer {
-            let message = crate::escape::one_line(&format!("{}: {}", progress.run, progress.answer), 300);
-            if !screen.format.is_json() {
-                bar.suspend(|| eprintln!("{message}"))
-            }
+        if !progress.answer.is_accepted() && !screen.format.is_json() {
+            bar.suspend(|| eprintln!("{}", one_line(&format!("{}: {}", progress.run, progress.answer), 300)));
         }
     });
     let row = row

@@ -17,15 +17,14 @@ pub(super) async fn serve(
     proxies: &[Proxy],
     screen: Screen,
 ) -> Result<(), Exit> {
-    let usage_error = |error: &dyn std::fmt::Display| Exit::Usage(error.to_string());
     let (people, token) = match people {
         Some(file) => {
             let text = crate::files::text(file)?;
-            (People::read(&text).map_err(|error| usage_error(&format!("{}: {error}", file.display())))?, None)
+            (People::read(&text).map_err(|error| Exit::Usage(format!("{}: {error}", file.display())))?, None)
         }
         None => {
             let (token, person) = person(arguments, None, true)?;
-            (People::new(vec![person]).map_err(|error| usage_error(&error))?, Some(token))
+            (People::new(vec![person]).map_err(|error| Exit::Usage(error.to_string()))?, Some(token))
         }
     };
     let client = client(arguments).await?;

@@ -163,13 +163,11 @@ pub(super) async fn print_outcome(
     let message = match &carried_out {
         CarriedOut::Yes { action } => {
             let name = text::decision_name(view, *action).replace('_', " ");
-            match view.reason {
-                // A discrepancy review does not change the state of its run.
-                Reason::Discrepancy => format!("carried out: {name}"),
-                _ => format!(
-                    "carried out: {name}. The run is now {}",
-                    describe_state(operator, view.run, started).await?
-                ),
+            // A discrepancy review does not change the state of its run.
+            if view.reason == Reason::Discrepancy {
+                format!("carried out: {name}")
+            } else {
+                format!("carried out: {name}. The run is now {}", describe_state(operator, view.run, started).await?)
             }
         }
         CarriedOut::No { why } => why.clone(),

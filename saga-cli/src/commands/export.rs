@@ -1,7 +1,7 @@
 //! `saga run journal --open` and `saga run import`: exports runs as JSON lines, and imports them for viewing.
 
+use super::dry_run;
 use super::request::Request;
-use super::{Count, dry_run};
 use crate::archive_files;
 use crate::arguments::{Arguments, Import, Journal};
 use crate::connection::{operator, principal};
@@ -13,6 +13,7 @@ use saga_core::store::audit::AuditRecord;
 use saga_core::store::{Change, ExportedRun, OperatorStore, RunFilter};
 use saga_sqlite::{SqliteOptions, SqliteStore};
 use serde::Serialize;
+use serde_json::json;
 use std::io::IsTerminal;
 use std::path::PathBuf;
 
@@ -36,11 +37,10 @@ pub(super) async fn export_open_runs(arguments: &Arguments, args: &Journal, scre
     let reason = args.reason.as_deref().unwrap_or_default();
     if screen.dry_run {
         let count = operator.total(filter.clone()).await?;
-        let (action, intent) = (
-            OperatorAction::Export { filter: Box::new(filter) },
-            format!("export {count} open runs, with no value masked"),
-        );
-        return Request::new(&operator, action, reason, intent).await?.run_with(screen, Count { count }).await;
+        let action = OperatorAction::Export { filter: Box::new(filter) };
+        let intent = format!("export {count} open runs, with no value masked");
+        let request = Request::new(&operator, action, reason, intent).await?;
+        return request.run_with(screen, json!({ "count": count })).await;
     }
     let mut export = match operator.export(filter, reason).await? {
         Ok(export) => export,
@@ -84,7 +84,7 @@ pub(super) async fn import(arguments: &Arguments, args: &Import, screen: Screen)
             archive_files::read(file)?.try_for_each(|run| run.map(|_| count += 1))?;
         }
         let intent = format!("read {count} runs into {into}, except those that it has");
-        return dry_run(screen, refused, &intent.into(), Count { count }, "");
+        return dry_run(screen, refused, &intent.into(), json!({ "count": count }), "");
     }
     let audit_record = |detail| AuditRecord { detail, ..principal.audit_record("import", None, "") };
     if let Some(refusal) = refused {

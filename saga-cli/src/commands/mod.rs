@@ -8,7 +8,7 @@ mod console;
 mod decision;
 mod definition;
 mod export;
-pub(crate) mod outbox;
+mod outbox;
 mod reconcile;
 mod request;
 mod review;
@@ -19,7 +19,7 @@ mod run_list;
 mod schedule;
 mod store;
 
-use crate::arguments::{Arguments, Command, RunFilterArgs, StateArg};
+use crate::arguments::{Arguments, Command, RunFilterArgs};
 use crate::exit::Exit;
 use crate::screen::Screen;
 use clap::CommandFactory;
@@ -29,6 +29,7 @@ use saga_core::operator::{Answer, open_states};
 use saga_core::store::RunFilter;
 use saga_core::store::limits::LONGEST_BATCH;
 use serde::Serialize;
+use std::fmt::Display;
 
 pub(crate) async fn perform(arguments: Arguments) -> Result<(), Exit> {
     let screen = Screen { format: arguments.output, yes: arguments.yes, dry_run: arguments.dry_run };
@@ -104,20 +105,10 @@ fn dry_run<T: Serialize>(
 }
 
 /// Prints the flag for the next page if this page is full.
-fn print_next_page_hint(rows: usize, limit: u32, next: Option<String>) {
+fn print_next_page_hint(rows: usize, limit: u32, next: Option<impl Display>) {
     if let Some(next) = next.filter(|_| rows >= limit.min(LONGEST_BATCH) as usize) {
         eprintln!("there may be more: add `--after {next}`");
     }
-}
-
-/// The details of a dry run that has none.
-#[derive(Serialize)]
-struct NoDetails {}
-
-/// The details of a dry run that counts runs.
-#[derive(Serialize)]
-struct Count {
-    count: u64,
 }
 
 impl RunFilterArgs {
@@ -125,15 +116,8 @@ impl RunFilterArgs {
         if self.from.zip(self.until).is_some_and(|(from, until)| from >= until) {
             return Err(Exit::Usage("the period ends before `--from`: swap the two times".to_owned()));
         }
-        let selected: Option<Vec<State>> = self
-            .state
-            .iter()
-            .map(|state_arg| match state_arg {
-                StateArg::One(state) => Some(*state),
-                StateArg::All => None,
-            })
-            .collect();
-        let states = match selected {
+        // `None` stands for `all`, so the result is `None` if any flag has that value.
+        let states = match self.state.iter().copied().collect::<Option<Vec<State>>>() {
             Some(selected) if selected.is_empty() && !self.all => open_states(),
             selected => selected.unwrap_or_default(),
         };

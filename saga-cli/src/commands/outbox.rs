@@ -32,19 +32,16 @@ pub(super) async fn perform(arguments: &Arguments, command: &OutboxCommand, scre
                 format!("retry the message {message}"),
                 format!("have a relay send the message {message} again"),
             );
-            Request::new(&operator, OperatorAction::RetryMessage { message: *message }, &reason.text, intent)
-                .await?
-                .run(screen)
-                .await
+            let action = OperatorAction::RetryMessage { message: *message };
+            Request::new(&operator, action, &reason.text, intent).await?.run(screen).await
         }
         OutboxCommand::Skip { message, reason } => {
             let intent = Intent::new(
                 format!("delete the message {message} without delivering it, and unblock the next one with its key"),
                 format!("remove the message {message}: nobody gets it, and the next one with its key can go"),
             );
-            let request =
-                Request::new(&operator, OperatorAction::SkipMessage { message: *message }, &reason.text, intent)
-                    .await?;
+            let action = OperatorAction::SkipMessage { message: *message };
+            let request = Request::new(&operator, action, &reason.text, intent).await?;
             request.confirmed(Confirm::Yes, "").run(screen).await
         }
     }

@@ -1,6 +1,6 @@
 //! The common flow of commands that make a change: plan, print a dry run or ask for confirmation, then apply.
 
-use super::{Intent, NoDetails, dry_run, print_answer};
+use super::{Intent, dry_run, print_answer};
 use crate::exit::Exit;
 use crate::screen::Screen;
 use saga_core::operator::{ActionOutcome, ActionPlan, Answer, Operator, OperatorAction, Refusal};
@@ -68,10 +68,9 @@ impl<'a> Request<'a> {
     /// Applies the plan. A refusal becomes the command's error.
     pub(super) async fn apply(&self, screen: Screen) -> Result<ActionOutcome, Exit> {
         self.operator.apply(&self.plan, self.reason).await?.map_err(|refusal| {
-            let answer = if refusal == Refusal::ReasonRequired {
-                Answer::Refused { why: explain(&refusal) }
-            } else {
-                refusal.clone().into()
+            let answer = match &refusal {
+                Refusal::ReasonRequired => Answer::Refused { why: explain(&refusal) },
+                other => other.clone().into(),
             };
             print_answer(screen, &answer).err().unwrap_or_else(|| Exit::Refused(explain(&refusal)))
         })
@@ -94,6 +93,6 @@ impl<'a> Request<'a> {
     }
 
     pub(super) async fn run(&self, screen: Screen) -> Result<(), Exit> {
-        self.run_with(screen, NoDetails {}).await
+        self.run_with(screen, ()).await
     }
 }

@@ -2,14 +2,14 @@
 
 use super::decision::{cancelled, consequences, decide, print_outcome};
 use super::request::{Confirm, Request};
-use super::{Intent, NoDetails, print_next_page_hint};
+use super::{Intent, print_next_page_hint};
 use crate::arguments::{Arguments, Resolution, ReviewCommand};
 use crate::connection::{find_review, find_review_offering, find_review_where, operator, reader};
 use crate::escape::{key, one_line, quoted};
 use crate::exit::Exit;
 use crate::screen::{Format, Screen};
 use saga_core::journal::{Action, Decision, Reason};
-use saga_core::operator::{Expected, OperatorAction, ReviewView};
+use saga_core::operator::{Expected, OperatorAction, Proposed, ReviewView};
 use saga_core::store::audit::Recorded;
 use saga_core::store::{Page, ReviewFilter};
 use saga_core::{Payload, Timestamp};
@@ -83,15 +83,8 @@ pub(super) async fn perform(arguments: &Arguments, command: &ReviewCommand, scre
                 format!("assign review {review} of run {run} to {name}"),
                 format!("give question {review} of run {run} to {name}"),
             );
-            Request::new(
-                &operator,
-                OperatorAction::Assign { run, review, to: to.clone(), seen_assignee: None },
-                "",
-                intent,
-            )
-            .await?
-            .run(screen)
-            .await
+            let action = OperatorAction::Assign { run, review, to: to.clone(), seen_assignee: None };
+            Request::new(&operator, action, "", intent).await?.run(screen).await
         }
         ReviewCommand::Escalate { selector, to, reason } => {
             let view = find_review(&operator, selector).await?;
@@ -103,10 +96,8 @@ pub(super) async fn perform(arguments: &Arguments, command: &ReviewCommand, scre
                 format!("add a note to review {review} of run {run}"),
                 format!("write a note about question {review} of run {run}"),
             );
-            Request::new(&operator, OperatorAction::Note { run, review: Some(review) }, text, intent)
-                .await?
-                .run(screen)
-                .await
+            let action = OperatorAction::Note { run, review: Some(review) };
+            Request::new(&operator, action, text, intent).await?.run(screen).await
         }
         ReviewCommand::Resolve { selector, decision, result, reason } => {
             let result = result.as_deref().map(crate::files::inline_or_file).transpose()?;
@@ -151,7 +142,7 @@ pub(super) async fn perform(arguments: &Arguments, command: &ReviewCommand, scre
             let request = Request::new(&operator, approve, &reason.text, intent)
                 .await?
                 .confirmed(Confirm::Typed(view.key.clone()), effects);
-            print_outcome(&operator, &view, request.submit(screen, NoDetails {}).await?, screen).await
+            print_outcome(&operator, &view, request.submit(screen, ()).await?, screen).await
         }
         ReviewCommand::Withdraw { selector, reason } => {
             let ReviewView { run, review, .. } =
@@ -160,10 +151,8 @@ pub(super) async fn perform(arguments: &Arguments, command: &ReviewCommand, scre
                 format!("withdraw the decision that somebody proposed about review {review} of run {run}"),
                 format!("take back what waits about question {review} of run {run}"),
             );
-            Request::new(&operator, OperatorAction::Withdraw { run, review, seen_proposal: None }, &reason.text, intent)
-                .await?
-                .run(screen)
-                .await
+            let action = OperatorAction::Withdraw { run, review, seen_proposal: None };
+            Request::new(&operator, action, &reason.text, intent).await?.run(screen).await
         }
     }
 }
@@ -212,15 +201,11 @@ fn note_text(note: &Recorded) -> String {
 }
 
 fn decision_of(resolution: Resolution, result: Option<&str>) -> Result<Decision, Exit> {
-    if let Some(result) = result {
-        if resolution != Resolution::Applied {
-            return Err(Exit::Usage(
-                "`--result` is the step's result, so it works only with `--with applied`".to_owned(),
-            ));
-        }
-        if let Err(error) = serde_json::from_str::<&serde_json::value::RawValue>(result) {
-            return Err(Exit::Usage(format!("`--result` is not JSON: {error}; strings need quotes: '\"text\"'")));
-        }
+    if result.is_some() && resolution != Resolution::Applied {
+        return Err(Exit::Usage("`--result` is the step's result, so it works only with `--with applied`".to_owned()));
+    }
+    if let Some(Err(error)) = result.map(serde_json::from_str::<&serde_json::value::RawValue>) {
+        return Err(Exit::Usage(format!("`--result` is not JSON: {error}; strings need quotes: '\"text\"'")));
     }
     Ok(match resolution {
         Resolution::Retry => Decision::Retry,
@@ -297,12 +282,9 @@ pub(super) fn describe_review(view: &ReviewView, is_cancelled: bool, now: Timest
     fact("escalated", (view.level > 0).then(|| format!("{}x", view.level)));
     fact("assigned to", view.assignee.clone());
     fact("decided", view.decided.as_ref().map(ToString::to_string));
-    fact(
-        "proposed",
-        view.proposed.as_ref().map(|proposed| {
-            format!("{} by {} at {}: {}", decision_name(view, proposed.action), proposed.by, proposed.at, proposed.why)
-        }),
-    );
+    if let Some(Proposed { action, by, at, why, .. }) = &view.proposed {
+        fact("proposed", Some(format!("{} by {by} at {at}: {why}", decision_name(view, *action))));
+    }
     for offer in &view.offers {
         let approval_note = if offer.two_people { " (needs two people)" } else { "" };
         let refused = if offer.refused.is_some() { " (not available to you now)" } else { "" };

@@ -2,7 +2,7 @@
 
 use super::decision::{decide, describe_plan, preview};
 use super::request::{Confirm, Request};
-use super::{Intent, NoDetails, dry_run, export, run_control, run_input, run_list};
+use super::{Intent, dry_run, export, run_control, run_input, run_list};
 use crate::arguments::{Arguments, Journal, ReviewSelector, RunCommand, RunSelector};
 use crate::connection::{find_review_offering, find_run, operator, reader};
 use crate::escape::{escape_controls, quoted};
@@ -67,10 +67,8 @@ pub(super) async fn perform(arguments: &Arguments, command: &RunCommand, screen:
         }
         RunCommand::Show { run: selector, whole, payloads } => {
             let operator = reader(*payloads).await?;
-            let (details, now) = (
-                operator.run_details(find_run(&operator, selector).await?, *whole).await?,
-                operator.client().now().await?,
-            );
+            let details = operator.run_details(find_run(&operator, selector).await?, *whole).await?;
+            let now = operator.client().now().await?;
             screen.one(&details, || describe_run(&details, *payloads, now))
         }
         RunCommand::Journal(Journal { run: name, tenant, payloads, .. }) => {
@@ -80,15 +78,9 @@ pub(super) async fn perform(arguments: &Arguments, command: &RunCommand, screen:
             let page = operator.run(find_run(&operator, selector).await?, true).await?;
             let names = ["#", "AT", "STEP", "WHAT HAPPENED", "VALUE"];
             screen.list(&page.moments, &names, "the journal has no entries", |entry| {
-                let value = entry.payload.as_deref().unwrap_or_default();
+                let value = screen.cell(entry.payload.as_deref().unwrap_or_default(), 200);
                 let step = entry.step.clone().unwrap_or_default();
-                vec![
-                    entry.sequence.to_string(),
-                    entry.at.to_string(),
-                    step,
-                    screen.cell(&entry.words, 200),
-                    screen.cell(value, 200),
-                ]
+                vec![entry.sequence.to_string(), entry.at.to_string(), step, screen.cell(&entry.words, 200), value]
             })
         }
         RunCommand::Cancel { run, reason } => cancel(&writer().await?, run, &reason.text, screen).await,
@@ -148,7 +140,7 @@ async fn restart(
             first.by, first.at, first.run
         );
         return match screen.dry_run {
-            true => dry_run(screen, Some(message), &request.intent, NoDetails {}, &request.notes),
+            true => dry_run(screen, Some(message), &request.intent, (), &request.notes),
             false => Err(Exit::Refused(format!("refused: {message}"))),
         };
     }
@@ -172,8 +164,8 @@ async fn decide_open_review(
     reason: &str,
     screen: Screen,
 ) -> Result<(), Exit> {
-    let run = RunSelector { run: run.run.clone(), tenant: run.tenant.clone() };
-    let view = find_review_offering(operator, &ReviewSelector { run, number: None }, decision.action()).await?;
+    let selector = ReviewSelector { run: run.clone(), number: None };
+    let view = find_review_offering(operator, &selector, decision.action()).await?;
     decide(operator, &view, decision, reason, screen).await
 }
 

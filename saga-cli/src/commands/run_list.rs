@@ -30,11 +30,7 @@ pub(super) async fn list(
         runs.extend(next);
         if is_last || runs.len() >= page.limit as usize {
             print(operator, &runs, no_match(&filter), screen).await?;
-            print_next_page_hint(
-                runs.len(),
-                page.limit,
-                runs.last().filter(|_| !is_last).map(|last| last.run.to_string()),
-            );
+            print_next_page_hint(runs.len(), page.limit, runs.last().filter(|_| !is_last).map(|last| last.run));
             return Ok(());
         }
     }

@@ -49,11 +49,8 @@ async fn list(operator: &Operator, after: &str, limit: u32, screen: Screen) -> R
         let cron = row.cron.as_ref().map(ToString::to_string).unwrap_or_default();
         vec![row.name.clone(), row.saga.clone(), cron, next_times(row, "\n"), screen.cell(&row.in_words(), 200)]
     })?;
-    print_next_page_hint(
-        rows.len(),
-        limit,
-        rows.last().map(|last| format!("'{}'", one_line(&last.name, 200).replace('\'', r"'\''"))),
-    );
+    let cursor = rows.last().map(|last| format!("'{}'", one_line(&last.name, 200).replace('\'', r"'\''")));
+    print_next_page_hint(rows.len(), limit, cursor);
     Ok(())
 }
 

@@ -1,7 +1,7 @@
 //! `saga store`: health check, migration, backup, restore and purge.
 
 use super::request::{Confirm, Request};
-use super::{Count, Intent, dry_run};
+use super::{Intent, dry_run};
 use crate::arguments::{Arguments, StoreCommand};
 use crate::connection::{StoreAddress, operator, reader};
 use crate::exit::Exit;
@@ -14,6 +14,7 @@ use saga_operator::ended_before;
 use saga_operator::text::age;
 use saga_postgres::PgStore;
 use serde::Serialize;
+use serde_json::json;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -29,11 +30,11 @@ pub(super) async fn perform(arguments: &Arguments, command: &StoreCommand, scree
                 "make the store, or bring it to the newest schema: older workers can then not use it",
             );
             if screen.dry_run {
-                return dry_run(screen, None, &intent, super::NoDetails {}, "");
+                return dry_run(screen, None, &intent, (), "");
             }
             screen.confirm(&format!("This will {}.", intent.text))?;
             address.open(arguments, true).await?;
-            screen.one(&Migrated { migrated: true }, || "the store has the newest schema".to_owned())
+            screen.one(&json!({ "migrated": true }), || "the store has the newest schema".to_owned())
         }
         StoreCommand::Backup { file } => backup(arguments, file, screen),
         StoreCommand::Restore { file } => restore(arguments, file, screen),
@@ -62,7 +63,7 @@ fn backup(arguments: &Arguments, file: &Path, screen: Screen) -> Result<(), Exit
     let postgres_hint = "this command backs up only SQLite stores. For PostgreSQL, use `pg_dump --format=custom --file=sagas.dump DATABASE`";
     let store = &sqlite_path(arguments, postgres_hint)?;
     if screen.dry_run {
-        return dry_run(screen, None, &format!("copy {store} into {}", file.display()).into(), super::NoDetails {}, "");
+        return dry_run(screen, None, &format!("copy {store} into {}", file.display()).into(), (), "");
     }
     saga_sqlite::backup(store, file)?;
     screen.one(&BackedUp { file }, || format!("{store} is backed up to {}", file.display()))
@@ -80,7 +81,7 @@ fn restore(arguments: &Arguments, file: &Path, screen: Screen) -> Result<(), Exi
     let intent = Intent::from(format!("replace {store} by the backup {}", file.display()));
     let warning = "The journals lose everything that happened after the backup: read \"Backup and restore\" in the book before you start workers.";
     if screen.dry_run {
-        return dry_run(screen, refused, &intent, super::NoDetails {}, warning);
+        return dry_run(screen, refused, &intent, (), warning);
     }
     if let Some(reason) = refused {
         return Err(Exit::Refused(format!("refused: {reason}")));
@@ -91,11 +92,6 @@ fn restore(arguments: &Arguments, file: &Path, screen: Screen) -> Result<(), Exi
         Some(kept) => format!("{store} is restored; the store that it replaced is kept as {}", kept.display()),
         None => format!("{store} is restored"),
     })
-}
-
-#[derive(Serialize)]
-struct Migrated {
-    migrated: bool,
 }
 
 #[derive(Serialize)]
@@ -190,11 +186,6 @@ async fn check(operator: &Operator, screen: Screen) -> Result<(), Exit> {
     Err(Exit::Partial(format!("the store needs attention: {hint}")))
 }
 
-#[derive(Serialize)]
-struct Purged {
-    removed: u64,
-}
-
 async fn purge(operator: &Operator, ended_for: Duration, reason: &str, screen: Screen) -> Result<(), Exit> {
     let before = operator.client().store().now().await?.minus(ended_for);
     let count = operator.total(ended_before(before)).await?;
@@ -202,7 +193,7 @@ async fn purge(operator: &Operator, ended_for: Duration, reason: &str, screen: S
     let request = Request::new(operator, OperatorAction::Purge { ended_for }, reason, intent)
         .await?
         .confirmed(Confirm::Typed(count.to_string()), "");
-    if !request.confirm_or_dry_run(screen, Count { count })? {
+    if !request.confirm_or_dry_run(screen, json!({ "count": count }))? {
         return Ok(());
     }
     let mut removed = 0;
@@ -212,7 +203,7 @@ async fn purge(operator: &Operator, ended_for: Duration, reason: &str, screen: S
         removed += runs_removed.len() as u64;
         // Stop at the confirmed count: runs that have ended since are left for the next purge.
         if runs_removed.is_empty() || removed >= count {
-            return screen.one(&Purged { removed }, || format!("removed {removed} runs"));
+            return screen.one(&json!({ "removed": removed }), || format!("removed {removed} runs"));
         }
     }
 }

@@ -116,10 +116,8 @@ pub(super) fn json(
     reviews: Option<&OpenedReviews>,
     with_matched: bool,
 ) -> Result<(), Exit> {
-    let (overview, mut out) = (
-        Overview { agrees: reconciliation.summary().agrees(), summary: reconciliation.summary(), reviews },
-        BufWriter::new(std::io::stdout().lock()),
-    );
+    let overview = Overview { agrees: reconciliation.summary().agrees(), summary: reconciliation.summary(), reviews };
+    let mut out = BufWriter::new(std::io::stdout().lock());
     if screen.format == Format::Jsonl {
         write_lines(&mut out, "finding", reconciliation.findings())?;
         write_lines(&mut out, "passed_over", reconciliation.passed_over())?;

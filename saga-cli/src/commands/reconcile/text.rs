@@ -100,18 +100,12 @@ fn totals(screen: Screen, summary: &Summary) -> Result<(), Exit> {
     screen.print("")?;
     let totals: Vec<_> = summary.totals.iter().collect();
     if !totals.is_empty() {
-        screen.list(
-            &totals,
-            &["CURRENCY", "STATEMENT", "JOURNALS", "DIFFERENCE", "IN DOUBT"],
-            "",
-            |(currency, total)| {
-                let sums = [total.statement, total.journals, total.difference, total.in_doubt];
-                [(*currency).clone()]
-                    .into_iter()
-                    .chain(sums.map(|units| Money::new(units, currency).number()))
-                    .collect()
-            },
-        )?;
+        let names = ["CURRENCY", "STATEMENT", "JOURNALS", "DIFFERENCE", "IN DOUBT"];
+        screen.list(&totals, &names, "", |(currency, total)| {
+            let sums = [total.statement, total.journals, total.difference, total.in_doubt];
+            let sums = sums.map(|units| Money::new(units, currency).number());
+            [(*currency).clone()].into_iter().chain(sums).collect()
+        })?;
     }
     for (reason, sums) in &summary.passed_over_totals {
         let sums: Vec<String> = sums.iter().map(|(currency, units)| Money::new(*units, currency).to_string()).collect();
