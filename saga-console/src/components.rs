@@ -1,9 +1,11 @@
 //! Markup and form handling shared by several pages: filters, pagination, form fields and form errors.
 
 use crate::context::RequestContext;
-use crate::error::PageError;
+use crate::error::PageResult;
 use crate::fields::Fields;
+use crate::layout;
 use axum::http::StatusCode;
+use axum::response::{IntoResponse, Redirect, Response};
 use maud::{Markup, html};
 use saga_core::operator::{ActionOutcome, OperatorAction, Refusal};
 use saga_operator::is_joint_name;
@@ -57,7 +59,7 @@ pub(crate) async fn submit(
     action: &OperatorAction,
     confirmation: Option<&str>,
     form: &Fields,
-) -> Result<Result<ActionOutcome, FormError>, PageError> {
+) -> PageResult<Result<ActionOutcome, FormError>> {
     // A forbidden action needs no confirmation: it is refused and audited at once.
     if let Some(confirmation) =
         confirmation.filter(|confirmation| context.forbidden(action).is_none() && !is_confirmed(form, confirmation))
@@ -66,6 +68,15 @@ pub(crate) async fn submit(
     }
     let outcome = context.operator.perform(action, &form.text("why")).await?;
     Ok(outcome.map_err(|refusal| FormError::refused(context, &refusal, form.clone())))
+}
+
+/// Responds with a page that has a form. After a rejected submission, the response has the status of the error.
+pub(crate) fn form_page(context: &RequestContext, title: &str, content: &Markup, error: Option<FormError>) -> Response {
+    (error.map(|error| error.status).unwrap_or_default(), layout::page(context, title, content)).into_response()
+}
+
+pub(crate) fn redirect(url: &str) -> Response {
+    Redirect::to(url).into_response()
 }
 
 /// Renders the error banner, if there is an error.
@@ -169,6 +180,20 @@ pub(crate) fn reason_field(label: &str, required: bool, submitted: Option<&str>)
 /// Renders an unavailable action with the reason why it is unavailable.
 pub(crate) fn disabled_action(name: &str, reason: &str) -> Markup {
     html! { div.offer.off aria-disabled="true" { b { (name) } small { (reason) } } }
+}
+
+/// Renders a link to the form of an action, or the reason why the user's role forbids the action.
+pub(crate) fn action_link(
+    context: &RequestContext,
+    action: &OperatorAction,
+    url: &str,
+    name: &str,
+    hint: &str,
+) -> Markup {
+    match context.forbidden(action) {
+        Some(reason) => disabled_action(name, &reason),
+        None => html! { a.offer href=(url) { b { (name) } small { (hint) } } },
+    }
 }
 
 /// Renders the field in which the user types `confirmation` before an irreversible action.

@@ -2,7 +2,9 @@
 
 use crate::fields::Fields;
 use crate::state::ConsoleState;
-use axum::extract::OriginalUri;
+use axum::Extension;
+use axum::extract::rejection::ExtensionRejection;
+use axum::extract::{FromRequestParts, OriginalUri};
 use axum::http::request::Parts;
 use saga_core::operator::{Operator, OperatorAction};
 use saga_core::{ClientError, RunId};
@@ -18,6 +20,14 @@ pub(crate) struct RequestContext {
     /// The request path, relative to `base_path`.
     pub(crate) path: Arc<str>,
     pub(crate) query: Arc<Fields>,
+}
+
+impl<S: Send + Sync> FromRequestParts<S> for RequestContext {
+    type Rejection = ExtensionRejection;
+
+    async fn from_request_parts(parts: &mut Parts, state: &S) -> Result<RequestContext, ExtensionRejection> {
+        Extension::from_request_parts(parts, state).await.map(|Extension(context)| context)
+    }
 }
 
 impl RequestContext {

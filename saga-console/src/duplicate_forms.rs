@@ -8,7 +8,6 @@ use crate::error::PageError;
 use crate::fields::Fields;
 use crate::layout;
 use crate::submissions::{FormDigest, MAX_CACHED_BYTES, Outcome, Submission};
-use axum::Extension;
 use axum::body::{Body, Bytes, to_bytes};
 use axum::extract::{FromRequest, Request};
 use axum::http::{Method, StatusCode, header};
@@ -21,11 +20,7 @@ use std::time::Instant;
 use tokio::sync::watch;
 
 /// Runs the handler for the first submission of a form, and replays its outcome for duplicates.
-pub(crate) async fn deduplicate(
-    Extension(context): Extension<RequestContext>,
-    request: Request,
-    next: Next,
-) -> Response {
+pub(crate) async fn deduplicate(context: RequestContext, request: Request, next: Next) -> Response {
     if *request.method() != Method::POST {
         return next.run(request).await;
     }
@@ -47,33 +42,24 @@ pub(crate) async fn deduplicate(
     let submissions = context.state.submissions.clone();
     match submissions.register(digest) {
         // Spawned because a double click aborts the first request, and its outcome must still be recorded.
-        Ok(sender) => match tokio::spawn(async move { record_outcome(next.run(request).await, &sender).await }).await {
-            Ok((response, should_cache)) => {
-                if !should_cache {
-                    submissions.remove(digest);
-                }
-                response
-            }
-            Err(_) => {
+        Ok(sender) => {
+            let handled = tokio::spawn(async move { record_outcome(next.run(request).await, &sender).await }).await;
+            let (response, should_cache) = handled.unwrap_or_else(|_| {
+                let message = "Internal error. Check whether the action took effect.";
+                (PageError::new(StatusCode::INTERNAL_SERVER_ERROR, message).into_response(), false)
+            });
+            if !should_cache {
                 submissions.remove(digest);
-                PageError::new(
-                    StatusCode::INTERNAL_SERVER_ERROR,
-                    "Internal error. Check whether the action took effect.",
-                )
-                .into_response()
+            }
+            response
+        }
+        Err(mut first) => match first.wait_for(Option::is_some).await.ok().and_then(|first| first.clone()) {
+            Some(submission) => replay(&context, submission),
+            None => {
+                let message = "This form was already submitted. Check whether it took effect.";
+                PageError::new(StatusCode::CONFLICT, message).into_response()
             }
         },
-        Err(mut submission) => {
-            let submission = submission.wait_for(Option::is_some).await.ok().and_then(|submission| submission.clone());
-            match submission {
-                Some(submission) => replay(&context, submission),
-                None => PageError::new(
-                    StatusCode::CONFLICT,
-                    "This form was already submitted. Check whether it took effect.",
-                )
-                .into_response(),
-            }
-        }
     }
 }
 

@@ -5,6 +5,8 @@ use axum::response::{IntoResponse, Response};
 use saga_core::ClientError;
 use saga_core::store::{Refused, StoreError};
 
+pub(crate) type PageResult<T = Response> = Result<T, PageError>;
+
 /// A failed request. For authenticated users, the middleware renders it as an error page.
 #[derive(Debug, Clone)]
 pub(crate) struct PageError {
@@ -15,6 +17,11 @@ pub(crate) struct PageError {
 impl PageError {
     pub(crate) fn new(status: StatusCode, message: impl Into<String>) -> PageError {
         PageError { status, message: message.into() }
+    }
+
+    /// Creates the error for a submission that no page of the console sends.
+    pub(crate) fn invalid(message: impl Into<String>) -> PageError {
+        PageError::new(StatusCode::UNPROCESSABLE_ENTITY, message)
     }
 
     pub(crate) fn not_found(resource: &str) -> PageError {

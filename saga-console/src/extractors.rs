@@ -1,7 +1,7 @@
 //! Path extractors. A run can be named by its ID or its key, and an invalid path gets a "not found" page.
 
 use crate::context::RequestContext;
-use crate::error::PageError;
+use crate::error::{PageError, PageResult};
 use axum::extract::{FromRequestParts, Path};
 use axum::http::request::Parts;
 use saga_core::RunId;
@@ -28,7 +28,7 @@ async fn path_params<S: Send + Sync>(parts: &mut Parts, state: &S) -> Params {
     Path::<Params>::from_request_parts(parts, state).await.map(|Path(params)| params).unwrap_or_default()
 }
 
-async fn resolve(parts: &Parts, params: &Params) -> Result<RunId, PageError> {
+async fn resolve(parts: &Parts, params: &Params) -> PageResult<RunId> {
     let name = params.get("run").map(String::as_str).unwrap_or_default();
     let found = match parts.extensions.get::<RequestContext>() {
         Some(context) => context.operator.resolve_run(name).await?,
@@ -37,14 +37,14 @@ async fn resolve(parts: &Parts, params: &Params) -> Result<RunId, PageError> {
     found.ok_or_else(|| PageError::not_found(&format!("run: no run has the ID or key \u{201c}{name}\u{201d}")))
 }
 
-fn parse_param<T: FromStr>(params: &Params, name: &str) -> Result<T, PageError> {
+fn parse_param<T: FromStr>(params: &Params, name: &str) -> PageResult<T> {
     params.get(name).and_then(|text| text.parse().ok()).ok_or_else(|| PageError::not_found(name))
 }
 
 impl<S: Send + Sync> FromRequestParts<S> for RunPath {
     type Rejection = PageError;
 
-    async fn from_request_parts(parts: &mut Parts, state: &S) -> Result<RunPath, PageError> {
+    async fn from_request_parts(parts: &mut Parts, state: &S) -> PageResult<RunPath> {
         let params = path_params(parts, state).await;
         Ok(RunPath(resolve(parts, &params).await?))
     }
@@ -53,7 +53,7 @@ impl<S: Send + Sync> FromRequestParts<S> for RunPath {
 impl<S: Send + Sync> FromRequestParts<S> for ReviewPath {
     type Rejection = PageError;
 
-    async fn from_request_parts(parts: &mut Parts, state: &S) -> Result<ReviewPath, PageError> {
+    async fn from_request_parts(parts: &mut Parts, state: &S) -> PageResult<ReviewPath> {
         let params = path_params(parts, state).await;
         Ok(ReviewPath(resolve(parts, &params).await?, parse_param(&params, "review")?))
     }
@@ -62,7 +62,7 @@ impl<S: Send + Sync> FromRequestParts<S> for ReviewPath {
 impl<S: Send + Sync> FromRequestParts<S> for BatchPath {
     type Rejection = PageError;
 
-    async fn from_request_parts(parts: &mut Parts, state: &S) -> Result<BatchPath, PageError> {
+    async fn from_request_parts(parts: &mut Parts, state: &S) -> PageResult<BatchPath> {
         Ok(BatchPath(parse_param(&path_params(parts, state).await, "batch")?))
     }
 }
@@ -70,7 +70,7 @@ impl<S: Send + Sync> FromRequestParts<S> for BatchPath {
 impl<S: Send + Sync> FromRequestParts<S> for SagaPath {
     type Rejection = PageError;
 
-    async fn from_request_parts(parts: &mut Parts, state: &S) -> Result<SagaPath, PageError> {
+    async fn from_request_parts(parts: &mut Parts, state: &S) -> PageResult<SagaPath> {
         let params = path_params(parts, state).await;
         let version = params
             .get("version")

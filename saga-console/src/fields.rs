@@ -1,9 +1,8 @@
 //! URL-encoded name-value pairs from a form body or a query string.
 
-use crate::error::PageError;
+use crate::error::{PageError, PageResult};
 use axum::body::Bytes;
 use axum::extract::{FromRequest, Request};
-use axum::http::StatusCode;
 use form_urlencoded::Serializer;
 use std::num::ParseIntError;
 use std::str::FromStr;
@@ -43,10 +42,10 @@ impl Fields {
 
     /// Parses the hidden `seen` field, which identifies the state that the page showed. An invalid value is an error,
     /// because treating it as absent would skip the check for stale forms.
-    pub(crate) fn seen<T: FromStr<Err = ParseIntError>>(&self, expected: &str) -> Result<Option<T>, PageError> {
+    pub(crate) fn seen<T: FromStr<Err = ParseIntError>>(&self, expected: &str) -> PageResult<Option<T>> {
         let message = format!("Nothing was done: \u{201c}seen\u{201d} must be {expected}.");
         let seen = self.get("seen").map(str::parse).transpose();
-        seen.map_err(|_: ParseIntError| PageError::new(StatusCode::UNPROCESSABLE_ENTITY, message))
+        seen.map_err(|_: ParseIntError| PageError::invalid(message))
     }
 
     /// Returns a copy in which `name` is set to `text`, or removed if `text` is `None`.

@@ -44,39 +44,36 @@ pub(crate) fn page(context: &RequestContext, title: &str, content: &Markup) -> M
         path => context.path.starts_with(path),
     };
     let text = context.query.get("text").filter(|_| matches!(&*context.path, "/runs" | "/search"));
-    frame(
-        &context.base_path,
-        title,
-        &html! {
-            header.top {
-                a.skip href="#main" { "Skip to the content" }
-                a.brand href=(context.url("/questions")) { (maud::PreEscaped(ICON)) "Saga console" }
-                nav aria-label="Pages" {
-                    @for (path, name) in NAVIGATION {
-                        a href=(context.url(path)) aria-current=[is_current(path).then_some("page")] { (name) }
-                    }
-                }
-                form.search role="search" action=(context.url("/search")) {
-                    input #search type="search" name="text" value=[text] placeholder="Find runs"
-                        aria-label="Find runs by label, ID, key, reference or error" title="Press / to search, and ? for all shortcuts";
-                }
-                div.who {
-                    a href=(context.url("/rights")) title="Your permissions" { (principal.actor.name) " " small { (principal.role) } }
-                    @if context.state.has_logout {
-                        form method="post" action=(context.url("/logout")) { button.quiet type="submit" { "Log out" } }
-                    }
+    let body = html! {
+        header.top {
+            a.skip href="#main" { "Skip to the content" }
+            a.brand href=(context.url("/questions")) { (maud::PreEscaped(ICON)) "Saga console" }
+            nav aria-label="Pages" {
+                @for (path, name) in NAVIGATION {
+                    a href=(context.url(path)) aria-current=[is_current(path).then_some("page")] { (name) }
                 }
             }
-            p #stale .notice.warn role="status" hidden {
-                span { } " " a href="" { "Reload the page" }
+            form.search role="search" action=(context.url("/search")) {
+                input #search type="search" name="text" value=[text] placeholder="Find runs"
+                    aria-label="Find runs by label, ID, key, reference or error" title="Press / to search, and ? for all shortcuts";
             }
-            aside #keys popover aria-label="Keyboard shortcuts" {
-                h2 { "Keyboard shortcuts" }
-                dl { @for (key, description) in SHORTCUTS { dt { kbd { (key) } } dd { (description) } } }
+            div.who {
+                a href=(context.url("/rights")) title="Your permissions" { (principal.actor.name) " " small { (principal.role) } }
+                @if context.state.has_logout {
+                    form method="post" action=(context.url("/logout")) { button.quiet type="submit" { "Log out" } }
+                }
             }
-            main #main tabindex="-1" { (content) }
-        },
-    )
+        }
+        p #stale .notice.warn role="status" hidden {
+            span { } " " a href="" { "Reload the page" }
+        }
+        aside #keys popover aria-label="Keyboard shortcuts" {
+            h2 { "Keyboard shortcuts" }
+            dl { @for (key, description) in SHORTCUTS { dt { kbd { (key) } } dd { (description) } } }
+        }
+        main #main tabindex="-1" { (content) }
+    };
+    frame(&context.base_path, title, &body)
 }
 
 /// Renders a page without navigation, for a user who is not logged in.

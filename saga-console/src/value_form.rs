@@ -1,9 +1,11 @@
 //! Form controls generated from the type of a signal or a saga's input. [`Form`] parses and validates the values.
 
-use crate::components::FormError;
+use crate::components::{self, FormError};
+use crate::context::RequestContext;
+use crate::error::PageResult;
 use crate::fields::Fields;
 use maud::{Markup, html};
-use saga_core::operator::{Field, FieldError, FieldKind, Form, Operator, OperatorAction};
+use saga_core::operator::{ActionOutcome, Field, FieldError, FieldKind, Form, OperatorAction};
 
 /// Returns the name of a control. The prefix keeps the fields of a user's type from colliding with the console's own,
 /// such as `why`.
@@ -15,20 +17,22 @@ fn fill(form: &Form, submitted: &Fields) -> Result<String, Vec<FieldError>> {
     form.fill(|path| Some(submitted.text(&name(path))))
 }
 
-/// Builds an action from the submitted value, which `action` receives as JSON. If there is no form or the user lacks
+/// Performs an action with the submitted value, which `action` receives as JSON. If there is no form or the user lacks
 /// the right, the value is empty: the operator API then refuses the action and audits the refusal.
-pub(crate) fn build_action(
-    operator: &Operator,
+pub(crate) async fn submit(
+    context: &RequestContext,
     action: impl Fn(String) -> OperatorAction,
     form: Option<&Form>,
     submitted: &Fields,
-) -> Result<OperatorAction, FormError> {
-    let blank = action(String::new());
-    let Some(form) = form.filter(|_| operator.authorize(&blank).is_ok()) else { return Ok(blank) };
-    fill(form, submitted).map(action).map_err(|errors| {
-        let fields = if errors.len() == 1 { "field".to_owned() } else { format!("{} fields", errors.len()) };
-        FormError::invalid(format!("Nothing was done: correct the marked {fields}."), submitted.clone())
-    })
+) -> PageResult<Result<ActionOutcome, FormError>> {
+    let form = form.filter(|_| context.forbidden(&action(String::new())).is_none());
+    match form.map(|form| fill(form, submitted)).transpose() {
+        Ok(value) => components::submit(context, &action(value.unwrap_or_default()), None, submitted).await,
+        Err(errors) => {
+            let fields = if errors.len() == 1 { "field".to_owned() } else { format!("{} fields", errors.len()) };
+            Ok(Err(FormError::invalid(format!("Nothing was done: correct the marked {fields}."), submitted.clone())))
+        }
+    }
 }
 
 /// Renders the controls. After a rejected submission, `submitted` refills them, and each error appears next to its

@@ -4,11 +4,10 @@
 
 use super::filter;
 use crate::context::RequestContext;
-use crate::error::PageError;
+use crate::error::PageResult;
 use crate::query::Query;
 use crate::{components, layout};
-use axum::Extension;
-use axum::response::{IntoResponse, Response};
+use axum::response::IntoResponse;
 use maud::{Markup, html};
 use saga_core::decide::State;
 use saga_core::journal::Amount;
@@ -45,7 +44,7 @@ pub(crate) async fn totals(
     context: &RequestContext,
     run_filter: &RunFilter,
     counts: &[(State, u64)],
-) -> Result<Markup, PageError> {
+) -> PageResult<Markup> {
     let is_included =
         |state: &State| can_have_amounts(*state) && (run_filter.states.is_empty() || run_filter.states.contains(state));
     let runs: u64 = counts.iter().filter(|(state, _)| is_included(state)).map(|(_, count)| count).sum();
@@ -60,7 +59,7 @@ pub(crate) async fn totals(
     )
 }
 
-pub(crate) async fn show(Extension(context): Extension<RequestContext>) -> Result<Response, PageError> {
+pub(crate) async fn show(context: RequestContext) -> PageResult {
     let (query, now) = (&context.query, context.operator.client().now().await?);
     let mut parser = Query::new(query);
     let run_filter = filter::runs(&mut parser, now);

@@ -1,19 +1,17 @@
 //! The audit log: a list, newest first, and an export as JSON lines.
 
-use crate::components;
 use crate::context::RequestContext;
-use crate::error::PageError;
+use crate::error::{PageError, PageResult};
 use crate::fields::Fields;
 use crate::query::{InvalidFilter, Query};
-use crate::{display, layout};
-use axum::Extension;
+use crate::{components, display, layout};
 use axum::body::Body;
 use axum::http::{StatusCode, header};
-use axum::response::{IntoResponse, Response};
+use axum::response::IntoResponse;
 use futures_util::stream;
 use maud::{Markup, html};
-use saga_core::operator::Operator;
-use saga_core::store::audit::{AuditEntry, AuditFilter, Recorded};
+use saga_core::operator::Answer;
+use saga_core::store::audit::{AuditFilter, Recorded};
 use saga_core::store::limits::LONGEST_BATCH;
 use saga_core::{ClientError, Timestamp};
 use saga_operator::text::audit_line;
@@ -22,7 +20,7 @@ use saga_operator::text::audit_line;
 async fn parse_filter(
     context: &RequestContext,
     newest_first: bool,
-) -> Result<Result<(AuditFilter, u64), InvalidFilter>, PageError> {
+) -> PageResult<Result<(AuditFilter, u64), InvalidFilter>> {
     let mut query = Query::new(&context.query);
     let run = query.text("run");
     let filter = AuditFilter {
@@ -56,16 +54,13 @@ fn filter_form(query: &Fields) -> Markup {
     }
 }
 
-pub(crate) async fn list(Extension(context): Extension<RequestContext>) -> Result<Response, PageError> {
+pub(crate) async fn list(context: RequestContext) -> PageResult {
     let query = &context.query;
     let (filter, before) = match parse_filter(&context, true).await? {
         Ok(parsed) => parsed,
         Err(invalid) => return Ok(invalid.page(&context, "Audit records", &filter_form(query))),
     };
-    let mut entries = match context.operator.audit(filter, before, components::PAGE_SIZE + 1).await? {
-        Ok(entries) => entries,
-        Err(refused) => return Err(PageError::new(StatusCode::FORBIDDEN, refused.to_string())),
-    };
+    let mut entries = context.operator.audit(filter, before, components::PAGE_SIZE + 1).await?.map_err(forbidden)?;
     let now = context.operator.client().now().await?;
     let has_older = entries.len() > components::PAGE_SIZE as usize;
     entries.truncate(components::PAGE_SIZE as usize);
@@ -105,7 +100,7 @@ fn row(context: &RequestContext, recorded: &Recorded, now: Timestamp) -> Markup 
             }
             td.long title=(record.why) { (record.why) }
             td { @if let Some(run) = record.run {
-                a href=(context.url(format_args!("/runs/{run}"))) { code { (run.to_string().get(..13).unwrap_or_default()) "\u{2026}" } }
+                a href=(context.run_url(run)) { code { (run.to_string().get(..13).unwrap_or_default()) "\u{2026}" } }
             } }
             td data-label="From" { (record.origin) }
             td.long title=[recorded.refused.as_ref()] { (result(recorded)) }
@@ -133,20 +128,20 @@ pub(crate) fn compact_list(records: &[&Recorded], now: Timestamp) -> Markup {
 }
 
 /// Streams the matching records, one per line, each with its exact stored text and its chain hash.
-pub(crate) async fn export(Extension(context): Extension<RequestContext>) -> Result<Response, PageError> {
+pub(crate) async fn export(context: RequestContext) -> PageResult {
     let (filter, _) = parse_filter(&context, false).await??;
     // Read the first page before responding, so that a user without the right gets an error and not a file.
-    let first = match context.operator.audit(filter.clone(), 0, LONGEST_BATCH).await? {
-        Ok(first) => first,
-        Err(refused) => return Err(PageError::new(StatusCode::FORBIDDEN, refused.to_string())),
-    };
-    let pages =
-        stream::try_unfold((context.operator.clone(), filter, Some(first)), |(operator, filter, page)| async move {
-            let Some(page) = page.filter(|page| !page.is_empty()) else { return Ok::<_, ClientError>(None) };
-            let text: String = page.iter().map(|entry| audit_line(entry) + "\n").collect();
-            let next = next_page(&operator, &filter, &page).await?;
-            Ok(Some((text, (operator, filter, next))))
-        });
+    let first = context.operator.audit(filter.clone(), 0, LONGEST_BATCH).await?.map_err(forbidden)?;
+    let pages = stream::try_unfold((context.operator, filter, first), |(operator, filter, page)| async move {
+        let Some(last) = page.last() else { return Ok::<_, ClientError>(None) };
+        let text: String = page.iter().map(|entry| audit_line(entry) + "\n").collect();
+        let next = if page.len() == LONGEST_BATCH as usize {
+            operator.audit(filter.clone(), last.recorded.number, LONGEST_BATCH).await?.unwrap_or_default()
+        } else {
+            Vec::new()
+        };
+        Ok(Some((text, (operator, filter, next))))
+    });
     let headers = [
         (header::CONTENT_TYPE, "application/jsonl; charset=utf-8"),
         (header::CONTENT_DISPOSITION, "attachment; filename=\"record.jsonl\""),
@@ -154,15 +149,6 @@ pub(crate) async fn export(Extension(context): Extension<RequestContext>) -> Res
     Ok((headers, Body::from_stream(pages)).into_response())
 }
 
-async fn next_page(
-    operator: &Operator,
-    filter: &AuditFilter,
-    page: &[AuditEntry],
-) -> Result<Option<Vec<AuditEntry>>, ClientError> {
-    match page.last() {
-        Some(last) if page.len() == LONGEST_BATCH as usize => {
-            Ok(operator.audit(filter.clone(), last.recorded.number, LONGEST_BATCH).await?.ok())
-        }
-        _ => Ok(None),
-    }
+fn forbidden(refusal: Answer) -> PageError {
+    PageError::new(StatusCode::FORBIDDEN, refusal.to_string())
 }

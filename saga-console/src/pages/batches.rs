@@ -6,18 +6,16 @@ use super::filter;
 use crate::batch_state::BatchPreview;
 use crate::components::{self, FormError, is_confirmed};
 use crate::context::RequestContext;
-use crate::error::PageError;
+use crate::error::{PageError, PageResult};
 use crate::extractors::BatchPath;
 use crate::fields::Fields;
 use crate::query::{InvalidFilter, Query, pagination_only};
 use crate::{display, layout};
-use axum::Extension;
-use axum::response::{IntoResponse, Redirect, Response};
 use maud::{Markup, html};
 use saga_core::decide::State;
 use saga_core::operator::{ActionOutcome, BatchAction, OperatorAction, Refusal};
 use saga_core::store::audit::AuditFilter;
-use saga_core::store::{BatchRow, Page, RunFilter};
+use saga_core::store::{BatchRow, RunFilter};
 use saga_core::{RunId, Status, Timestamp};
 use std::time::Duration;
 use uuid::Uuid;
@@ -27,45 +25,42 @@ const SAMPLE: usize = 10;
 /// The number of runs that a preview shows when expanded.
 const MAX_SHOWN: usize = 200;
 
-pub(crate) async fn list(Extension(context): Extension<RequestContext>) -> Result<Markup, PageError> {
+pub(crate) async fn list(context: RequestContext) -> PageResult<Markup> {
     let (operator, pagination) = (&context.operator, pagination_only(&context.query, |batch| batch.parse().ok())?);
     let by_cursor = |batch, limit| operator.batches_after(batch, limit);
     let mut batches = pagination.fetch(by_cursor, |page| operator.batches(page)).await?;
     let page_links = components::paginate(&context, &mut batches, |batch| batch.frozen.batch.to_string());
     let now = context.operator.client().now().await?;
-    Ok(layout::page(
-        &context,
-        "Batches",
-        &html! {
-            div.title {
-                h1 { "Batches" }
-                p { "A batch applies one action to many runs. To start one, filter the " a href=(context.url("/runs")) { "list of runs" } ", or select runs in it." }
-            }
-            section #batches data-live {
-                @if batches.is_empty() { p.empty { "There are no batches." } }
-                @else {
-                    table.lines {
-                        thead { tr {
-                            th { "Started" } th { "Action" } th { "By" } th { "Reason" } th { "Accepted" } th { "Refused" } th { "Remaining" } th { "State" }
-                        } }
-                        tbody { @for batch in &batches {
-                            tr data-row {
-                                td.age data-label="Started" { (display::age(batch.at, now)) }
-                                td.what { a href=(context.url(format_args!("/batches/{}", batch.frozen.batch))) { (title(batch)) } }
-                                td data-label="By" { (batch.by) }
-                                td.long title=(batch.why) { (batch.why) }
-                                td.number data-label="Accepted" { (batch.done) }
-                                td.number data-label="Refused" { (batch.refused) }
-                                td.number data-label="Remaining" { (batch.left()) }
-                                td { (status_badge(&context, batch)) }
-                            }
-                        } }
-                    }
+    let content = html! {
+        div.title {
+            h1 { "Batches" }
+            p { "A batch applies one action to many runs. To start one, filter the " a href=(context.url("/runs")) { "list of runs" } ", or select runs in it." }
+        }
+        section #batches data-live {
+            @if batches.is_empty() { p.empty { "There are no batches." } }
+            @else {
+                table.lines {
+                    thead { tr {
+                        th { "Started" } th { "Action" } th { "By" } th { "Reason" } th { "Accepted" } th { "Refused" } th { "Remaining" } th { "State" }
+                    } }
+                    tbody { @for batch in &batches {
+                        tr data-row {
+                            td.age data-label="Started" { (display::age(batch.at, now)) }
+                            td.what { a href=(context.url(format_args!("/batches/{}", batch.frozen.batch))) { (title(batch)) } }
+                            td data-label="By" { (batch.by) }
+                            td.long title=(batch.why) { (batch.why) }
+                            td.number data-label="Accepted" { (batch.done) }
+                            td.number data-label="Refused" { (batch.refused) }
+                            td.number data-label="Remaining" { (batch.left()) }
+                            td { (status_badge(&context, batch)) }
+                        }
+                    } }
                 }
-                (page_links)
             }
-        },
-    ))
+            (page_links)
+        }
+    };
+    Ok(layout::page(&context, "Batches", &content))
 }
 
 fn title(batch: &BatchRow) -> String {
@@ -89,7 +84,7 @@ fn status_badge(context: &RequestContext, batch: &BatchRow) -> Markup {
 }
 
 /// Shows what a batch would do, with the number of runs and a sample of them.
-pub(crate) async fn preview(Extension(context): Extension<RequestContext>) -> Result<Response, PageError> {
+pub(crate) async fn preview(context: RequestContext) -> PageResult {
     preview_page(&context, None).await
 }
 
@@ -159,7 +154,7 @@ fn action_form(query: &Fields) -> Markup {
     }
 }
 
-async fn preview_page(context: &RequestContext, form_error: Option<FormError>) -> Result<Response, PageError> {
+async fn preview_page(context: &RequestContext, form_error: Option<FormError>) -> PageResult {
     let query = &context.query.first_page();
     let now = context.operator.client().now().await?;
     let filter = ["do", "to", "chosen", "run"].iter().fold(query.clone(), |filter, name| filter.with(name, None));
@@ -190,8 +185,7 @@ async fn preview_page(context: &RequestContext, form_error: Option<FormError>) -
         (action_form(query))
         @if let Some(preview) = preview { (preview) }
     };
-    let status = form_error.map(|form_error| form_error.status).unwrap_or_default();
-    Ok((status, layout::page(context, "New batch", &content)).into_response())
+    Ok(components::form_page(context, "New batch", &content, form_error))
 }
 
 async fn preview_section(
@@ -200,14 +194,12 @@ async fn preview_section(
     action: BatchAction,
     now: Timestamp,
     form_error: Option<&FormError>,
-) -> Result<Markup, PageError> {
+) -> PageResult<Markup> {
     let (name, user_id) = (action.name(), &context.operator.principal().actor.id);
     let forbidden = context.forbidden(&OperatorAction::CreateBatch { action: action.clone(), items: Vec::new() });
     let submitted = |name: &str| form_error.and_then(|form_error| form_error.submitted.get(name));
     // After a rejected submission, show the same runs again.
-    let previous = submitted("list")
-        .and_then(|id| id.parse().ok())
-        .and_then(|id| context.state.previews.get(id, &context.operator));
+    let previous = form_error.and_then(|form_error| submitted_preview(context, &form_error.submitted));
     let list = match previous.filter(|list| list.action == action) {
         Some(list) => list,
         None => {
@@ -256,12 +248,12 @@ async fn preview_section(
     })
 }
 
-pub(crate) async fn create(Extension(context): Extension<RequestContext>, form: Fields) -> Result<Response, PageError> {
-    let list = form
-        .get("list")
-        .and_then(|id| id.parse().ok())
-        .and_then(|id| context.state.previews.get(id, &context.operator));
-    let Some(list) = list else {
+fn submitted_preview(context: &RequestContext, form: &Fields) -> Option<BatchPreview> {
+    context.state.previews.get(form.get("list")?.parse().ok()?, &context.operator)
+}
+
+pub(crate) async fn create(context: RequestContext, form: Fields) -> PageResult {
+    let Some(list) = submitted_preview(&context, &form) else {
         // A forbidden attempt is audited, even without a list.
         let empty = OperatorAction::CreateBatch { action: BatchAction::Cancel, items: Vec::new() };
         context.operator.admit(&empty, &form.text("why")).await?.map_err(|refusal| refused(&context, &refusal))?;
@@ -274,11 +266,8 @@ pub(crate) async fn create(Extension(context): Extension<RequestContext>, form: 
         return preview_page(&context, Some(form_error)).await;
     }
     if !context.state.previews.remove(list.id) {
-        return preview_page(
-            &context,
-            Some(FormError::invalid("Nothing was done: this preview was already submitted.", form)),
-        )
-        .await;
+        let form_error = FormError::invalid("Nothing was done: this preview was already submitted.", form);
+        return preview_page(&context, Some(form_error)).await;
     }
     let action = OperatorAction::CreateBatch { action: list.action.clone(), items: list.items.clone() };
     let outcome = components::submit(&context, &action, None, &form).await;
@@ -288,7 +277,7 @@ pub(crate) async fn create(Extension(context): Extension<RequestContext>, form: 
     match outcome? {
         Ok(ActionOutcome::BatchCreated { batch, .. }) => {
             spawn_batch(&context, batch, form.number("rate"));
-            Ok(Redirect::to(&context.url(format_args!("/batches/{batch}"))).into_response())
+            Ok(components::redirect(&context.url(format_args!("/batches/{batch}"))))
         }
         other => preview_page(&context, other.err()).await,
     }
@@ -309,18 +298,11 @@ fn spawn_batch(context: &RequestContext, batch: Uuid, rate: Option<u64>) {
     });
 }
 
-pub(crate) async fn show(
-    Extension(context): Extension<RequestContext>,
-    BatchPath(batch): BatchPath,
-) -> Result<Response, PageError> {
+pub(crate) async fn show(context: RequestContext, BatchPath(batch): BatchPath) -> PageResult {
     batch_page(&context, batch, None).await
 }
 
-async fn batch_page(
-    context: &RequestContext,
-    batch: Uuid,
-    form_error: Option<FormError>,
-) -> Result<Response, PageError> {
+async fn batch_page(context: &RequestContext, batch: Uuid, form_error: Option<FormError>) -> PageResult {
     let row = context.operator.batch(batch).await?.ok_or_else(|| PageError::not_found("batch"))?;
     let now = context.operator.client().now().await?;
     let (all, left) = (row.frozen.items.len(), row.left());
@@ -353,12 +335,11 @@ async fn batch_page(
         }
         section #refused data-live { @if let Some(results) = results { (results) } }
     };
-    let status = form_error.map(|form_error| form_error.status).unwrap_or_default();
-    Ok((status, layout::page(context, "Batch", &content)).into_response())
+    Ok(components::form_page(context, "Batch", &content, form_error))
 }
 
 /// Summarizes the current states of the batch's runs, since an accepted request may not have taken effect yet.
-async fn summarize_states(context: &RequestContext, batch: &BatchRow) -> Result<Option<String>, PageError> {
+async fn summarize_states(context: &RequestContext, batch: &BatchRow) -> PageResult<Option<String>> {
     let states = context.operator.batch_states(batch).await?.unwrap_or_default();
     let describe = |(state, count): &(State, usize)| match state {
         State::Review => format!("{count} waiting for a decision"),
@@ -368,21 +349,19 @@ async fn summarize_states(context: &RequestContext, batch: &BatchRow) -> Result<
 }
 
 /// Renders the result for the most recent runs of a batch. Returns `None` if the user may not read audit records.
-async fn latest_results(context: &RequestContext, batch: Uuid) -> Result<Option<Markup>, PageError> {
+async fn latest_results(context: &RequestContext, batch: Uuid) -> PageResult<Option<Markup>> {
     if context.operator.may_not(saga_core::operator::Right::Audit).is_some() {
         return Ok(None);
     }
     let filter = AuditFilter { batch: Some(batch), newest_first: true, ..AuditFilter::default() };
-    let entries =
-        context.operator.audit(filter, 0, Page::first(components::PAGE_SIZE).limit).await?.unwrap_or_default();
-    let entries = entries.into_iter().map(|entry| entry.recorded).filter(|recorded| recorded.deed.run.is_some());
+    let entries = context.operator.audit(filter, 0, components::PAGE_SIZE).await?.unwrap_or_default();
     Ok(Some(html! {
         h2 { "Latest runs" }
         p.hint { "Accepted means that the request was delivered to the run. Open the run to see the outcome." }
-        ul.worked { @for recorded in entries {
+        ul.worked { @for recorded in entries.iter().map(|entry| &entry.recorded) {
             @if let Some(run) = recorded.deed.run {
                 li {
-                    a href=(context.url(format_args!("/runs/{run}"))) { code { (run) } } " "
+                    a href=(context.run_url(run)) { code { (run) } } " "
                     @match &recorded.refused { Some(reason) => { span.state.review { "refused" } " " (reason) } None => span.state.completed { "accepted" } }
                 }
             }
@@ -390,25 +369,18 @@ async fn latest_results(context: &RequestContext, batch: Uuid) -> Result<Option<
     }))
 }
 
-pub(crate) async fn stop(
-    Extension(context): Extension<RequestContext>,
-    BatchPath(batch): BatchPath,
-    form: Fields,
-) -> Result<Response, PageError> {
+pub(crate) async fn stop(context: RequestContext, BatchPath(batch): BatchPath, form: Fields) -> PageResult {
     match components::submit(&context, &OperatorAction::StopBatch { batch }, None, &form).await? {
-        Ok(_) => Ok(Redirect::to(&context.url(format_args!("/batches/{batch}"))).into_response()),
+        Ok(_) => Ok(components::redirect(&context.url(format_args!("/batches/{batch}")))),
         Err(refused) => batch_page(&context, batch, Some(refused)).await,
     }
 }
 
-pub(crate) async fn resume(
-    Extension(context): Extension<RequestContext>,
-    BatchPath(batch): BatchPath,
-) -> Result<Response, PageError> {
+pub(crate) async fn resume(context: RequestContext, BatchPath(batch): BatchPath) -> PageResult {
     let row = context.operator.batch(batch).await?.ok_or_else(|| PageError::not_found("batch"))?;
     context.operator.admit_batch(&row).await?.map_err(|refusal| refused(&context, &refusal))?;
     spawn_batch(&context, batch, None);
-    Ok(Redirect::to(&context.url(format_args!("/batches/{batch}"))).into_response())
+    Ok(components::redirect(&context.url(format_args!("/batches/{batch}"))))
 }
 
 /// Converts a refusal to an error page, for a request that has no form to show again.

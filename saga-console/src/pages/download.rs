@@ -2,18 +2,17 @@
 
 use super::{amounts, filter, reviews};
 use crate::context::RequestContext;
-use crate::error::PageError;
+use crate::error::PageResult;
 use crate::query::Query;
-use axum::Extension;
 use axum::body::Body;
 use axum::http::header;
-use axum::response::{IntoResponse, Response};
+use axum::response::IntoResponse;
 use futures_util::{StreamExt, stream};
 use saga_core::journal::Amount;
 use saga_core::operator::{Amounts, Answer, Operator, ReviewView};
 use saga_core::store::{Page, ReviewFilter, RunFilter};
 use saga_core::{ClientError, RunId, Status, Timestamp};
-use saga_operator::text::stall_reason;
+use saga_operator::text::{csv_row, stall_reason};
 
 /// The number of rows to fetch per query.
 const CHUNK_ROWS: u32 = 500;
@@ -24,14 +23,14 @@ const REVIEW_COLUMNS: &str = "run,review,tenant,key,saga,step,reason,message,ref
 /// A chunk of CSV text, and the cursor of its last row if more rows may follow.
 type Chunk<K> = Result<(String, Option<K>), ClientError>;
 
-pub(crate) async fn runs(Extension(context): Extension<RequestContext>) -> Result<Response, PageError> {
+pub(crate) async fn runs(context: RequestContext) -> PageResult {
     let (mut query, now) = (Query::new(&context.query), context.operator.client().now().await?);
     let filter = filter::runs(&mut query, now);
     let (filter, operator) = (query.finish(filter)?, context.operator.clone());
     stream_csv("runs", now, RUN_COLUMNS, move |cursor| run_chunk(operator.clone(), filter.clone(), cursor)).await
 }
 
-pub(crate) async fn reviews(Extension(context): Extension<RequestContext>) -> Result<Response, PageError> {
+pub(crate) async fn reviews(context: RequestContext) -> PageResult {
     let (mut query, now) = (Query::new(&context.query), context.operator.client().now().await?);
     let filter = reviews::filter(&mut query);
     let (filter, operator) = (query.finish(filter)?, context.operator.clone());
@@ -119,7 +118,7 @@ async fn stream_csv<K, Read>(
     now: Timestamp,
     columns: &str,
     read: impl Fn(Option<K>) -> Read + Send + 'static,
-) -> Result<Response, PageError>
+) -> PageResult
 where
     K: Send + 'static,
     Read: Future<Output = Chunk<K>> + Send + 'static,
@@ -144,5 +143,5 @@ where
 }
 
 fn row(cells: &[&str]) -> String {
-    saga_operator::text::csv_row(cells, &[])
+    csv_row(cells, &[])
 }

@@ -5,12 +5,11 @@
 
 use super::filter::{self, ALL_STATES};
 use crate::context::RequestContext;
-use crate::error::PageError;
+use crate::error::{PageError, PageResult};
 use crate::fields::Fields;
 use crate::query::Query;
 use crate::{calendar, components, display, layout};
-use axum::Extension;
-use axum::response::{IntoResponse, Response};
+use axum::response::IntoResponse;
 use futures_util::{StreamExt, TryStreamExt, stream};
 use jiff::civil::DateTime;
 use jiff::tz::TimeZone;
@@ -49,7 +48,7 @@ impl Bar {
     }
 }
 
-pub(crate) async fn show(Extension(context): Extension<RequestContext>) -> Result<Response, PageError> {
+pub(crate) async fn show(context: RequestContext) -> PageResult {
     // The chart covers all states, so drop the state filter.
     let (query, now) = (&context.query.with("state", None), context.operator.client().now().await?);
     let mut parser = Query::new(query);
@@ -106,7 +105,7 @@ async fn bars(
     zone: &TimeZone,
     daily: bool,
     now: Timestamp,
-) -> Result<Vec<Bar>, PageError> {
+) -> PageResult<Vec<Bar>> {
     let end = run_filter.created_before.map_or(now, |before| before.minus(Duration::from_micros(1)).min(now));
     let (count, step): (i64, Span) = if daily { (30, 1.day()) } else { (24, 1.hour()) };
     let last =
@@ -176,7 +175,7 @@ fn chart(bars: &[Bar], daily: bool, summary: &str, bar_label: impl Fn(&Bar) -> S
 }
 
 /// Renders the open reviews grouped by step and reason. Reviews with one cause can often be settled in one batch.
-async fn causes(context: &RequestContext, saga: Option<String>) -> Result<Markup, PageError> {
+async fn causes(context: &RequestContext, saga: Option<String>) -> PageResult<Markup> {
     let open = ReviewFilter { saga, ..ReviewFilter::default() };
     let rows = context.operator.client().store().questions(open, Page::first(LONGEST_BATCH)).await?;
     let mut causes = BTreeMap::new();

@@ -3,12 +3,10 @@
 use super::{reviews, runs};
 use crate::components::{self, FormError};
 use crate::context::RequestContext;
-use crate::error::PageError;
+use crate::display;
+use crate::error::PageResult;
 use crate::fields::Fields;
 use crate::query::Query;
-use crate::{display, layout};
-use axum::Extension;
-use axum::response::{IntoResponse, Redirect, Response};
 use maud::{Markup, html};
 use saga_core::journal::QUARANTINE_REVIEW;
 use saga_core::operator::{ActionOutcome, OperatorAction};
@@ -20,11 +18,11 @@ use std::time::Duration;
 /// The maximum number of runs that one purge removes. The operator API sets this limit.
 const MAX_PURGED: u64 = LONGEST_BATCH as u64;
 
-pub(crate) async fn show(Extension(context): Extension<RequestContext>) -> Result<Response, PageError> {
+pub(crate) async fn show(context: RequestContext) -> PageResult {
     page(&context, None).await
 }
 
-async fn page(context: &RequestContext, form_error: Option<FormError>) -> Result<Response, PageError> {
+async fn page(context: &RequestContext, form_error: Option<FormError>) -> PageResult {
     let overview = context.operator.overview().await?;
     let mut query = Query::new(&context.query).allow(&["removed"]);
     let pagination = query.pagination(|run| Some(run.to_owned()));
@@ -45,93 +43,89 @@ async fn page(context: &RequestContext, form_error: Option<FormError>) -> Result
             div.figure.bad[is_bad] { b { (number) } span { (label) } small { (description) } }
         }
     };
-    let page = layout::page(
-        context,
-        "Health",
-        &html! {
-            div.title {
-                h1 { "Health" }
-                p { "The store's time is " (display::time(now)) "." }
-                nav.aside aria-label="More figures" {
-                    a href=(context.url("/failures")) data-zone { "Failures over time" }
-                    @if has_amounts { a href=(context.url("/amounts")) { "Amounts" } }
-                }
+    let content = html! {
+        div.title {
+            h1 { "Health" }
+            p { "The store's time is " (display::time(now)) "." }
+            nav.aside aria-label="More figures" {
+                a href=(context.url("/failures")) data-zone { "Failures over time" }
+                @if has_amounts { a href=(context.url("/amounts")) { "Amounts" } }
             }
-            (components::form_error(form_error.as_ref()))
-            @if let Some(removed) = context.query.number("removed") {
-                p.notice.good role="status" {
-                    (removed) @if removed == 1 { " run was removed." } @else { " runs were removed." }
-                    @if removed >= MAX_PURGED { " There may be more: repeat this to remove them." }
-                }
+        }
+        (components::form_error(form_error.as_ref()))
+        @if let Some(removed) = context.query.number("removed") {
+            p.notice.good role="status" {
+                (removed) @if removed == 1 { " run was removed." } @else { " runs were removed." }
+                @if removed >= MAX_PURGED { " There may be more: repeat this to remove them." }
             }
-            section #warnings data-live { @for warning in &warnings { p.notice.bad role="alert" { (warning) } } }
-            section #figures data-live {
-                div.figures {
-                    (figure("workers", health.workers, health.workers == 0, "alive and claiming runs"))
-                    (figure("without a worker", health.without_worker, health.without_worker > 0, "open runs whose code no worker has"))
-                    (figure("quarantined", health.quarantined, health.quarantined > 0, "runs that no worker can continue"))
-                    (figure("reviews", health.open_reviews, false, "open, waiting for a person"))
-                    (figure("due", health.due, health.due > 0 && health.workers == 0, "runs waiting for a free worker"))
-                }
-                nav.counts aria-label="States" { @for (state, count) in &health.runs {
-                    a href={ (context.url("/runs")) "?state=" (state.name()) } .none[*count == 0] { (display::state(*state)) " " b { (count) } }
-                } }
+        }
+        section #warnings data-live { @for warning in &warnings { p.notice.bad role="alert" { (warning) } } }
+        section #figures data-live {
+            div.figures {
+                (figure("workers", health.workers, health.workers == 0, "alive and claiming runs"))
+                (figure("without a worker", health.without_worker, health.without_worker > 0, "open runs whose code no worker has"))
+                (figure("quarantined", health.quarantined, health.quarantined > 0, "runs that no worker can continue"))
+                (figure("reviews", health.open_reviews, false, "open, waiting for a person"))
+                (figure("due", health.due, health.due > 0 && health.workers == 0, "runs waiting for a free worker"))
             }
-            @if let Some(oldest) = &overview.oldest {
-                section #oldest data-live { h2 { "The oldest review" } (reviews::table(context, std::slice::from_ref(oldest), &BTreeMap::new(), now)) }
-            }
-            section #missing data-live { @if !missing.is_empty() {
-                h2 { "Runs without a worker" }
-                table.lines {
-                    thead { tr { th { "Saga" } th { "Open runs" } th { "Definition" } } }
-                    tbody { @for row in missing { tr {
-                        td {
-                            a href=(runs::saga_url(context, &row.definition.saga, row.definition.version)) { (row.definition.saga) " v" (row.definition.version) }
-                        }
-                        td.number data-label="Open runs" { (row.open) }
-                        td data-label="Definition" { code { (row.definition.fingerprint) } }
-                    } } }
-                }
+            nav.counts aria-label="States" { @for (state, count) in &health.runs {
+                a href={ (context.url("/runs")) "?state=" (state.name()) } .none[*count == 0] { (display::state(*state)) " " b { (count) } }
             } }
-            section #aside data-live { @if !quarantined.is_empty() {
-                h2 { "Quarantined runs" }
-                table.lines {
-                    thead { tr { th { "Since" } th { "Run" } th { "Reason" } th { "Cause" } th { "Owner" } } }
-                    tbody { @for run in &quarantined { tr data-row {
-                        td.age data-label="Since" { @if let Some(since) = run.since { (display::age(since, now)) } }
-                        td.what {
-                            @if run.since.is_some() {
-                                a href=(context.url(format_args!("/runs/{}/questions/{QUARANTINE_REVIEW}", run.run))) { code { (run.run) } }
-                            }
-                            @else { code { (run.run) } }
-                        }
-                        td { (display::reason(run.reason)) }
-                        td.long title=(run.cause) { (run.cause) }
-                        td data-label="Owner" { (run.owner) }
-                    } } }
-                }
-                (page_links)
-            } }
-            section #workers data-live {
-                h2 { "Workers" }
-                @if overview.workers.is_empty() { p.notice.bad { "No worker is running, so no run makes progress." } }
-                @else { table.lines {
-                    thead { tr { th { "Worker" } th { "Sagas" } th title="Without a heartbeat in this time, the worker counts as stopped" { "Heartbeat due in" } th title="The longest time that a due run waited until this worker claimed it" { "Longest wait" } th title="From workers that did not renew their lease in time" { "Runs taken over" } } }
-                    tbody { @for worker in &overview.workers { tr {
-                        td { code.break { (worker.worker.0) } }
-                        td data-label="Sagas" { @for (index, definition) in worker.definitions.iter().enumerate() {
-                            @if index > 0 { ", " } (definition.saga) " v" (definition.version)
-                        } }
-                        td data-label="Heartbeat due in" { (duration(worker.until.since(now))) }
-                        td data-label="Longest wait" { (duration(worker.claims.waited)) }
-                        td.number data-label="Runs taken over" { (worker.claims.taken_over) }
-                    } } }
-                } }
+        }
+        @if let Some(oldest) = &overview.oldest {
+            section #oldest data-live { h2 { "The oldest review" } (reviews::table(context, std::slice::from_ref(oldest), &BTreeMap::new(), now)) }
+        }
+        section #missing data-live { @if !missing.is_empty() {
+            h2 { "Runs without a worker" }
+            table.lines {
+                thead { tr { th { "Saga" } th { "Open runs" } th { "Definition" } } }
+                tbody { @for row in missing { tr {
+                    td {
+                        a href=(runs::saga_url(context, &row.definition.saga, row.definition.version)) { (row.definition.saga) " v" (row.definition.version) }
+                    }
+                    td.number data-label="Open runs" { (row.open) }
+                    td data-label="Definition" { code { (row.definition.fingerprint) } }
+                } } }
             }
-            section #cleaning { (purge_form(context, form_error.as_ref())) }
-        },
-    );
-    Ok((form_error.map(|form_error| form_error.status).unwrap_or_default(), page).into_response())
+        } }
+        section #aside data-live { @if !quarantined.is_empty() {
+            h2 { "Quarantined runs" }
+            table.lines {
+                thead { tr { th { "Since" } th { "Run" } th { "Reason" } th { "Cause" } th { "Owner" } } }
+                tbody { @for run in &quarantined { tr data-row {
+                    td.age data-label="Since" { @if let Some(since) = run.since { (display::age(since, now)) } }
+                    td.what {
+                        @if run.since.is_some() {
+                            a href=(context.url(format_args!("/runs/{}/questions/{QUARANTINE_REVIEW}", run.run))) { code { (run.run) } }
+                        }
+                        @else { code { (run.run) } }
+                    }
+                    td { (display::reason(run.reason)) }
+                    td.long title=(run.cause) { (run.cause) }
+                    td data-label="Owner" { (run.owner) }
+                } } }
+            }
+            (page_links)
+        } }
+        section #workers data-live {
+            h2 { "Workers" }
+            @if overview.workers.is_empty() { p.notice.bad { "No worker is running, so no run makes progress." } }
+            @else { table.lines {
+                thead { tr { th { "Worker" } th { "Sagas" } th title="Without a heartbeat in this time, the worker counts as stopped" { "Heartbeat due in" } th title="The longest time that a due run waited until this worker claimed it" { "Longest wait" } th title="From workers that did not renew their lease in time" { "Runs taken over" } } }
+                tbody { @for worker in &overview.workers { tr {
+                    td { code.break { (worker.worker.0) } }
+                    td data-label="Sagas" { @for (index, definition) in worker.definitions.iter().enumerate() {
+                        @if index > 0 { ", " } (definition.saga) " v" (definition.version)
+                    } }
+                    td data-label="Heartbeat due in" { (duration(worker.until.since(now))) }
+                    td data-label="Longest wait" { (duration(worker.claims.waited)) }
+                    td.number data-label="Runs taken over" { (worker.claims.taken_over) }
+                } } }
+            } }
+        }
+        section #cleaning { (purge_form(context, form_error.as_ref())) }
+    };
+    Ok(components::form_page(context, "Health", &content, form_error))
 }
 
 /// Renders the form that removes old runs.
@@ -157,7 +151,7 @@ fn purge_form(context: &RequestContext, form_error: Option<&FormError>) -> Marku
     }
 }
 
-pub(crate) async fn purge(Extension(context): Extension<RequestContext>, form: Fields) -> Result<Response, PageError> {
+pub(crate) async fn purge(context: RequestContext, form: Fields) -> PageResult {
     let days = form.number("days");
     let action =
         OperatorAction::Purge { ended_for: Duration::from_secs(days.unwrap_or(u64::MAX).saturating_mul(86_400)) };
@@ -166,7 +160,7 @@ pub(crate) async fn purge(Extension(context): Extension<RequestContext>, form: F
     }
     match components::submit(&context, &action, Some("remove"), &form).await? {
         Ok(ActionOutcome::Removed { runs, .. }) => {
-            Ok(Redirect::to(&context.url(format_args!("/health?removed={}", runs.len()))).into_response())
+            Ok(components::redirect(&context.url(format_args!("/health?removed={}", runs.len()))))
         }
         other => page(&context, other.err()).await,
     }

@@ -2,23 +2,20 @@
 
 use crate::components::{self, FormError};
 use crate::context::RequestContext;
-use crate::error::PageError;
+use crate::display;
+use crate::error::{PageError, PageResult};
 use crate::fields::Fields;
 use crate::query::pagination_only;
-use crate::{display, layout};
-use axum::Extension;
-use axum::http::StatusCode;
-use axum::response::{IntoResponse, Redirect, Response};
 use maud::{Markup, html};
 use saga_core::Timestamp;
 use saga_core::operator::{OperatorAction, UndeliveredPlace};
 use saga_core::store::UndeliveredRow;
 
-pub(crate) async fn list(Extension(context): Extension<RequestContext>) -> Result<Response, PageError> {
+pub(crate) async fn list(context: RequestContext) -> PageResult {
     page(&context, None).await
 }
 
-async fn page(context: &RequestContext, form_error: Option<FormError>) -> Result<Response, PageError> {
+async fn page(context: &RequestContext, form_error: Option<FormError>) -> PageResult {
     let (operator, pagination) = (&context.operator, pagination_only(&context.query, parse_cursor)?);
     let by_cursor = |last, limit| operator.undelivered_after(last, limit);
     let mut messages = pagination.fetch(by_cursor, |page| operator.undelivered(page)).await?;
@@ -42,11 +39,7 @@ async fn page(context: &RequestContext, form_error: Option<FormError>) -> Result
             (page_links)
         }
     };
-    Ok((
-        form_error.map(|form_error| form_error.status).unwrap_or_default(),
-        layout::page(context, "Messages", &content),
-    )
-        .into_response())
+    Ok(components::form_page(context, "Messages", &content, form_error))
 }
 
 /// Parses the pagination cursor: `dead_since/written/message`.
@@ -100,26 +93,19 @@ fn decision_form(context: &RequestContext, message: &UndeliveredRow) -> Markup {
     }
 }
 
-pub(crate) async fn settle(Extension(context): Extension<RequestContext>, form: Fields) -> Result<Response, PageError> {
-    let Some(message) = form.get("message").and_then(|message| message.parse().ok()) else {
-        return Err(PageError::new(
-            StatusCode::UNPROCESSABLE_ENTITY,
-            "Nothing was done: the form does not name a message.",
-        ));
-    };
+pub(crate) async fn settle(context: RequestContext, form: Fields) -> PageResult {
+    let message = form.get("message").and_then(|message| message.parse().ok());
+    let message = message.ok_or_else(|| PageError::invalid("Nothing was done: the form does not name a message."))?;
     let action = match form.get("action") {
         Some("retry") => OperatorAction::RetryMessage { message },
         Some("skip") => OperatorAction::SkipMessage { message },
         _ => {
-            return page(
-                &context,
-                Some(FormError::invalid("Nothing was done: choose whether to retry or skip the message.", form)),
-            )
-            .await;
+            let error = FormError::invalid("Nothing was done: choose whether to retry or skip the message.", form);
+            return page(&context, Some(error)).await;
         }
     };
     match components::submit(&context, &action, None, &form).await? {
-        Ok(_) => Ok(Redirect::to(&context.url("/messages")).into_response()),
+        Ok(_) => Ok(components::redirect(&context.url("/messages"))),
         Err(refused) => page(&context, Some(refused)).await,
     }
 }

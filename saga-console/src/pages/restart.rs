@@ -5,12 +5,9 @@
 use crate::components::{self, FormError};
 use crate::context::RequestContext;
 use crate::display;
-use crate::error::PageError;
+use crate::error::PageResult;
 use crate::extractors::RunPath;
 use crate::fields::Fields;
-use crate::layout;
-use axum::Extension;
-use axum::response::{IntoResponse, Redirect, Response};
 use maud::{Markup, html};
 use saga_core::decide::State;
 use saga_core::operator::{ActionOutcome, Expected, OperatorAction, Restart, RunDetails, RunPage};
@@ -22,14 +19,11 @@ pub(crate) fn empty_action(run: RunId) -> OperatorAction {
 }
 
 /// Shows the form, prefilled with the old run's input if the user may read it.
-pub(crate) async fn form(
-    Extension(context): Extension<RequestContext>,
-    RunPath(run): RunPath,
-) -> Result<Response, PageError> {
+pub(crate) async fn form(context: RequestContext, RunPath(run): RunPath) -> PageResult {
     form_page(&context, run, None).await
 }
 
-async fn form_page(context: &RequestContext, run: RunId, form_error: Option<FormError>) -> Result<Response, PageError> {
+async fn form_page(context: &RequestContext, run: RunId, form_error: Option<FormError>) -> PageResult {
     let RunDetails { page, shows_input, .. } = context.operator.run_details(run, true).await?;
     let (restarts, now) = (context.operator.restarts(run).await?, context.operator.client().now().await?);
     let expected = context.operator.expected_input(run).await?;
@@ -43,8 +37,7 @@ async fn form_page(context: &RequestContext, run: RunId, form_error: Option<Form
             None => (input_form(&page, shows_input, restarts.len(), expected.as_ref(), form_error.as_ref())),
         }
     };
-    let status = form_error.as_ref().map(|form_error| form_error.status).unwrap_or_default();
-    Ok((status, layout::page(context, "Start a new run", &content)).into_response())
+    Ok(components::form_page(context, "Start a new run", &content, form_error))
 }
 
 /// Renders the reasons why another run may be a mistake.
@@ -87,20 +80,12 @@ fn input_form(
     }
 }
 
-pub(crate) async fn submit(
-    Extension(context): Extension<RequestContext>,
-    RunPath(run): RunPath,
-    form: Fields,
-) -> Result<Response, PageError> {
+pub(crate) async fn submit(context: RequestContext, RunPath(run): RunPath, form: Fields) -> PageResult {
     let seen_restarts = form.seen("the number of runs that were started from this one")?;
-    let action = OperatorAction::Restart {
-        run,
-        input: form.text("inputs"),
-        key: form.get("key").map(str::to_owned),
-        seen_restarts,
-    };
+    let (input, key) = (form.text("inputs"), form.get("key").map(str::to_owned));
+    let action = OperatorAction::Restart { run, input, key, seen_restarts };
     match components::submit(&context, &action, None, &form).await? {
-        Ok(ActionOutcome::Started { run, .. }) => Ok(Redirect::to(&context.run_url(run)).into_response()),
+        Ok(ActionOutcome::Started { run, .. }) => Ok(components::redirect(&context.run_url(run))),
         other => form_page(&context, run, other.err()).await,
     }
 }

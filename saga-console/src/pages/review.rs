@@ -6,12 +6,9 @@ use super::steps::{failure, phase};
 use crate::components::{self, FormError};
 use crate::context::RequestContext;
 use crate::display;
-use crate::error::PageError;
+use crate::error::{PageError, PageResult};
 use crate::extractors::ReviewPath;
-use crate::fields::{Fields, encode_segment};
-use crate::layout;
-use axum::Extension;
-use axum::response::{IntoResponse, Response};
+use crate::fields::Fields;
 use maud::{Markup, html};
 use saga_core::decide::Planned;
 use saga_core::journal::{Action, Reason};
@@ -22,10 +19,7 @@ use saga_core::store::audit::Recorded;
 use saga_core::{RunId, Timestamp};
 use saga_operator::text::duration;
 
-pub(crate) async fn show(
-    Extension(context): Extension<RequestContext>,
-    ReviewPath(run, review): ReviewPath,
-) -> Result<Response, PageError> {
+pub(crate) async fn show(context: RequestContext, ReviewPath(run, review): ReviewPath) -> PageResult {
     page(&context, run, review, None).await
 }
 
@@ -35,7 +29,7 @@ pub(crate) async fn page(
     run: RunId,
     review: u32,
     form_error: Option<FormError>,
-) -> Result<Response, PageError> {
+) -> PageResult {
     let RunDetails { page: run_page, amounts, mut step_facts, .. } = context.operator.run_details(run, false).await?;
     let Some(view) = run_page.questions.iter().find(|view| view.review == review) else {
         return Err(PageError::not_found("review"));
@@ -78,31 +72,26 @@ pub(crate) async fn page(
     // The script warns a user who is editing a form when this value changes.
     let proposed = view.proposed.as_ref().map_or(0, |proposed| proposed.at.0);
     let version = format!("{}-{proposed}-{cancelled}-{}", view.length, view.decided.is_some());
-    let run_url = context.url(format_args!("/runs/{run}"));
-    let page = layout::page(
-        context,
-        &title,
-        &html! {
-            p.crumbs { a href=(context.url("/questions")) { "Reviews" } " / " a href=(run_url) { (view.saga) " " (view.key) } }
-            div.title {
-                h1 { (title) }
-                div #stands data-live { (status_badge(view)) }
+    let run_url = context.run_url(run);
+    let content = html! {
+        p.crumbs { a href=(context.url("/questions")) { "Reviews" } " / " a href=(run_url) { (view.saga) " " (view.key) } }
+        div.title {
+            h1 { (title) }
+            div #stands data-live { (status_badge(view)) }
+        }
+        (components::form_error(form_error.as_ref()))
+        div #handed data-live { @if let Some(carried_out) = &carried_out { (decision_status(context, view, carried_out)) } }
+        div #outcome data-live { (outcome(step, carried_out.as_ref())) }
+        div #news data-live { (warnings(context, &run_page, view, &plan, failed, now)) }
+        div.two {
+            div {
+                section #evidence data-live aria-label="What is known" { (evidence(context, &run_page, view, step, &facts, run_amounts.as_ref(), now)) }
+                section #notes data-live { (notes(&run_page.deeds, review, now)) }
             }
-            (components::form_error(form_error.as_ref()))
-            div #handed data-live { @if let Some(carried_out) = &carried_out { (decision_status(context, view, carried_out)) } }
-            div #outcome data-live { (outcome(step, carried_out.as_ref())) }
-            div #news data-live { (warnings(context, &run_page, view, &plan, failed, now)) }
-            div.two {
-                div {
-                    section #evidence data-live aria-label="What is known" { (evidence(context, &run_page, view, step, &facts, run_amounts.as_ref(), now)) }
-                    section #notes data-live { (notes(&run_page.deeds, review, now)) }
-                }
-                section #choices data-live data-length=(version) aria-label="Decisions" { (decisions(&forms)) }
-            }
-        },
-    );
-    let status = form_error.map(|form_error| form_error.status).unwrap_or_default();
-    Ok((status, page).into_response())
+            section #choices data-live data-length=(version) aria-label="Decisions" { (decisions(&forms)) }
+        }
+    };
+    Ok(components::form_page(context, &title, &content, form_error))
 }
 
 /// Renders what the user must know before deciding: a pending cancellation, a failed decision, or the end of their own
@@ -148,7 +137,7 @@ fn decision_status(context: &RequestContext, view: &ReviewView, carried_out: &Ca
                     _ => { "Carried out: " (display::plain(action.name())) ". " }
                 }
                 a href=(context.url("/questions")) { "Back to the reviews" }
-                " or " a href=(context.url(format_args!("/runs/{run}"))) { "see what the run did next" }
+                " or " a href=(context.run_url(run)) { "see what the run did next" }
             }
             CarriedOut::No { why: reason } => p.notice.bad role="status" {
                 "A worker could not carry this out" @if !view.offers.is_empty() { ", and the review is still open" } ": " (reason)
@@ -236,5 +225,5 @@ fn notes(records: &[Recorded], review: u32, now: Timestamp) -> Markup {
 /// Returns the URL to redirect to after an action. With `seen`, the page reports the decision's progress.
 pub(crate) fn redirect_url(context: &RequestContext, run: RunId, review: u32, seen: Option<u64>) -> String {
     let query = Fields::default().with("seen", seen.map(|seen| seen.to_string()).as_deref()).query_string();
-    context.url(format_args!("/runs/{}/questions/{review}{query}", encode_segment(&run.to_string())))
+    context.url(format_args!("/runs/{run}/questions/{review}{query}"))
 }

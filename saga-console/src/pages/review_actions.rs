@@ -2,23 +2,17 @@
 
 use super::decision_forms::confirmation;
 use super::review::{page, redirect_url};
-use crate::components::{FormError, submit};
+use crate::components::{FormError, redirect, submit};
 use crate::context::RequestContext;
-use crate::error::PageError;
+use crate::error::PageResult;
 use crate::extractors::ReviewPath;
 use crate::fields::Fields;
 use crate::value_form;
-use axum::Extension;
-use axum::response::{IntoResponse, Redirect, Response};
 use saga_core::journal::{Action, Decision};
 use saga_core::operator::{ActionOutcome, OperatorAction, Refusal, is_sensitive};
 use saga_core::{Payload, RunId, Timestamp};
 
-pub(crate) async fn decide(
-    Extension(context): Extension<RequestContext>,
-    ReviewPath(run, review): ReviewPath,
-    form: Fields,
-) -> Result<Response, PageError> {
+pub(crate) async fn decide(context: RequestContext, ReviewPath(run, review): ReviewPath, form: Fields) -> PageResult {
     let Some(decision) = decision(&form) else {
         let form_error =
             FormError::invalid("Nothing was done: choose a decision, and fill in all of its fields.", form);
@@ -32,54 +26,33 @@ pub(crate) async fn decide(
         .filter(|_| is_sensitive(action))
         .map(|view| confirmation(action, view.reason));
     let seen = seen(&form)?;
-    perform(&context, (run, review), OperatorAction::Decide { run, review, decision, seen }, confirmation, &form, seen)
-        .await
+    let outcome =
+        submit(&context, &OperatorAction::Decide { run, review, decision, seen }, confirmation, &form).await?;
+    respond(&context, run, review, outcome, seen).await
 }
 
 pub(crate) async fn answer(
-    Extension(context): Extension<RequestContext>,
+    context: RequestContext,
     ReviewPath(run, review): ReviewPath,
     submitted: Fields,
-) -> Result<Response, PageError> {
+) -> PageResult {
     let (form, seen) = (context.operator.answer_form(run, review).await?, seen(&submitted)?);
-    match value_form::build_action(
-        &context.operator,
-        |value| OperatorAction::Answer { run, review, value },
-        form.as_ref(),
-        &submitted,
-    ) {
-        Ok(action) => perform(&context, (run, review), action, None, &submitted, seen).await,
-        Err(form_error) => page(&context, run, review, Some(form_error)).await,
-    }
+    let action = |value| OperatorAction::Answer { run, review, value };
+    let outcome = value_form::submit(&context, action, form.as_ref(), &submitted).await?;
+    respond(&context, run, review, outcome, seen).await
 }
 
-pub(crate) async fn approve(
-    Extension(context): Extension<RequestContext>,
-    ReviewPath(run, review): ReviewPath,
-    form: Fields,
-) -> Result<Response, PageError> {
+pub(crate) async fn approve(context: RequestContext, ReviewPath(run, review): ReviewPath, form: Fields) -> PageResult {
     let seen = seen(&form)?;
-    let proposed_at = proposed_at(&form);
-    perform(
-        &context,
-        (run, review),
-        OperatorAction::Approve { run, review, proposed_at, seen },
-        Some("agree"),
-        &form,
-        seen,
-    )
-    .await
+    let action = OperatorAction::Approve { run, review, proposed_at: proposed_at(&form), seen };
+    respond(&context, run, review, submit(&context, &action, Some("agree"), &form).await?, seen).await
 }
 
-pub(crate) async fn withdraw(
-    Extension(context): Extension<RequestContext>,
-    ReviewPath(run, review): ReviewPath,
-    form: Fields,
-) -> Result<Response, PageError> {
+pub(crate) async fn withdraw(context: RequestContext, ReviewPath(run, review): ReviewPath, form: Fields) -> PageResult {
     let action =
         OperatorAction::Withdraw { run, review, seen_proposal: form.get("proposed").map(|_| proposed_at(&form)) };
     let Err(refusal) = context.operator.perform(&action, &form.text("why")).await? else {
-        return Ok(Redirect::to(&redirect_url(&context, run, review, None)).into_response());
+        return Ok(redirect(&redirect_url(&context, run, review, None)));
     };
     let mut form_error = FormError::refused(&context, &refusal, form);
     if let Refusal::Stale(_) = refusal {
@@ -88,11 +61,7 @@ pub(crate) async fn withdraw(
     page(&context, run, review, Some(form_error)).await
 }
 
-pub(crate) async fn assign(
-    Extension(context): Extension<RequestContext>,
-    ReviewPath(run, review): ReviewPath,
-    form: Fields,
-) -> Result<Response, PageError> {
+pub(crate) async fn assign(context: RequestContext, ReviewPath(run, review): ReviewPath, form: Fields) -> PageResult {
     let to = form.get("to");
     let seen_assignee = form.has("was").then(|| form.get("was").map(str::to_owned));
     let action = OperatorAction::Assign { run, review, to: to.map(str::to_owned), seen_assignee };
@@ -105,15 +74,12 @@ pub(crate) async fn assign(
         );
         return page(&context, run, review, Some(FormError::invalid(message, form))).await;
     }
-    perform(&context, (run, review), action, None, &form, None).await
+    respond(&context, run, review, submit(&context, &action, None, &form).await?, None).await
 }
 
-pub(crate) async fn note(
-    Extension(context): Extension<RequestContext>,
-    ReviewPath(run, review): ReviewPath,
-    form: Fields,
-) -> Result<Response, PageError> {
-    perform(&context, (run, review), OperatorAction::Note { run, review: Some(review) }, None, &form, None).await
+pub(crate) async fn note(context: RequestContext, ReviewPath(run, review): ReviewPath, form: Fields) -> PageResult {
+    let action = OperatorAction::Note { run, review: Some(review) };
+    respond(&context, run, review, submit(&context, &action, None, &form).await?, None).await
 }
 
 /// Parses the time of the proposal that the page showed. A missing or invalid time matches no proposal.
@@ -121,26 +87,23 @@ fn proposed_at(form: &Fields) -> Timestamp {
     Timestamp(form.number("proposed").and_then(|at| i64::try_from(at).ok()).unwrap_or(0))
 }
 
-/// Performs an action and returns to the review. After a refusal, the page shows the current state.
-async fn perform(
+/// Returns to the review after an action. After a refusal, the page shows the current state.
+async fn respond(
     context: &RequestContext,
-    (run, review): (RunId, u32),
-    action: OperatorAction,
-    confirmation: Option<&str>,
-    form: &Fields,
+    run: RunId,
+    review: u32,
+    outcome: Result<ActionOutcome, FormError>,
     seen: Option<u64>,
-) -> Result<Response, PageError> {
-    match submit(context, &action, confirmation, form).await? {
-        Ok(ActionOutcome::Proposed { .. }) => {
-            Ok(Redirect::to(&redirect_url(context, run, review, None)).into_response())
-        }
-        Ok(_) => Ok(Redirect::to(&redirect_url(context, run, review, seen)).into_response()),
+) -> PageResult {
+    match outcome {
+        Ok(ActionOutcome::Proposed { .. }) => Ok(redirect(&redirect_url(context, run, review, None))),
+        Ok(_) => Ok(redirect(&redirect_url(context, run, review, seen))),
         Err(refused) => page(context, run, review, Some(refused)).await,
     }
 }
 
 /// Parses the journal length that the page showed.
-fn seen(form: &Fields) -> Result<Option<u64>, PageError> {
+fn seen(form: &Fields) -> PageResult<Option<u64>> {
     form.seen("the length of the run's journal")
 }
 

@@ -3,13 +3,11 @@
 use super::rewind;
 use crate::components::{self, PAGE_SIZE};
 use crate::context::RequestContext;
-use crate::display;
-use crate::error::PageError;
+use crate::error::PageResult;
 use crate::fields::Fields;
-use crate::layout;
 use crate::query::Query;
-use axum::Extension;
-use axum::response::{IntoResponse, Response};
+use crate::{display, layout};
+use axum::response::IntoResponse;
 use maud::{Markup, html};
 use saga_core::journal::{Amount, Reason};
 use saga_core::operator::{Answer, ReviewView, Right};
@@ -17,7 +15,7 @@ use saga_core::store::ReviewFilter;
 use saga_core::{RunId, Timestamp};
 use std::collections::BTreeMap;
 
-pub(crate) async fn list(Extension(context): Extension<RequestContext>) -> Result<Response, PageError> {
+pub(crate) async fn list(context: RequestContext) -> PageResult {
     let query = &context.query;
     let form = form(&context);
     let mut parser = Query::new(query);
@@ -37,35 +35,27 @@ pub(crate) async fn list(Extension(context): Extension<RequestContext>) -> Resul
     let now = context.operator.client().now().await?;
     let amounts = operator.amounts_in_review(&reviews).await?;
     let is_filtered = query.first_page().filled().next().is_some();
-    Ok(layout::page(
-        &context,
-        "Reviews",
-        &html! {
-            div.title {
-                h1 { "Reviews" }
-                p { "Decisions that wait for a person, oldest first." }
-                nav.aside aria-label="More about these reviews" { a href={ (context.url("/questions.csv")) (query.first_page().query_string()) } { "Download as CSV" } }
+    let content = html! {
+        div.title {
+            h1 { "Reviews" }
+            p { "Decisions that wait for a person, oldest first." }
+            nav.aside aria-label="More about these reviews" { a href={ (context.url("/questions.csv")) (query.first_page().query_string()) } { "Download as CSV" } }
+        }
+        (components::collapsible_filter(query, &form))
+        section #questions data-live {
+            @if reviews.is_empty() {
+                p.empty { @if is_filtered { "No reviews match this filter." } @else { "No reviews are open." } }
+            } @else {
+                (table(&context, &reviews, &amounts, now))
             }
-            (components::collapsible_filter(query, &form))
-            section #questions data-live {
-                @if reviews.is_empty() {
-                    p.empty { @if is_filtered { "No reviews match this filter." } @else { "No reviews are open." } }
-                } @else {
-                    (table(&context, &reviews, &amounts, now))
-                }
-                (page_links)
-            }
-        },
-    )
-    .into_response())
+            (page_links)
+        }
+    };
+    Ok(layout::page(&context, "Reviews", &content).into_response())
 }
 
 /// Lists the decisions, answers and rewinds that others have proposed.
-async fn proposals(
-    context: &RequestContext,
-    review_filter: ReviewFilter,
-    form: &Markup,
-) -> Result<Response, PageError> {
+async fn proposals(context: &RequestContext, review_filter: ReviewFilter, form: &Markup) -> PageResult {
     let operator = &context.operator;
     let rewinds = operator.rewinds_awaiting_approval(&review_filter).await?;
     let notices: Vec<Markup> = rewinds

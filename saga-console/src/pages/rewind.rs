@@ -3,14 +3,11 @@
 use super::decision_forms::{approval_refusal, planned_undo};
 use crate::components::{self, FormError};
 use crate::context::RequestContext;
-use crate::error::PageError;
+use crate::display;
+use crate::error::{PageError, PageResult};
 use crate::extractors::RunPath;
 use crate::fields::Fields;
 use crate::query::Query;
-use crate::{display, layout};
-use axum::Extension;
-use axum::http::StatusCode;
-use axum::response::{IntoResponse, Redirect, Response};
 use maud::{Markup, html};
 use saga_core::journal::Amount;
 use saga_core::operator::{ActionOutcome, OperatorAction, Refusal, RewindPreview, RunDetails};
@@ -36,10 +33,7 @@ pub(crate) fn notice(context: &RequestContext, preview: &RewindPreview, run: &st
     }
 }
 
-pub(crate) async fn form(
-    Extension(context): Extension<RequestContext>,
-    RunPath(run): RunPath,
-) -> Result<Response, PageError> {
+pub(crate) async fn form(context: RequestContext, RunPath(run): RunPath) -> PageResult {
     let mut query = Query::new(&context.query);
     let to = query.value("to", "a call number", |to| to.parse().ok().map(CallNumber));
     page(&context, run, query.finish(to)?, None).await
@@ -50,7 +44,7 @@ async fn page(
     run: RunId,
     to: Option<CallNumber>,
     form_error: Option<FormError>,
-) -> Result<Response, PageError> {
+) -> PageResult {
     let operator = &context.operator;
     let RunDetails { page, step_facts: facts, .. } = operator.run_details(run, false).await?;
     let (steps, now) = (operator.rewind_targets(run).await?, operator.client().now().await?);
@@ -75,8 +69,7 @@ async fn page(
             None => p.hint { "Choose a step to see what would be undone. This changes nothing yet." }
         }
     };
-    let status = form_error.map(|form_error| form_error.status).unwrap_or_default();
-    Ok((status, layout::page(context, TITLE, &content)).into_response())
+    Ok(components::form_page(context, TITLE, &content, form_error))
 }
 
 fn preview_form(
@@ -132,25 +125,18 @@ fn preview_form(
     }
 }
 
-pub(crate) async fn submit(
-    Extension(context): Extension<RequestContext>,
-    RunPath(run): RunPath,
-    form: Fields,
-) -> Result<Response, PageError> {
+pub(crate) async fn submit(context: RequestContext, RunPath(run): RunPath, form: Fields) -> PageResult {
     let to = form.get("to").and_then(|to| to.parse().ok()).map(CallNumber);
     let Some((to, calls)) = to.zip(form.seen("the number of calls at the time of the preview")?) else {
-        return Err(PageError::new(
-            StatusCode::UNPROCESSABLE_ENTITY,
-            "Nothing was done: choose a step and check its preview first.",
-        ));
+        return Err(PageError::invalid("Nothing was done: choose a step and check its preview first."));
     };
     let (action, confirmation) = match form.get("withdraw") {
         Some(_) => (OperatorAction::WithdrawRewind { run, to }, None),
         None => (OperatorAction::Rewind { run, to, seen_calls: Some(calls) }, Some(CONFIRMATION)),
     };
     match components::submit(&context, &action, confirmation, &form).await? {
-        Ok(ActionOutcome::Proposed { .. }) => Ok(Redirect::to(&link(&context, run, to)).into_response()),
-        Ok(_) => Ok(Redirect::to(&context.run_url(run)).into_response()),
+        Ok(ActionOutcome::Proposed { .. }) => Ok(components::redirect(&link(&context, run, to))),
+        Ok(_) => Ok(components::redirect(&context.run_url(run))),
         Err(refused) => page(&context, run, Some(to), Some(refused)).await,
     }
 }

@@ -2,33 +2,29 @@
 
 use crate::context::RequestContext;
 use crate::layout;
-use axum::Extension;
 use maud::{Markup, html};
 use saga_core::operator::Right;
 
-pub(crate) async fn show(Extension(context): Extension<RequestContext>) -> Markup {
+pub(crate) async fn show(context: RequestContext) -> Markup {
     let principal = context.operator.principal();
-    layout::page(
-        &context,
-        "Your permissions",
-        &html! {
-            div.title { h1 { "Your permissions" } }
-            dl.facts {
-                dt { "You are" } dd { (principal.actor.name) " (" code { (principal.actor.id) } "), " (principal.role) }
-                dt { "Logged in from" } dd { (principal.origin) }
-                dt { "Inputs and results" } dd {
-                    @if principal.payloads { "You can read them, except values that are declared secret." }
-                    @else { "You cannot read them. Pages show a placeholder instead." }
-                }
+    let content = html! {
+        div.title { h1 { "Your permissions" } }
+        dl.facts {
+            dt { "You are" } dd { (principal.actor.name) " (" code { (principal.actor.id) } "), " (principal.role) }
+            dt { "Logged in from" } dd { (principal.origin) }
+            dt { "Inputs and results" } dd {
+                @if principal.payloads { "You can read them, except values that are declared secret." }
+                @else { "You cannot read them. Pages show a placeholder instead." }
             }
-            table.lines {
-                thead { tr { th { "Action" } th { "Allowed" } th { "Required role" } } }
-                tbody { @for right in Right::ALL { tr {
-                    td.name { (right.description()) }
-                    td { @if context.operator.may_not(right).is_none() { span.state.completed { "yes" } } @else { span.state.refused { "no" } } }
-                    td data-label="Required role" { (right.least()) }
-                } } }
-            }
-        },
-    )
+        }
+        table.lines {
+            thead { tr { th { "Action" } th { "Allowed" } th { "Required role" } } }
+            tbody { @for right in Right::ALL { tr {
+                td.name { (right.description()) }
+                td { @if context.operator.may_not(right).is_none() { span.state.completed { "yes" } } @else { span.state.refused { "no" } } }
+                td data-label="Required role" { (right.least()) }
+            } } }
+        }
+    };
+    layout::page(&context, "Your permissions", &content)
 }

@@ -1,16 +1,12 @@
 //! The page of one run: its state, steps, actions, audit records and journal.
 
 use super::decision_forms::undo_plan;
-use super::reviews;
-use super::{amounts, diagram, rewind, steps, timeline};
-use crate::components::{self, FormError, disabled_action};
+use super::{amounts, diagram, reviews, rewind, steps, timeline};
+use crate::components::{self, FormError, action_link, disabled_action};
 use crate::context::RequestContext;
 use crate::display;
-use crate::error::PageError;
+use crate::error::PageResult;
 use crate::extractors::RunPath;
-use crate::layout;
-use axum::Extension;
-use axum::response::{IntoResponse, Response};
 use maud::{Markup, html};
 use saga_core::decide::Planned;
 use saga_core::operator::{HistoryEntry, OperatorAction, RunDetails, RunPage};
@@ -26,18 +22,11 @@ const MIN_GAP: Duration = Duration::from_secs(60);
 /// The number of most recent journal entries shown by default.
 const SHOWN_ENTRIES: usize = 200;
 
-pub(crate) async fn show(
-    Extension(context): Extension<RequestContext>,
-    RunPath(run): RunPath,
-) -> Result<Response, PageError> {
+pub(crate) async fn show(context: RequestContext, RunPath(run): RunPath) -> PageResult {
     page(&context, run, None).await
 }
 
-pub(crate) async fn page(
-    context: &RequestContext,
-    run: RunId,
-    form_error: Option<FormError>,
-) -> Result<Response, PageError> {
+pub(crate) async fn page(context: &RequestContext, run: RunId, form_error: Option<FormError>) -> PageResult {
     let full_values = context.query.get("whole").is_some();
     let details = context.operator.run_details(run, full_values).await?;
     let page = &details.page;
@@ -71,12 +60,14 @@ pub(crate) async fn page(
             @for (_, preview) in &rewinds { (rewind::notice(context, preview, "this run")) }
             (overview(context, &details, now))
         }
-        section #questions data-live[is_open] { (review_list(context, page, now)) }
+        section #questions data-live[is_open] {
+            @if !page.questions.is_empty() { h2 { "Reviews" } (reviews::table(context, &page.questions, &BTreeMap::new(), now)) }
+        }
         section #steps data-live[is_open] {
             h2 { "Steps" }
             (steps::table(context, page, &details.step_facts, now))
             @if details.is_truncated {
-                p { a href={ (context.url(format_args!("/runs/{run}"))) "?whole=yes" } { "Show long values in full" } }
+                p { a href={ (context.run_url(run)) "?whole=yes" } { "Show long values in full" } }
             }
         }
         div.two.wide {
@@ -104,8 +95,7 @@ pub(crate) async fn page(
         }
         section #journal data-live[is_open] { (journal(context, page, run)) }
     };
-    let status = form_error.map(|form_error| form_error.status).unwrap_or_default();
-    Ok((status, layout::page(context, &title, &content)).into_response())
+    Ok(components::form_page(context, &title, &content, form_error))
 }
 
 fn overview(context: &RequestContext, details: &RunDetails, now: Timestamp) -> Markup {
@@ -125,12 +115,12 @@ fn overview(context: &RequestContext, details: &RunDetails, now: Timestamp) -> M
             @if let Some(deadline) = page.deadline.filter(|_| !status.state.is_terminal()) { div { dt { "Deadline" } dd { (display::time(deadline)) } } }
             @if !status.tenant.is_empty() { div { dt { "Tenant" } dd { (status.tenant) } } }
             div { dt { "Owner" } dd { (page.owner) } }
-            @if let Some(parent) = page.parent { div { dt { "Child of" } dd { a href=(context.url(format_args!("/runs/{parent}"))) { (parent) } } } }
+            @if let Some(parent) = page.parent { div { dt { "Child of" } dd { a href=(context.run_url(parent)) { (parent) } } } }
             @if status.cancel_requested && !status.state.is_terminal() { div { dt { "Cancel" } dd { "requested" } } }
         }
         dl.facts {
             dt { "Run" } dd { code.break { (status.run) } }
-            @for (relation, run) in related { dt { "Related" } dd { a href=(context.url(format_args!("/runs/{run}"))) { (relation) } } }
+            @for (relation, run) in related { dt { "Related" } dd { a href=(context.run_url(*run)) { (relation) } } }
             @if let Some(inputs) = &page.inputs { dt { "Input" } dd { (components::value(context, inputs)) } }
             @for label in page.labels() { dt { "Label" } dd { code.break { (label) } } }
             @if let Some(trace) = trace_id { dt { "Trace" } dd { code.break { (trace) } } }
@@ -138,10 +128,6 @@ fn overview(context: &RequestContext, details: &RunDetails, now: Timestamp) -> M
             @if let Some(result) = &page.result { dt { "Result" } dd { (components::value(context, result)) } }
         }
     }
-}
-
-fn review_list(context: &RequestContext, page: &RunPage, now: Timestamp) -> Markup {
-    html! { @if !page.questions.is_empty() { h2 { "Reviews" } (reviews::table(context, &page.questions, &BTreeMap::new(), now)) } }
 }
 
 /// Renders the actions that only an open run has: signal, pause or resume, and rewind.
@@ -155,11 +141,6 @@ fn open_run_actions(
 ) -> Markup {
     let run = page.status.run;
     let url = |path: &str| context.url(format_args!("/runs/{run}/{path}"));
-    let action_link =
-        |action: OperatorAction, path: &str, name: &str, description: &str| match context.forbidden(&action) {
-            Some(reason) => disabled_action(name, &reason),
-            None => html! { a.offer href=(url(path)) { b { (name) } small { (description) } } },
-        };
     let (path, name, description) = if is_paused {
         ("resume", "Resume the run", "The run continues where it stopped")
     } else {
@@ -168,7 +149,7 @@ fn open_run_actions(
     let submitted =
         form_error.map(|form_error| &form_error.submitted).filter(|submitted| submitted.get("what") == Some(path));
     html! {
-        @if has_signals { (action_link(super::signal::empty_action(run), "signal", "Send a signal", "Any signal that the saga can wait for")) }
+        @if has_signals { (action_link(context, &super::signal::empty_action(run), &url("signal"), "Send a signal", "Any signal that the saga can wait for")) }
         @match toggle_refusal {
             Some(reason) => (disabled_action(name, &reason)),
             None => details.offer name="doing" id=(path) open[submitted.is_some()] {
@@ -182,7 +163,7 @@ fn open_run_actions(
                 }
             }
         }
-        @if !page.steps.is_empty() { (action_link(OperatorAction::Rewind { run, to: CallNumber(0), seen_calls: None }, "back", rewind::TITLE, "Undo that step and all later ones, then execute them again")) }
+        @if !page.steps.is_empty() { (action_link(context, &OperatorAction::Rewind { run, to: CallNumber(0), seen_calls: None }, &url("back"), rewind::TITLE, "Undo that step and all later ones, then execute them again")) }
     }
 }
 
@@ -217,10 +198,7 @@ fn general_actions(
                     }
                 }
             }
-            @match context.forbidden(&super::restart::empty_action(status.run)) {
-                Some(reason) => (disabled_action("Start a new run with another input", &reason)),
-                None => a.offer href=(url("again")) { b { "Start a new run with another input" } small { "This run stays as it is" } }
-            }
+            (action_link(context, &super::restart::empty_action(status.run), &url("again"), "Start a new run with another input", "This run stays as it is"))
             @match context.forbidden(&OperatorAction::Note { run: status.run, review: None }) {
                 Some(reason) => (disabled_action("Add a note", &reason)),
                 None => form.note method="post" action=(url("note")) {
@@ -243,7 +221,7 @@ fn journal(context: &RequestContext, page: &RunPage, run: RunId) -> Markup {
         details #entries open[show_all] {
             summary { h2 { "Journal" } small { (page.moments.len()) " entries" } }
             @if hidden > 0 {
-                p { a href={ (context.url(format_args!("/runs/{run}"))) "?journal=all#entries" } { "Show the " (hidden) " earlier entries" } }
+                p { a href={ (context.run_url(run)) "?journal=all#entries" } { "Show the " (hidden) " earlier entries" } }
             }
             ol.journal {
                 @for (index, entry) in shown.iter().enumerate() {

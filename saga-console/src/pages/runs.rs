@@ -2,15 +2,12 @@
 
 use super::amounts;
 use super::filter::{self, ALL_STATES};
-use crate::components;
 use crate::context::RequestContext;
-use crate::display;
-use crate::error::PageError;
+use crate::error::PageResult;
 use crate::fields::Fields;
-use crate::layout;
 use crate::query::Query;
-use axum::Extension;
-use axum::response::{IntoResponse, Response};
+use crate::{components, display, layout};
+use axum::response::IntoResponse;
 use maud::{Markup, html};
 use saga_core::decide::State;
 use saga_core::operator::{Amounts, BatchAction, OperatorAction};
@@ -19,7 +16,7 @@ use saga_core::{RunId, Status, Timestamp};
 use saga_operator::text::stall_or_error;
 use std::collections::BTreeMap;
 
-pub(crate) async fn list(Extension(context): Extension<RequestContext>) -> Result<Response, PageError> {
+pub(crate) async fn list(context: RequestContext) -> PageResult {
     let query = &context.query;
     let now = context.operator.client().now().await?;
     let mut parser = Query::new(query);
@@ -41,45 +38,41 @@ pub(crate) async fn list(Extension(context): Extension<RequestContext>) -> Resul
     let selectable = context.forbidden(&batch).is_none() && runs.iter().any(|run| !run.state.is_terminal());
     let related_url =
         |page: &str, query: Fields| context.url(format_args!("{page}{}", query.first_page().query_string()));
-    Ok(layout::page(
-        &context,
-        "Runs",
-        &html! {
-            div.title {
-                h1 { "Runs" }
-                p { "Newest first. The URL includes the filter, so you can share it." }
-                nav.aside aria-label="More about these runs" {
-                    a href=(related_url("/failures", query.with("state", None))) data-zone { "Failures over time" }
-                    a href=(related_url("/runs.csv", query.first_page())) { "Download as CSV" }
+    let content = html! {
+        div.title {
+            h1 { "Runs" }
+            p { "Newest first. The URL includes the filter, so you can share it." }
+            nav.aside aria-label="More about these runs" {
+                a href=(related_url("/failures", query.with("state", None))) data-zone { "Failures over time" }
+                a href=(related_url("/runs.csv", query.first_page())) { "Download as CSV" }
+            }
+        }
+        (components::collapsible_filter(query, &filter::form(query)))
+        div #counts data-live { (states(&context, &counts, &run_filter)) (totals) }
+        section #runs data-live {
+            @if runs.is_empty() {
+                p.empty {
+                    "No runs match this filter."
+                    @if total > 0 { " Matches in other states: " a href=(state_url(&context, Some(ALL_STATES))) { (total) } "." }
+                }
+            } @else {
+                form #chosen action=(context.url("/batches/new")) {
+                    // Without this marker, an empty selection would look like an empty filter, which matches all
+                    // runs.
+                    input type="hidden" name="chosen" value="yes";
+                    (render_table(&context, &runs, &run_amounts, selectable, now))
                 }
             }
-            (components::collapsible_filter(query, &filter::form(query)))
-            div #counts data-live { (states(&context, &counts, &run_filter)) (totals) }
-            section #runs data-live {
-                @if runs.is_empty() {
-                    p.empty {
-                        "No runs match this filter."
-                        @if total > 0 { " Matches in other states: " a href=(state_url(&context, Some(ALL_STATES))) { (total) } "." }
-                    }
-                } @else {
-                    form #chosen action=(context.url("/batches/new")) {
-                        // Without this marker, an empty selection would look like an empty filter, which matches all
-                        // runs.
-                        input type="hidden" name="chosen" value="yes";
-                        (render_table(&context, &runs, &run_amounts, selectable, now))
-                    }
-                }
-                (page_links)
+            (page_links)
+        }
+        @if open > 0 {
+            p.bulk {
+                a.button href=(related_url("/batches/new", query.first_page())) { "Apply an action to all matching runs\u{2026}" }
+                @if selectable { button type="submit" form="chosen" { "Apply an action to the selected runs\u{2026}" } }
             }
-            @if open > 0 {
-                p.bulk {
-                    a.button href=(related_url("/batches/new", query.first_page())) { "Apply an action to all matching runs\u{2026}" }
-                    @if selectable { button type="submit" form="chosen" { "Apply an action to the selected runs\u{2026}" } }
-                }
-            }
-        },
-    )
-    .into_response())
+        }
+    };
+    Ok(layout::page(&context, "Runs", &content).into_response())
 }
 
 /// Returns the URL of this list filtered by `state`, or by the open states for `None`.
@@ -110,7 +103,7 @@ fn states(context: &RequestContext, counts: &[(State, u64)], run_filter: &RunFil
 }
 
 /// Renders a table with one row per run.
-pub(crate) async fn table(context: &RequestContext, runs: &[Status], now: Timestamp) -> Result<Markup, PageError> {
+pub(crate) async fn table(context: &RequestContext, runs: &[Status], now: Timestamp) -> PageResult<Markup> {
     Ok(render_table(context, runs, &context.operator.amounts_of(runs).await?, false, now))
 }
 
@@ -143,7 +136,7 @@ fn cells(context: &RequestContext, run: &Status, now: Timestamp) -> Markup {
     let reason = stall_or_error(run);
     html! {
         td.age data-label="Started" { (display::age(run.created, now)) }
-        td.what { a href=(context.url(format_args!("/runs/{}", run.run))) title=(run.key) { (run.key) } }
+        td.what { a href=(context.run_url(run.run)) title=(run.key) { (run.key) } }
         td {
             (run.saga) small { " v" (run.version) }
             @if !run.tenant.is_empty() { small { " for " (run.tenant) } }

@@ -3,52 +3,47 @@
 use super::{diagram, runs};
 use crate::components::{self, FormError};
 use crate::context::RequestContext;
-use crate::error::PageError;
+use crate::error::{PageError, PageResult};
 use crate::extractors::SagaPath;
 use crate::fields::{Fields, encode_segment};
 use crate::{display, layout};
-use axum::Extension;
-use axum::response::{IntoResponse, Redirect, Response};
 use maud::{Markup, html};
 use saga_core::definition::StoredDefinition;
 use saga_core::operator::{NewStart, OperatorAction};
 use saga_core::store::PausedRow;
 use saga_operator::text::{parse_version, step_contract};
 
-pub(crate) async fn list(Extension(context): Extension<RequestContext>) -> Result<Markup, PageError> {
+pub(crate) async fn list(context: RequestContext) -> PageResult<Markup> {
     let definitions = context.operator.definitions().await?;
     let overview = context.operator.overview().await?;
-    Ok(layout::page(
-        &context,
-        "Sagas",
-        &html! {
-            div.title { h1 { "Sagas" } p { "Every version that a worker has registered. Open one to start a run of it." } }
-            section #sagas data-live {
-                @if definitions.is_empty() { p.empty { "No worker has registered a saga yet." } }
-                @else {
-                    table.lines {
-                        thead { tr { th { "Saga" } th { "Open runs" } th { "Workers" } th { "Owner" } th { "Definition" } th { "State" } } }
-                        tbody { @for (row, stored) in &definitions {
-                            @let definition = &row.definition;
-                            @let workers = overview.workers.iter().filter(|worker| worker.definitions.contains(definition)).count();
-                            tr data-row {
-                                td.what {
-                                    a href=(link(&context, &definition.saga, definition.version)) { (definition.saga) " v" (definition.version) }
-                                }
-                                td.number data-label="Open runs" {
-                                    a href=(runs::saga_url(&context, &definition.saga, definition.version)) { (row.open) }
-                                }
-                                td.number data-label="Workers" { (workers) }
-                                td data-label="Owner" { (stored.as_ref().map_or("", |stored| stored.owner.as_str())) }
-                                td data-label="Definition" { code { (definition.fingerprint) } }
-                                td { (status_badge(find_pause(&overview.paused, &definition.saga, definition.version), workers, row.open)) }
+    let content = html! {
+        div.title { h1 { "Sagas" } p { "Every version that a worker has registered. Open one to start a run of it." } }
+        section #sagas data-live {
+            @if definitions.is_empty() { p.empty { "No worker has registered a saga yet." } }
+            @else {
+                table.lines {
+                    thead { tr { th { "Saga" } th { "Open runs" } th { "Workers" } th { "Owner" } th { "Definition" } th { "State" } } }
+                    tbody { @for (row, stored) in &definitions {
+                        @let definition = &row.definition;
+                        @let workers = overview.workers.iter().filter(|worker| worker.definitions.contains(definition)).count();
+                        tr data-row {
+                            td.what {
+                                a href=(link(&context, &definition.saga, definition.version)) { (definition.saga) " v" (definition.version) }
                             }
-                        } }
-                    }
+                            td.number data-label="Open runs" {
+                                a href=(runs::saga_url(&context, &definition.saga, definition.version)) { (row.open) }
+                            }
+                            td.number data-label="Workers" { (workers) }
+                            td data-label="Owner" { (stored.as_ref().map_or("", |stored| stored.owner.as_str())) }
+                            td data-label="Definition" { code { (definition.fingerprint) } }
+                            td { (status_badge(find_pause(&overview.paused, &definition.saga, definition.version), workers, row.open)) }
+                        }
+                    } }
                 }
             }
-        },
-    ))
+        }
+    };
+    Ok(layout::page(&context, "Sagas", &content))
 }
 
 fn status_badge(paused: Option<&PausedRow>, workers: usize, open: u64) -> Markup {
@@ -70,19 +65,11 @@ pub(crate) fn link(context: &RequestContext, saga: &str, version: u32) -> String
     context.url(format_args!("/sagas/{}/{version}", encode_segment(saga)))
 }
 
-pub(crate) async fn show(
-    Extension(context): Extension<RequestContext>,
-    SagaPath(saga, version): SagaPath,
-) -> Result<Response, PageError> {
+pub(crate) async fn show(context: RequestContext, SagaPath(saga, version): SagaPath) -> PageResult {
     page(&context, &saga, version, None).await
 }
 
-async fn page(
-    context: &RequestContext,
-    saga: &str,
-    version: u32,
-    form_error: Option<FormError>,
-) -> Result<Response, PageError> {
+async fn page(context: &RequestContext, saga: &str, version: u32, form_error: Option<FormError>) -> PageResult {
     let mut definitions = context.operator.definitions().await?;
     definitions.retain(|(row, _)| row.definition.saga == saga && row.definition.version == version);
     if definitions.is_empty() {
@@ -91,15 +78,13 @@ async fn page(
     let overview = context.operator.overview().await?;
     let paused = find_pause(&overview.paused, saga, version);
     let (title, now) = (format!("{saga} v{version}"), overview.now);
+    let start_url = format!("{}/start", link(context, saga, version));
     let refusal = context.refusal(pause_action(saga, version, paused.is_none())).await?;
     let content = html! {
         p.crumbs { a href=(context.url("/sagas")) { "Sagas" } }
         div.title { h1 { (title) } p { a href=(runs::saga_url(context, saga, version)) { "Its open runs" } } }
         (components::form_error(form_error.as_ref()))
-        @match context.forbidden(&OperatorAction::Start(NewStart::new(saga, ""))) {
-            Some(reason) => (components::disabled_action("Start a run", &reason)),
-            None => a.offer href={ (link(context, saga, version)) "/start" } { b { "Start a run" } small { "With an input that you enter" } }
-        }
+        (components::action_link(context, &OperatorAction::Start(NewStart::new(saga, "")), &start_url, "Start a run", "With an input that you enter"))
         section #pausing data-live {
             @if let Some(paused) = paused {
                 p.notice.warn { "Paused by " (paused.by) " " (display::age(paused.at, now)) " ago: " (paused.why) ". Workers do not claim its runs." }
@@ -116,8 +101,7 @@ async fn page(
             }
         }
     };
-    let status = form_error.map(|form_error| form_error.status).unwrap_or_default();
-    Ok((status, layout::page(context, &title, &content)).into_response())
+    Ok(components::form_page(context, &title, &content, form_error))
 }
 
 fn pause_form(
@@ -163,26 +147,20 @@ fn step_table(stored: &StoredDefinition) -> Markup {
     }
 }
 
-pub(crate) async fn pause(Extension(context): Extension<RequestContext>, form: Fields) -> Result<Response, PageError> {
+pub(crate) async fn pause(context: RequestContext, form: Fields) -> PageResult {
     set_paused(&context, form, true).await
 }
 
-pub(crate) async fn resume(Extension(context): Extension<RequestContext>, form: Fields) -> Result<Response, PageError> {
+pub(crate) async fn resume(context: RequestContext, form: Fields) -> PageResult {
     set_paused(&context, form, false).await
 }
 
-async fn set_paused(context: &RequestContext, form: Fields, should_pause: bool) -> Result<Response, PageError> {
+async fn set_paused(context: &RequestContext, form: Fields, should_pause: bool) -> PageResult {
     let saga = form.get("saga").unwrap_or_default().to_owned();
     let version = form.get("version").and_then(parse_version).unwrap_or_default();
-    match components::submit(
-        context,
-        &pause_action(&saga, version, should_pause),
-        should_pause.then_some("pause"),
-        &form,
-    )
-    .await?
-    {
-        Ok(_) => Ok(Redirect::to(&link(context, &saga, version)).into_response()),
+    let action = pause_action(&saga, version, should_pause);
+    match components::submit(context, &action, should_pause.then_some("pause"), &form).await? {
+        Ok(_) => Ok(components::redirect(&link(context, &saga, version))),
         Err(refused) => page(context, &saga, version, Some(refused)).await,
     }
 }

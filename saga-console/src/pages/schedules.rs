@@ -2,11 +2,10 @@
 
 use crate::components::{self, FormError, PAGE_SIZE};
 use crate::context::RequestContext;
-use crate::error::PageError;
+use crate::error::{PageError, PageResult};
 use crate::fields::{Fields, encode_segment};
 use crate::layout;
-use axum::Extension;
-use axum::response::{IntoResponse, Redirect, Response};
+use axum::response::Response;
 use maud::{Markup, html};
 use saga_core::operator::OperatorAction;
 use saga_core::schedule::ScheduleAction;
@@ -22,7 +21,7 @@ fn raw_param<'a>(context: &'a RequestContext, field: &str) -> &'a str {
     context.query.filled().find(|(name, _)| *name == field).map_or("", |(_, text)| text)
 }
 
-pub(crate) async fn list(Extension(context): Extension<RequestContext>) -> Result<Markup, PageError> {
+pub(crate) async fn list(context: RequestContext) -> PageResult<Markup> {
     let mut schedules = context.operator.schedules(raw_param(&context, "after"), PAGE_SIZE + 1).await?;
     let has_more = schedules.len() > PAGE_SIZE as usize;
     schedules.truncate(PAGE_SIZE as usize);
@@ -57,14 +56,14 @@ fn next(schedule: &ScheduleStatus) -> Markup {
     html! { div { @for time in &schedule.next { div { (time.to_string().replacen('T', "\u{a0}", 1)) } } } }
 }
 
-async fn schedule(context: &RequestContext) -> Result<ScheduleStatus, PageError> {
+async fn schedule(context: &RequestContext) -> PageResult<ScheduleStatus> {
     match context.operator.schedule(raw_param(context, "name")).await {
         Err(ClientError::Schedule { .. }) => Err(PageError::not_found("schedule")),
         found => Ok(found?),
     }
 }
 
-pub(crate) async fn show(Extension(context): Extension<RequestContext>) -> Result<Response, PageError> {
+pub(crate) async fn show(context: RequestContext) -> PageResult {
     Ok(page(&context, &schedule(&context).await?, None))
 }
 
@@ -105,8 +104,7 @@ fn page(context: &RequestContext, schedule: &ScheduleStatus, form_error: Option<
             (form("delete", ScheduleAction::Delete, "Delete", "Removes the schedule and its overdue runs. It is recreated when a program declares it again.", components::confirmation_field("delete")))
         }
     };
-    (form_error.map(|error| error.status).unwrap_or_default(), layout::page(context, &schedule.name, &content))
-        .into_response()
+    components::form_page(context, &schedule.name, &content, form_error)
 }
 
 fn facts(context: &RequestContext, schedule: &ScheduleStatus) -> Markup {
@@ -125,7 +123,7 @@ fn facts(context: &RequestContext, schedule: &ScheduleStatus) -> Markup {
     }
 }
 
-pub(crate) async fn change(Extension(context): Extension<RequestContext>, form: Fields) -> Result<Response, PageError> {
+pub(crate) async fn change(context: RequestContext, form: Fields) -> PageResult {
     let (operator, schedule, reason) = (&context.operator, schedule(&context).await?, form.text("why"));
     let reject = |error: FormError| Ok(page(&context, &schedule, Some(error)));
     let action = match form.get("action") {
@@ -156,5 +154,5 @@ pub(crate) async fn change(Extension(context): Extension<RequestContext>, form: 
         return reject(FormError::refused(&context, &refusal, form));
     }
     let to = if action == ScheduleAction::Delete { context.url("/schedules") } else { link(&context, &schedule.name) };
-    Ok(Redirect::to(&to).into_response())
+    Ok(components::redirect(&to))
 }

@@ -2,14 +2,13 @@
 
 use super::runs;
 use crate::context::RequestContext;
-use crate::error::PageError;
+use crate::error::PageResult;
 use crate::fields::Fields;
 use crate::query::Query;
 use crate::{display, layout};
-use axum::Extension;
 use maud::{Markup, html};
 
-pub(crate) async fn show(Extension(context): Extension<RequestContext>) -> Result<Markup, PageError> {
+pub(crate) async fn show(context: RequestContext) -> PageResult<Markup> {
     let mut query = Query::new(&context.query);
     let text = query.text("text");
     let text = query.finish(text)?.unwrap_or_default();
@@ -19,22 +18,19 @@ pub(crate) async fn show(Extension(context): Extension<RequestContext>) -> Resul
         let link = Fields::default().with("state", Some("all")).with(filter, Some(&text)).query_string();
         context.url(format_args!("/runs{link}"))
     };
-    Ok(layout::page(
-        &context,
-        "Search",
-        &html! {
-            div.title { h1 { "Search" } p { "Search by label value, run ID, run key, step key, remote reference, or text in the key or the last error." } }
-            section #found {
-                @if found.runs.is_empty() { p.empty { "Nothing found for \u{201c}" bdi { (text) } "\u{201d}. A label must match exactly, and only exists on sagas that declare it." } }
-                @else { (runs::table(&context, &found.runs, now).await?) }
+    let content = html! {
+        div.title { h1 { "Search" } p { "Search by label value, run ID, run key, step key, remote reference, or text in the key or the last error." } }
+        section #found {
+            @if found.runs.is_empty() { p.empty { "Nothing found for \u{201c}" bdi { (text) } "\u{201d}. A label must match exactly, and only exists on sagas that declare it." } }
+            @else { (runs::table(&context, &found.runs, now).await?) }
+        }
+        @if let Some(since) = found.since {
+            p.hint {
+                @if found.many_open { "Runs" } @else { "Ended runs" }
+                " that started before " (display::time(since)) " were searched only by ID and key. Search all of them by "
+                a href=(full_search_url("text")) { "text" } " or by " a href=(full_search_url("reference")) { "reference" } ": this takes longer."
             }
-            @if let Some(since) = found.since {
-                p.hint {
-                    @if found.many_open { "Runs" } @else { "Ended runs" }
-                    " that started before " (display::time(since)) " were searched only by ID and key. Search all of them by "
-                    a href=(full_search_url("text")) { "text" } " or by " a href=(full_search_url("reference")) { "reference" } ": this takes longer."
-                }
-            }
-        },
-    ))
+        }
+    };
+    Ok(layout::page(&context, "Search", &content))
 }

@@ -3,12 +3,10 @@
 use super::reviews;
 use crate::components::{self, FormError};
 use crate::context::RequestContext;
-use crate::error::PageError;
+use crate::error::PageResult;
 use crate::extractors::RunPath;
 use crate::fields::Fields;
-use crate::{layout, value_form};
-use axum::Extension;
-use axum::response::{IntoResponse, Redirect, Response};
+use crate::value_form;
 use maud::{Markup, html};
 use saga_core::RunId;
 use saga_core::journal::Reason;
@@ -22,14 +20,11 @@ pub(crate) fn empty_action(run: RunId) -> OperatorAction {
     OperatorAction::Signal { run, signal: String::new(), value: String::new() }
 }
 
-pub(crate) async fn form(
-    Extension(context): Extension<RequestContext>,
-    RunPath(run): RunPath,
-) -> Result<Response, PageError> {
+pub(crate) async fn form(context: RequestContext, RunPath(run): RunPath) -> PageResult {
     page(&context, run, None).await
 }
 
-async fn page(context: &RequestContext, run: RunId, form_error: Option<FormError>) -> Result<Response, PageError> {
+async fn page(context: &RequestContext, run: RunId, form_error: Option<FormError>) -> PageResult {
     let (page, forms) = (context.operator.run(run, false).await?, context.operator.signal_forms(run).await?);
     let status = &page.status;
     let open_requests =
@@ -37,10 +32,7 @@ async fn page(context: &RequestContext, run: RunId, form_error: Option<FormError
     // The signal and its value are not chosen yet, so only refusals that apply to all signals count.
     let signal = forms.first().map(|form| form.title.clone()).unwrap_or_default();
     let plan = context.operator.plan(OperatorAction::Signal { run, signal, value: String::new() }).await?;
-    let refusal = plan
-        .refusal
-        .filter(|refusal| matches!(refusal, Refusal::Forbidden { .. } | Refusal::Store(_)))
-        .map(|refusal| refusal.to_string());
+    let refusal = plan.refusal.filter(|refusal| matches!(refusal, Refusal::Forbidden { .. } | Refusal::Store(_)));
     let content = html! {
         p.crumbs { a href=(context.url("/runs")) { "Runs" } " / " a href=(context.run_url(run)) { (status.saga) " " (status.key) } }
         div.title { h1 { (TITLE) } p { "A signal that arrives early is kept until the run waits for it." } }
@@ -50,13 +42,12 @@ async fn page(context: &RequestContext, run: RunId, form_error: Option<FormError
             p.notice { "A review asks " b { (review.owner) } " for an answer: " a href=(reviews::link(context, review)) { (reviews::title(review)) } }
         }
         section.narrow {
-            @if let Some(reason) = refusal { (components::disabled_action(TITLE, &reason)) }
+            @if let Some(reason) = refusal { (components::disabled_action(TITLE, &reason.to_string())) }
             @else if forms.is_empty() { p.empty { "This saga has no signals." } }
             @else { @for form in &forms { (signal_form(form, forms.len() == 1, form_error.as_ref())) } }
         }
     };
-    let status = form_error.map(|form_error| form_error.status).unwrap_or_default();
-    Ok((status, layout::page(context, TITLE, &content)).into_response())
+    Ok(components::form_page(context, TITLE, &content, form_error))
 }
 
 fn signal_form(form: &Form, is_only_signal: bool, form_error: Option<&FormError>) -> Markup {
@@ -77,24 +68,12 @@ fn signal_form(form: &Form, is_only_signal: bool, form_error: Option<&FormError>
     }
 }
 
-pub(crate) async fn send(
-    Extension(context): Extension<RequestContext>,
-    RunPath(run): RunPath,
-    submitted: Fields,
-) -> Result<Response, PageError> {
-    let (operator, signal) = (&context.operator, submitted.text("signal"));
-    let form = operator.signal_forms(run).await?.into_iter().find(|form| form.title == signal);
-    let outcome = match value_form::build_action(
-        operator,
-        |value| OperatorAction::Signal { run, signal: signal.clone(), value },
-        form.as_ref(),
-        &submitted,
-    ) {
-        Ok(action) => components::submit(&context, &action, None, &submitted).await?,
-        Err(form_error) => Err(form_error),
-    };
-    match outcome {
-        Ok(_) => Ok(Redirect::to(&context.run_url(run)).into_response()),
+pub(crate) async fn send(context: RequestContext, RunPath(run): RunPath, submitted: Fields) -> PageResult {
+    let signal = submitted.text("signal");
+    let form = context.operator.signal_forms(run).await?.into_iter().find(|form| form.title == signal);
+    let action = |value| OperatorAction::Signal { run, signal: signal.clone(), value };
+    match value_form::submit(&context, action, form.as_ref(), &submitted).await? {
+        Ok(_) => Ok(components::redirect(&context.run_url(run))),
         Err(form_error) => page(&context, run, Some(form_error)).await,
     }
 }

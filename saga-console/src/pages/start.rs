@@ -3,29 +3,19 @@
 use super::sagas;
 use crate::components::{self, FormError};
 use crate::context::RequestContext;
-use crate::error::PageError;
+use crate::error::{PageError, PageResult};
 use crate::extractors::SagaPath;
 use crate::fields::Fields;
-use crate::{layout, value_form};
-use axum::Extension;
+use crate::value_form;
 use axum::http::StatusCode;
-use axum::response::{IntoResponse, Redirect, Response};
 use maud::html;
 use saga_core::operator::{ActionOutcome, NewStart, OperatorAction};
 
-pub(crate) async fn form(
-    Extension(context): Extension<RequestContext>,
-    SagaPath(saga, version): SagaPath,
-) -> Result<Response, PageError> {
+pub(crate) async fn form(context: RequestContext, SagaPath(saga, version): SagaPath) -> PageResult {
     page(&context, &saga, version, None).await
 }
 
-async fn page(
-    context: &RequestContext,
-    saga: &str,
-    version: u32,
-    form_error: Option<FormError>,
-) -> Result<Response, PageError> {
+async fn page(context: &RequestContext, saga: &str, version: u32, form_error: Option<FormError>) -> PageResult {
     let form = context.operator.start_form(saga, Some(version)).await?;
     let form =
         form.map_err(|reason| PageError::new(StatusCode::NOT_FOUND, format!("No run can be started: {reason}.")))?;
@@ -53,29 +43,19 @@ async fn page(
             }
         }
     };
-    let status = form_error.map(|form_error| form_error.status).unwrap_or_default();
-    Ok((status, layout::page(context, &title, &content)).into_response())
+    Ok(components::form_page(context, &title, &content, form_error))
 }
 
-pub(crate) async fn start(
-    Extension(context): Extension<RequestContext>,
-    SagaPath(saga, version): SagaPath,
-    submitted: Fields,
-) -> Result<Response, PageError> {
-    let operator = &context.operator;
-    let form = operator.start_form(&saga, Some(version)).await?.ok();
+pub(crate) async fn start(context: RequestContext, SagaPath(saga, version): SagaPath, submitted: Fields) -> PageResult {
+    let form = context.operator.start_form(&saga, Some(version)).await?.ok();
     let action = |input| {
         let mut start = NewStart::new(&saga, input);
         (start.version, start.tenant, start.key) =
             (Some(version), submitted.text("tenant"), submitted.get("key").map(str::to_owned));
         OperatorAction::Start(start)
     };
-    let outcome = match value_form::build_action(operator, action, form.as_ref(), &submitted) {
-        Ok(action) => components::submit(&context, &action, None, &submitted).await?,
-        Err(form_error) => Err(form_error),
-    };
-    match outcome {
-        Ok(ActionOutcome::Started { run, .. }) => Ok(Redirect::to(&context.run_url(run)).into_response()),
+    match value_form::submit(&context, action, form.as_ref(), &submitted).await? {
+        Ok(ActionOutcome::Started { run, .. }) => Ok(components::redirect(&context.run_url(run))),
         other => page(&context, &saga, version, other.err()).await,
     }
 }

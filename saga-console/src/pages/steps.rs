@@ -1,8 +1,7 @@
 //! The table of a run's steps: each step's contract, the state of its effect, and its attempts.
 
-use crate::components;
 use crate::context::RequestContext;
-use crate::display;
+use crate::{components, display};
 use maud::{Markup, html};
 use saga_core::definition::Promise;
 use saga_core::operator::{AttemptView, RunPage, StepFacts, StepPage};
@@ -55,7 +54,7 @@ fn row(context: &RequestContext, run: RunId, step: &StepPage, facts: Option<&Ste
             td.name {
                 b { (view.step) }
                 @if let Some(declared) = &step.promise { small { (contract_text(declared, facts)) } }
-                @if let Some(child) = view.child { a href=(context.url(format_args!("/runs/{child}"))) { "child run" } }
+                @if let Some(child) = view.child { a href=(context.run_url(child)) { "child run" } }
                 @if let Some(link) = facts.and_then(|facts| facts.link.as_ref()) { (remote_link(link)) }
             }
             td {

@@ -166,18 +166,15 @@ async fn login_form(request: Request) -> Markup {
 }
 
 fn login_page(base_path: &str, to: Option<&str>, error: Option<&str>) -> Markup {
-    layout::bare(
-        base_path,
-        "Log in",
-        &html! {
-            @if let Some(error) = error { p.notice.bad role="alert" { (error) } }
-            form.sheet method="post" action="/login" {
-                input type="hidden" name="to" value=[to];
-                label.wide { span { "Your token, from your administrator or from " code { "saga token" } } input type="password" name="token" required autofocus autocomplete="current-password"; }
-                button type="submit" { "Log in" }
-            }
-        },
-    )
+    let content = html! {
+        @if let Some(error) = error { p.notice.bad role="alert" { (error) } }
+        form.sheet method="post" action="/login" {
+            input type="hidden" name="to" value=[to];
+            label.wide { span { "Your token, from your administrator or from " code { "saga token" } } input type="password" name="token" required autofocus autocomplete="current-password"; }
+            button type="submit" { "Log in" }
+        }
+    };
+    layout::bare(base_path, "Log in", &content)
 }
 
 async fn log_in(State(login): State<Login>, request: Request) -> Response {
@@ -202,22 +199,20 @@ async fn log_in(State(login): State<Login>, request: Request) -> Response {
     tracing::info!(person = person.id, ?from, "logged in");
     // Prevent open redirects: `//` would start another host's name.
     let to = form.get("to").filter(|to| to.starts_with('/') && !to.starts_with("//") && !to.contains('\\'));
-    let mut response = Redirect::to(to.unwrap_or("/")).into_response();
-    set_cookie(&mut response, &login.cookie(&parts.headers, &login.sessions.create(&person.id)));
-    response
+    redirect_with_cookie(to.unwrap_or("/"), &login.cookie(&parts.headers, &login.sessions.create(&person.id)))
 }
 
 async fn log_out(State(login): State<Login>, headers: HeaderMap) -> Response {
     if let Some(session) = session(&headers) {
         login.sessions.end(session);
     }
-    let mut response = Redirect::to("/login").into_response();
-    set_cookie(&mut response, &login.cookie(&headers, ""));
-    response
+    redirect_with_cookie("/login", &login.cookie(&headers, ""))
 }
 
-fn set_cookie(response: &mut Response, cookie: &str) {
+fn redirect_with_cookie(to: &str, cookie: &str) -> Response {
+    let mut response = Redirect::to(to).into_response();
     if let Ok(value) = HeaderValue::from_str(cookie) {
         response.headers_mut().insert(header::SET_COOKIE, value);
     }
+    response
 }
