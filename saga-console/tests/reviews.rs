@@ -169,3 +169,25 @@ async fn json_fields_describe_the_expected_value() {
     let again = get(&shop.app, "anna approver", &format!("/runs/{}/again", review.run)).await.text;
     assert!(again.contains("For example <code>{"), "{again}");
 }
+
+#[tokio::test]
+async fn only_a_truncated_value_gets_a_link_to_its_full_text() {
+    let shop = shop().await;
+    for (length, query, has_link) in [(10, "", false), (5_000, "", true), (5_000, "?whole=yes", false)] {
+        let run = shop.engine.start(reminder("x".repeat(length))).await.unwrap().run();
+        let page = get(&shop.app, "anna operator", &format!("/runs/{run}{query}")).await.text;
+        assert_eq!(page.contains("Show long values in full"), has_link, "{length}{query}");
+    }
+}
+
+#[tokio::test]
+async fn a_restart_form_is_prefilled_only_with_a_readable_input() {
+    let shop = shop().await;
+    let run = shop.engine.start(reminder("Quentin".to_owned())).await.unwrap().run();
+    let without_payloads = |request: &Parts| Some(Principal { payloads: false, ..shop::authenticate(request)? });
+    let restricted = saga_console::Console::new(shop.client.clone(), without_payloads).router();
+    for (app, is_readable) in [(&shop.app, true), (&restricted, false)] {
+        let page = get(app, "anna operator", &format!("/runs/{run}/again")).await.text;
+        assert_eq!((page.contains("Quentin"), page.contains("hidden from you")), (is_readable, !is_readable), "{page}");
+    }
+}
