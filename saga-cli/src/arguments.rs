@@ -13,7 +13,7 @@ pub(crate) use reconcile::Reconcile;
 pub(crate) use retention::{Archive, Import, Journal};
 pub(crate) use run_control::{ControlCommand, InputCommand, Start, ValueArgs};
 pub(crate) use schedule::{ScheduleArgs, ScheduleCommand};
-pub(crate) use selectors::{AuditFilterArgs, ReasonArg, ReviewSelector, RunFilterArgs, RunSelector};
+pub(crate) use selectors::{AuditFilterArgs, ReasonArg, ReviewSelector, RunAction, RunFilterArgs, RunSelector};
 
 use crate::screen::Format;
 use clap::{Parser, Subcommand, ValueEnum};
@@ -197,33 +197,13 @@ pub(crate) enum RunCommand {
     #[command(flatten)]
     Control(ControlCommand),
     /// Cancels a run, which then stops and undoes its effects. Shows those effects first
-    Cancel {
-        #[command(flatten)]
-        run: RunSelector,
-        #[command(flatten)]
-        reason: ReasonArg,
-    },
+    Cancel(RunAction),
     /// Retries the step or undo that the run's open review is about
-    Retry {
-        #[command(flatten)]
-        run: RunSelector,
-        #[command(flatten)]
-        reason: ReasonArg,
-    },
+    Retry(RunAction),
     /// Checks with the remote service whether the effect under review exists
-    Verify {
-        #[command(flatten)]
-        run: RunSelector,
-        #[command(flatten)]
-        reason: ReasonArg,
-    },
+    Verify(RunAction),
     /// Undoes the effect under review. First shows what would be undone and what cannot be
-    Compensate {
-        #[command(flatten)]
-        run: RunSelector,
-        #[command(flatten)]
-        reason: ReasonArg,
-    },
+    Compensate(RunAction),
     /// Starts a new run of the same saga with a different input. The audit log links it to the old run
     StartAgain {
         #[command(flatten)]

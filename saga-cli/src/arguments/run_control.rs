@@ -1,7 +1,7 @@
 //! The arguments of the commands that answer, signal, start, pause, resume and rewind runs.
 
 use super::selectors::version;
-use super::{ReasonArg, ReviewSelector, RunSelector};
+use super::{ReasonArg, ReviewSelector, RunAction, RunSelector};
 use clap::builder::NonEmptyStringValueParser as NonEmpty;
 use clap::{Args, Subcommand};
 
@@ -72,19 +72,9 @@ fn field(text: &str) -> Result<(String, String), String> {
 #[derive(Debug, Subcommand)]
 pub(crate) enum ControlCommand {
     /// Pauses a run. Attempts in flight finish, and no new attempt starts
-    Pause {
-        #[command(flatten)]
-        run: RunSelector,
-        #[command(flatten)]
-        reason: ReasonArg,
-    },
+    Pause(RunAction),
     /// Resumes a paused run
-    Resume {
-        #[command(flatten)]
-        run: RunSelector,
-        #[command(flatten)]
-        reason: ReasonArg,
-    },
+    Resume(RunAction),
     /// Rewinds a run: undoes a step and all later ones, then runs them again under new keys. Shows those steps first
     Back {
         #[command(flatten)]

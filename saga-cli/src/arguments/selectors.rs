@@ -29,6 +29,14 @@ pub(crate) struct RunSelector {
     pub(crate) tenant: String,
 }
 
+#[derive(Debug, Args)]
+pub(crate) struct RunAction {
+    #[command(flatten)]
+    pub(crate) run: RunSelector,
+    #[command(flatten)]
+    pub(crate) reason: ReasonArg,
+}
+
 /// Selects one review of a run.
 #[derive(Debug, Args)]
 pub(crate) struct ReviewSelector {

@@ -3,7 +3,7 @@
 use super::decision::{decide, describe_plan, preview};
 use super::request::{Confirm, Request};
 use super::{Intent, dry_run, export, run_control, run_input, run_list};
-use crate::arguments::{Arguments, Journal, ReviewSelector, RunCommand, RunSelector};
+use crate::arguments::{Arguments, Journal, ReviewSelector, RunAction, RunCommand, RunSelector};
 use crate::connection::{find_review_offering, find_run, operator, reader};
 use crate::escape::{escape_controls, quoted};
 use crate::exit::Exit;
@@ -83,16 +83,10 @@ pub(super) async fn perform(arguments: &Arguments, command: &RunCommand, screen:
                 vec![entry.sequence.to_string(), entry.at.to_string(), step, screen.cell(&entry.words, 200), value]
             })
         }
-        RunCommand::Cancel { run, reason } => cancel(&writer().await?, run, &reason.text, screen).await,
-        RunCommand::Retry { run, reason } => {
-            decide_open_review(&writer().await?, run, Decision::Retry, &reason.text, screen).await
-        }
-        RunCommand::Verify { run, reason } => {
-            decide_open_review(&writer().await?, run, Decision::Verify, &reason.text, screen).await
-        }
-        RunCommand::Compensate { run, reason } => {
-            decide_open_review(&writer().await?, run, Decision::Compensate, &reason.text, screen).await
-        }
+        RunCommand::Cancel(RunAction { run, reason }) => cancel(&writer().await?, run, &reason.text, screen).await,
+        RunCommand::Retry(args) => decide_open_review(&writer().await?, args, Decision::Retry, screen).await,
+        RunCommand::Verify(args) => decide_open_review(&writer().await?, args, Decision::Verify, screen).await,
+        RunCommand::Compensate(args) => decide_open_review(&writer().await?, args, Decision::Compensate, screen).await,
         RunCommand::StartAgain { run, input, new_key, reason } => {
             restart(&writer().await?, run, input, new_key.clone(), &reason.text, screen).await
         }
@@ -159,14 +153,13 @@ struct StateCount {
 /// Decides the open review of a run, preferring one that offers the decision.
 async fn decide_open_review(
     operator: &Operator,
-    run: &RunSelector,
+    RunAction { run, reason }: &RunAction,
     decision: Decision,
-    reason: &str,
     screen: Screen,
 ) -> Result<(), Exit> {
     let selector = ReviewSelector { run: run.clone(), number: None };
     let view = find_review_offering(operator, &selector, decision.action()).await?;
-    decide(operator, &view, decision, reason, screen).await
+    decide(operator, &view, decision, &reason.text, screen).await
 }
 
 async fn cancel(operator: &Operator, selector: &RunSelector, reason: &str, screen: Screen) -> Result<(), Exit> {

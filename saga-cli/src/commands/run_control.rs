@@ -3,7 +3,7 @@
 use super::Intent;
 use super::decision::describe_undos;
 use super::request::{Confirm, Request};
-use crate::arguments::{Arguments, ControlCommand};
+use crate::arguments::{Arguments, ControlCommand, RunAction};
 use crate::connection::{find_run, operator};
 use crate::escape::quoted;
 use crate::exit::Exit;
@@ -16,11 +16,11 @@ use serde::Serialize;
 pub(super) async fn perform(arguments: &Arguments, command: &ControlCommand, screen: Screen) -> Result<(), Exit> {
     let operator = operator(arguments, false).await?;
     let (action, reason, intent) = match command {
-        ControlCommand::Pause { run: selector, reason } => {
+        ControlCommand::Pause(RunAction { run: selector, reason }) => {
             let run = find_run(&operator, selector).await?;
             (OperatorAction::PauseRun { run }, reason, format!("pause run {run}").into())
         }
-        ControlCommand::Resume { run: selector, reason } => {
+        ControlCommand::Resume(RunAction { run: selector, reason }) => {
             let run = find_run(&operator, selector).await?;
             (OperatorAction::ResumeRun { run }, reason, format!("resume run {run}").into())
         }
