@@ -13,7 +13,7 @@ pub(crate) use reconcile::Reconcile;
 pub(crate) use retention::{Archive, Import, Journal};
 pub(crate) use run_control::{ControlCommand, InputCommand, Start, ValueArgs};
 pub(crate) use schedule::{ScheduleArgs, ScheduleCommand};
-pub(crate) use selectors::{AuditFilterArgs, ReasonArg, ReviewSelector, RunFilterArgs, RunSelector, StateArg};
+pub(crate) use selectors::{AuditFilterArgs, ReasonArg, ReviewSelector, RunAction, RunFilterArgs, RunSelector};
 
 use crate::screen::Format;
 use clap::{Parser, Subcommand, ValueEnum};
@@ -22,11 +22,10 @@ use saga_console::Proxy;
 use saga_core::RunId;
 use saga_core::journal::Reason;
 use saga_core::operator::{OperatorClient, Role};
+use saga_operator::text::parse_duration;
 use selectors::{reason, rename_until_flag, review_cursor, role, version};
-use std::fmt;
 use std::net::SocketAddr;
 use std::path::PathBuf;
-use std::sync::Arc;
 use std::time::Duration;
 use uuid::Uuid;
 
@@ -37,7 +36,7 @@ use uuid::Uuid;
 ///
 /// Exit codes: 0 success; 1 the store failed; 2 invalid or incomplete arguments; 3 refused; 4 partial success, or
 /// `store check` or `reconcile` found a problem.
-#[derive(Debug, Parser)]
+#[derive(Parser)]
 #[command(name = "saga", version, max_term_width = 110)]
 pub(crate) struct Arguments {
     /// The path of a SQLite file, or postgres://user@host/database (several hosts are allowed). Other users of the
@@ -77,36 +76,13 @@ pub(crate) struct Arguments {
     #[arg(long, global = true)]
     pub(crate) dry_run: bool,
     #[arg(skip)]
-    pub(crate) prepare: Prepare,
+    pub(crate) prepare: Option<Prepare>,
     #[command(subcommand)]
     pub(crate) command: Command,
 }
 
 /// A hook that configures the operator client before its first use.
-#[derive(Clone)]
-pub(crate) struct Prepare(Arc<dyn Fn(OperatorClient) -> OperatorClient + Send + Sync>);
-
-impl Prepare {
-    pub(crate) fn new(prepare: impl Fn(OperatorClient) -> OperatorClient + Send + Sync + 'static) -> Prepare {
-        Prepare(Arc::new(prepare))
-    }
-
-    pub(crate) fn apply(&self, client: OperatorClient) -> OperatorClient {
-        (self.0)(client)
-    }
-}
-
-impl Default for Prepare {
-    fn default() -> Self {
-        Prepare::new(|client| client)
-    }
-}
-
-impl fmt::Debug for Prepare {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("Prepare")
-    }
-}
+pub(crate) type Prepare = Box<dyn Fn(OperatorClient) -> OperatorClient + Send + Sync>;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
@@ -221,33 +197,13 @@ pub(crate) enum RunCommand {
     #[command(flatten)]
     Control(ControlCommand),
     /// Cancels a run, which then stops and undoes its effects. Shows those effects first
-    Cancel {
-        #[command(flatten)]
-        run: RunSelector,
-        #[command(flatten)]
-        reason: ReasonArg,
-    },
+    Cancel(RunAction),
     /// Retries the step or undo that the run's open review is about
-    Retry {
-        #[command(flatten)]
-        run: RunSelector,
-        #[command(flatten)]
-        reason: ReasonArg,
-    },
+    Retry(RunAction),
     /// Checks with the remote service whether the effect under review exists
-    Verify {
-        #[command(flatten)]
-        run: RunSelector,
-        #[command(flatten)]
-        reason: ReasonArg,
-    },
+    Verify(RunAction),
     /// Undoes the effect under review. First shows what would be undone and what cannot be
-    Compensate {
-        #[command(flatten)]
-        run: RunSelector,
-        #[command(flatten)]
-        reason: ReasonArg,
-    },
+    Compensate(RunAction),
     /// Starts a new run of the same saga with a different input. The audit log links it to the old run
     StartAgain {
         #[command(flatten)]
@@ -404,7 +360,7 @@ pub(crate) enum BatchCommand {
         #[arg(long)]
         to: Option<String>,
         /// The pause between two runs
-        #[arg(long, value_parser = humantime::parse_duration, default_value = "0s")]
+        #[arg(long, value_parser = parse_duration, default_value = "0s")]
         pause: Duration,
         #[command(flatten)]
         reason: ReasonArg,
@@ -429,7 +385,7 @@ pub(crate) enum BatchCommand {
         /// The ID of the batch
         batch: Uuid,
         /// The pause between two runs
-        #[arg(long, value_parser = humantime::parse_duration, default_value = "0s")]
+        #[arg(long, value_parser = parse_duration, default_value = "0s")]
         pause: Duration,
     },
     /// Stops a batch, leaving its remaining runs unchanged
@@ -542,7 +498,7 @@ pub(crate) enum StoreCommand {
     /// Deletes ended runs that are no longer needed, with their journals and keys. Their audit records are kept
     Purge {
         /// Only runs that ended at least this long ago, for example 90d
-        #[arg(long, value_parser = humantime::parse_duration)]
+        #[arg(long, value_parser = parse_duration)]
         ended_for: Duration,
         #[command(flatten)]
         reason: ReasonArg,

@@ -3,7 +3,7 @@
 use crate::arguments::{Arguments, ReviewSelector, RunSelector};
 use crate::exit::Exit;
 use saga_core::RunId;
-use saga_core::journal::{Action, Reason};
+use saga_core::journal::Action;
 use saga_core::operator::{Operator, OperatorClient, Principal, ReviewView};
 use saga_core::shards::{ShardTable, ShardedStore};
 use saga_core::store::OperatorStore;
@@ -117,8 +117,8 @@ fn looks_like_address(text: &str) -> bool {
 
 /// Opens the existing store and returns its operator client.
 pub(crate) async fn client(arguments: &Arguments) -> Result<OperatorClient, Exit> {
-    let store = StoreAddress::of(arguments)?.open(arguments, false).await?;
-    Ok(arguments.prepare.apply(OperatorClient::new(store)))
+    let client = OperatorClient::new(StoreAddress::of(arguments)?.open(arguments, false).await?);
+    Ok(if let Some(prepare) = &arguments.prepare { prepare(client) } else { client })
 }
 
 /// Returns the name of the person who runs this command.
@@ -138,15 +138,13 @@ fn account_name() -> Option<String> {
 
 /// Opens the store as the person who runs this command. `payloads` grants the right to read inputs and results.
 pub(crate) async fn operator(arguments: &Arguments, payloads: bool) -> Result<Operator, Exit> {
-    operator_named(arguments, actor_name(arguments)?, payloads).await
+    let principal = principal(arguments, payloads)?;
+    Ok(client(arguments).await?.operator(principal))
 }
 
 /// Like [`operator`], for read-only commands, which do not require a name.
 pub(crate) async fn reader(arguments: &Arguments, payloads: bool) -> Result<Operator, Exit> {
-    operator_named(arguments, actor_name(arguments).unwrap_or_else(|_| "unknown".to_owned()), payloads).await
-}
-
-async fn operator_named(arguments: &Arguments, name: String, payloads: bool) -> Result<Operator, Exit> {
+    let name = actor_name(arguments).unwrap_or_else(|_| "unknown".to_owned());
     Ok(client(arguments).await?.operator(principal_named(arguments, name, payloads)))
 }
 
@@ -208,9 +206,8 @@ pub(crate) async fn find_review_where(
         Some(number) => reviews.into_iter().find(|view| view.review == number),
         // Fall back to the last review, so that a person who is too late learns who decided it.
         None => {
-            let is_non_blocking = |view: &ReviewView| matches!(view.reason, Reason::AnswerWanted | Reason::Discrepancy);
             let open = reviews.iter().enumerate().filter(|(_, view)| !view.offers.is_empty());
-            let open = open.min_by_key(|(_, view)| (!fits(view), is_non_blocking(view))).map(|(index, _)| index);
+            let open = open.min_by_key(|(_, view)| (!fits(view), !view.is_blocking())).map(|(index, _)| index);
             open.map(|open| reviews.swap_remove(open)).or_else(|| reviews.pop())
         }
     };

@@ -1,11 +1,14 @@
 //! Markup and form handling shared by several pages: filters, pagination, form fields and form errors.
 
 use crate::context::RequestContext;
-use crate::error::PageError;
+use crate::error::PageResult;
 use crate::fields::Fields;
+use crate::layout;
 use axum::http::StatusCode;
+use axum::response::{IntoResponse, Redirect, Response};
 use maud::{Markup, html};
 use saga_core::operator::{ActionOutcome, OperatorAction, Refusal};
+use saga_operator::is_joint_name;
 use std::fmt::Display;
 use uuid::Uuid;
 
@@ -25,8 +28,7 @@ impl FormError {
         let status = if let Refusal::Forbidden { .. } = refusal { StatusCode::FORBIDDEN } else { StatusCode::CONFLICT };
         let message = match refusal {
             Refusal::AlreadyDone { by, at, what } => {
-                // A decision that needed two people names both.
-                let were = if by.contains(" and ") { "were" } else { "was" };
+                let were = if is_joint_name(by) { "were" } else { "was" };
                 let who = if context.operator.is_self(by) {
                     "you already did this".to_owned()
                 } else {
@@ -44,11 +46,6 @@ impl FormError {
         FormError { status: StatusCode::UNPROCESSABLE_ENTITY, message: message.into(), submitted }
     }
 
-    /// Creates the error for a form that another user's change has made stale.
-    pub(crate) fn conflict(message: impl Into<String>, submitted: Fields) -> FormError {
-        FormError { status: StatusCode::CONFLICT, message: message.into(), submitted }
-    }
-
     /// Creates the error for a missing or mistyped confirmation. See [`confirmation_field`].
     pub(crate) fn unconfirmed(confirmation: &str, submitted: Fields) -> FormError {
         FormError::invalid(format!("Nothing was done: type \u{201c}{confirmation}\u{201d} to confirm."), submitted)
@@ -62,7 +59,7 @@ pub(crate) async fn submit(
     action: &OperatorAction,
     confirmation: Option<&str>,
     form: &Fields,
-) -> Result<Result<ActionOutcome, FormError>, PageError> {
+) -> PageResult<Result<ActionOutcome, FormError>> {
     // A forbidden action needs no confirmation: it is refused and audited at once.
     if let Some(confirmation) =
         confirmation.filter(|confirmation| context.forbidden(action).is_none() && !is_confirmed(form, confirmation))
@@ -71,6 +68,15 @@ pub(crate) async fn submit(
     }
     let outcome = context.operator.perform(action, &form.text("why")).await?;
     Ok(outcome.map_err(|refusal| FormError::refused(context, &refusal, form.clone())))
+}
+
+/// Responds with a page that has a form. After a rejected submission, the response has the status of the error.
+pub(crate) fn form_page(context: &RequestContext, title: &str, content: &Markup, error: Option<FormError>) -> Response {
+    (error.map(|error| error.status).unwrap_or_default(), layout::page(context, title, content)).into_response()
+}
+
+pub(crate) fn redirect(url: &str) -> Response {
+    Redirect::to(url).into_response()
 }
 
 /// Renders the error banner, if there is an error.
@@ -153,12 +159,11 @@ pub(crate) fn quote(text: &str) -> Markup {
 }
 
 /// Renders a JSON value, or a hint if the user may not read payloads.
-pub(crate) fn value(text: &str) -> Markup {
-    html! {
-        @match text {
-            "[not shown]" => span.hint { "hidden: you may not read values" },
-            text => code.value { (text) },
-        }
+pub(crate) fn value(context: &RequestContext, text: &str) -> Markup {
+    if context.operator.principal().payloads {
+        html! { code.value { (text) } }
+    } else {
+        html! { span.hint { "hidden: you may not read values" } }
     }
 }
 
@@ -175,6 +180,20 @@ pub(crate) fn reason_field(label: &str, required: bool, submitted: Option<&str>)
 /// Renders an unavailable action with the reason why it is unavailable.
 pub(crate) fn disabled_action(name: &str, reason: &str) -> Markup {
     html! { div.offer.off aria-disabled="true" { b { (name) } small { (reason) } } }
+}
+
+/// Renders a link to the form of an action, or the reason why the user's role forbids the action.
+pub(crate) fn action_link(
+    context: &RequestContext,
+    action: &OperatorAction,
+    url: &str,
+    name: &str,
+    hint: &str,
+) -> Markup {
+    match context.forbidden(action) {
+        Some(reason) => disabled_action(name, &reason),
+        None => html! { a.offer href=(url) { b { (name) } small { (hint) } } },
+    }
 }
 
 /// Renders the field in which the user types `confirmation` before an irreversible action.

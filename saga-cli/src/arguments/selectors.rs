@@ -7,6 +7,7 @@ use saga_core::decide::State;
 use saga_core::journal::Reason;
 use saga_core::operator::Role;
 use saga_core::{RunId, Timestamp};
+use saga_operator::text::{parse_duration, parse_version};
 use std::time::Duration;
 use uuid::Uuid;
 
@@ -19,13 +20,21 @@ pub(crate) struct ReasonArg {
 }
 
 /// Selects one run.
-#[derive(Debug, Args)]
+#[derive(Debug, Clone, Args)]
 pub(crate) struct RunSelector {
     /// The ID or the key of the run
     pub(crate) run: String,
     /// The tenant that the run's key belongs to
     #[arg(long, default_value = "", hide_default_value = true)]
     pub(crate) tenant: String,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct RunAction {
+    #[command(flatten)]
+    pub(crate) run: RunSelector,
+    #[command(flatten)]
+    pub(crate) reason: ReasonArg,
 }
 
 /// Selects one review of a run.
@@ -74,10 +83,10 @@ pub(crate) struct RunFilterArgs {
     #[arg(long, value_name = "CONDITION")]
     pub(crate) label: Vec<saga_core::store::LabelFilter>,
     /// Only runs that started at least this long ago, for example 2d
-    #[arg(long, value_parser = humantime::parse_duration)]
+    #[arg(long, value_parser = parse_duration)]
     pub(crate) older_than: Option<Duration>,
     /// Only runs that have made no progress for this long, for example 1h
-    #[arg(long, value_parser = humantime::parse_duration)]
+    #[arg(long, value_parser = parse_duration)]
     pub(crate) still_for: Option<Duration>,
     /// Only runs that started at or after this time: 2026-03-01 or '2026-03-01 14:30' in UTC, RFC 3339, or
     /// '2026-03-01[Europe/Berlin]'
@@ -120,25 +129,20 @@ fn parse_choice<T: Copy>(all: impl IntoIterator<Item = (T, &'static str)>, name:
     })
 }
 
-/// Parses `2`, or `v2` as lists print it.
 pub(super) fn version(text: &str) -> Result<u32, String> {
-    text.strip_prefix(['v', 'V']).unwrap_or(text).parse().map_err(|_| "expected a number such as 2".to_owned())
+    parse_version(text).ok_or_else(|| "expected a number such as 2".to_owned())
 }
 
 pub(super) fn role(name: &str) -> Result<Role, String> {
     parse_choice(Role::ALL.map(|role| (role, role.name())), name)
 }
 
-/// A value of `--state`.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum StateArg {
-    All,
-    One(State),
-}
+/// A value of `--state`, or `None` for `all`. The alias keeps clap from treating the value as optional.
+type StateArg = Option<State>;
 
 fn state(name: &str) -> Result<StateArg, String> {
-    let states = State::ALL.into_iter().map(|state| (StateArg::One(state), state.name()));
-    parse_choice(states.chain([(StateArg::All, "all")]), name)
+    let states = State::ALL.into_iter().map(|state| (Some(state), state.name()));
+    parse_choice(states.chain([(None, "all")]), name)
 }
 
 pub(super) fn review_cursor(text: &str) -> Result<(RunId, u32), String> {

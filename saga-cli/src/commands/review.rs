@@ -2,16 +2,15 @@
 
 use super::decision::{cancelled, consequences, decide, print_outcome};
 use super::request::{Confirm, Request};
-use super::{Intent, NoDetails, print_next_page_hint};
+use super::{Intent, print_next_page_hint};
 use crate::arguments::{Arguments, Resolution, ReviewCommand};
 use crate::connection::{find_review, find_review_offering, find_review_where, operator, reader};
 use crate::escape::{key, one_line, quoted};
 use crate::exit::Exit;
 use crate::screen::{Format, Screen};
 use saga_core::journal::{Action, Decision, Reason};
-use saga_core::operator::{Expected, Operator, OperatorAction, ReviewView};
-use saga_core::store::audit::{AuditFilter, AuditRecord, Recorded};
-use saga_core::store::limits::LONGEST_BATCH;
+use saga_core::operator::{Expected, OperatorAction, Proposed, ReviewView};
+use saga_core::store::audit::Recorded;
 use saga_core::store::{Page, ReviewFilter};
 use saga_core::{Payload, Timestamp};
 use saga_operator::text::{age, decision, decision_name};
@@ -72,7 +71,7 @@ pub(super) async fn perform(arguments: &Arguments, command: &ReviewCommand, scre
             let is_offered = view.offers.iter().any(|offer| offer.action == Action::MarkApplied);
             let form = if is_offered { operator.answer_form(view.run, view.review).await? } else { None };
             let result = if is_offered { operator.expected_output(view.run, view.review).await? } else { None };
-            let notes = notes(&operator, &view).await?;
+            let notes = operator.notes(&view).await?;
             let cancelled = if view.offers.is_empty() { None } else { cancelled(&operator, view.run).await? };
             let page = ReviewPage { view: &view, cancelled, result, form, notes };
             screen.one(&page, || page.text(now))
@@ -84,10 +83,8 @@ pub(super) async fn perform(arguments: &Arguments, command: &ReviewCommand, scre
                 format!("assign review {review} of run {run} to {name}"),
                 format!("give question {review} of run {run} to {name}"),
             );
-            Request::new(&operator, OperatorAction::Assign { run, review, to: to.clone() }, "", intent)
-                .await?
-                .run(screen)
-                .await
+            let action = OperatorAction::Assign { run, review, to: to.clone(), seen_assignee: None };
+            Request::new(&operator, action, "", intent).await?.run(screen).await
         }
         ReviewCommand::Escalate { selector, to, reason } => {
             let view = find_review(&operator, selector).await?;
@@ -99,10 +96,8 @@ pub(super) async fn perform(arguments: &Arguments, command: &ReviewCommand, scre
                 format!("add a note to review {review} of run {run}"),
                 format!("write a note about question {review} of run {run}"),
             );
-            Request::new(&operator, OperatorAction::Note { run, review: Some(review) }, text, intent)
-                .await?
-                .run(screen)
-                .await
+            let action = OperatorAction::Note { run, review: Some(review) };
+            Request::new(&operator, action, text, intent).await?.run(screen).await
         }
         ReviewCommand::Resolve { selector, decision, result, reason } => {
             let result = result.as_deref().map(crate::files::inline_or_file).transpose()?;
@@ -140,14 +135,14 @@ pub(super) async fn perform(arguments: &Arguments, command: &ReviewCommand, scre
             if let Some(cancelled) = cancelled(&operator, run).await? {
                 effects = format!("{cancelled}\n{effects}");
             }
-            for note in notes(&operator, &view).await? {
+            for note in operator.notes(&view).await? {
                 effects = format!("{}\n{}", effects.trim_end(), note_text(&note));
             }
             let approve = OperatorAction::Approve { run, review, proposed_at: proposed.at, seen: Some(length) };
             let request = Request::new(&operator, approve, &reason.text, intent)
                 .await?
                 .confirmed(Confirm::Typed(view.key.clone()), effects);
-            print_outcome(&operator, &view, request.submit(screen, NoDetails {}).await?, screen).await
+            print_outcome(&operator, &view, request.submit(screen, ()).await?, screen).await
         }
         ReviewCommand::Withdraw { selector, reason } => {
             let ReviewView { run, review, .. } =
@@ -156,10 +151,8 @@ pub(super) async fn perform(arguments: &Arguments, command: &ReviewCommand, scre
                 format!("withdraw the decision that somebody proposed about review {review} of run {run}"),
                 format!("take back what waits about question {review} of run {run}"),
             );
-            Request::new(&operator, OperatorAction::Withdraw { run, review }, &reason.text, intent)
-                .await?
-                .run(screen)
-                .await
+            let action = OperatorAction::Withdraw { run, review, seen_proposal: None };
+            Request::new(&operator, action, &reason.text, intent).await?.run(screen).await
         }
     }
 }
@@ -207,25 +200,12 @@ fn note_text(note: &Recorded) -> String {
     quoted(&format!("{} {} notes: {}", note.at, note.deed.actor.name, note.deed.why))
 }
 
-async fn notes(operator: &Operator, view: &ReviewView) -> Result<Vec<Recorded>, Exit> {
-    let filter = AuditFilter { run: Some(view.run), action: Some("note".to_owned()), ..AuditFilter::default() };
-    let entries = operator.audit(filter, 0, LONGEST_BATCH).await?;
-    let entries = entries.map_err(|answer| Exit::Refused(answer.to_string()))?;
-    let is_about = |record: &AuditRecord| record.review.is_none_or(|review| review == view.review);
-    let recorded = entries.into_iter().map(|entry| entry.recorded);
-    Ok(recorded.filter(|recorded| recorded.refused.is_none() && is_about(&recorded.deed)).collect())
-}
-
 fn decision_of(resolution: Resolution, result: Option<&str>) -> Result<Decision, Exit> {
-    if let Some(result) = result {
-        if resolution != Resolution::Applied {
-            return Err(Exit::Usage(
-                "`--result` is the step's result, so it works only with `--with applied`".to_owned(),
-            ));
-        }
-        if let Err(error) = serde_json::from_str::<&serde_json::value::RawValue>(result) {
-            return Err(Exit::Usage(format!("`--result` is not JSON: {error}; strings need quotes: '\"text\"'")));
-        }
+    if result.is_some() && resolution != Resolution::Applied {
+        return Err(Exit::Usage("`--result` is the step's result, so it works only with `--with applied`".to_owned()));
+    }
+    if let Some(Err(error)) = result.map(serde_json::from_str::<&serde_json::value::RawValue>) {
+        return Err(Exit::Usage(format!("`--result` is not JSON: {error}; strings need quotes: '\"text\"'")));
     }
     Ok(match resolution {
         Resolution::Retry => Decision::Retry,
@@ -302,21 +282,18 @@ pub(super) fn describe_review(view: &ReviewView, is_cancelled: bool, now: Timest
     fact("escalated", (view.level > 0).then(|| format!("{}x", view.level)));
     fact("assigned to", view.assignee.clone());
     fact("decided", view.decided.as_ref().map(ToString::to_string));
-    fact(
-        "proposed",
-        view.proposed.as_ref().map(|proposed| {
-            format!("{} by {} at {}: {}", decision_name(view, proposed.action), proposed.by, proposed.at, proposed.why)
-        }),
-    );
+    if let Some(Proposed { action, by, at, why, .. }) = &view.proposed {
+        fact("proposed", Some(format!("{} by {by} at {at}: {why}", decision_name(view, *action))));
+    }
     for offer in &view.offers {
         let approval_note = if offer.two_people { " (needs two people)" } else { "" };
         let refused = if offer.refused.is_some() { " (not available to you now)" } else { "" };
         let description = decision(view, offer.action, is_cancelled).description;
         // Print the name as `saga review resolve --with` accepts it.
         let name = decision_name(view, offer.action).trim_start_matches("mark_").replace('_', "-");
-        let command = match name.as_str() {
-            "answer" => " Use `saga run answer`.",
-            "escalate" => " Use `saga review escalate`.",
+        let command = match offer.action {
+            Action::MarkApplied if view.reason == Reason::AnswerWanted => " Use `saga run answer`.",
+            Action::Escalate => " Use `saga review escalate`.",
             _ => "",
         };
         text.push_str(&format!("    {name:<14}{description}{command}{approval_note}{refused}\n"));

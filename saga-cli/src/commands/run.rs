@@ -2,8 +2,8 @@
 
 use super::decision::{decide, describe_plan, preview};
 use super::request::{Confirm, Request};
-use super::{Intent, NoDetails, dry_run, export, run_control, run_input, run_list};
-use crate::arguments::{Arguments, Journal, ReviewSelector, RunCommand, RunSelector};
+use super::{Intent, dry_run, export, run_control, run_input, run_list};
+use crate::arguments::{Arguments, Journal, ReviewSelector, RunAction, RunCommand, RunSelector};
 use crate::connection::{find_review_offering, find_run, operator, reader};
 use crate::escape::{escape_controls, quoted};
 use crate::exit::Exit;
@@ -67,11 +67,9 @@ pub(super) async fn perform(arguments: &Arguments, command: &RunCommand, screen:
         }
         RunCommand::Show { run: selector, whole, payloads } => {
             let operator = reader(*payloads).await?;
-            let (details, now) = (
-                operator.run_details(find_run(&operator, selector).await?, *whole).await?,
-                operator.client().now().await?,
-            );
-            screen.one(&details, || describe_run(&details, now))
+            let details = operator.run_details(find_run(&operator, selector).await?, *whole).await?;
+            let now = operator.client().now().await?;
+            screen.one(&details, || describe_run(&details, *payloads, now))
         }
         RunCommand::Journal(Journal { run: name, tenant, payloads, .. }) => {
             let operator = reader(*payloads).await?;
@@ -80,27 +78,15 @@ pub(super) async fn perform(arguments: &Arguments, command: &RunCommand, screen:
             let page = operator.run(find_run(&operator, selector).await?, true).await?;
             let names = ["#", "AT", "STEP", "WHAT HAPPENED", "VALUE"];
             screen.list(&page.moments, &names, "the journal has no entries", |entry| {
-                let value = entry.payload.as_deref().unwrap_or_default();
+                let value = screen.cell(entry.payload.as_deref().unwrap_or_default(), 200);
                 let step = entry.step.clone().unwrap_or_default();
-                vec![
-                    entry.sequence.to_string(),
-                    entry.at.to_string(),
-                    step,
-                    screen.cell(&entry.words, 200),
-                    screen.cell(value, 200),
-                ]
+                vec![entry.sequence.to_string(), entry.at.to_string(), step, screen.cell(&entry.words, 200), value]
             })
         }
-        RunCommand::Cancel { run, reason } => cancel(&writer().await?, run, &reason.text, screen).await,
-        RunCommand::Retry { run, reason } => {
-            decide_open_review(&writer().await?, run, Decision::Retry, &reason.text, screen).await
-        }
-        RunCommand::Verify { run, reason } => {
-            decide_open_review(&writer().await?, run, Decision::Verify, &reason.text, screen).await
-        }
-        RunCommand::Compensate { run, reason } => {
-            decide_open_review(&writer().await?, run, Decision::Compensate, &reason.text, screen).await
-        }
+        RunCommand::Cancel(RunAction { run, reason }) => cancel(&writer().await?, run, &reason.text, screen).await,
+        RunCommand::Retry(args) => decide_open_review(&writer().await?, args, Decision::Retry, screen).await,
+        RunCommand::Verify(args) => decide_open_review(&writer().await?, args, Decision::Verify, screen).await,
+        RunCommand::Compensate(args) => decide_open_review(&writer().await?, args, Decision::Compensate, screen).await,
         RunCommand::StartAgain { run, input, new_key, reason } => {
             restart(&writer().await?, run, input, new_key.clone(), &reason.text, screen).await
         }
@@ -148,7 +134,7 @@ async fn restart(
             first.by, first.at, first.run
         );
         return match screen.dry_run {
-            true => dry_run(screen, Some(message), &request.intent, NoDetails {}, &request.notes),
+            true => dry_run(screen, Some(message), &request.intent, (), &request.notes),
             false => Err(Exit::Refused(format!("refused: {message}"))),
         };
     }
@@ -167,14 +153,13 @@ struct StateCount {
 /// Decides the open review of a run, preferring one that offers the decision.
 async fn decide_open_review(
     operator: &Operator,
-    run: &RunSelector,
+    RunAction { run, reason }: &RunAction,
     decision: Decision,
-    reason: &str,
     screen: Screen,
 ) -> Result<(), Exit> {
-    let run = RunSelector { run: run.run.clone(), tenant: run.tenant.clone() };
-    let view = find_review_offering(operator, &ReviewSelector { run, number: None }, decision.action()).await?;
-    decide(operator, &view, decision, reason, screen).await
+    let selector = ReviewSelector { run: run.clone(), number: None };
+    let view = find_review_offering(operator, &selector, decision.action()).await?;
+    decide(operator, &view, decision, &reason.text, screen).await
 }
 
 async fn cancel(operator: &Operator, selector: &RunSelector, reason: &str, screen: Screen) -> Result<(), Exit> {
@@ -184,7 +169,8 @@ async fn cancel(operator: &Operator, selector: &RunSelector, reason: &str, scree
     request.confirmed(Confirm::Yes, describe_plan(&plan)).run_with(screen, plan).await
 }
 
-fn describe_run(RunDetails { page, amounts, step_facts, .. }: &RunDetails, now: Timestamp) -> String {
+fn describe_run(details: &RunDetails, payloads: bool, now: Timestamp) -> String {
+    let RunDetails { page, amounts, step_facts, related, trace_id, .. } = details;
     let status = &page.status;
     let mut readable = status.clone();
     readable.why = stall_reason(status);
@@ -202,19 +188,19 @@ fn describe_run(RunDetails { page, amounts, step_facts, .. }: &RunDetails, now: 
     fact("updated", &format!("{} ({} ago)", status.updated, age(now, status.updated)));
     fact("deadline", &page.deadline.map(|at| at.to_string()).unwrap_or_default());
     fact("parent", &page.parent.map(|parent| parent.to_string()).unwrap_or_default());
-    for (relation, run) in page.related() {
+    for (relation, run) in related {
         fact("related", &format!("{run} ({relation})"));
     }
     fact("journal", &page.broken.as_ref().map(|reason| format!("damaged: {reason}")).unwrap_or_default());
     fact("input", page.inputs.as_deref().unwrap_or_default());
     page.labels().for_each(|label| fact("label", label));
-    fact("trace", page.trace_id().unwrap_or_default());
+    fact("trace", trace_id.as_deref().unwrap_or_default());
     fact("shows", page.shown_state().unwrap_or_default());
     fact("result", page.result.as_deref().unwrap_or_default());
     for step in &page.steps {
         text.push_str(&describe_step(status.run, step, step_facts.get(&step.view.call)));
     }
-    if text.contains("[not shown]") {
+    if !payloads && (page.inputs.is_some() || page.shown_state().is_some()) {
         text.push_str("\n[not shown]: add `--payloads` to see inputs and results\n");
     }
     for view in &page.questions {

@@ -5,15 +5,12 @@
 use crate::components::{self, FormError};
 use crate::context::RequestContext;
 use crate::display;
-use crate::error::PageError;
+use crate::error::PageResult;
 use crate::extractors::RunPath;
 use crate::fields::Fields;
-use crate::layout;
-use axum::Extension;
-use axum::response::{IntoResponse, Redirect, Response};
 use maud::{Markup, html};
 use saga_core::decide::State;
-use saga_core::operator::{ActionOutcome, Expected, OperatorAction, Restart, RunPage};
+use saga_core::operator::{ActionOutcome, Expected, OperatorAction, Restart, RunDetails, RunPage};
 use saga_core::{RunId, Timestamp};
 
 /// Returns the action with empty values, for checking the user's role.
@@ -22,15 +19,12 @@ pub(crate) fn empty_action(run: RunId) -> OperatorAction {
 }
 
 /// Shows the form, prefilled with the old run's input if the user may read it.
-pub(crate) async fn form(
-    Extension(context): Extension<RequestContext>,
-    RunPath(run): RunPath,
-) -> Result<Response, PageError> {
+pub(crate) async fn form(context: RequestContext, RunPath(run): RunPath) -> PageResult {
     form_page(&context, run, None).await
 }
 
-async fn form_page(context: &RequestContext, run: RunId, form_error: Option<FormError>) -> Result<Response, PageError> {
-    let page = context.operator.run(run, true).await?;
+async fn form_page(context: &RequestContext, run: RunId, form_error: Option<FormError>) -> PageResult {
+    let RunDetails { page, shows_input, .. } = context.operator.run_details(run, true).await?;
     let (restarts, now) = (context.operator.restarts(run).await?, context.operator.client().now().await?);
     let expected = context.operator.expected_input(run).await?;
     let content = html! {
@@ -40,11 +34,10 @@ async fn form_page(context: &RequestContext, run: RunId, form_error: Option<Form
         (warnings(context, &page, &restarts, now))
         @match context.forbidden(&empty_action(run)) {
             Some(reason) => (components::disabled_action("Start a new run", &reason)),
-            None => (input_form(&page, restarts.len(), expected.as_ref(), form_error.as_ref())),
+            None => (input_form(&page, shows_input, restarts.len(), expected.as_ref(), form_error.as_ref())),
         }
     };
-    let status = form_error.as_ref().map(|form_error| form_error.status).unwrap_or_default();
-    Ok((status, layout::page(context, "Start a new run", &content)).into_response())
+    Ok(components::form_page(context, "Start a new run", &content, form_error))
 }
 
 /// Renders the reasons why another run may be a mistake.
@@ -59,10 +52,15 @@ fn warnings(context: &RequestContext, page: &RunPage, restarts: &[Restart], now:
     }
 }
 
-fn input_form(page: &RunPage, seen: usize, expected: Option<&Expected>, form_error: Option<&FormError>) -> Markup {
+fn input_form(
+    page: &RunPage,
+    shows_input: bool,
+    seen: usize,
+    expected: Option<&Expected>,
+    form_error: Option<&FormError>,
+) -> Markup {
     let submitted = |name: &str| form_error.and_then(|form_error| form_error.submitted.get(name)).map(str::to_owned);
-    // A hidden input is replaced by a placeholder. A real one is always a JSON object.
-    let original = page.inputs.as_ref().filter(|inputs| inputs.starts_with('{'));
+    let original = page.inputs.as_ref().filter(|_| shows_input);
     let inputs = submitted("inputs").or_else(|| original.cloned());
     html! {
         form.sheet method="post" {
@@ -82,20 +80,12 @@ fn input_form(page: &RunPage, seen: usize, expected: Option<&Expected>, form_err
     }
 }
 
-pub(crate) async fn submit(
-    Extension(context): Extension<RequestContext>,
-    RunPath(run): RunPath,
-    form: Fields,
-) -> Result<Response, PageError> {
+pub(crate) async fn submit(context: RequestContext, RunPath(run): RunPath, form: Fields) -> PageResult {
     let seen_restarts = form.seen("the number of runs that were started from this one")?;
-    let action = OperatorAction::Restart {
-        run,
-        input: form.text("inputs"),
-        key: form.get("key").map(str::to_owned),
-        seen_restarts,
-    };
+    let (input, key) = (form.text("inputs"), form.get("key").map(str::to_owned));
+    let action = OperatorAction::Restart { run, input, key, seen_restarts };
     match components::submit(&context, &action, None, &form).await? {
-        Ok(ActionOutcome::Started { run, .. }) => Ok(Redirect::to(&context.run_url(run)).into_response()),
+        Ok(ActionOutcome::Started { run, .. }) => Ok(components::redirect(&context.run_url(run))),
         other => form_page(&context, run, other.err()).await,
     }
 }

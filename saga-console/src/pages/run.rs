@@ -1,19 +1,15 @@
 //! The page of one run: its state, steps, actions, audit records and journal.
 
 use super::decision_forms::undo_plan;
-use super::reviews;
-use super::{amounts, diagram, rewind, steps, timeline};
-use crate::components::{self, FormError, disabled_action};
+use super::{amounts, diagram, reviews, rewind, steps, timeline};
+use crate::components::{self, FormError, action_link, disabled_action};
 use crate::context::RequestContext;
 use crate::display;
-use crate::error::PageError;
+use crate::error::PageResult;
 use crate::extractors::RunPath;
-use crate::layout;
-use axum::Extension;
-use axum::response::{IntoResponse, Response};
 use maud::{Markup, html};
 use saga_core::decide::Planned;
-use saga_core::operator::{Amounts, HistoryEntry, OperatorAction, RunDetails, RunPage};
+use saga_core::operator::{HistoryEntry, OperatorAction, RunDetails, RunPage};
 use saga_core::store::ReviewFilter;
 use saga_core::{CallNumber, RunId, Timestamp};
 use saga_operator::text::{duration, stall_reason};
@@ -26,20 +22,14 @@ const MIN_GAP: Duration = Duration::from_secs(60);
 /// The number of most recent journal entries shown by default.
 const SHOWN_ENTRIES: usize = 200;
 
-pub(crate) async fn show(
-    Extension(context): Extension<RequestContext>,
-    RunPath(run): RunPath,
-) -> Result<Response, PageError> {
+pub(crate) async fn show(context: RequestContext, RunPath(run): RunPath) -> PageResult {
     page(&context, run, None).await
 }
 
-pub(crate) async fn page(
-    context: &RequestContext,
-    run: RunId,
-    form_error: Option<FormError>,
-) -> Result<Response, PageError> {
+pub(crate) async fn page(context: &RequestContext, run: RunId, form_error: Option<FormError>) -> PageResult {
     let full_values = context.query.get("whole").is_some();
-    let RunDetails { page, amounts, step_facts: facts, .. } = context.operator.run_details(run, full_values).await?;
+    let details = context.operator.run_details(run, full_values).await?;
+    let page = &details.page;
     let now = context.operator.client().now().await?;
     let status = &page.status;
     let cancel_refusal = context.refusal(OperatorAction::Cancel { run }).await?;
@@ -54,7 +44,6 @@ pub(crate) async fn page(
     let is_paused = is_open && operator.is_paused(run).await.unwrap_or_default();
     let toggle_pause = if is_paused { OperatorAction::ResumeRun { run } } else { OperatorAction::PauseRun { run } };
     let toggle_refusal = if is_open { context.refusal(toggle_pause).await? } else { None };
-    let totals = Some(amounts).filter(|amounts| !amounts.is_empty());
     let review_filter = ReviewFilter { run: Some(run), ..ReviewFilter::default() };
     let rewinds = if is_open { operator.rewinds_awaiting_approval(&review_filter).await? } else { Vec::new() };
     let content = html! {
@@ -69,23 +58,25 @@ pub(crate) async fn page(
         (components::form_error(form_error.as_ref()))
         div #stands data-live[is_open] {
             @for (_, preview) in &rewinds { (rewind::notice(context, preview, "this run")) }
-            (overview(context, &page, totals.as_ref(), now))
+            (overview(context, &details, now))
         }
-        section #questions data-live[is_open] { (review_list(context, &page, now)) }
+        section #questions data-live[is_open] {
+            @if !page.questions.is_empty() { h2 { "Reviews" } (reviews::table(context, &page.questions, &BTreeMap::new(), now)) }
+        }
         section #steps data-live[is_open] {
             h2 { "Steps" }
-            (steps::table(context, &page, &facts, now))
-            @if !full_values && is_truncated(&page) {
-                p { a href={ (context.url(format_args!("/runs/{run}"))) "?whole=yes" } { "Show long values in full" } }
+            (steps::table(context, page, &details.step_facts, now))
+            @if details.is_truncated {
+                p { a href={ (context.run_url(run)) "?whole=yes" } { "Show long values in full" } }
             }
         }
         div.two.wide {
             div {
-                section #time data-live[is_open] { h2 { "Timeline" } (timeline::draw(&page, now)) }
+                section #time data-live[is_open] { h2 { "Timeline" } (timeline::draw(page, now)) }
                 section #doings data-live[is_open] {
                     h2 { "Actions" }
-                    @if is_open { (open_run_actions(context, &page, has_signals, is_paused, toggle_refusal, form_error.as_ref())) }
-                    (general_actions(context, &page, &plan, cancel_refusal, form_error.as_ref()))
+                    @if is_open { (open_run_actions(context, page, has_signals, is_paused, toggle_refusal, form_error.as_ref())) }
+                    (general_actions(context, page, &plan, cancel_refusal, form_error.as_ref()))
                 }
                 @if !page.deeds.is_empty() {
                     section #deeds data-live[is_open] {
@@ -97,18 +88,18 @@ pub(crate) async fn page(
             section #machine data-live[is_open] {
                 h2 { "Definition" }
                 @match &page.blueprint {
-                    Some(definition) => (diagram::draw(definition, Some(&page))),
+                    Some(definition) => (diagram::draw(definition, Some(page))),
                     None => p.empty { "No worker has registered the definition of this saga." }
                 }
             }
         }
-        section #journal data-live[is_open] { (journal(context, &page, run)) }
+        section #journal data-live[is_open] { (journal(context, page, run)) }
     };
-    let status = form_error.map(|form_error| form_error.status).unwrap_or_default();
-    Ok((status, layout::page(context, &title, &content)).into_response())
+    Ok(components::form_page(context, &title, &content, form_error))
 }
 
-fn overview(context: &RequestContext, page: &RunPage, totals: Option<&Amounts>, now: Timestamp) -> Markup {
+fn overview(context: &RequestContext, details: &RunDetails, now: Timestamp) -> Markup {
+    let RunDetails { page, amounts: totals, related, trace_id, .. } = details;
     let status = &page.status;
     html! {
         @if let Some(reason) = stall_reason(status) {
@@ -118,37 +109,25 @@ fn overview(context: &RequestContext, page: &RunPage, totals: Option<&Amounts>, 
         dl.facts.across {
             div { dt { "Started" } dd { (display::time(status.created)) ", " (display::age(status.created, now)) " ago" } }
             div { dt { "Updated" } dd { (display::age(status.updated, now)) " ago" } }
-            @if let Some(totals) = totals { div { dt { "Amounts" } dd { (amounts::nonzero_sums(totals)) } } }
+            @if !totals.is_empty() { div { dt { "Amounts" } dd { (amounts::nonzero_sums(totals)) } } }
             @if let Some(step) = &status.step { div { dt { "At step" } dd { (step) } } }
             @if let Some(error) = &status.error { div { dt { "Last error" } dd.value { (error) } } }
             @if let Some(deadline) = page.deadline.filter(|_| !status.state.is_terminal()) { div { dt { "Deadline" } dd { (display::time(deadline)) } } }
             @if !status.tenant.is_empty() { div { dt { "Tenant" } dd { (status.tenant) } } }
             div { dt { "Owner" } dd { (page.owner) } }
-            @if let Some(parent) = page.parent { div { dt { "Child of" } dd { a href=(context.url(format_args!("/runs/{parent}"))) { (parent) } } } }
+            @if let Some(parent) = page.parent { div { dt { "Child of" } dd { a href=(context.run_url(parent)) { (parent) } } } }
             @if status.cancel_requested && !status.state.is_terminal() { div { dt { "Cancel" } dd { "requested" } } }
         }
         dl.facts {
             dt { "Run" } dd { code.break { (status.run) } }
-            @for (relation, run) in page.related() { dt { "Related" } dd { a href=(context.url(format_args!("/runs/{run}"))) { (relation) } } }
-            @if let Some(inputs) = &page.inputs { dt { "Input" } dd { (components::value(inputs)) } }
+            @for (relation, run) in related { dt { "Related" } dd { a href=(context.run_url(*run)) { (relation) } } }
+            @if let Some(inputs) = &page.inputs { dt { "Input" } dd { (components::value(context, inputs)) } }
             @for label in page.labels() { dt { "Label" } dd { code.break { (label) } } }
-            @if let Some(trace) = page.trace_id() { dt { "Trace" } dd { code.break { (trace) } } }
-            @if let Some(state) = page.shown_state() { dt { "Published state" } dd { (components::value(state)) } }
-            @if let Some(result) = &page.result { dt { "Result" } dd { (components::value(result)) } }
+            @if let Some(trace) = trace_id { dt { "Trace" } dd { code.break { (trace) } } }
+            @if let Some(state) = page.shown_state() { dt { "Published state" } dd { (components::value(context, state)) } }
+            @if let Some(result) = &page.result { dt { "Result" } dd { (components::value(context, result)) } }
         }
     }
-}
-
-fn review_list(context: &RequestContext, page: &RunPage, now: Timestamp) -> Markup {
-    html! { @if !page.questions.is_empty() { h2 { "Reviews" } (reviews::table(context, &page.questions, &BTreeMap::new(), now)) } }
-}
-
-/// Returns whether any value was truncated. A truncated value ends with its size.
-fn is_truncated(page: &RunPage) -> bool {
-    let is_truncated = |text: &String| text.ends_with(" bytes)") && text.contains("\u{2026} (");
-    let step_values =
-        page.steps.iter().flat_map(|step| step.view.inputs.iter().map(|(_, text)| text).chain(&step.view.output));
-    step_values.chain(&page.inputs).chain(&page.result).any(is_truncated)
 }
 
 /// Renders the actions that only an open run has: signal, pause or resume, and rewind.
@@ -162,11 +141,6 @@ fn open_run_actions(
 ) -> Markup {
     let run = page.status.run;
     let url = |path: &str| context.url(format_args!("/runs/{run}/{path}"));
-    let action_link =
-        |action: OperatorAction, path: &str, name: &str, description: &str| match context.forbidden(&action) {
-            Some(reason) => disabled_action(name, &reason),
-            None => html! { a.offer href=(url(path)) { b { (name) } small { (description) } } },
-        };
     let (path, name, description) = if is_paused {
         ("resume", "Resume the run", "The run continues where it stopped")
     } else {
@@ -175,7 +149,7 @@ fn open_run_actions(
     let submitted =
         form_error.map(|form_error| &form_error.submitted).filter(|submitted| submitted.get("what") == Some(path));
     html! {
-        @if has_signals { (action_link(super::signal::empty_action(run), "signal", "Send a signal", "Any signal that the saga can wait for")) }
+        @if has_signals { (action_link(context, &super::signal::empty_action(run), &url("signal"), "Send a signal", "Any signal that the saga can wait for")) }
         @match toggle_refusal {
             Some(reason) => (disabled_action(name, &reason)),
             None => details.offer name="doing" id=(path) open[submitted.is_some()] {
@@ -189,7 +163,7 @@ fn open_run_actions(
                 }
             }
         }
-        @if !page.steps.is_empty() { (action_link(OperatorAction::Rewind { run, to: CallNumber(0), seen_calls: None }, "back", rewind::TITLE, "Undo that step and all later ones, then execute them again")) }
+        @if !page.steps.is_empty() { (action_link(context, &OperatorAction::Rewind { run, to: CallNumber(0), seen_calls: None }, &url("back"), rewind::TITLE, "Undo that step and all later ones, then execute them again")) }
     }
 }
 
@@ -224,10 +198,7 @@ fn general_actions(
                     }
                 }
             }
-            @match context.forbidden(&super::restart::empty_action(status.run)) {
-                Some(reason) => (disabled_action("Start a new run with another input", &reason)),
-                None => a.offer href=(url("again")) { b { "Start a new run with another input" } small { "This run stays as it is" } }
-            }
+            (action_link(context, &super::restart::empty_action(status.run), &url("again"), "Start a new run with another input", "This run stays as it is"))
             @match context.forbidden(&OperatorAction::Note { run: status.run, review: None }) {
                 Some(reason) => (disabled_action("Add a note", &reason)),
                 None => form.note method="post" action=(url("note")) {
@@ -250,28 +221,28 @@ fn journal(context: &RequestContext, page: &RunPage, run: RunId) -> Markup {
         details #entries open[show_all] {
             summary { h2 { "Journal" } small { (page.moments.len()) " entries" } }
             @if hidden > 0 {
-                p { a href={ (context.url(format_args!("/runs/{run}"))) "?journal=all#entries" } { "Show the " (hidden) " earlier entries" } }
+                p { a href={ (context.run_url(run)) "?journal=all#entries" } { "Show the " (hidden) " earlier entries" } }
             }
             ol.journal {
                 @for (index, entry) in shown.iter().enumerate() {
                     @if let Some(gap) = before(index).map(|before| entry.at.since(before)).filter(|gap| *gap >= MIN_GAP) {
                         li.silence { (duration(gap)) " later, " time datetime=(entry.at) data-local="day" { (entry.at.to_string().get(..10).unwrap_or_default()) } }
                     }
-                    (journal_row(entry))
+                    (journal_row(context, entry))
                 }
             }
         }
     }
 }
 
-fn journal_row(entry: &HistoryEntry) -> Markup {
+fn journal_row(context: &RequestContext, entry: &HistoryEntry) -> Markup {
     html! {
         li {
             time datetime=(entry.at) title=(entry.at) data-local="clock" { (entry.at.to_string().get(11..23).unwrap_or_default()) }
             div {
                 @if let Some(step) = &entry.step { b { (step) } " " }
                 (entry.words)
-                @if let Some(payload) = &entry.payload { " " (components::value(payload)) }
+                @if let Some(payload) = &entry.payload { " " (components::value(context, payload)) }
             }
         }
     }

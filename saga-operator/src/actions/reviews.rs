@@ -1,9 +1,12 @@
 //! Deciding and assigning reviews, and the proposals of decisions that need two people.
 
-use super::action::{decision_detail, decision_name};
+use super::action::{OperatorAction, decision_detail, decision_name};
 use super::attempt::{Attempt, Step, Stop, completed_at, refuse};
 use super::plan::ActionOutcome;
+use crate::client::if_readable;
+use crate::role::joint_name;
 use crate::rules::family::Member;
+use crate::views::open_proposal;
 use crate::{Operator, Refusal, Right};
 use saga_engine::{ClientError, client::quarantine, storage::codec};
 use saga_model::decide::Command;
@@ -48,12 +51,9 @@ impl Operator {
         if attempt.details.proposes {
             return self.propose_decision(attempt, &row, decision).await;
         }
-        if let Some(proposal) = &row.proposal {
+        if let Some(Proposal { by, action, .. }) = &row.proposal {
             // `AuditRecord::gave_up_proposal_of` looks for "what … proposed".
-            attempt
-                .record
-                .detail
-                .push_str(&format!("; what {} proposed ({}) is given up", proposal.by, proposal.action));
+            attempt.record.detail += &format!("; what {by} proposed ({action}) is given up");
         }
         let outcome = self.submit_decision(attempt, &row, &decision, &self.id(), attempt.reason()).await?;
         if let (Decision::Escalate { owner }, Some(_)) = (decision, &row.assignee) {
@@ -127,7 +127,30 @@ impl Operator {
         attempt.record.detail = format!("{}, proposed by {by} at {at}: {note}", decision_detail(review, &decision));
         attempt.details.journal_length = Some(row.length).filter(|_| !ReviewKind::of(review).is_non_blocking());
         attempt.details.proposal = Some(*at);
-        self.submit_decision(attempt, row, &decision, &format!("{by} and {}", self.id()), note).await
+        self.submit_decision(attempt, row, &decision, &joint_name(by, &self.id()), note).await
+    }
+
+    /// Refuses a withdrawal or an assignment that is based on an outdated view. The refusal is not audited, because the
+    /// person did not intend to change the current state.
+    pub(super) async fn check_seen(&self, action: &OperatorAction) -> Step<()> {
+        let stale = |message: String| Err(Stop::Final(Refusal::Stale(message)));
+        match action {
+            OperatorAction::Withdraw { run, review, seen_proposal: Some(seen) } => {
+                let row = self.client.review(*run, *review).await?;
+                if row.as_ref().and_then(open_proposal).is_none_or(|proposal| proposal.at != *seen) {
+                    return stale("that proposal is no longer open".to_owned());
+                }
+            }
+            OperatorAction::Assign { run, review, seen_assignee: Some(seen), .. } => {
+                let assignee = self.client.review(*run, *review).await?.and_then(|row| row.assignee);
+                if assignee != *seen {
+                    let name = assignee.map_or_else(|| "nobody".to_owned(), |name| format!("\u{201c}{name}\u{201d}"));
+                    return stale(format!("the assignment has changed. The review is now assigned to {name}"));
+                }
+            }
+            _ => {}
+        }
+        Ok(())
     }
 
     pub(super) async fn withdraw_proposal(&self, attempt: &mut Attempt<'_>, run: RunId, review: u32) -> Step {
@@ -235,10 +258,8 @@ impl Operator {
 
     /// Lists the effects that abandoning a run would leave, for the audit record.
     async fn describe_effects_left(&self, run: RunId) -> Result<String, ClientError> {
-        let folded = match self.engine().inspect(run).await {
-            Ok(folded) => folded,
-            Err(error @ ClientError::Store(_)) => return Err(error),
-            Err(_) => return Ok("; which effects are left cannot be read".to_owned()),
+        let Some(folded) = if_readable(self.engine().inspect(run).await)? else {
+            return Ok("; which effects are left cannot be read".to_owned());
         };
         let left = saga_model::decide::left(&folded);
         let descendants = self.client.descendants(&folded, |call| left.contains(&call)).await?;
@@ -256,9 +277,6 @@ impl Operator {
 
 fn check_undecided(row: &ListedReview) -> Result<(), Refusal> {
     let requested = || row.review.requested.clone().map(|(by, at)| ("a decision".to_owned(), by, at));
-    row.review
-        .settled
-        .clone()
-        .or_else(requested)
-        .map_or(Ok(()), |(what, by, at)| Err(Refusal::AlreadyDone { by, at, what }))
+    let decided = row.review.settled.clone().or_else(requested);
+    decided.map_or(Ok(()), |(what, by, at)| Err(Refusal::AlreadyDone { by, at, what }))
 }

@@ -13,9 +13,6 @@ use uuid::Uuid;
 impl Operator {
     /// Lists up to `limit` audit records that follow the record number `after`. Anyone may read the records of one run.
     /// Any other filter needs [`Right::Audit`], and a refusal is itself audited.
-    ///
-    /// # Errors
-    /// Fails if the store is unavailable.
     pub async fn audit(
         &self,
         filter: AuditFilter,
@@ -23,7 +20,7 @@ impl Operator {
         limit: u32,
     ) -> Result<Result<Vec<AuditEntry>, Answer>, ClientError> {
         if let (None, Err(refusal)) = (filter.run, self.require(Right::Audit)) {
-            return Ok(Err(self.record_refusal(self.audit_record("audit", None, ""), refusal).await?.into()));
+            return Ok(Err(self.record_refusal(self.principal.audit_record("audit", None, ""), refusal).await?.into()));
         }
         Ok(Ok(self.client.store.audit(filter, after, limit).await?))
     }

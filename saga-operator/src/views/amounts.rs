@@ -1,7 +1,9 @@
 //! The monetary value of effects, and their links into remote systems. Lists read journals only for sagas that declare
 //! an amount.
 
+use super::history::PREVIEW_BYTES;
 use super::run::{RunPage, StepPage};
+use crate::client::if_readable;
 use crate::{Amounts, Operator, ReviewView};
 use saga_engine::{ClientError, Status, client::amounts, storage::codec};
 use saga_model::decide::State;
@@ -46,6 +48,12 @@ pub struct RunDetails {
     /// The related runs other than the parent and the children, in journal order.
     #[serde(skip)]
     pub related: Vec<(Relation, RunId)>,
+    /// Whether [`RunPage::inputs`] is the input itself, and not a placeholder.
+    #[serde(skip)]
+    pub shows_input: bool,
+    /// Whether the input, the result or a value of a step is truncated.
+    #[serde(skip)]
+    pub is_truncated: bool,
 }
 
 /// The relation of another run to this one. `Display` describes it for people.
@@ -70,6 +78,11 @@ impl fmt::Display for Relation {
     }
 }
 
+/// Returns whether a run in this state can hold an amount, have one in doubt, or have left one behind.
+pub fn can_have_amounts(state: State) -> bool {
+    !state.is_terminal() || state == State::Abandoned
+}
+
 impl Operator {
     /// Returns the saga name and the value metadata of each registered definition.
     pub(crate) async fn all_values(&self) -> Result<Vec<(String, Values)>, ClientError> {
@@ -78,9 +91,6 @@ impl Operator {
     }
 
     /// Returns the names of the sagas that have a step with an amount.
-    ///
-    /// # Errors
-    /// Fails if the store is unavailable.
     pub async fn sagas_with_amounts(&self) -> Result<BTreeSet<String>, ClientError> {
         let has_amounts = |(_, values): &(String, Values)| values.step_notes.values().any(|notes| notes.has_worth);
         Ok(self.all_values().await?.into_iter().filter(has_amounts).map(|(saga, _)| saga).collect())
@@ -88,9 +98,6 @@ impl Operator {
 
     /// Sums, by saga, the amounts that the matching runs hold, have in doubt or have left behind. This reads the
     /// journal of every matching run that is open or abandoned.
-    ///
-    /// # Errors
-    /// Fails if the store is unavailable.
     pub async fn amounts(&self, filter: RunFilter) -> Result<Vec<(String, Amounts)>, ClientError> {
         let mut sums = Vec::new();
         for saga in self.sagas_with_amounts().await? {
@@ -103,15 +110,10 @@ impl Operator {
     }
 
     /// Returns the amounts of the given runs. Runs without amounts are omitted.
-    ///
-    /// # Errors
-    /// Fails if the store is unavailable.
     pub async fn amounts_of(&self, runs: &[Status]) -> Result<BTreeMap<RunId, Amounts>, ClientError> {
         let (sagas, store) = (self.sagas_with_amounts().await?, &*self.client.store);
-        let counts =
-            |run: &&Status| sagas.contains(&run.saga) && (!run.state.is_terminal() || run.state == State::Abandoned);
         let mut rows = Vec::new();
-        for run in runs.iter().filter(counts) {
+        for run in runs.iter().filter(|run| sagas.contains(&run.saga) && can_have_amounts(run.state)) {
             rows.extend(store.run(run.run).await?);
         }
         let mut found: BTreeMap<RunId, Amounts> = BTreeMap::new();
@@ -125,9 +127,6 @@ impl Operator {
     }
 
     /// Returns the value of the effect under each review, keyed by run and review number.
-    ///
-    /// # Errors
-    /// Fails if the store is unavailable.
     pub async fn amounts_in_review(
         &self,
         reviews: &[ReviewView],
@@ -135,20 +134,14 @@ impl Operator {
         let (sagas, mut found) = (self.sagas_with_amounts().await?, BTreeMap::new());
         for review in reviews.iter().filter(|review| sagas.contains(&review.saga)) {
             let Some(call) = review.call else { continue };
-            match self.engine().inspect(review.run).await {
-                Ok(run) => found.extend(run.amount(call).map(|amount| ((review.run, review.review), amount.clone()))),
-                Err(error @ ClientError::Store(_)) => return Err(error),
-                // An unreadable journal must not hide the review about it.
-                Err(_) => {}
-            }
+            // An unreadable journal must not hide the review about it.
+            let Some(run) = if_readable(self.engine().inspect(review.run).await)? else { continue };
+            found.extend(run.amount(call).map(|amount| ((review.run, review.review), amount.clone())));
         }
         Ok(found)
     }
 
     /// Returns the amounts and links of the given steps. Steps with neither are omitted.
-    ///
-    /// # Errors
-    /// Fails if the store is unavailable.
     pub async fn step_facts(
         &self,
         run: RunId,
@@ -179,8 +172,20 @@ impl Operator {
                 _ => {}
             }
         }
-        Ok(RunDetails { page, amounts, step_facts, trace_id, related })
+        let shows_input = self.principal.payloads
+            && page.blueprint.as_ref().is_some_and(|definition| !definition.redacts)
+            && folded.is_some_and(|run| run.inputs.plain().is_ok());
+        // A truncated value exceeds the limit, because its size is appended.
+        let is_truncated = !whole && values(&page).any(|text| text.len() > PREVIEW_BYTES);
+        Ok(RunDetails { page, amounts, step_facts, trace_id, related, shows_input, is_truncated })
     }
+}
+
+/// Returns the values of a run and of its steps.
+fn values(page: &RunPage) -> impl Iterator<Item = &String> {
+    let steps = page.steps.iter().map(|step| &step.view);
+    let of_steps = steps.flat_map(|step| step.inputs.iter().map(|(_, text)| text).chain(&step.output));
+    of_steps.chain(&page.inputs).chain(&page.result)
 }
 
 fn step_facts(
