@@ -100,13 +100,22 @@ pub(crate) struct Booking {
     pub(crate) has_refund_type: bool,
     pub(crate) later_status: Option<LaterStatus>,
     pub(crate) fallback: Fallback,
-    /// An index into `Statement::questions`. The user has to answer that question if the line matches an effect.
-    pub(crate) question: Option<usize>,
+    /// An index into `Contents::ambiguities`. The user has to resolve the ambiguity if the line matches an effect.
+    pub(crate) ambiguity: Option<usize>,
 }
 
 impl Booking {
     pub(crate) fn is_negative(&self) -> bool {
         self.amount.as_ref().is_some_and(|amount| amount.units < 0)
+    }
+
+    pub(crate) fn has_undo_key(&self) -> bool {
+        self.key.as_ref().is_some_and(Key::is_undo)
+    }
+
+    /// Returns the amounts that an effect may have, the line's own first.
+    pub(crate) fn amounts(&self) -> impl Iterator<Item = &Money> {
+        [&self.amount, &self.original, &self.without_fee].into_iter().flatten()
     }
 
     pub(crate) fn is_booked(&self) -> bool {

@@ -3,7 +3,7 @@
 //! Every line is compared. The period only determines which effects must have a line.
 
 use crate::error::Error;
-use crate::finding::{Finding, Kind, Matched, Money, PassedOver};
+use crate::finding::{Finding, Matched, Money, PassedOver};
 use crate::matching::Matcher;
 use crate::progress::{Progress, Stage};
 use crate::setting::Setting;
@@ -13,7 +13,7 @@ use crate::summary::{Summary, Total};
 use crate::tally::Tally;
 use crate::verdict::Case;
 use saga_core::journal::Amount;
-use saga_core::operator::{Answer, Effect, EffectState, Operator};
+use saga_core::operator::{Answer, EffectState, Operator};
 use serde::Serialize;
 use std::collections::BTreeMap;
 
@@ -119,13 +119,12 @@ impl Reconciliation {
     /// Returns a warning if there are differences and no line matches any effect, which suggests a wrong file or
     /// setting. [`Reconciliation::open_reviews`] opens no reviews in that case.
     pub fn mismatch(&self) -> Option<String> {
-        (self.matched == 0 && self.summary.disputable() > 0).then(|| {
-            "no line of the statement matches an effect: check the file, `--step`, `--key-column` and `--match`"
-                .to_owned()
-        })
+        let warning =
+            "no line of the statement matches an effect: check the file, `--step`, `--key-column` and `--match`";
+        (self.matched == 0 && self.summary.disputable() > 0).then(|| warning.to_owned())
     }
 
-    /// Opens a review for each finding that has a [`Kind::discrepancy`] and no review yet.
+    /// Opens a review for each finding that has a [`discrepancy`](crate::Kind::discrepancy) and no review yet.
     ///
     /// `source` names the statement in the reviews, and `reason` goes into the audit records. Stops at the first
     /// refusal, which is audited too. Opens nothing if there is a [`mismatch`](Reconciliation::mismatch).
@@ -169,7 +168,7 @@ impl Reconciliation {
         tally.finish();
         self.matched += u64::from(first_line.is_some());
         let undone_at = if effect.state == EffectState::Undone { operator.undone_at(&effect).await? } else { None };
-        let (scope, amount) = (self.statement.scope.clone(), effect.amount.as_ref().map(Money::of));
+        let (scope, amount) = (self.statement.scope.clone(), Money::of(&effect));
         let case = Case { effect: &effect, was_confirmed, undone_at, tally: &tally, scope: &scope };
         if !tally.is_booked() && tally.unclear.is_none() && !case.is_due() {
             return Ok(());
@@ -180,10 +179,8 @@ impl Reconciliation {
         }
         self.add_to_totals(tally.net.iter().cloned(), |total| &mut total.statement);
         self.add_to_totals(case.expected(), |total| &mut total.journals);
-        self.add_to_totals(amount.clone().filter(|_| effect.state == EffectState::InDoubt), |total| {
-            &mut total.in_doubt
-        });
         self.summary.without_amount += u64::from(tally.is_booked() && amount.is_none());
+        self.add_to_totals(amount.filter(|_| effect.state == EffectState::InDoubt), |total| &mut total.in_doubt);
         if let (Some(expected), [booked]) = (case.expected(), &tally.net[..]) {
             let factor = 10_i128.pow(Amount::decimals(&expected.currency));
             let is_off_by_unit = *booked == expected.times(factor) || booked.times(factor) == expected;
@@ -195,29 +192,10 @@ impl Reconciliation {
             self.summary.sent_earlier += u64::from(tally.payments > 0 && case.is_earlier());
             return self.statement.spill.add_agreeing(id);
         };
-        self.add_finding(first_line, kind, case.describe(kind), effect, tally)
-    }
-
-    fn add_finding(
-        &mut self,
-        first_line: Option<i64>,
-        kind: Kind,
-        description: String,
-        effect: Effect,
-        tally: Tally,
-    ) -> Result<(), Error> {
         *self.summary.counts.entry(kind).or_default() += 1;
-        let (key, lines) = (effect.key.clone(), tally.places.iter().map(|place| place.line).collect());
-        let finding = Finding {
-            kind,
-            key,
-            lines,
-            places: tally.places,
-            statement: tally.net,
-            effect: Some(effect),
-            words: description,
-        };
-        self.statement.spill.add_finding(first_line, &finding)
+        let description = case.describe(kind);
+        let finding = Finding::new(kind, effect.key.clone(), tally.places, tally.net, description);
+        self.statement.spill.add_finding(first_line, &Finding { effect: Some(effect), ..finding })
     }
 
     fn add_to_totals(&mut self, sums: impl IntoIterator<Item = Money>, total: impl Fn(&mut Total) -> &mut i128) {

@@ -21,8 +21,9 @@ impl Money {
         Money { units, currency: currency.to_uppercase() }
     }
 
-    pub(crate) fn of(amount: &Amount) -> Money {
-        Money::new(amount.units.into(), &amount.currency)
+    /// Returns the amount of an effect, if its journal has one.
+    pub(crate) fn of(effect: &Effect) -> Option<Money> {
+        effect.amount.as_ref().map(|amount| Money::new(amount.units.into(), &amount.currency))
     }
 
     pub(crate) fn times(&self, factor: i128) -> Money {
@@ -166,6 +167,14 @@ pub struct Finding {
     pub effect: Option<Effect>,
     /// A one-sentence description of the difference.
     pub words: String,
+}
+
+impl Finding {
+    /// Creates a finding without an effect.
+    pub(crate) fn new(kind: Kind, key: String, places: Vec<Place>, statement: Vec<Money>, text: String) -> Finding {
+        let lines = places.iter().map(|place| place.line).collect();
+        Finding { kind, key, lines, places, statement, effect: None, words: text }
+    }
 }
 
 /// The reason that a line is excluded from the comparison.

@@ -60,30 +60,23 @@ fn reference(details: &EffectDetails, by: &Match) -> Option<String> {
 
 /// Chooses which of a line's amounts to compare with an effect: an equal one, or else one in the same currency.
 fn amount_for<'a>(booking: &'a Booking, effect: &Effect) -> Option<&'a Money> {
-    let expected = effect.amount.as_ref().map(Money::of);
-    let all = [&booking.amount, &booking.original, &booking.without_fee];
-    let find = |fits: fn(&Money, &Money) -> bool| {
-        all.into_iter().flatten().find(|amount| expected.as_ref().is_some_and(|expected| fits(amount, expected)))
-    };
-    find(|amount, expected| amount.abs() == *expected)
-        .or_else(|| find(|amount, expected| amount.currency == expected.currency))
-        .or(booking.amount.as_ref())
+    let Some(expected) = Money::of(effect) else { return booking.amount.as_ref() };
+    let equal = booking.amounts().find(|amount| amount.abs() == expected);
+    equal.or_else(|| booking.amounts().find(|amount| amount.currency == expected.currency)).or(booking.amount.as_ref())
 }
 
 fn has_same_amount(booking: &Booking, effect: &Effect) -> bool {
-    amount_for(booking, effect)
-        .zip(effect.amount.as_ref())
-        .is_some_and(|(line, expected)| line.abs() == Money::of(expected))
+    Money::of(effect).is_some_and(|expected| booking.amounts().any(|amount| amount.abs() == expected))
 }
 
 impl Matcher<'_> {
     /// Copies the effects that may have a line in the statement to the temporary file.
     pub(crate) async fn load_effects(&mut self, progress: &mut impl FnMut(Progress)) -> Result<(), Error> {
-        let Statement { options, scope, spill, has_compact_keys, has_references, .. } = &*self.statement;
+        let Statement { options, scope, spill, contents, .. } = &*self.statement;
         let by = options.match_by.clone().unwrap_or_default();
         // An earlier effect can be looked up in the store by its key, but other references resolve only in the
         // temporary file.
-        let start = Timestamp(scope.covered.start.0 - if *has_references { scope.delay } else { 0 });
+        let start = Timestamp(scope.covered.start.0 - if contents.has_references { scope.delay } else { 0 });
         let effects = self.operator.effects(&options.step, start..scope.covered.end, self.summary.tenant.as_deref());
         let mut effects = effects.await?.map_err(Error::Setting)?.with_earlier();
         let (mut done, mut confirmed, mut referable) = (0, 0, 0);
@@ -94,10 +87,12 @@ impl Matcher<'_> {
                 confirmed += u64::from(details.was_confirmed);
                 referable += u64::from(reference.is_some());
                 let adopted = Some(&effect.key).filter(|key| KeyForm::of(key).is_none());
-                for alias in reference.iter().chain(adopted).filter(|alias| *has_references && !alias.is_empty()) {
+                for alias in
+                    reference.iter().chain(adopted).filter(|alias| contents.has_references && !alias.is_empty())
+                {
                     spill.add_alias(alias, id, false)?;
                 }
-                for form in [KeyForm::Short, KeyForm::Uuid].into_iter().filter(|_| *has_compact_keys) {
+                for form in [KeyForm::Short, KeyForm::Uuid].into_iter().filter(|_| contents.has_compact_keys) {
                     spill.add_alias(&effect.key_in(form), id, false)?;
                     spill.add_alias(&effect.undo_key_in(form), id, true)?;
                 }
@@ -136,7 +131,7 @@ impl Matcher<'_> {
                 }
             }
             done += page.len() as u64;
-            progress(Progress { stage: Stage::Comparison, done, of: Some(self.statement.bookings) });
+            progress(Progress { stage: Stage::Comparison, done, of: Some(self.statement.contents.bookings) });
         }
     }
 
@@ -188,95 +183,80 @@ impl Matcher<'_> {
             Ok(Some((effect, _))) if effect.step != self.summary.step => Lookup::Other(PassedOverAs::OtherStep),
             Ok(Some((effect, by_undo_key))) => {
                 // An earlier line may have added it.
-                let stored = spill.effects_with_key(&effect.key)?.pop();
-                let stored = match stored {
-                    Some(stored) => stored,
-                    None => StoredEffect {
-                        id: spill.add_effect(&effect, false)?,
-                        effect,
-                        was_confirmed: false,
-                        by_undo_key,
-                    },
-                };
-                Lookup::Effects(vec![StoredEffect { by_undo_key, ..stored }])
-            }
-            Ok(None) => match &booking.key {
-                // The key may be truncated within the step name.
-                Some(Key::Long { effect, .. }) => {
-                    let truncated = spill.effects_with_key_prefix(effect)?;
-                    if truncated.is_empty() { Lookup::NotFound } else { Lookup::Effects(truncated) }
+                if let Some(stored) = spill.effects_with_key(&effect.key)?.pop() {
+                    return Ok(Lookup::Effects(vec![StoredEffect { by_undo_key, ..stored }]));
                 }
-                _ => Lookup::NotFound,
-            },
+                let id = spill.add_effect(&effect, false)?;
+                Lookup::Effects(vec![StoredEffect { id, effect, was_confirmed: false, by_undo_key }])
+            }
+            // The key may be truncated within the step name.
+            Ok(None) if let Some(Key::Long { effect, .. }) = &booking.key => {
+                let truncated = spill.effects_with_key_prefix(effect)?;
+                if truncated.is_empty() { Lookup::NotFound } else { Lookup::Effects(truncated) }
+            }
+            Ok(None) => Lookup::NotFound,
             Err(error @ ClientError::Store(_)) => return Err(error.into()),
             Err(error) => Lookup::Unreadable(error.to_string()),
         })
     }
 
+    /// Stores a line as a match, as a finding, or as passed over.
     fn record(&mut self, id: i64, booking: &Booking, lookup: Lookup) -> Result<(), Error> {
-        let (place, options) = (self.statement.place(booking), &self.statement.options);
+        let options = &self.statement.options;
         let is_in_another_currency = (booking.amount.as_ref().zip(options.currency.as_ref()))
             .is_some_and(|(amount, currency)| amount.currency != *currency);
-        let (kind, description) = match (lookup, &booking.fallback) {
+        let (reason, text) = match (lookup, &booking.fallback) {
             (Lookup::Effects(effects), Fallback::ProbableFee(text))
                 if !effects.iter().any(|stored| has_same_amount(booking, &stored.effect)) =>
             {
-                return self.pass_over(id, booking, PassedOverAs::Fee, text.clone());
+                (PassedOverAs::Fee, text.clone())
             }
-            (Lookup::Effects(effects), _) => return self.add_match(id, booking, place, &effects),
+            (Lookup::Effects(effects), _) => return self.add_match(id, booking, &effects),
             // Failed and pending lines were already listed as passed over when the file was read.
             _ if !booking.is_booked() => return Ok(()),
-            (_, Fallback::ProbableFee(text)) => return self.pass_over(id, booking, PassedOverAs::Fee, text.clone()),
-            (_, Fallback::PassOver(reason, text)) => return self.pass_over(id, booking, *reason, text.clone()),
-            (Lookup::Other(reason), _) => return self.pass_over(id, booking, reason, booking.text()),
-            (Lookup::Unreadable(reason), _) => (Kind::Unreadable, reason),
+            (_, Fallback::ProbableFee(text)) => (PassedOverAs::Fee, text.clone()),
+            (_, Fallback::PassOver(reason, text)) => (*reason, text.clone()),
+            (Lookup::Other(reason), _) => (reason, booking.text()),
+            (Lookup::Unreadable(reason), _) => return self.add_finding(id, booking, Kind::Unreadable, reason),
+            (Lookup::NotFound, _) if booking.key.is_none() && is_in_another_currency => {
+                (PassedOverAs::OtherCurrency, booking.text())
+            }
+            (Lookup::NotFound, _) if booking.key.is_none() && options.ignores_other_lines => {
+                (PassedOverAs::OtherLine, booking.text())
+            }
             (Lookup::NotFound, _) => {
-                let description = if booking.key.is_some() {
-                    "the key belongs to no run in the store"
-                } else if is_in_another_currency {
-                    return self.pass_over(id, booking, PassedOverAs::OtherCurrency, booking.text());
-                } else if options.ignores_other_lines {
-                    return self.pass_over(id, booking, PassedOverAs::OtherLine, booking.text());
-                } else if booking.references.is_empty() {
-                    "the line has no key"
-                } else {
-                    "the line has no key, and its text identifies no effect"
+                let description = match booking.key {
+                    Some(_) => "the key belongs to no run in the store",
+                    None if booking.references.is_empty() => "the line has no key",
+                    None => "the line has no key, and its text identifies no effect",
                 };
-                (Kind::OfNoRun, description.to_owned())
+                return self.add_finding(id, booking, Kind::OfNoRun, description.to_owned());
             }
         };
-        let has_undo_key = booking.key.as_ref().is_some_and(Key::is_undo);
-        let movement = self.statement.movement(booking, has_undo_key).unwrap_or(Movement::Refund);
+        let Place { source, line, .. } = self.statement.place(booking);
+        let amount = booking.amount.as_ref().map(|amount| amount.times(options.sign()));
+        self.statement.spill.add_passed_over(id, &PassedOver { line, source, amount, why: reason, text })
+    }
+
+    /// Reports a line that has no effect, and adds it to the totals.
+    fn add_finding(&mut self, id: i64, booking: &Booking, kind: Kind, description: String) -> Result<(), Error> {
+        let movement = self.statement.movement(booking, booking.has_undo_key()).unwrap_or(Movement::Refund);
         let amount = booking.amount.as_ref().map(|amount| signed(amount, movement).less(booking.refunded.as_ref()));
         if let Some(amount) = &amount {
             self.summary.totals.entry(amount.currency.clone()).or_default().statement += amount.units;
         }
         self.summary.lines += 1;
         *self.summary.counts.entry(kind).or_default() += 1;
-        let (lines, statement) = (vec![place.line], Vec::from_iter(amount));
-        let finding = Finding {
-            kind,
-            key: booking.text(),
-            lines,
-            places: vec![place],
-            statement,
-            effect: None,
-            words: description,
-        };
+        let places = vec![self.statement.place(booking)];
+        let finding = Finding::new(kind, booking.text(), places, Vec::from_iter(amount), description);
         self.statement.spill.add_finding(Some(id), &finding)
     }
 
-    fn pass_over(&mut self, id: i64, booking: &Booking, reason: PassedOverAs, text: String) -> Result<(), Error> {
-        let Place { source, line, .. } = self.statement.place(booking);
-        let amount = self.statement.account_amount(booking);
-        self.statement.spill.add_passed_over(id, &PassedOver { line, source, amount, why: reason, text })
-    }
-
     /// Assigns a line to the best candidate effect, preferring one that has the same amount and no such line yet.
-    fn add_match(&mut self, id: i64, booking: &Booking, place: Place, effects: &[StoredEffect]) -> Result<(), Error> {
-        let statement = &*self.statement;
-        if let Some(question) = booking.question.and_then(|index| statement.questions.get(index)) {
-            return Err(Error::Ambiguous(question.clone()));
+    fn add_match(&mut self, id: i64, booking: &Booking, effects: &[StoredEffect]) -> Result<(), Error> {
+        let (statement, place) = (&*self.statement, self.statement.place(booking));
+        if let Some(ambiguity) = booking.ambiguity.and_then(|index| statement.contents.ambiguities.get(index)) {
+            return Err(Error::Ambiguous(ambiguity.clone()));
         }
         if effects.len() > MAX_CANDIDATES {
             return Err(Error::Setting(format!(
@@ -284,15 +264,11 @@ impl Matcher<'_> {
                 excerpt(&booking.text())
             )));
         }
-        let has_undo_key =
-            booking.key.as_ref().is_some_and(Key::is_undo) || effects.iter().any(|stored| stored.by_undo_key);
+        let has_undo_key = booking.has_undo_key() || effects.iter().any(|stored| stored.by_undo_key);
         let movement = statement.movement(booking, has_undo_key).ok_or_else(|| {
             let choices = [("unsigned", "it is a refund"), ("signed", "it is a returned refund")];
-            Error::ask(
-                Setting::RefundAmounts,
-                format!("{place} refers to a refund, but has the sign of a payment"),
-                choices,
-            )
+            let text = format!("{place} refers to a refund, but has the sign of a payment");
+            Error::ask(Setting::RefundAmounts, text, choices)
         })?;
         let mut best = None;
         for stored in effects {
@@ -300,10 +276,10 @@ impl Matcher<'_> {
             let is_taken = effects.len() > 1 && statement.spill.has_match(stored.id, movement)?;
             let fits_state = match movement {
                 Movement::Payment => effect.state != EffectState::NotThere,
+                Movement::PaymentAttempt => effect.state == EffectState::NotThere,
                 Movement::Refund | Movement::Return | Movement::RefundAttempt | Movement::Void => {
                     effect.state == EffectState::Undone
                 }
-                Movement::PaymentAttempt => effect.state == EffectState::NotThere,
             };
             let is_due = statement.scope.period.contains(&effect.at);
             let rank = (!has_same_amount(booking, effect), !fits_state, !is_due, is_taken, effect.at);
@@ -312,15 +288,8 @@ impl Matcher<'_> {
         let Some((_, stored)) = best else { return Ok(()) };
         let amount = amount_for(booking, &stored.effect).map(|amount| signed(amount, movement));
         let (at, refunded) = (booking.day.as_ref().map(|(_, at)| *at), booking.refunded.clone());
-        let line = MatchedLine {
-            place,
-            at,
-            movement,
-            entry: booking.entry,
-            later_status: booking.later_status,
-            amount,
-            refunded,
-        };
+        let Booking { entry, later_status, .. } = *booking;
+        let line = MatchedLine { place, at, movement, entry, later_status, amount, refunded };
         self.summary.lines += u64::from(booking.is_booked());
         statement.spill.add_match(id, stored.id, &line)
     }

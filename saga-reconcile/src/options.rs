@@ -97,10 +97,10 @@ impl Options {
         let invalid =
             |expected: &str| Error::Setting(format!("`{}` expects {expected}, found `{input}`", setting.flag()));
         let (value, word) = (input.trim(), input.trim().to_lowercase());
-        let text = || if value.is_empty() { Err(invalid("a name")) } else { Ok(Some(value.to_owned())) };
+        let text = || if value.is_empty() { Err(invalid("a name")) } else { Ok(value) };
         let day = || value.parse::<Date>().map(Some).map_err(|_| invalid("a date such as 2026-03-31"));
         let either = |no: [&str; 2], yes: [&str; 2]| match word.as_str() {
-            word if no.contains(&word) || yes.contains(&word) => Ok(Some(yes.contains(&word))),
+            word if no.contains(&word) || yes.contains(&word) => Ok(yes.contains(&word)),
             _ => Err(invalid(&format!("`{}` or `{}`", no[0], yes[0]))),
         };
         let pair = |expected: &str| {
@@ -120,7 +120,7 @@ impl Options {
                 let (name, role_name) = pair(expected.as_str())?;
                 match Role::ALL.into_iter().find(|role| role.name().eq_ignore_ascii_case(role_name)) {
                     Some(Role::Status) => self.columns.push((Some(Role::Status), name.to_owned())),
-                    Some(role) => self.assign(role, Some(name.to_owned())),
+                    Some(role) => self.assign(role, name),
                     None if role_name.eq_ignore_ascii_case("ignore") => self.columns.push((None, name.to_owned())),
                     None => return Err(invalid(&expected)),
                 }
@@ -132,7 +132,7 @@ impl Options {
                 let named = meaning::NAMED.into_iter().find(|(name, _)| name.eq_ignore_ascii_case(meaning_name));
                 self.meanings.push((cell.to_lowercase(), named.ok_or_else(|| invalid(&expected))?.1));
             }
-            Setting::RefundAmounts => self.signed_refunds = either(["unsigned", "absolute"], ["signed", "net"])?,
+            Setting::RefundAmounts => self.signed_refunds = Some(either(["unsigned", "absolute"], ["signed", "net"])?),
             Setting::DateZone => {
                 let zone = DateTimeParser::new().parse_time_zone(value);
                 self.date_zone = Some(zone.map_err(|_| invalid("a time zone such as America/Chicago or +02:00"))?);
@@ -149,28 +149,26 @@ impl Options {
                 });
             }
             Setting::BookedWithin => self.booked_within = Some(value.parse().map_err(|_| invalid("a number of days"))?),
-            Setting::OtherLines => {
-                self.ignores_other_lines = either(["report", "find"], ["ignore", "skip"])? == Some(true)
-            }
+            Setting::OtherLines => self.ignores_other_lines = either(["report", "find"], ["ignore", "skip"])?,
             Setting::Provider if ["stripe", "paypal", "adyen", "wise", "none"].contains(&word.as_str()) => {
                 self.provider = Some(word.clone());
             }
             Setting::Provider => return Err(invalid("`stripe`, `paypal`, `adyen`, `wise` or `none`")),
-            Setting::Sheet => self.sheet = text()?,
+            Setting::Sheet => self.sheet = Some(text()?.to_owned()),
             Setting::Currency if value.is_empty() || !value.chars().all(char::is_alphanumeric) => {
                 return Err(invalid("a code such as EUR"));
             }
             Setting::Currency => self.currency = Some(value.to_uppercase()),
             Setting::Decimal => {
-                let comma = either(["point", "."], ["comma", ","])?;
-                self.decimal = comma.map(|comma| if comma { Decimal::Comma } else { Decimal::Point });
+                let is_comma = either(["point", "."], ["comma", ","])?;
+                self.decimal = Some(if is_comma { Decimal::Comma } else { Decimal::Point });
             }
             Setting::DateOrder => {
                 let order = DateOrder::ALL.into_iter().find(|order| order.name() == word);
                 self.date_order = Some(order.ok_or_else(|| invalid("`dmy`, `mdy` or `ymd`"))?);
             }
-            Setting::Sign => self.negative = either(["positive", "+"], ["negative", "-"])?,
-            Setting::Unit => self.minor_units = either(["major", "whole"], ["minor", "cents"])?,
+            Setting::Sign => self.negative = Some(either(["positive", "+"], ["negative", "-"])?),
+            Setting::Unit => self.minor_units = Some(either(["major", "whole"], ["minor", "cents"])?),
             Setting::Separator => {
                 self.separator = Some(match input.as_bytes() {
                     b"tab" | b"\\t" => b'\t',
@@ -194,14 +192,14 @@ impl Options {
         matches!(self.match_by, Some(Match::Output(_)))
     }
 
-    fn assign(&mut self, role: Role, column: Option<String>) {
+    fn assign(&mut self, role: Role, column: &str) {
         self.columns.retain(|(known, _)| *known != Some(role));
-        self.columns.extend(column.map(|column| (Some(role), column)));
+        self.columns.push((Some(role), column.to_owned()));
     }
 
-    /// Returns the columns that the user has given this role.
-    pub(crate) fn columns(&self, role: Option<Role>) -> impl Iterator<Item = &str> {
-        self.columns.iter().filter(move |(known, _)| *known == role).map(|(_, name)| name.as_str())
+    /// Returns the sign that effects have in the statement, as a factor.
+    pub(crate) fn sign(&self) -> i128 {
+        if self.negative == Some(true) { -1 } else { 1 }
     }
 
     /// Returns the meaning that the user has given a value.
@@ -212,7 +210,7 @@ impl Options {
 
     /// Returns whether the user has chosen a column for this role.
     pub(crate) fn has_column(&self, role: Role) -> bool {
-        self.columns(Some(role)).next().is_some()
+        self.columns.iter().any(|(known, _)| *known == Some(role))
     }
 
     pub(crate) fn zone(&self) -> TimeZone {

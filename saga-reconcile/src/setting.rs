@@ -1,4 +1,4 @@
-//! The names of the settings. A question uses one to identify the setting that answers it.
+//! The settings and their command-line flags.
 
 /// A setting for reading a statement. Columns are identified by name or by number.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -111,9 +111,8 @@ impl Spill {
 
     /// Builds the lookup indexes. Call this once, after the effects of the period are added.
     pub(crate) fn index_effects(&self) -> Result<(), Error> {
-        Ok(self
-            .connection
-            .execute_batch("CREATE INDEX effects_by_key ON effects (key); CREATE INDEX by_alias ON aliases (alias);")?)
+        let indexes = "CREATE INDEX effects_by_key ON effects (key); CREATE INDEX by_alias ON aliases (alias);";
+        Ok(self.connection.execute_batch(indexes)?)
     }
 
     pub(crate) fn effects_with_key(&self, key: &str) -> Result<Vec<StoredEffect>, Error> {
@@ -121,17 +120,13 @@ impl Spill {
     }
 
     pub(crate) fn effects_with_key_prefix(&self, prefix: &str) -> Result<Vec<StoredEffect>, Error> {
-        self.effects(
-            "SELECT id, json, confirmed, 0 FROM effects WHERE key >= ?1 AND key < ?1 || char(1114111) LIMIT ?2",
-            prefix,
-        )
+        let query = "SELECT id, json, confirmed, 0 FROM effects WHERE key >= ?1 AND key < ?1 || char(1114111) LIMIT ?2";
+        self.effects(query, prefix)
     }
 
     pub(crate) fn effects_with_alias(&self, alias: &str) -> Result<Vec<StoredEffect>, Error> {
-        self.effects(
-            "SELECT id, json, confirmed, undo FROM aliases JOIN effects ON id = effect WHERE alias = ? LIMIT ?",
-            alias.to_lowercase(),
-        )
+        let query = "SELECT id, json, confirmed, undo FROM aliases JOIN effects ON id = effect WHERE alias = ? LIMIT ?";
+        self.effects(query, alias.to_lowercase())
     }
 
     /// Returns the next page of effects.

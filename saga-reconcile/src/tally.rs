@@ -24,8 +24,8 @@ pub(crate) enum Movement {
 }
 
 impl Movement {
-    /// Classifies a booking. Returns `None` if it could be either a refund or a returned refund; `signed_refunds` is
-    /// the user's answer to that question.
+    /// Classifies a booking. Returns `None` if it could be either a refund or a returned refund, and the user has not
+    /// set `signed_refunds`.
     pub(crate) fn of(
         booking: &Booking,
         has_undo_key: bool,
@@ -42,13 +42,8 @@ impl Movement {
             Entry::RefundReturned => Movement::Return,
             Entry::Plain | Entry::Captured | Entry::Settled if !has_undo_key => Movement::Payment,
             _ if booking.amount.as_ref().is_none_or(|amount| amount.units == 0) => Movement::Refund,
-            _ if let Some(is_signed) = signed_refunds => {
-                if is_signed {
-                    Movement::Return
-                } else {
-                    Movement::Refund
-                }
-            }
+            _ if signed_refunds == Some(true) => Movement::Return,
+            _ if signed_refunds == Some(false) => Movement::Refund,
             _ if booking.is_signed || signs == Signs::Present => Movement::Return,
             entry if signs == Signs::Absent && entry != Entry::Reversal => Movement::Refund,
             _ => return None,
@@ -154,7 +149,8 @@ impl Tally {
             _ if line.entry == Entry::Void && authorized.is_some_and(|day| day <= line.at) => return,
             Movement::PaymentAttempt => {
                 self.last_failure = self.last_failure.max(line.at.filter(|_| line.entry == Entry::Failed));
-                return self.unbooked = Some(line.entry);
+                self.unbooked = Some(line.entry);
+                return;
             }
             Movement::RefundAttempt => return self.has_refund_attempt = true,
             Movement::Void => return self.voids.add(line.amount, false),
@@ -171,8 +167,8 @@ impl Tally {
                 }
             }
             Movement::Payment => {
-                (self.first_payment, self.later_status) =
-                    (earliest(self.first_payment), line.later_status.or(self.later_status));
+                self.first_payment = earliest(self.first_payment);
+                self.later_status = line.later_status.or(self.later_status);
                 self.paid.clone_from(&line.amount);
                 if line.entry == Entry::Settled {
                     self.settlements.add(line.amount.clone());

@@ -77,7 +77,7 @@ impl Case<'_> {
 
     /// Returns the sum that the lines should have, according to the journal.
     pub(crate) fn expected(&self) -> Option<Money> {
-        let amount = Money::of(self.effect.amount.as_ref()?);
+        let amount = Money::of(self.effect)?;
         if self.is_refund_only() {
             return Some(amount.times(-1));
         }
@@ -92,7 +92,7 @@ impl Case<'_> {
 
     /// Returns the kind of difference, or `None` if the statement and the journal agree.
     pub(crate) fn difference(&self) -> Option<Kind> {
-        let (tally, amount) = (self.tally, self.effect.amount.as_ref().map(Money::of));
+        let (tally, amount) = (self.tally, Money::of(self.effect));
         let nets_to = |times| tally.nets_to(times, amount.as_ref());
         let (is_booked, is_paid) = (tally.is_booked(), tally.payments > 0);
         let is_free = amount.as_ref().is_some_and(|amount| amount.units == 0);

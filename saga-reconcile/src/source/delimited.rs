@@ -28,7 +28,7 @@ impl Delimited {
         let remaining = Cell::new(MAX_ROW_BYTES);
         let text = Limited { text: self.text.read()?.chain(END.as_bytes()), remaining: &remaining };
         let (mut reader, mut record) = (reader(text, self.separator), csv::StringRecord::new());
-        let open_quote = |line| Error::Line { line, why: "a quote opens here and is never closed".to_owned() };
+        let open_quote = |line| Error::line(line, "a quote opens here and is never closed");
         loop {
             let before = reader.position().line();
             match reader.read_record(&mut record) {
@@ -69,13 +69,9 @@ fn separator(sample: &[u8], has_meaning: &dyn Fn(&str) -> bool) -> Result<u8, Er
     let score = |separator: u8| {
         let rows: Vec<_> = reader(sample, separator).into_byte_records().map_while(Result::ok).take(100).collect();
         let split = || rows.iter().filter(|row| row.len() > 1);
-        (
-            split()
-                .flat_map(|row| row.iter().take(MAX_COLUMNS))
-                .filter(|cell| has_meaning(&clean(&String::from_utf8_lossy(cell))))
-                .count(),
-            split().count(),
-        )
+        let cells = split().flat_map(|row| row.iter().take(MAX_COLUMNS));
+        let recognized = cells.filter(|cell| has_meaning(&clean(&String::from_utf8_lossy(cell)))).count();
+        (recognized, split().count())
     };
     let scores = [b',', b';', b'\t', b'|'].map(|separator| (separator, score(separator)));
     let best = scores.iter().map(|(_, score)| *score).max().unwrap_or_default();

@@ -105,43 +105,38 @@ impl<R: Read> Markup<R> {
                 }
                 Err(error) => {
                     let error = excerpt(&error.to_string());
-                    return Err(invalid(
-                        line,
-                        format!("the file is truncated or damaged ({error}): download it again"),
-                    ));
+                    let reason = format!("the file is truncated or damaged ({error}): download it again");
+                    return Err(invalid(line, reason));
                 }
             };
-            let tag = match event {
+            match event {
                 Event::Start(tag) => {
                     let currency = tag.try_get_attribute("Ccy").ok().flatten().map(|code| code.value.trim().to_owned());
                     // A bare `<` in an SGML text would swallow the next tag.
                     if self.is_sgml && tag.contains('<') {
                         return Err(invalid(line, "a `<` in text must be escaped as `&lt;`"));
                     }
-                    Tag::Open(tag.local_name().into_inner().to_owned(), currency)
+                    let tag = Tag::Open(tag.local_name().into_inner().to_owned(), currency);
+                    return Ok(Token { text, tag, line });
                 }
-                Event::End(tag) => Tag::Close(tag.local_name().into_inner().to_owned()),
-                Event::Eof => Tag::End,
+                Event::End(tag) => {
+                    return Ok(Token { text, tag: Tag::Close(tag.local_name().into_inner().to_owned()), line });
+                }
+                Event::Eof => return Ok(Token { text, tag: Tag::End, line }),
                 Event::DocType(declaration) if declaration.contains('[') => {
                     return Err(invalid(line, "the file declares entities in a DOCTYPE, which are not supported"));
                 }
-                other => {
-                    match other {
-                        Event::Text(piece) => text.push_str(&piece),
-                        Event::CData(piece) => text.push_str(&piece),
-                        Event::GeneralRef(name) => match (name.resolve_char_ref(), resolve_xml_entity(&name)) {
-                            (Ok(Some(character)), _) => text.push(character),
-                            (_, Some(piece)) => text.push_str(piece),
-                            _ if &*name == "nbsp" => text.push(' '),
-                            _ if self.is_sgml => text.extend(["&", &*name, ";"]),
-                            _ => return Err(invalid(line, format!("the entity `&{};` is unknown", excerpt(&name)))),
-                        },
-                        _ => {}
-                    }
-                    continue;
-                }
-            };
-            return Ok(Token { text, tag, line });
+                Event::Text(piece) => text.push_str(&piece),
+                Event::CData(piece) => text.push_str(&piece),
+                Event::GeneralRef(name) => match (name.resolve_char_ref(), resolve_xml_entity(&name)) {
+                    (Ok(Some(character)), _) => text.push(character),
+                    (_, Some(piece)) => text.push_str(piece),
+                    _ if &*name == "nbsp" => text.push(' '),
+                    _ if self.is_sgml => text.extend(["&", &*name, ";"]),
+                    _ => return Err(invalid(line, format!("the entity `&{};` is unknown", excerpt(&name)))),
+                },
+                _ => {}
+            }
         }
     }
 }

@@ -66,10 +66,8 @@ impl Source {
                 return Err(Error::Setting("`--sheet` applies only to xlsx, but this is a text file".to_owned()));
             }
             Some(format) if options.separator.is_some() => {
-                return Err(Error::Setting(format!(
-                    "`--separator` applies only to CSV, but this is {}",
-                    format.name()
-                )));
+                let format = format.name();
+                return Err(Error::Setting(format!("`--separator` applies only to CSV, but this is {format}")));
             }
             Some(format) => Reader::Bank(text, format),
             None => Reader::Delimited(Delimited::open(text, options, has_meaning)?),
@@ -106,11 +104,8 @@ impl Source {
         self.each(&mut |row| {
             size += row.cells.iter().map(|cell| size_of::<String>() + cell.len()).sum::<usize>();
             rows.push(row);
-            Ok(if rows.len() < limit && size < MAX_SAMPLE_BYTES {
-                ControlFlow::Continue(())
-            } else {
-                ControlFlow::Break(())
-            })
+            let is_full = rows.len() >= limit || size >= MAX_SAMPLE_BYTES;
+            Ok(if is_full { ControlFlow::Break(()) } else { ControlFlow::Continue(()) })
         })?;
         Ok(rows)
     }

@@ -44,12 +44,8 @@ struct Statement {
 }
 
 impl Statement {
-    fn read_field(
-        &mut self,
-        Field { tag, line, text }: Field,
-        visit: Visit<'_>,
-        period: &mut Period,
-    ) -> Result<(), Stop> {
+    fn read_field(&mut self, field: Field, visit: Visit<'_>, period: &mut Period) -> Result<(), Stop> {
+        let Field { tag, line, text } = field;
         if let ("86" | "NS", Some((booking, details))) = (tag, &mut self.latest) {
             details.extend(text.split('\n'));
             return check_size(booking.line, details.len());
@@ -123,8 +119,9 @@ fn statement_line(text: &str) -> Option<Booking> {
     let entry = rest.get(..4).filter(|entry| entry.bytes().all(|byte| byte.is_ascii_digit()));
     let rest = rest[entry.map_or(0, str::len)..].trim_start();
     let is_reversal = rest.starts_with('R');
-    let marks = [("RC", true), ("RD", false), ("C", false), ("D", true)];
-    let (rest, is_debit) = marks.iter().find_map(|(mark, is_debit)| Some((rest.strip_prefix(*mark)?, *is_debit)))?;
+    let directions = [("RC", true), ("RD", false), ("C", false), ("D", true)];
+    let (rest, is_debit) =
+        directions.iter().find_map(|(code, is_debit)| Some((rest.strip_prefix(*code)?, *is_debit)))?;
     let rest = rest.strip_prefix(|funds: char| funds.is_ascii_alphabetic()).unwrap_or(rest);
     let (amount, rest) = rest.split_at(rest.find(|character: char| character.is_ascii_alphabetic())?);
     let (kind, references) = rest.split_at_checked(4)?;
@@ -170,9 +167,8 @@ fn add_details(booking: &mut Booking, details: &str) {
     let (mut texts, reference);
     if let Some(fields) = subfields(details.trim_start()) {
         // German business transaction codes: account closing, fees, commission and interest.
-        booking.is_fee |= ["805?", "806?", "807?", "808?", "809?", "810?", "811?", "814?"]
-            .iter()
-            .any(|code| details.starts_with(code));
+        let fee_codes = ["805?", "806?", "807?", "808?", "809?", "810?", "811?", "814?"];
+        booking.is_fee |= fee_codes.iter().any(|code| details.starts_with(code));
         let (mut remittance, mut others) = (String::new(), Vec::<String>::new());
         for (number, text) in fields {
             match (number, others.last_mut()) {
@@ -209,9 +205,7 @@ pub(super) fn read(text: impl Read, visit: Visit<'_>, period: &mut Period) -> Re
         match text.read_line(&mut buffer) {
             Ok(0) => break,
             Ok(_) => line += 1,
-            Err(_) if text.is_exceeded() => {
-                return Err(invalid(line + 1, "the line exceeds the limit of 1 MiB"));
-            }
+            Err(_) if text.is_exceeded() => return Err(invalid(line + 1, "the line exceeds the limit of 1 MiB")),
             Err(error) => return Err(Error::file(error).into()),
         }
         let content = buffer.trim_matches(|character: char| character.is_control() || character == '\u{feff}');
@@ -222,18 +216,14 @@ pub(super) fn read(text: impl Read, visit: Visit<'_>, period: &mut Period) -> Re
         let tagged = tagged.and_then(|(tag, rest)| Some((*TAGS.iter().find(|known| **known == tag)?, rest)));
         // A time such as `10:20:30` that is wrapped before its minutes looks like a tag.
         let is_in_details = statement.is_open && field.as_ref().is_some_and(|field| field.tag == "86");
-        match tagged.filter(|(tag, _)| !(is_in_details && ["20", "21", "25", "28"].contains(tag))) {
-            Some((tag, rest)) => {
-                if let Some(field) = field.replace(Field { tag, line, text: rest.to_owned() }) {
-                    statement.read_field(field, visit, period)?;
-                }
+        if let Some((tag, rest)) = tagged.filter(|(tag, _)| !(is_in_details && ["20", "21", "25", "28"].contains(tag)))
+        {
+            if let Some(field) = field.replace(Field { tag, line, text: rest.to_owned() }) {
+                statement.read_field(field, visit, period)?;
             }
-            None => {
-                if let Some(field) = &mut field {
-                    field.text.extend(["\n", content]);
-                    check_size(field.line, field.text.len())?;
-                }
-            }
+        } else if let Some(field) = &mut field {
+            field.text.extend(["\n", content]);
+            check_size(field.line, field.text.len())?;
         }
     }
     if let Some(field) = field {

@@ -65,8 +65,8 @@ fn date(text: &str) -> Option<String> {
         return Some(day.to_string());
     }
     let time = Time::strptime("%H%M%S", format!("{:0<6}", &digits[8..])).ok()?;
-    let (whole, fraction) =
-        hours.trim_start_matches(['+', '-']).split_once('.').unwrap_or((hours.trim_start_matches(['+', '-']), ""));
+    let unsigned = hours.trim_start_matches(['+', '-']);
+    let (whole, fraction) = unsigned.split_once('.').unwrap_or((unsigned, ""));
     // Banks write half an hour as `.5` or as `.30`.
     let minutes = match fraction.trim_end_matches('0') {
         "" => 0,
@@ -74,8 +74,8 @@ fn date(text: &str) -> Option<String> {
         "75" | "45" => 45,
         _ => return None,
     };
-    let (sign, whole) =
-        (if hours.starts_with('-') { '-' } else { '+' }, whole.parse::<u8>().ok().filter(|hours| *hours < 24)?);
+    let sign = if hours.starts_with('-') { '-' } else { '+' };
+    let whole = whole.parse::<u8>().ok().filter(|hours| *hours < 24)?;
     Some(format!("{day}T{time}{sign}{whole:02}:{minutes:02}"))
 }
 
@@ -109,10 +109,9 @@ pub(super) fn read(text: impl Read, visit: Visit<'_>, period: &mut Period) -> Re
                     "OFX" => is_complete = false,
                     "STMTRS" | "CCSTMTRS" => currency.clear(),
                     "INVSTMTRS" | "LOANSTMTRS" => {
-                        return Err(invalid(
-                            line,
-                            "this is an OFX investment or loan statement; expected a bank or credit card statement",
-                        ));
+                        let reason =
+                            "this is an OFX investment or loan statement; expected a bank or credit card statement";
+                        return Err(invalid(line, reason));
                     }
                     "STMTTRN" | "STMTTRNP" if transaction.is_some() => return Err(truncated(line, "`</STMTTRN>`")),
                     "STMTTRN" | "STMTTRNP" => {
@@ -127,9 +126,8 @@ pub(super) fn read(text: impl Read, visit: Visit<'_>, period: &mut Period) -> Re
             Tag::Close(name) => {
                 let name = name.to_uppercase();
                 is_complete |= name == "OFX";
-                if let Some(Transaction { booking, amount, .. }) =
-                    transaction.take_if(|_| name == "STMTTRN" || name == "STMTTRNP")
-                {
+                let is_transaction = name == "STMTTRN" || name == "STMTTRNP";
+                if let Some(Transaction { booking, amount, .. }) = transaction.take_if(|_| is_transaction) {
                     let amount = amount.ok_or_else(|| invalid(booking.line, "the transaction has no `TRNAMT`"))?;
                     Booking { amount, ..booking }.emit(visit)?;
                 }

@@ -89,17 +89,14 @@ fn scan(part: impl Read, is_styles: bool) -> Result<(), Error> {
                 sheets += u32::from(name == "sheet");
                 styles += u32::from(is_styles && matches!(name, "xf" | "font" | "fill" | "border"));
                 // calamine copies a font or a number format for each style, and a path for each sheet.
-                let limit = match () {
-                    () if depth > MAX_DEPTH => "64 nested elements",
-                    () if strings > 4_000_000 => "4,000,000 shared strings",
-                    () if sheets > 1_000 => "1,000 sheets",
-                    () if styles > 150_000 => "150,000 styles",
-                    () if is_styles && depth > 2 && tag.len() > 1_024 => "1 KiB for a style",
-                    () if name == "Relationship" && tag.len() > 16_384 => "16 KiB for a link",
-                    () => "",
-                };
-                if !limit.is_empty() {
-                    return Err(exceeds(limit));
+                match name {
+                    _ if depth > MAX_DEPTH => return Err(exceeds("64 nested elements")),
+                    _ if strings > 4_000_000 => return Err(exceeds("4,000,000 shared strings")),
+                    _ if sheets > 1_000 => return Err(exceeds("1,000 sheets")),
+                    _ if styles > 150_000 => return Err(exceeds("150,000 styles")),
+                    _ if is_styles && depth > 2 && tag.len() > 1_024 => return Err(exceeds("1 KiB for a style")),
+                    "Relationship" if tag.len() > 16_384 => return Err(exceeds("16 KiB for a link")),
+                    _ => {}
                 }
             }
             Ok(Event::End(_)) => {

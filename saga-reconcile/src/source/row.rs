@@ -10,7 +10,7 @@ pub(super) const MAX_ROW_BYTES: usize = 1 << 20;
 pub(super) const MAX_COLUMNS: usize = 1_000;
 
 pub(super) fn too_wide(line: u64) -> Error {
-    Error::Line { line, why: "the row exceeds the limit of 1,000 columns: export fewer columns".to_owned() }
+    Error::line(line, "the row exceeds the limit of 1,000 columns: export fewer columns")
 }
 
 /// A callback that receives each row, and returns whether to continue.

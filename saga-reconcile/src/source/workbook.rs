@@ -54,13 +54,13 @@ impl Workbook {
         while let Some(cell) = cells.next_cell().map_err(damaged)? {
             let (line, column) = (u64::from(cell.get_position().0) + 1, cell.get_position().1 as usize);
             if line < row.line {
-                return Err(Error::Line { line, why: "the sheet is damaged here: save it again".to_owned() });
+                return Err(Error::line(line, "the sheet is damaged here: save it again"));
             }
             if line != row.line {
                 size = 0;
-            }
-            if line != row.line && visit(std::mem::replace(&mut row, Row { line, ..Row::default() }))?.is_break() {
-                return Ok(());
+                if visit(std::mem::replace(&mut row, Row { line, ..Row::default() }))?.is_break() {
+                    return Ok(());
+                }
             }
             let text = text(cell.get_value());
             if column >= MAX_COLUMNS {
@@ -72,7 +72,7 @@ impl Workbook {
             // Every cell of a row can refer to the same long shared string.
             size += text.len() + 1;
             if size > MAX_ROW_BYTES {
-                return Err(Error::Line { line, why: "the row exceeds the limit of 1 MiB".to_owned() });
+                return Err(Error::line(line, "the row exceeds the limit of 1 MiB"));
             }
             if matches!(cell.get_value(), DataRef::Float(_) | DataRef::Int(_)) {
                 row.numbers.push(column);

@@ -85,9 +85,9 @@ impl<'a> AmountReader<'a> {
             *(if Some(column) == refund_column { &mut refund } else { &mut amount }) = Some(money);
         }
         let refund = refund.as_ref().map(Money::abs);
-        let is_signed = self.columns.cell(row, Role::Amount).contains('+')
-            && !self.columns.cell(row, Role::Amount).contains(['e', 'E'])
-            || refund_column.is_some() && !self.has_refunded_amounts;
+        let cell = self.columns.cell(row, Role::Amount);
+        let has_plus = cell.contains('+') && !cell.contains(['e', 'E']);
+        let is_signed = has_plus || refund_column.is_some() && !self.has_refunded_amounts;
         Ok(match (amount, refund) {
             (Some(amount), refund) if amount.units > 0 || refund.as_ref().is_none_or(|refund| refund.units == 0) => {
                 Some(Amounts { amount, refunded: refund.filter(|refund| refund.units != 0), is_signed })
@@ -134,9 +134,7 @@ impl<'a> AmountReader<'a> {
 
     fn money(&mut self, row: &Row, column: usize, currency: &str) -> Result<Money, Error> {
         let (cell, columns) = (row.cell(column), self.columns);
-        let invalid = |reason: &str| {
-            Error::line(row.line, format!("`{}` in column `{}` {reason}", excerpt(cell), columns.name(column)))
-        };
+        let invalid = |reason: &str| columns.invalid_cell(row, column, reason);
         let parsed = number::parse(cell).filter(|parsed| !parsed.readings().is_empty());
         let parsed =
             parsed.ok_or_else(|| invalid("is not an amount: correct it, or pass another `--amount-column`"))?;
@@ -158,40 +156,28 @@ impl<'a> AmountReader<'a> {
         let is_code = |code: &str| {
             code.len() <= 32 && code.chars().all(char::is_alphanumeric) && code.starts_with(char::is_alphabetic)
         };
+        let invalid = |reason: String| Err(Error::line(row.line, reason));
         let code = match (currency::code(cell), parsed.currency.and_then(currency::code)) {
             (Some(in_column), Some(in_amount)) if in_column != in_amount => {
-                return Err(Error::line(
-                    row.line,
-                    format!("the line has two currencies, {} and {in_amount}", excerpt(&in_column)),
-                ));
+                return invalid(format!("the line has two currencies, {} and {in_amount}", excerpt(&in_column)));
             }
             (Some(in_column), _) if !is_code(&in_column) => {
-                return Err(Error::line(
-                    row.line,
-                    format!("`{}` is not a currency: expected a code such as EUR", excerpt(&in_column)),
-                ));
+                return invalid(format!("`{}` is not a currency: expected a code such as EUR", excerpt(&in_column)));
             }
             (Some(code), _) | (None, Some(code)) => code,
-            (None, None) => {
-                self.header_currency.clone().or_else(|| self.options.currency.clone()).ok_or_else(|| {
-                    let text = format!(
-                        "line {} of the {} file has no currency code, such as EUR or USD",
-                        row.line,
-                        self.source.format()
-                    );
-                    Error::ask_free_text(Setting::Currency, text)
-                })?
+            _ if let Some(code) = self.header_currency.as_ref().or(self.options.currency.as_ref()) => code.clone(),
+            _ => {
+                let (line, format) = (row.line, self.source.format());
+                let text = format!("line {line} of the {format} file has no currency code, such as EUR or USD");
+                return Err(Error::ask_free_text(Setting::Currency, text));
             }
         };
-        let mut shared = [parsed.currency.unwrap_or_default(), cell].into_iter();
-        match shared.find(|symbol| {
-            !symbol.is_empty() && currency::code(symbol).is_none() && !currency::may_have_symbol(&code, symbol)
-        }) {
-            Some(symbol) => {
-                Err(Error::line(row.line, format!("`{symbol}` is not a symbol of {code}: check `--currency`")))
+        for symbol in [parsed.currency.unwrap_or_default(), cell] {
+            if !symbol.is_empty() && currency::code(symbol).is_none() && !currency::may_have_symbol(&code, symbol) {
+                return invalid(format!("`{symbol}` is not a symbol of {code}: check `--currency`"));
             }
-            None => Ok(code),
         }
+        Ok(code)
     }
 
     /// Detects the decimal separator by scanning the whole file for unambiguous numbers.
@@ -199,10 +185,8 @@ impl<'a> AmountReader<'a> {
         let mut seen = Vec::new();
         self.source.each(&mut |other| {
             let texts = self.cells(&other).filter(|(column, _)| !other.numbers.contains(column));
-            for parsed in
-                texts.filter(|_| other.line > self.columns.header.line).filter_map(|(_, cell)| number::parse(cell))
-            {
-                if let [decimal] = parsed.readings()
+            for (_, cell) in texts.filter(|_| other.line > self.columns.header.line) {
+                if let Some([decimal]) = number::parse(cell).map(|parsed| parsed.readings())
                     && !seen.contains(decimal)
                 {
                     seen.push(*decimal);

@@ -110,9 +110,15 @@ impl Columns {
             && used().any(|column| row.cell(column) != self.header.cell(column))
     }
 
-    /// Returns the name of a column, or its number.
+    /// Returns the name of a column, or its number if the name is empty or not unique.
     pub(super) fn name(&self, column: usize) -> String {
-        header::name(&self.header, column)
+        let name = self.header.cell(column);
+        let is_unique = self.header.filled().filter(|other| *other == name).count() == 1;
+        if is_unique { name.to_owned() } else { (column + 1).to_string() }
+    }
+
+    pub(super) fn invalid_cell(&self, row: &Row, column: usize, reason: &str) -> Error {
+        Error::line(row.line, format!("`{}` in column `{}` {reason}", excerpt(row.cell(column)), self.name(column)))
     }
 
     /// Whether the refund column holds the refunded part of each payment, in place of separate refund lines.
@@ -150,6 +156,11 @@ impl Finder<'_> {
     /// Whether most non-empty cells of the column satisfy a condition.
     fn mostly(&self, column: usize, fits: impl Fn(&str) -> bool) -> bool {
         2 * self.cells(column).filter(|cell| fits(cell)).count() > self.cells(column).count()
+    }
+
+    /// Whether the column has values, and all of them satisfy a condition.
+    fn only(&self, column: usize, fits: impl Fn(&str) -> bool) -> bool {
+        self.cells(column).next().is_some() && self.cells(column).all(fits)
     }
 
     fn assign_given(&mut self) -> Result<(), Error> {
@@ -267,12 +278,10 @@ impl Finder<'_> {
         match names::kind(self.columns.cell(&self.columns.header, Role::Amount)) {
             Some(Name::Credit) => self.best(Name::Debit),
             Some(Name::Debit) => self.best(Name::Credit),
-            _ => self
-                .named(Name::Refunded)
-                .into_iter()
-                .filter(|column| self.cells(*column).all(is_amount))
-                .take(1)
-                .collect(),
+            _ => {
+                let has_amounts = |column: &usize| self.cells(*column).all(is_amount);
+                Vec::from_iter(self.named(Name::Refunded).into_iter().find(has_amounts))
+            }
         }
     }
 
@@ -290,7 +299,7 @@ impl Finder<'_> {
             columns = self.unassigned(|column| {
                 let is_named = names::mentions_currency(self.header(column));
                 let fits = |cell: &str| currency::is_iso_code(cell) || is_named && currency::is_code_or_symbol(cell);
-                !names::is_unrelated(self.header(column)) && self.mostly(column, fits) && self.cells(column).all(fits)
+                !names::is_unrelated(self.header(column)) && self.only(column, fits)
             });
         }
         // The currency column may be named after the amount column, as with `Net` and `Net Currency`.
@@ -316,10 +325,7 @@ impl Finder<'_> {
             let is_certain = has(Meaning::Credit) && has(Meaning::Debit)
                 || self.cells(column).all(|cell| cell.trim_end_matches('.').len() > 2);
             let fits = |cell: &str| values::direction(cell).is_some();
-            !names::is_unrelated(self.header(column))
-                && self.mostly(column, fits)
-                && self.cells(column).all(fits)
-                && is_certain
+            !names::is_unrelated(self.header(column)) && self.only(column, fits) && is_certain
         };
         self.best(Name::Direction).into_iter().chain(self.unassigned(by_values)).take(1).collect()
     }
@@ -328,20 +334,13 @@ impl Finder<'_> {
     fn statuses(&self) -> Vec<usize> {
         let named = self.named(Name::Status);
         self.unassigned(|column| {
-            let (name, all) = (self.header(column), |fits: &dyn Fn(&str) -> bool| {
-                self.mostly(column, fits) && self.cells(column).all(fits)
-            });
-            let has_statuses = all(&|cell| values::status(cell).is_some());
+            let (name, is_status) = (self.header(column), |cell: &str| values::status(cell).is_some());
             // `State` is also a part of an address.
-            let is_region =
-                normalize(name) == "state" && !self.cells(column).any(|cell| values::status(cell).is_some());
+            let is_region = normalize(name) == "state" && !self.cells(column).any(is_status);
+            let is_other = names::is_unrelated(name) || names::is_adverse(name) || normalize(name).contains("payout");
             named.contains(&column) && !is_region
-                || all(&|cell| values::flag(name, cell).is_some())
-                || named.is_empty()
-                    && has_statuses
-                    && !names::is_unrelated(name)
-                    && !names::is_adverse(name)
-                    && !normalize(name).contains("payout")
+                || self.only(column, |cell| values::flag(name, cell).is_some())
+                || named.is_empty() && !is_other && self.only(column, is_status)
         })
     }
 }

@@ -71,15 +71,13 @@ fn day_of(year: &str, month: i8, day: &str) -> Option<Date> {
 
 /// Parses `9:30`, `09:30:15.250` or `9:30 PM`. Returns the time and the zone that follows it.
 pub(super) fn time(text: &str) -> Option<(Time, &str)> {
-    let (clock, rest) = text.split_at(
-        text.find(|character: char| !character.is_ascii_digit() && !":.,".contains(character)).unwrap_or(text.len()),
-    );
+    let end = text.find(|character: char| !character.is_ascii_digit() && !":.,".contains(character));
+    let (clock, rest) = text.split_at(end.unwrap_or(text.len()));
     let mut numbers = clock.split([':', '.', ',']).map(|number| number.parse::<i8>().ok());
     let (hour, minute, rest) = (numbers.next()??, numbers.next()??, rest.trim_start());
     let after = |suffix: &str| {
-        rest.split_at_checked(suffix.len())
-            .filter(|(start, _)| start.eq_ignore_ascii_case(suffix))
-            .map(|(_, rest)| rest)
+        let (start, rest) = rest.split_at_checked(suffix.len())?;
+        start.eq_ignore_ascii_case(suffix).then_some(rest)
     };
     let (hour, rest) = match (after("am").or(after("a.m.")), after("pm").or(after("p.m."))) {
         (Some(rest), _) => (hour % 12, rest),
@@ -112,9 +110,8 @@ pub(super) fn fits_date_column(cell: &str) -> bool {
 
 fn day(text: &str) -> Option<Day> {
     let (mut numbers, mut months) = (Vec::new(), Vec::new());
-    for word in
-        text.split([' ', '.', ',', '/', '-', '\u{5e74}', '\u{6708}', '\u{65e5}']).filter(|word| !word.is_empty())
-    {
+    let separators = [' ', '.', ',', '/', '-', '\u{5e74}', '\u{6708}', '\u{65e5}'];
+    for word in text.split(separators).filter(|word| !word.is_empty()) {
         let number = ["st", "nd", "rd", "th", "er"].iter().find_map(|end| word.strip_suffix(end)).unwrap_or(word);
         if !number.is_empty() && number.bytes().all(|byte| byte.is_ascii_digit()) {
             numbers.push(number);
@@ -124,15 +121,13 @@ fn day(text: &str) -> Option<Day> {
             return None;
         }
     }
+    // With a comma, it is an amount, unless the other separators show that it is a date.
+    let is_amount =
+        text.trim_end_matches([',', ' ']).contains(',') && !text.contains('/') && text.matches('.').count() != 2;
     match (numbers.as_slice(), months.as_slice()) {
         ([year, day], [month]) if year.len() == 4 => day_of(year, *month, day).map(Day::Certain),
         ([day, year], [month]) => day_of(year, *month, day).map(Day::Certain),
-        // With a comma, it is an amount.
-        ([one, two, three], [])
-            if !text.trim_end_matches([',', ' ']).contains(',')
-                || text.contains('/')
-                || text.matches('.').count() == 2 =>
-        {
+        ([one, two, three], []) if !is_amount => {
             let to_date = |year, month: &str, day| day_of(year, month.parse().ok().filter(|_| month.len() <= 2)?, day);
             let days = [to_date(three, two, one), to_date(three, one, two), to_date(one, two, three)];
             match days {
@@ -159,25 +154,27 @@ fn is_weekday(word: &str) -> bool {
 /// Parses a cell of a known date column. Unlike [`parse`], it also accepts a bare number: `20260301`, a spreadsheet
 /// serial number, or Unix time.
 pub(super) fn in_date_column(cell: &str) -> Option<ParsedDate<'_>> {
-    parse(cell).or_else(|| {
-        let (whole, fraction) = cell.split_once(['.', ',']).unwrap_or((cell, ""));
-        if !whole.bytes().chain(fraction.bytes()).all(|byte| byte.is_ascii_digit()) {
-            return None;
-        }
-        let number: i64 = whole.parse().ok()?;
-        let instant = |at: Timestamp| {
-            let at = TimeZone::UTC.to_datetime(at);
-            Some(ParsedDate { day: Day::Certain(at.date()), time: Some((at.time(), "UTC")) })
-        };
-        let day = match whole.len() {
-            5 if number >= 36_526 => date(1899, 12, 30).checked_add(Span::new().try_days(number).ok()?).ok()?,
-            8 => day_of(&whole[..4], whole[4..6].parse().ok()?, &whole[6..])?,
-            10 => return instant(Timestamp::from_second(number).ok()?),
-            13 => return instant(Timestamp::from_millisecond(number).ok()?),
-            _ => return None,
-        };
-        Some(ParsedDate { day: Day::Certain(day), time: None })
-    })
+    parse(cell).or_else(|| parse_number(cell))
+}
+
+fn parse_number(cell: &str) -> Option<ParsedDate<'static>> {
+    let (whole, fraction) = cell.split_once(['.', ',']).unwrap_or((cell, ""));
+    if !whole.bytes().chain(fraction.bytes()).all(|byte| byte.is_ascii_digit()) {
+        return None;
+    }
+    let number: i64 = whole.parse().ok()?;
+    let instant = |at: Timestamp| {
+        let at = TimeZone::UTC.to_datetime(at);
+        (at.date(), Some((at.time(), "UTC")))
+    };
+    let (day, time) = match whole.len() {
+        5 if number >= 36_526 => (date(1899, 12, 30).checked_add(Span::new().try_days(number).ok()?).ok()?, None),
+        8 => (day_of(&whole[..4], whole[4..6].parse().ok()?, &whole[6..])?, None),
+        10 => instant(Timestamp::from_second(number).ok()?),
+        13 => instant(Timestamp::from_millisecond(number).ok()?),
+        _ => return None,
+    };
+    Some(ParsedDate { day: Day::Certain(day), time })
 }
 
 #[cfg(test)]

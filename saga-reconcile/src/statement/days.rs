@@ -42,9 +42,7 @@ impl<'a> DayReader<'a> {
             return Ok(None);
         };
         let (cell, columns) = (row.cell(column), self.columns);
-        let invalid = |reason: &str| {
-            Error::line(row.line, format!("`{}` in column `{}` {reason}", excerpt(cell), columns.name(column)))
-        };
+        let invalid = |reason: &str| columns.invalid_cell(row, column, reason);
         let parsed = date::in_date_column(cell);
         let parsed = parsed
             .ok_or_else(|| invalid("is not a date: use a form such as 2026-03-31, or pass another `--date-column`"))?;

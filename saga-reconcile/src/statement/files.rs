@@ -44,10 +44,10 @@ pub(super) fn open(path: &Path, name: &str, options: &Options) -> Result<Vec<Par
     let sources = Source::open(path, &Options { sheet, ..options.clone() }, &has_meaning)?;
     let (has_several, mut parts) = (sources.len() > 1, Vec::new());
     for source in sources {
-        let name = source
-            .sheet()
-            .filter(|_| has_several)
-            .map_or_else(|| name.to_owned(), |sheet| format!("{name}, sheet {sheet}"));
+        let name = match source.sheet() {
+            Some(sheet) if has_several => format!("{name}, sheet {sheet}"),
+            _ => name.to_owned(),
+        };
         let is_read = !has_several || reads_all || has_key(&source, &options.step)?;
         parts.push(Part { name, source, is_read });
     }

@@ -37,13 +37,3 @@ pub(super) fn find(sample: &[Row], options: &Options) -> Result<Row, Error> {
     }
     Ok(best.map(|(_, row)| row.clone()).unwrap_or_default())
 }
-
-/// Returns the name of a column, or its number if the name is empty or not unique.
-pub(super) fn name(header: &Row, column: usize) -> String {
-    match header.cell(column) {
-        name if name.is_empty() || header.filled().filter(|other| *other == name).count() > 1 => {
-            (column + 1).to_string()
-        }
-        name => name.to_owned(),
-    }
-}

@@ -34,8 +34,8 @@ pub(super) struct ParsedBooking {
     pub(super) day: Option<Date>,
     /// Whether it takes money from the account.
     pub(super) is_debit: bool,
-    /// The question to ask if the line belongs to an effect.
-    pub(super) question: Option<Error>,
+    /// The error to return if the line belongs to an effect.
+    pub(super) ambiguity: Option<Error>,
     pub(super) unknown_type: Option<Error>,
 }
 
@@ -62,6 +62,7 @@ fn passed_over(reason: PassedOverAs) -> Line {
 
 impl<'a> Lines<'a> {
     pub(super) fn new(source: &'a Source, columns: &'a Columns, sample: &[Row], options: &'a Options) -> Lines<'a> {
+        let is_text = |column: &usize| !names::describes_counterparty(columns.header.cell(*column));
         Lines {
             source,
             columns,
@@ -71,9 +72,7 @@ impl<'a> Lines<'a> {
             meanings: MeaningReader::new(columns, options),
             sections: Sections::new(source.sheet().as_deref(), options),
             unused_columns: UnusedColumns::new(columns, sample, options),
-            texts: (0..columns.roles.len())
-                .filter(|column| !names::describes_counterparty(columns.header.cell(*column)))
-                .collect(),
+            texts: (0..columns.roles.len()).filter(is_text).collect(),
             other_header: None,
             sum: 0,
         }
@@ -227,7 +226,7 @@ impl<'a> Lines<'a> {
         };
         let is_debit = money.units < 0;
         let booking = Booking {
-            amount: Some(money.times(if self.options.negative == Some(true) { -1 } else { 1 })),
+            amount: Some(money.times(self.options.sign())),
             fallback: if is_debit && values::ends_with_refund(row.cell(column)) {
                 Fallback::PassOver(reason, row.excerpt())
             } else {
@@ -235,8 +234,8 @@ impl<'a> Lines<'a> {
             },
             ..booking
         };
-        let question = Some(meanings::fee_question(row, column));
-        Line::Booking(Box::new(ParsedBooking { booking, day, is_debit, question, unknown_type: None }))
+        let ambiguity = Some(meanings::ambiguous_fee(row, column));
+        Line::Booking(Box::new(ParsedBooking { booking, day, is_debit, ambiguity, unknown_type: None }))
     }
 
     /// Applies the direction, the type and the status to a booking.
@@ -298,17 +297,16 @@ impl<'a> Lines<'a> {
             (Meaning::PartlyRefunded, LaterStatus::PartlyRefunded),
             (Meaning::Refunded, LaterStatus::Refunded),
         ];
-        booking.later_status =
-            statuses.into_iter().find(|(meaning, _)| has(*meaning)).map(|(_, later_status)| later_status);
+        booking.later_status = statuses.into_iter().find_map(|(meaning, status)| has(meaning).then_some(status));
         booking.has_refund_type = has(Meaning::Refund) || has(Meaning::Reversal) || booking.entry == Entry::Void;
         if booking.entry == Entry::Void && !is_negative {
             booking.fallback = Fallback::PassOver(PassedOverAs::Failed, row.excerpt());
         }
-        let question = match booking.is_booked() {
-            true => meanings.unknown.or(conflict).or_else(|| self.unused_columns.check(row, &booking, is_debit).err()),
+        let ambiguity = match booking.is_booked() {
+            true => meanings.unknown.or(conflict).or_else(|| self.unused_columns.check(row, &booking, is_debit)),
             false => None,
         };
-        ParsedBooking { booking, day, is_debit, question, unknown_type: meanings.unknown_type }
+        ParsedBooking { booking, day, is_debit, ambiguity, unknown_type: meanings.unknown_type }
     }
 
     /// Chooses the row's key among those found in it.
@@ -333,11 +331,8 @@ impl<'a> Lines<'a> {
             Some(other) => {
                 let choices = [first, other]
                     .map(|found| (columns.name(*found.columns.start()), format!("has `{}`", found.key.text())));
-                Err(Error::ask(
-                    Setting::KeyColumn,
-                    format!("line {} has effect keys in several columns", row.line),
-                    choices,
-                ))
+                let text = format!("line {} has effect keys in several columns", row.line);
+                Err(Error::ask(Setting::KeyColumn, text, choices))
             }
         }
     }

@@ -14,9 +14,9 @@ use crate::source::Row;
 #[derive(Default)]
 pub(super) struct Meanings {
     all: Vec<Meaning>,
-    /// The question to ask about an unknown status or direction.
+    /// The error for an unknown status or direction.
     pub(super) unknown: Option<Error>,
-    /// The question to ask about an unknown type. It matters only if the amounts have no signs.
+    /// The error for an unknown type. It matters only if the amounts have no signs.
     pub(super) unknown_type: Option<Error>,
     /// The column whose value was classified as a fee only because it contains a word such as `fee`.
     pub(super) guessed_fee: Option<usize>,
@@ -42,11 +42,8 @@ pub(super) struct MeaningReader<'a> {
 impl<'a> MeaningReader<'a> {
     pub(super) fn new(columns: &'a Columns, options: &'a Options) -> MeaningReader<'a> {
         let with_role = |role| columns.all(role).map(move |column| (column, role, String::new(), None));
-        MeaningReader {
-            columns,
-            options,
-            read: [Role::Status, Role::Type, Role::Direction].into_iter().flat_map(with_role).collect(),
-        }
+        let read = [Role::Status, Role::Type, Role::Direction].into_iter().flat_map(with_role).collect();
+        MeaningReader { columns, options, read }
     }
 
     /// Reads a row. `section` is the meaning of the title above it; the row's own status overrides a failed or pending
@@ -54,12 +51,12 @@ impl<'a> MeaningReader<'a> {
     pub(super) fn read(&mut self, row: &Row, mut section: Option<Meaning>) -> Meanings {
         let mut meanings = Meanings::default();
         for (column, role, last, meaning) in &mut self.read {
-            let cell = row.cell(*column);
+            let (cell, ask) = (row.cell(*column), || Some(unknown_value(row, *column, *role, self.columns)));
             if cell.is_empty() {
                 if *role == Role::Status && self.columns.needs_status(*column) {
                     match self.options.meaning("") {
                         Some(meaning) => meanings.all.push(meaning),
-                        None => meanings.unknown = Some(question(row, *column, *role, self.columns)),
+                        None => meanings.unknown = ask(),
                     }
                 }
                 continue;
@@ -70,7 +67,6 @@ impl<'a> MeaningReader<'a> {
             if *role == Role::Status && meaning.is_some() {
                 section = section.filter(|section| !matches!(section, Meaning::Failed | Meaning::Pending));
             }
-            let ask = || Some(question(row, *column, *role, self.columns));
             match (*meaning, *role) {
                 (Some(Meaning::Pending), Role::Type) if values::mentions_refund(cell) => {
                     meanings.all.extend([Meaning::Pending, Meaning::Refund]);
@@ -102,9 +98,9 @@ impl<'a> MeaningReader<'a> {
 
 /// Returns the meaning that the user or the profile gives a value.
 fn configured_meaning(cell: &str, columns: &Columns, options: &Options) -> Option<Meaning> {
-    let words = normalize(cell);
+    let text = normalize(cell);
     let from_profile =
-        || columns.profile.meanings.iter().find(|(list, _)| is_listed(list, &words)).map(|(_, meaning)| *meaning);
+        || columns.profile.meanings.iter().find(|(list, _)| is_listed(list, &text)).map(|(_, meaning)| *meaning);
     options.meaning(cell).or_else(from_profile)
 }
 
@@ -128,18 +124,16 @@ fn meaning_of(cell: &str, column: usize, role: Role, columns: &Columns, options:
     }
 }
 
-/// Builds the question about an effect's line that could be a fee, a payment or a refund.
-pub(super) fn fee_question(row: &Row, column: usize) -> Error {
-    let cell = excerpt(row.cell(column));
+/// Builds the error for an effect's line that could be a fee, a payment or a refund.
+pub(super) fn ambiguous_fee(row: &Row, column: usize) -> Error {
+    let (cell, line) = (excerpt(row.cell(column)), row.line);
     let choices = [("fee", "a fee of the bank or the provider"), ("booked", "a payment"), ("refund", "a refund")];
-    let text = format!(
-        "the type `{cell}` in line {} mentions a fee, but the line looks like the effect or its refund",
-        row.line
-    );
+    let text =
+        format!("the type `{cell}` in line {line} mentions a fee, but the line looks like the effect or its refund");
     Error::ask(Setting::Meaning, text, choices.map(|(name, meaning)| (format!("{cell}={name}"), meaning)))
 }
 
-fn question(row: &Row, column: usize, role: Role, columns: &Columns) -> Error {
+fn unknown_value(row: &Row, column: usize, role: Role, columns: &Columns) -> Error {
     let choices: &[(&str, &str)] = match role {
         Role::Direction => &[("credit", "money comes in"), ("debit", "money goes out")],
         Role::Type => &[

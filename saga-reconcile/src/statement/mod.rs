@@ -26,8 +26,8 @@ mod zone;
 pub use layout::{Column, Layout};
 
 use crate::booking::Booking;
-use crate::error::{Error, Question};
-use crate::finding::{Money, PassedOverAs, Place};
+use crate::error::Error;
+use crate::finding::{PassedOverAs, Place};
 use crate::options::Options;
 use crate::progress::Progress;
 use crate::setting::Setting;
@@ -38,7 +38,7 @@ use files::Part;
 use jiff::civil::Date;
 use std::collections::BTreeSet;
 use std::path::Path;
-use table::{StatementBuilder, Table, start_of};
+use table::{Contents, StatementBuilder, Table, start_of};
 
 /// The default number of days that a bank or provider may take to book an effect or an undo.
 const BOOKED_WITHIN: u16 = 7;
@@ -51,13 +51,7 @@ pub struct Statement {
     pub(crate) tables: Vec<Table>,
     pub(crate) spill: Spill,
     pub(crate) scope: Scope,
-    /// The number of lines to match.
-    pub(crate) bookings: u64,
-    /// The questions to ask if their lines match an effect.
-    pub(crate) questions: Vec<Question>,
-    pub(crate) has_compact_keys: bool,
-    pub(crate) has_references: bool,
-    currencies: BTreeSet<String>,
+    pub(crate) contents: Contents,
 }
 
 impl Statement {
@@ -97,14 +91,10 @@ impl Statement {
             has_several_tables: parts.len() > 1,
             spill: Spill::new()?,
             tables: Vec::new(),
-            questions: Vec::new(),
+            contents: Contents::default(),
             position: 0,
-            bookings: 0,
             days: None,
-            currencies: BTreeSet::new(),
             signs: [0; 2],
-            has_compact_keys: false,
-            has_references: false,
         };
         for Part { name, source, is_read } in parts {
             if *is_read {
@@ -131,16 +121,7 @@ impl Statement {
             let next = to.tomorrow().map_err(|error| Error::Setting(format!("{to} is out of range: {error}")))?;
             Ok::<_, Error>(start_of(from, options)?..start_of(next, options)?)
         };
-        let StatementBuilder {
-            mut tables,
-            spill,
-            questions,
-            bookings,
-            currencies,
-            has_compact_keys,
-            has_references,
-            ..
-        } = builder;
+        let StatementBuilder { mut tables, spill, contents, .. } = builder;
         for table in &mut tables {
             (table.layout.from, table.layout.to) = (from.to_string(), to.to_string());
         }
@@ -150,18 +131,7 @@ impl Statement {
             delay: i64::from(options.booked_within.unwrap_or(BOOKED_WITHIN)) * 86_400_000_000,
             lists_refunds: tables.iter().any(|table| table.lists_refunds),
         };
-        let options = options.clone();
-        Ok(Statement {
-            options,
-            tables,
-            spill,
-            scope,
-            bookings,
-            questions,
-            has_compact_keys,
-            has_references,
-            currencies,
-        })
+        Ok(Statement { options: options.clone(), tables, spill, scope, contents })
     }
 
     /// Returns the layout of the first file or sheet.
@@ -179,25 +149,21 @@ impl Statement {
         Movement::of(booking, has_undo_key, self.tables[booking.table].signs, self.options.signed_refunds)
     }
 
-    /// Returns the amount of a line, signed from the account's point of view.
-    pub(crate) fn account_amount(&self, booking: &Booking) -> Option<Money> {
-        booking.amount.as_ref().map(|amount| amount.times(if self.options.negative == Some(true) { -1 } else { 1 }))
-    }
-
     /// Whether effects in this currency must have a line.
     pub(crate) fn has_currency(&self, currency: &str) -> bool {
-        self.options.currency.as_deref().is_none_or(|own| own == currency || self.currencies.contains(currency))
+        self.options
+            .currency
+            .as_deref()
+            .is_none_or(|own| own == currency || self.contents.currencies.contains(currency))
     }
 }
 
 /// Returns the first and last day. Each defaults to the dates of the lines and the periods that the files declare.
 fn period(options: &Options, builder: &StatementBuilder<'_>) -> Result<(Date, Date), Error> {
-    let missing = if builder.bookings == 0 { "bookings" } else { "dates" };
+    let missing = if builder.contents.bookings == 0 { "bookings" } else { "dates" };
     let unknown = |setting, which: &str| {
-        Error::ask_free_text(
-            setting,
-            format!("the statement has no {missing}, so the {which} day of its period is unknown"),
-        )
+        let text = format!("the statement has no {missing}, so the {which} day of its period is unknown");
+        Error::ask_free_text(setting, text)
     };
     let from = options.from.or(builder.days.map(|days| days.0)).ok_or_else(|| unknown(Setting::From, "first"))?;
     let to = options.to.or(builder.days.map(|days| days.1)).ok_or_else(|| unknown(Setting::To, "last"))?;

@@ -107,16 +107,16 @@ const TOTALS: &str = "total|totals|subtotal|grand total|total amount|sum|balance
 /// `Amount (EUR)`, `amount_in_cents` and `Created (UTC)`.
 pub(super) fn ranked(name: &str) -> Option<(Name, usize)> {
     let lookup = |name: &str| NAMES.iter().find_map(|(kind, list)| Some((*kind, position(list, name)?)));
-    let words = normalize(name);
+    let normalized = normalize(name);
     let without_unit = || {
-        let (rest, unit) = words.rsplit_once(' ')?;
+        let (rest, unit) = normalized.rsplit_once(' ')?;
         let found = lookup(rest.strip_suffix(" in").unwrap_or(rest))?;
         let is_money = matches!(found.0, Name::Amount | Name::Debit | Name::Credit | Name::Refunded);
         (is_money && (["cents", "gc"].contains(&unit) || currency::in_name(name).is_some())).then_some(found)
     };
     let without_zone =
         || lookup(&normalize(zone::in_name(name)?.1)).filter(|(kind, _)| matches!(kind, Name::Date | Name::Time));
-    lookup(&words).or_else(without_unit).or_else(without_zone)
+    lookup(&normalized).or_else(without_unit).or_else(without_zone)
 }
 
 pub(super) fn kind(name: &str) -> Option<Name> {

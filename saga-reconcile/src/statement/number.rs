@@ -27,10 +27,8 @@ pub(super) fn parse(cell: &str) -> Option<ParsedNumber<'_>> {
         Some((digits, exponent)) => (digits, exponent.parse::<i8>().ok()?.into()),
         None => (&cell[start..end], 0),
     };
-    if !digits
-        .chars()
-        .all(|character| character.is_ascii_digit() || matches!(character, '.' | ',') || is_group_separator(character))
-    {
+    let is_separator = |character| matches!(character, '.' | ',') || is_group_separator(character);
+    if !digits.chars().all(|character| character.is_ascii_digit() || is_separator(character)) {
         return None;
     }
     let (before, after) = (&cell[..start], &cell[end..]);

@@ -20,8 +20,8 @@ use std::ops::ControlFlow;
 /// The number of rows from which the header and the columns are detected.
 pub(super) const SAMPLE: usize = 500;
 
-/// The number of distinct questions that can be deferred until their lines are matched. Further ones are asked at once.
-const MAX_QUESTIONS: usize = 1_000;
+/// The number of distinct ambiguities that can be deferred until their lines are matched. Further ones fail at once.
+const MAX_AMBIGUITIES: usize = 1_000;
 
 /// A file or sheet that was read.
 #[derive(Debug)]
@@ -32,22 +32,30 @@ pub(crate) struct Table {
     pub(super) infers_sign: bool,
 }
 
+/// A summary of the bookings in all tables.
+#[derive(Debug, Default)]
+pub(crate) struct Contents {
+    /// The number of lines to match.
+    pub(crate) bookings: u64,
+    /// The ambiguities that matter only if their lines match an effect.
+    pub(crate) ambiguities: Vec<Question>,
+    pub(super) currencies: BTreeSet<String>,
+    pub(crate) has_compact_keys: bool,
+    pub(crate) has_references: bool,
+}
+
 /// The state that accumulates across all tables of a statement.
 pub(super) struct StatementBuilder<'a> {
     pub(super) options: &'a Options,
     pub(super) has_several_tables: bool,
     pub(super) spill: Spill,
     pub(super) tables: Vec<Table>,
-    pub(super) questions: Vec<Question>,
+    pub(super) contents: Contents,
     /// The position of the last line in the statement.
     pub(super) position: i64,
-    pub(super) bookings: u64,
     pub(super) days: Option<(Date, Date)>,
-    pub(super) currencies: BTreeSet<String>,
     /// The numbers of positive and of negative lines that appear to be effects.
     pub(super) signs: [u64; 2],
-    pub(super) has_compact_keys: bool,
-    pub(super) has_references: bool,
 }
 
 /// The state that accumulates within one table.
@@ -64,9 +72,8 @@ struct TableState {
 
 pub(super) fn start_of(day: Date, options: &Options) -> Result<Timestamp, Error> {
     let start = options.zone().to_timestamp(day.at(0, 0, 0, 0));
-    start
-        .map(|at| Timestamp(at.as_microsecond()))
-        .map_err(|error| Error::Setting(format!("{day} is out of range: {error}")))
+    let start = start.map_err(|error| Error::Setting(format!("{day} is out of range: {error}")))?;
+    Ok(Timestamp(start.as_microsecond()))
 }
 
 impl StatementBuilder<'_> {
@@ -107,8 +114,8 @@ impl StatementBuilder<'_> {
             (false, false) => Signs::Absent,
         };
         // Without signs, only the type distinguishes a refund from a payment.
-        if let Some(question) = state.unknown_type.filter(|_| signs == Signs::Absent && state.has_several_types) {
-            return Err(question);
+        if let Some(error) = state.unknown_type.filter(|_| signs == Signs::Absent && state.has_several_types) {
+            return Err(error);
         }
         let (layout, infers_sign) = (layout(name, source, &columns, &lines, options), columns.profile.infers_sign);
         self.tables.push(Table { layout, signs, lists_refunds: !columns.has_refunded_amounts(), infers_sign });
@@ -119,10 +126,10 @@ impl StatementBuilder<'_> {
     fn columns(&self, sample: &[Row], source: &Source) -> Result<Columns, Error> {
         let find = |options: &Options| Columns::of(sample, source.is_bank_format(), options);
         match (find(self.options), self.tables.last()) {
-            (Err(Error::Ambiguous(question)), Some(earlier)) if question.setting == Setting::KeyColumn => {
+            (Err(error @ Error::Ambiguous(Question { setting: Setting::KeyColumn, .. })), Some(earlier)) => {
                 let mut options = self.options.clone();
                 options.set(Setting::KeyColumn, &earlier.layout.key_column)?;
-                find(&options).map_err(|_| Error::Ambiguous(question))
+                find(&options).map_err(|_| error)
             }
             (found, _) => found,
         }
@@ -136,10 +143,8 @@ impl StatementBuilder<'_> {
         amount: Option<Money>,
     ) -> Result<(), Error> {
         let source = self.has_several_tables.then(|| name.to_owned());
-        self.spill.add_passed_over(
-            self.position,
-            &PassedOver { line: row.line, source, amount, why: reason, text: row.excerpt() },
-        )
+        let line = PassedOver { line: row.line, source, amount, why: reason, text: row.excerpt() };
+        self.spill.add_passed_over(self.position, &line)
     }
 
     fn add_day(&mut self, day: Option<Date>) {
@@ -156,7 +161,7 @@ impl StatementBuilder<'_> {
         columns: &Columns,
         state: &mut TableState,
     ) -> Result<(), Error> {
-        let ParsedBooking { mut booking, day, is_debit, question, unknown_type } = read;
+        let ParsedBooking { mut booking, day, is_debit, ambiguity, unknown_type } = read;
         self.add_day(day);
         booking.table = self.tables.len();
         booking.day = day.map(|day| start_of(day, self.options).map(|at| (day.to_string(), at))).transpose()?;
@@ -168,13 +173,14 @@ impl StatementBuilder<'_> {
             Some(Key::Compact(_)) => true,
             None => !columns.has_keys && !booking.references.is_empty(),
         };
-        match question {
-            Some(Error::Ambiguous(question)) if !refers_to_effect && self.questions.len() < MAX_QUESTIONS => {
-                let known = self.questions.iter().position(|known| known.choices == question.choices);
-                booking.question = Some(known.unwrap_or(self.questions.len()));
-                self.questions.extend(known.is_none().then_some(question));
+        let deferred = &mut self.contents.ambiguities;
+        match ambiguity {
+            Some(Error::Ambiguous(ambiguity)) if !refers_to_effect && deferred.len() < MAX_AMBIGUITIES => {
+                let known = deferred.iter().position(|known| known.choices == ambiguity.choices);
+                booking.ambiguity = Some(known.unwrap_or(deferred.len()));
+                deferred.extend(known.is_none().then_some(ambiguity));
             }
-            Some(question) => return Err(question),
+            Some(error) => return Err(error),
             None => {}
         }
         state.has_debits |= is_debit;
@@ -187,7 +193,7 @@ impl StatementBuilder<'_> {
             state.unknown_type = state.unknown_type.take().or(unknown_type);
             let kind = columns.cell(row, Role::Type);
             state.has_several_types |= state.first_type.get_or_insert_with(|| kind.to_owned()) != kind;
-            let names_refund = booking.key.as_ref().is_some_and(Key::is_undo) || booking.has_refund_type;
+            let names_refund = booking.has_undo_key() || booking.has_refund_type;
             let has_chosen_sides = columns.get(Role::Refund).is_some() && self.options.has_column(Role::Amount);
             self.signs[usize::from(booking.is_negative())] += u64::from(!names_refund && !has_chosen_sides);
         } else if !columns.has_keys
@@ -197,10 +203,10 @@ impl StatementBuilder<'_> {
             // Some banks call every incoming payment a top-up.
             self.signs[usize::from(booking.is_negative())] += 1;
         }
-        self.currencies.extend(booking.amount.as_ref().map(|amount| amount.currency.clone()));
-        self.has_compact_keys |= matches!(booking.key, Some(Key::Compact(_)));
-        self.has_references |= !booking.references.is_empty();
-        self.bookings += 1;
+        self.contents.currencies.extend(booking.amount.as_ref().map(|amount| amount.currency.clone()));
+        self.contents.has_compact_keys |= matches!(booking.key, Some(Key::Compact(_)));
+        self.contents.has_references |= !booking.references.is_empty();
+        self.contents.bookings += 1;
         self.spill.add_booking(self.position, &booking)
     }
 }

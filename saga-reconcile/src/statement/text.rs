@@ -18,12 +18,10 @@ pub(super) fn normalize(text: &str) -> String {
 
 /// Returns the position of a normalized text in a `|`-separated list.
 pub(super) fn position(list: &str, text: &str) -> Option<usize> {
-    list.split('|').position(|item| match item.strip_suffix('*') {
-        Some(start) => text.starts_with(start) && !text[start.len()..].contains(' '),
-        None => match item.strip_prefix('*') {
-            Some(end) => text.ends_with(end) && !text.contains(' '),
-            None => item == text,
-        },
+    list.split('|').position(|item| match (item.strip_suffix('*'), item.strip_prefix('*')) {
+        (Some(start), _) => text.starts_with(start) && !text[start.len()..].contains(' '),
+        (None, Some(end)) => text.ends_with(end) && !text.contains(' '),
+        (None, None) => item == text,
     })
 }
 

@@ -1,11 +1,11 @@
-//! Checks the columns that have no role. A value that contradicts how its line was read raises a question.
+//! Checks the columns that have no role. A value that contradicts how its line was read makes the file ambiguous.
 
 use super::columns::Columns;
 use super::header::is_amount;
 use super::names::{self, Name};
 use super::text::{has_any, normalize};
 use super::{currency, number, values};
-use crate::booking::{Booking, Entry, Key};
+use crate::booking::{Booking, Entry};
 use crate::error::{Error, excerpt};
 use crate::meaning::Meaning;
 use crate::options::{Decimal, Options};
@@ -63,12 +63,12 @@ fn is_negation(name: &str, cell: &str) -> bool {
 impl<'a> UnusedColumns<'a> {
     pub(super) fn new(columns: &'a Columns, sample: &[Row], options: &'a Options) -> UnusedColumns<'a> {
         let unused = |column: usize| {
-            let (name, words) = (columns.header.cell(column), normalize(columns.header.cell(column)));
+            let (name, normalized) = (columns.header.cell(column), normalize(columns.header.cell(column)));
             let below = sample.iter().filter(|row| row.line > columns.header.line);
             let cells = || below.clone().map(|row| row.cell(column)).filter(|cell| !cell.is_empty());
             let mostly = |fits: &dyn Fn(&str) -> bool| 2 * cells().filter(|cell| fits(cell)).count() > cells().count();
-            let describes_payout = has_any("payout", &words) && options.negative != Some(true);
-            let is_id = has_any("id|ref|reference|number|no|nr|identifier|metadata|version", &words);
+            let describes_payout = has_any("payout", &normalized) && options.negative != Some(true);
+            let is_id = has_any("id|ref|reference|number|no|nr|identifier|metadata|version", &normalized);
             UnusedColumn {
                 column,
                 kind: names::kind(name),
@@ -77,7 +77,7 @@ impl<'a> UnusedColumns<'a> {
                 is_status: names::mentions_status(name) && !describes_payout,
                 describes_payout,
                 is_adverse: names::is_adverse(name),
-                is_paid_part: has_any("captured|paid|settled", &words),
+                is_paid_part: has_any("captured|paid|settled", &normalized),
                 may_be_direction: columns.empty.contains(&column) || mostly(&|cell| values::direction(cell).is_some()),
                 last: (String::new(), None),
             }
@@ -90,8 +90,9 @@ impl<'a> UnusedColumns<'a> {
         UnusedColumns { columns, options, unused: (0..columns.roles.len()).filter(is_unused).map(unused).collect() }
     }
 
-    /// Checks a booked line. `is_debit` is true if it was read as taking money from the account.
-    pub(super) fn check(&mut self, row: &Row, booking: &Booking, is_debit: bool) -> Result<(), Error> {
+    /// Returns an error if a value contradicts a booked line. `is_debit` is true if the line was read as taking money
+    /// from the account.
+    pub(super) fn check(&mut self, row: &Row, booking: &Booking, is_debit: bool) -> Option<Error> {
         for unused in &mut self.unused {
             let cell = row.cell(unused.column);
             if !cell.is_empty() && unused.last.0 != cell {
@@ -102,29 +103,24 @@ impl<'a> UnusedColumns<'a> {
                 unused.last = (cell.to_owned(), may_be_word.then(|| values::status(cell).or_else(kind)).flatten());
             }
         }
-        let mut filled = self.unused.iter().filter(|unused| !row.cell(unused.column).is_empty());
-        let found =
-            filled.find_map(|unused| Some((unused.column, self.conflicting_role(unused, row, booking, is_debit)?)));
-        found.map_or(Ok(()), |(column, role)| Err(self.question(row, column, role)))
+        self.unused.iter().filter(|unused| !row.cell(unused.column).is_empty()).find_map(|unused| {
+            let role = self.conflicting_role(unused, row, booking, is_debit)?;
+            Some(self.conflict(row, unused.column, role))
+        })
     }
 
     /// Checks a line whose amount is zero: its money may be in another column.
     pub(super) fn check_zero(&self, row: &Row) -> Result<(), Error> {
         let has_money = |cell: &str| is_amount(cell) && !digits(cell).is_empty();
-        let found = self
-            .unused
-            .iter()
-            .find(|unused| (unused.is_money || unused.is_adverse) && has_money(row.cell(unused.column)));
-        found.map_or(Ok(()), |unused| Err(self.question(row, unused.column, Role::Refund)))
+        let mut amounts = self.unused.iter().filter(|unused| unused.is_money || unused.is_adverse);
+        let found = amounts.find(|unused| has_money(row.cell(unused.column)));
+        found.map_or(Ok(()), |unused| Err(self.conflict(row, unused.column, Role::Refund)))
     }
 
-    fn question(&self, row: &Row, column: usize, role: Role) -> Error {
+    fn conflict(&self, row: &Row, column: usize, role: Role) -> Error {
         let (name, role) = (self.columns.name(column), role.name());
-        let text = format!(
-            "column `{name}` is not used, but `{}` in line {} may change what the line means",
-            excerpt(row.cell(column)),
-            row.line
-        );
+        let (cell, line) = (excerpt(row.cell(column)), row.line);
+        let text = format!("column `{name}` is not used, but `{cell}` in line {line} may change what the line means");
         let choices = [
             (format!("{name}={role}"), format!("use it as the {role} column")),
             (format!("{name}=ignore"), "it does not matter".to_owned()),
@@ -136,7 +132,7 @@ impl<'a> UnusedColumns<'a> {
     fn conflicting_role(&self, unused: &UnusedColumn, row: &Row, booking: &Booking, is_debit: bool) -> Option<Role> {
         let cell = row.cell(unused.column);
         let is_refund = booking.is_negative()
-            || booking.key.as_ref().is_some_and(Key::is_undo)
+            || booking.has_undo_key()
             || matches!(booking.entry, Entry::Refund | Entry::Reversal | Entry::RefundReturned);
         let is_refunded = is_refund || booking.refunded.is_some() || booking.later_status.is_some();
         // A user who has chosen the column for a role has already considered the others.

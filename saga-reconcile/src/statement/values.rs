@@ -157,13 +157,13 @@ pub(super) fn from_free_text<'a>(cells: impl Iterator<Item = &'a str>, is_debit:
     }
     texts.iter().find_map(|text| {
         let starts_with = |list| text.split(' ').take(3).any(|word| is_listed(list, word));
-        match starts_with(FEE)
-            || ["wise charges for", "service charge", "bank charge"].iter().any(|prefix| text.starts_with(prefix))
-        {
-            _ if !is_debit => is_listed(INTEREST, text).then_some(Meaning::Fee),
-            true => Some(Meaning::Fee),
-            false => (starts_with("payout|payouts|auszahlung") || text.contains("to bank account"))
-                .then_some(Meaning::Payout),
+        let fee_phrases = ["wise charges for", "service charge", "bank charge"];
+        if !is_debit {
+            is_listed(INTEREST, text).then_some(Meaning::Fee)
+        } else if starts_with(FEE) || fee_phrases.iter().any(|prefix| text.starts_with(prefix)) {
+            Some(Meaning::Fee)
+        } else {
+            (starts_with("payout|payouts|auszahlung") || text.contains("to bank account")).then_some(Meaning::Payout)
         }
     })
 }

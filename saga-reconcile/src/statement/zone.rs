@@ -52,7 +52,8 @@ pub(super) fn parse(text: &str) -> Option<TimeZone> {
     fixed(if offset.starts_with('-') { -minutes } else { minutes })
 }
 
-/// The zone in a name such as `Created (UTC)`, `created_utc` or `Date (Europe/Zurich)`, and the name without it.
+/// Returns the zone in a name such as `Created (UTC)`, `created_utc` or `Date (Europe/Zurich)`, and the rest of the
+/// name.
 pub(super) fn in_name(name: &str) -> Option<(TimeZone, &str)> {
     let (rest, last) = match name.strip_suffix([')', ']']) {
         Some(name) => name.rsplit_once(['(', '['])?,

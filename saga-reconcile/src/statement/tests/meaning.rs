@@ -173,7 +173,7 @@ fn fees_and_payouts_are_totalled_and_every_column_is_listed() {
                 2026-03-01,,-0.50,EUR,fee,x\n2026-03-02,,-9.25,EUR,payout,x\n2026-03-02,{a},0,EUR,charge,x";
     let statement = read(keyed(text), &[]).unwrap();
     let total = |reason| statement.spill.passed_over_totals[&reason]["EUR"];
-    assert_eq!((statement.bookings, total(PassedOverAs::Fee), total(PassedOverAs::Payout)), (1, -75, -925));
+    assert_eq!((statement.contents.bookings, total(PassedOverAs::Fee), total(PassedOverAs::Payout)), (1, -75, -925));
     let roles: Vec<_> = statement.layout().columns.iter().map(|column| column.role).collect();
     let used = [Role::Date, Role::Key, Role::Amount, Role::Currency, Role::Type].map(Some);
     assert_eq!(roles, [&used[..], &[None]].concat());

@@ -1,4 +1,4 @@
-//! Tests with whole files as banks and spreadsheets export them. Each is parsed, raises a question, or is rejected.
+//! Tests with whole files as banks and spreadsheets export them. Each is parsed, reported as ambiguous, or rejected.
 
 mod meaning;
 
@@ -25,8 +25,7 @@ fn read(bytes: impl AsRef<[u8]>, settings: Settings<'_>) -> Result<Statement, Er
 /// Formats the period and the bookings.
 fn summary(statement: &Statement) -> String {
     let bookings = statement.spill.bookings_after(0).unwrap().into_iter().map(|(_, booking)| {
-        let is_undo = booking.key.as_ref().is_some_and(crate::booking::Key::is_undo);
-        let (sign, note) = match statement.movement(&booking, is_undo).unwrap() {
+        let (sign, note) = match statement.movement(&booking, booking.has_undo_key()).unwrap() {
             Movement::Refund if !booking.is_negative() => (-1, ""),
             Movement::Return => (1, " returned"),
             Movement::PaymentAttempt => (1, " unbooked"),
@@ -98,7 +97,7 @@ fn every_form_of_one_statement_gives_the_same_bookings() {
         let filled = text.split(['\r', '\n']).filter(|line| !line.trim_matches(';').is_empty()).count() as u64;
         let header = u64::from(statement.layout().header_line.is_some());
         assert_eq!(
-            statement.bookings + statement.spill.passed_over + header,
+            statement.contents.bookings + statement.spill.passed_over + header,
             filled,
             "every line is accounted for: {text}"
         );
