@@ -1,20 +1,20 @@
 //! [`Explore`], the builder that configures a simulation.
 
 use super::context::Message;
-use super::exploration::Exploration;
+use super::driver::Simulation;
 use super::invariants::base::End;
 use super::other_store::OtherStore;
 use super::report::{Counterexample, Summary};
-use super::sagas::{MakeStart, OtherSagas, Registration, TypedSagaSet, untyped};
+use super::sagas::{Environment, MakeStart, OtherSagas, Registration, SagaSet, untyped};
 use super::setup::{Setup, Starter};
 use super::world::World;
-use saga_engine::authoring::{Awaits, RunsOn, SagaType, Signal, Start, Step};
+use saga_engine::Completion;
+use saga_engine::authoring::{Awaits, DecodeError, RunsOn, SagaType, Signal, Start, Step};
 use saga_engine::storage::codec::encode_command;
 use saga_engine::storage::encoding::Encoding;
 use saga_model::decide::Command;
 use saga_model::payload::Payload;
 use saga_store::{ManualClock, OperatorStore, StoreFuture};
-use std::collections::HashMap;
 use std::fmt;
 use std::marker::PhantomData;
 use std::sync::Arc;
@@ -25,7 +25,7 @@ use std::time::Duration;
 pub struct Explore<S, P = ()> {
     start: MakeStart,
     saga: PhantomData<fn() -> S>,
-    environment: Box<dyn Fn(&World) -> P + Send + Sync>,
+    environment: Environment<P>,
     others: OtherSagas<P>,
     setup: Setup,
     config_error: Option<String>,
@@ -44,29 +44,13 @@ impl<S, P> fmt::Debug for Explore<S, P> {
 ///
 /// Call [`Explore::prove`] or [`Explore::run`] to run it.
 pub fn explore<S: SagaType>(start: impl Fn() -> Start<S> + Send + Sync + 'static) -> Explore<S> {
+    let lease = Duration::from_secs(3_600);
     Explore {
         start: untyped(start),
         saga: PhantomData,
         environment: Box::new(|_| ()),
         others: OtherSagas::default(),
-        setup: Setup {
-            declared: HashMap::new(),
-            messages: Vec::new(),
-            checks: Vec::new(),
-            form: None,
-            starter: Starter::Worker,
-            lease: Duration::from_secs(3_600),
-            faults: 2,
-            events: None,
-            turns: 2,
-            blobs_above: None,
-            walks: 0,
-            seed: 0,
-            max_schedules: 1_000_000,
-            only_walks: false,
-            other_store: None,
-            described: Default::default(),
-        },
+        setup: Setup { lease, faults: 2, turns: 2, max_schedules: 1_000_000, ..Setup::default() },
         config_error: None,
     }
 }
@@ -89,17 +73,17 @@ impl<S: SagaType> Explore<S> {
 impl<S: SagaType, P> Explore<S, P> {
     /// Replaces a step's code with a model that returns this output and behaves as the step declares.
     pub fn output<T: Step>(mut self, output: impl Fn() -> T::Output + Send + Sync + 'static) -> Self {
-        self.setup.declared.insert(T::CONTRACT.name, Arc::new(move || Payload::of(&output())));
+        let invalid = |source| DecodeError::Input { name: "the declared output", source };
+        self.setup.declared.insert(T::CONTRACT.name, Arc::new(move || Payload::of(&output()).map_err(invalid)));
         self
     }
 
     /// Adds a signal that may arrive on time, early, late or repeatedly.
-    pub fn signal<M: Signal>(mut self, message: M) -> Self
+    pub fn signal<M: Signal>(self, message: M) -> Self
     where
         S: Awaits<M>,
     {
-        self.add_message(&message);
-        self
+        self.signal_of::<S, M>(message)
     }
 
     /// Registers a saga that the explored saga or one of its children starts. It runs on the same workers.
@@ -160,7 +144,15 @@ impl<S: SagaType, P> Explore<S, P> {
 
     /// Like [`Explore::signal`], for a signal that the child `C` waits for.
     pub fn signal_of<C: Awaits<M>, M: Signal>(mut self, message: M) -> Self {
-        self.add_message(&message);
+        let encode = |payload: Payload| {
+            let mut command = Command::Signal { name: M::NAME.to_owned(), payload: payload.clone() };
+            let body = encode_command(&mut command, &Encoding::default())?;
+            Ok(Message { name: M::NAME, payload, body, times: None })
+        };
+        match Payload::round_tripped(&message).and_then(encode) {
+            Ok(message) => self.setup.messages.push(message),
+            Err(error) => self.config_error = Some(format!("signal `{}`: {error}", M::NAME)),
+        }
         self
     }
 
@@ -171,22 +163,6 @@ impl<S: SagaType, P> Explore<S, P> {
             None => self.config_error = Some("`.times(..)` must follow the `.signal(..)` that it limits".to_owned()),
         }
         self
-    }
-
-    fn add_message<M: Signal>(&mut self, message: &M) {
-        let encoded = |payload: Payload| {
-            let mut command = Command::Signal { name: M::NAME.to_owned(), payload: payload.clone() };
-            Ok(Message {
-                name: M::NAME,
-                payload,
-                body: encode_command(&mut command, &Encoding::default())?,
-                times: None,
-            })
-        };
-        match Payload::round_tripped(message).and_then(encoded) {
-            Ok(message) => self.setup.messages.push(message),
-            Err(error) => self.config_error = Some(format!("signal `{}`: {error}", M::NAME)),
-        }
     }
 
     /// Starts the run as `StartRun::inside` does: alone, or in one commit with a signal or a cancel. The caller may die
@@ -337,14 +313,16 @@ impl<S: SagaType, P: Send + Sync + 'static> Explore<S, P> {
         self.build()?.replay(schedule)
     }
 
-    fn build(self) -> Result<Exploration, Box<Counterexample>>
+    fn build(self) -> Result<Simulation, Box<Counterexample>>
     where
         S: RunsOn<P>,
     {
-        let Explore { start, environment, others, setup, config_error, .. } = self;
-        match config_error {
-            Some(config_error) => Err(Counterexample::without_schedule(config_error)),
-            None => Ok(Exploration::new(Arc::new(TypedSagaSet::of::<S>(start, environment, others)), setup)),
+        let Explore { start, environment, mut others, setup, config_error, .. } = self;
+        if let Some(config_error) = config_error {
+            return Err(Counterexample::without_schedule(config_error));
         }
+        others.children.insert(0, Registration::of::<S>());
+        let read_outcome = |completion: Completion| completion.read::<S::Output, S::Error>().map(drop);
+        Ok(Simulation::new(SagaSet::new(start, read_outcome, environment, others), setup))
     }
 }

@@ -13,8 +13,9 @@ use tokio::sync::Notify;
 use tokio::time::Instant;
 
 /// How options are picked at the choice points that the schedule does not list.
-#[derive(Debug, Clone, Copy)]
+#[derive(Debug, Clone, Copy, Default)]
 pub(crate) enum Strategy {
+    #[default]
     HappyPath,
     /// A random option, with faults made rare. Holds the generator's state.
     Random(u64),
@@ -22,24 +23,21 @@ pub(crate) enum Strategy {
     Always(usize),
 }
 
-#[derive(Debug)]
+#[derive(Debug, Default)]
 struct ChooserState {
     schedule: HashMap<usize, Choice>,
     strategy: Strategy,
     visited: Vec<ChoicePoint>,
-    fault: Option<String>,
+    violation: Option<String>,
     dead: Vec<u32>,
     /// When each frozen worker resumes, and a hash of its pending work.
     frozen: HashMap<u32, (Instant, u64)>,
     /// The frozen workers that are not replaced, and when each resumes.
     disconnected: Vec<(u32, Instant)>,
-    cancelled: bool,
     /// The explored state at which this execution was pruned.
     pruned_at: Option<u64>,
     /// The states of this execution, to detect cycles.
     states: HashSet<u64>,
-    /// How often each message has arrived.
-    arrived: HashMap<usize, usize>,
     /// The calls and phases that had a fault injected.
     disturbed: HashSet<(RunId, CallNumber, Phase)>,
     /// Attempt outcomes that may not be in the journal yet, each with its worker, in order of completion.
@@ -61,22 +59,7 @@ pub(crate) struct Chooser {
 impl Chooser {
     /// `known` holds the explored states and the budget left after the schedule. It enables pruning.
     pub(crate) fn new(schedule: &Schedule, strategy: Strategy, known: Option<(ExploredStates, Budget)>) -> Chooser {
-        let inner = ChooserState {
-            schedule: schedule.0.iter().copied().collect(),
-            strategy,
-            visited: Vec::new(),
-            fault: None,
-            dead: Vec::new(),
-            frozen: HashMap::new(),
-            disconnected: Vec::new(),
-            cancelled: false,
-            pruned_at: None,
-            states: HashSet::new(),
-            arrived: HashMap::new(),
-            disturbed: HashSet::new(),
-            ended: Vec::new(),
-            tried: BTreeSet::new(),
-        };
+        let inner = ChooserState { schedule: schedule.0.iter().copied().collect(), strategy, ..Default::default() };
         let first_new = schedule.first_new();
         Chooser { inner: Arc::new(Mutex::new(inner)), wake_driver: Arc::default(), known, first_new }
     }
@@ -139,12 +122,9 @@ impl Chooser {
         let taken = match inner.schedule.get(&number).copied() {
             Some(choice) if options.contains(&choice) => choice,
             Some(choice) => {
-                let possible: Vec<String> = options.iter().map(Choice::to_string).collect();
-                let message = format!(
-                    "`{number}={choice}` cannot happen at \"{label}\": expected one of {}",
-                    possible.join(", ")
-                );
-                inner.fault.get_or_insert(message);
+                let possible = options.iter().map(Choice::to_string).collect::<Vec<_>>().join(", ");
+                let message = format!("`{number}={choice}` cannot happen at \"{label}\": expected one of {possible}");
+                inner.violation.get_or_insert(message);
                 self.wake_driver.notify_one();
                 default
             }
@@ -163,21 +143,16 @@ impl Chooser {
                 }
             },
         };
-        inner.cancelled |= taken == Choice::Cancel;
-        let message = match taken {
-            Choice::Post(message) | Choice::Receive(message) => Some(message),
-            Choice::Event(event) if matches!(event.kind, Kind::Answer | Kind::AnswerLate) => Some(event.number()),
-            _ => None,
-        };
-        if let Some(message) = message {
-            *inner.arrived.entry(message).or_default() += 1;
-        }
         inner.visited.push(ChoicePoint { label, options, taken, state });
         Some(taken)
     }
 
+    fn has_taken(&self, fits: impl Fn(Choice) -> bool) -> bool {
+        self.inner().visited.iter().any(|visited| fits(visited.taken))
+    }
+
     pub(crate) fn has_frozen_a_worker(&self) -> bool {
-        self.inner().visited.iter().any(|visited| matches!(visited.taken, Choice::Freeze | Choice::Disconnect))
+        self.has_taken(|choice| matches!(choice, Choice::Freeze | Choice::Disconnect))
     }
 
     pub(crate) fn mark_disturbed(&self, call: (RunId, CallNumber, Phase)) {
@@ -212,11 +187,11 @@ impl Chooser {
 
     /// Whether no fault and no counted event has occurred.
     pub(crate) fn is_happy_path(&self) -> bool {
-        self.inner().visited.iter().all(|visited| visited.taken.is_free())
+        !self.has_taken(|choice| !choice.is_free())
     }
 
     pub(crate) fn has_had_event(&self) -> bool {
-        self.inner().visited.iter().any(|visited| visited.taken.cost().events > 0)
+        self.has_taken(|choice| choice.cost().events > 0)
     }
 
     /// Records that the worker has stopped cleanly.
@@ -226,28 +201,30 @@ impl Chooser {
 
     /// Reports a violation. Only the first is kept, because later ones may be its consequences.
     pub(crate) fn report_violation(&self, message: String) {
-        self.inner().fault.get_or_insert(message);
+        self.inner().violation.get_or_insert(message);
         self.wake_driver.notify_one();
     }
 
     pub(crate) fn violation(&self) -> Option<String> {
-        self.inner().fault.clone()
+        self.inner().violation.clone()
     }
 
     pub(crate) fn visited(&self) -> Vec<ChoicePoint> {
         self.inner().visited.clone()
     }
 
-    pub(crate) fn is_pruned(&self) -> bool {
-        self.pruned_at().is_some()
-    }
-
     pub(crate) fn pruned_at(&self) -> Option<u64> {
         self.inner().pruned_at
     }
 
+    /// Returns how often the message with this index has arrived.
     pub(crate) fn arrivals(&self, message: usize) -> usize {
-        self.inner().arrived.get(&message).copied().unwrap_or(0)
+        let delivers = |visited: &&ChoicePoint| match visited.taken {
+            Choice::Post(index) | Choice::Receive(index) => index == message,
+            Choice::Event(event) => matches!(event.kind, Kind::Answer | Kind::AnswerLate) && event.number() == message,
+            _ => false,
+        };
+        self.inner().visited.iter().filter(delivers).count()
     }
 
     pub(crate) fn count(&self) -> usize {
@@ -256,7 +233,7 @@ impl Chooser {
 
     /// Whether a cancel was already injected. A second one would add nothing.
     pub(crate) fn was_cancelled(&self) -> bool {
-        self.inner().cancelled
+        self.has_taken(|choice| choice == Choice::Cancel)
     }
 
     /// Marks the worker as dead, and never completes. A task cannot be killed from outside, so its calls hang instead.
@@ -285,36 +262,27 @@ impl Chooser {
     /// Returns the hashes of the work that frozen workers will resume.
     pub(crate) fn frozen_work(&self) -> Vec<u64> {
         let inner = self.inner();
-        let mut frozen_work: Vec<u64> = inner
-            .frozen
-            .values()
-            .filter(|(until, _)| *until > Instant::now())
-            .map(|(_, pending_work)| *pending_work)
-            .collect();
+        let frozen = inner.frozen.values().filter(|(until, _)| *until > Instant::now());
+        let mut frozen_work: Vec<u64> = frozen.map(|(_, pending_work)| *pending_work).collect();
         frozen_work.sort_unstable();
         frozen_work
     }
 
     /// Waits while the worker is frozen. Never completes if it is dead.
     pub(crate) async fn gate(&self, worker: u32) {
-        loop {
-            let (dead, until) = {
-                let inner = self.inner();
-                (inner.dead.contains(&worker), inner.frozen.get(&worker).map(|(until, _)| *until))
-            };
-            if dead {
-                return std::future::pending().await;
-            }
-            match until.filter(|until| *until > Instant::now()) {
-                Some(until) => tokio::time::sleep_until(until).await,
-                None => return,
-            }
+        while !self.inner().dead.contains(&worker) {
+            let Some(until) = self.frozen_until(worker) else { return };
+            tokio::time::sleep_until(until).await;
         }
+        std::future::pending().await
+    }
+
+    fn frozen_until(&self, worker: u32) -> Option<Instant> {
+        self.inner().frozen.get(&worker).map(|(until, _)| *until).filter(|until| *until > Instant::now())
     }
 
     pub(crate) fn is_healthy(&self, worker: u32) -> bool {
-        let inner = self.inner();
-        !inner.dead.contains(&worker) && inner.frozen.get(&worker).is_none_or(|(until, _)| *until <= Instant::now())
+        self.frozen_until(worker).is_none() && !self.inner().dead.contains(&worker)
     }
 }
 

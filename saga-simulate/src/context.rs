@@ -38,7 +38,7 @@ pub(crate) struct Message {
 }
 
 pub(crate) struct Context {
-    pub(crate) sagas: Arc<dyn SagaSet>,
+    pub(crate) sagas: Arc<SagaSet>,
     pub(crate) chooser: Chooser,
     pub(crate) store: Arc<dyn OperatorStore>,
     pub(crate) clock: VirtualClock,
@@ -94,7 +94,8 @@ impl Context {
     /// Excuses the delays caused by a dead or frozen worker: its lease must expire, and its requests still count
     /// against rate limits.
     pub(crate) fn excuse_lost_worker(&self) {
-        let period = self.limits().filter_map(|limit| limit.rate).map(|(_, period)| period).max().unwrap_or_default();
+        let period =
+            self.sagas.limits().filter_map(|limit| limit.rate).map(|(_, period)| period).max().unwrap_or_default();
         self.record().excuse_until(self.now().plus(self.lease * 4 + period * 2));
     }
 
@@ -160,7 +161,7 @@ impl Context {
                 None => self.folded(row.run).await,
             };
             match folded {
-                Ok(run) => runs.push(RunSnapshot { row, run }),
+                Ok(run) => runs.push(RunSnapshot { position: runs.len(), row, run }),
                 Err(error) => self.chooser.report_violation(format!("the journal cannot be read: {error}")),
             }
         }
@@ -216,15 +217,16 @@ impl Context {
 
     /// Returns the declarations of the saga version that new workers use for this run.
     pub(crate) fn declarations(&self, run: &Run) -> Option<&Declarations> {
-        self.sagas.declarations().iter().find(|declared| declared.runs(&run.saga, run.version))
-    }
-
-    pub(crate) fn limits(&self) -> impl Iterator<Item = Limit> {
-        self.sagas.declarations().iter().flat_map(|declared| declared.limits.values().copied())
+        self.sagas.declarations.iter().find(|declared| declared.runs(&run.saga, run.version))
     }
 
     pub(crate) fn limit_of(&self, run: &Run, step: &str) -> Option<Limit> {
         self.declarations(run)?.limits.get(step).copied()
+    }
+
+    /// Returns the contract of the step with this name in a run's saga.
+    pub(crate) fn contract_named(&self, run: &Run, step: &str) -> Option<&'static StepContract> {
+        self.definitions.get(&*run.saga)?.step(step)
     }
 
     /// Returns the contract of a call, or `None` if it is a child or not a step.
@@ -260,11 +262,10 @@ impl Context {
     pub(crate) fn item(&self, run: RunId, choice: Choice) -> Option<InboxPost> {
         let (by, note) = ("the test".to_owned(), "simulated".to_owned());
         let (kind, body) = match choice {
-            Choice::Cancel => (
-                InboxKind::Cancel,
-                encode_command(&mut Command::Cancel { by: by.clone(), reason: note.clone() }, &Encoding::default())
-                    .ok()?,
-            ),
+            Choice::Cancel => {
+                let mut command = Command::Cancel { by: by.clone(), reason: note.clone() };
+                (InboxKind::Cancel, encode_command(&mut command, &Encoding::default()).ok()?)
+            }
             Choice::Post(message) | Choice::Receive(message) => {
                 let Message { name, body, .. } = self.messages.get(message)?.clone();
                 (InboxKind::Signal { name: name.to_owned() }, body)
@@ -280,14 +281,9 @@ impl Context {
         self.chooser.wake_driver.notify_one();
     }
 
-    pub(crate) async fn cancel(&self, run: RunId) {
-        if let Some(item) = self.item(run, Choice::Cancel) {
-            self.post(item).await;
-        }
-    }
-
-    pub(crate) async fn send(&self, run: RunId, message: usize) {
-        if let Some(item) = self.item(run, Choice::Post(message)) {
+    /// Posts the cancel or the signal of a choice. Does nothing for other choices.
+    pub(crate) async fn send(&self, run: RunId, choice: Choice) {
+        if let Some(item) = self.item(run, choice) {
             self.post(item).await;
         }
     }
@@ -295,7 +291,7 @@ impl Context {
     /// Makes a choice outside the workers. Returns `None` if the execution is pruned.
     pub(crate) async fn choose(&self, run: Option<RunId>, label: String, options: Vec<Choice>) -> Option<Choice> {
         let run = run.unwrap_or(RunId(uuid::Uuid::nil()));
-        let state = if self.chooser.needs_state_hash() { self.state_hash(run, &label, &[]).await } else { 0 };
+        let state = self.state_hash(run, &label, &[]).await;
         self.chooser.choose(label, options, state)
     }
 }

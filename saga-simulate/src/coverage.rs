@@ -8,21 +8,20 @@ use saga_model::definition::{ANSWERS, Definition, NodeKind};
 use std::collections::BTreeMap;
 
 /// Lists the skipped features that apply to the saga. `occurred` counts the events that occurred, by name.
-pub(crate) fn skipped(sagas: &dyn SagaSet, setup: &Setup, occurred: &BTreeMap<&str, usize>) -> Vec<&'static str> {
-    let any = |has: &dyn Fn(&Declarations) -> bool| sagas.declarations().iter().any(has);
+pub(crate) fn skipped(sagas: &SagaSet, setup: &Setup, occurred: &BTreeMap<&str, usize>) -> Vec<&'static str> {
+    let any = |has: &dyn Fn(&Declarations) -> bool| sagas.declarations.iter().any(has);
     let has_steps = any(&|saga| !saga.definition.steps().is_empty());
     let has_effects = any(&|saga| saga.definition.steps().iter().any(|step| !step.is_read_only()));
     let has_requests = any(&|saga| saga.definition.nodes.iter().any(|node| node.kind == NodeKind::Value(ANSWERS)));
-    let has_versions = !sagas.old_declarations().is_empty() || any(&|saga| !saga.continues.is_empty());
+    let has_versions = !sagas.old_declarations.is_empty() || any(&|saga| !saga.continues.is_empty());
     let has_more_runs = any(&|saga| saga.definition.is_endless() || saga.definition.children().next().is_some());
     let is_sent = |name: &&str| setup.messages.iter().any(|message| message.name == *name);
     let lacks_a_signal = any(&|saga| !Definition::signals(saga.definition).iter().all(is_sent));
     let is_off = setup.events.is_none();
     let searches_events = setup.events.is_some_and(|events| events > 0);
-    // With a bound of 0, counted events happen only in random walks.
-    let lacks = |event: &str| !searches_events && !occurred.keys().any(|name| name.starts_with(event));
     let never = |event: &str| !occurred.keys().any(|name| name.starts_with(event));
-    let limits = sagas.declarations().iter().flat_map(|saga| saga.limits.values().copied());
+    // With a bound of 0, counted events happen only in random walks.
+    let lacks = |event: &str| !searches_events && never(event);
     let has_answers = any(&|saga| !saga.asked.is_empty());
     let is_scheduled = !setup.starter.is_program();
     let features = [
@@ -36,7 +35,7 @@ pub(crate) fn skipped(sagas: &dyn SagaSet, setup: &Setup, occurred: &BTreeMap<&s
         ("late answers", has_answers && is_scheduled && !never("answer")),
         ("requests", has_requests && is_off),
         ("competition for limits", any(&|saga| !saga.limits.is_empty()) && never("compete")),
-        ("waiting at a wide limit", competitors::has_spare_capacity(limits) && !never("compete")),
+        ("waiting at a wide limit", competitors::has_spare_capacity(sagas) && !never("compete")),
         ("competition for `alone` keys", any(&|saga| saga.alone.is_some()) && never("compete")),
         ("deploys", has_versions && never("deploy")),
         ("adoption", has_steps && never("adopt")),

@@ -1,12 +1,10 @@
 //! Type-erased declarations that are not in a saga's definition: its `alone` key, limits and human-answered signals.
 
-use saga_engine::authoring::{Alone, Extras, InputReader, RunsOn, SignalShape, StepTable};
+use saga_engine::authoring::{Alone, Extras, RunsOn, SignalShape, StepTable};
 use saga_engine::runtime::body::Body;
 use saga_engine::runtime::registry::{asked, definition_of, signals_of};
 use saga_model::contract::Limit;
 use saga_model::definition::Definition;
-use saga_model::exchange::catch_panic;
-use saga_model::journal::Run;
 use saga_model::payload::Payload;
 use saga_model::run::RunId;
 use std::collections::BTreeMap;
@@ -47,15 +45,13 @@ impl Declarations {
         signals: &[SignalShape],
         body_with_compounds: Option<BuildBody>,
     ) -> Declarations {
+        let thresholds = steps.iter().filter_map(|(step, extras)| Some((*step, extras.two_people_above?)));
         Declarations {
             definition,
             continues: continued.iter().map(|old| old.version).collect(),
             alone,
             limits: steps.iter().filter_map(|(step, extras)| Some((*step, extras.limit?))).collect(),
-            two_people_above: steps
-                .iter()
-                .filter_map(|(step, extras)| Some((*step, extras.two_people_above?)))
-                .collect(),
+            two_people_above: thresholds.collect(),
             asked: asked(signals).iter().map(|signal| signal.name).collect(),
             body_with_compounds,
         }
@@ -64,11 +60,5 @@ impl Declarations {
     /// Whether a worker with this saga can execute runs of that name and version.
     pub(crate) fn runs(&self, saga: &str, version: u32) -> bool {
         self.definition.name == saga && (self.definition.version == version || self.continues.contains(&version))
-    }
-
-    pub(crate) fn key_of(&self, run: &Run) -> Option<(&'static str, String)> {
-        let (name, value) = self.alone?;
-        let value = catch_panic(|| value(&InputReader::new(run.id, &run.inputs, &[])?))?.ok()?;
-        Some((name, value))
     }
 }

@@ -11,7 +11,7 @@ use super::invariants;
 use super::invariants::base::{self, End};
 use super::other_store::OtherStore;
 use super::pace::{HORIZON, Pace};
-use super::runs::{Runs, timers};
+use super::runs::{Runs, signal_waits, timers};
 use super::sagas::SagaSet;
 use super::search::{ChoicePoint, ExploredStates};
 use super::setup::{Setup, Starter};
@@ -20,7 +20,7 @@ use super::world::World;
 use saga_engine::storage::encoding::Encoding;
 use saga_model::decide::State;
 use saga_model::definition::Definition;
-use saga_model::journal::{Run, WaitKind, WaitName};
+use saga_model::journal::{Run, WaitName};
 use saga_model::run::{CallNumber, RunId, Timestamp};
 use saga_operator::OperatorClient;
 use saga_store::blobs::{Blobs, MemoryBlobs};
@@ -70,7 +70,7 @@ pub(crate) enum ScheduleEnd {
 
 /// The inputs that all executions share.
 pub(crate) struct Simulation {
-    pub(crate) sagas: Arc<dyn SagaSet>,
+    pub(crate) sagas: Arc<SagaSet>,
     pub(crate) setup: Setup,
     pub(crate) adoptable: Adoptable,
 }
@@ -89,19 +89,18 @@ impl Simulation {
     pub(crate) fn execute_on(&self, other: Option<&OtherStore>, chooser: Chooser) -> Execution {
         let drive = async || {
             let clock = VirtualClock::start();
-            let store = match other.map(|other| other.open(clock.clone())) {
+            let store: Arc<dyn OperatorStore> = match other {
+                Some(other) => {
+                    other.open(clock.clone()).map_err(|error| format!("the store cannot be opened: {error}"))?
+                }
                 None => Arc::new(MemoryStore::with_clock(clock.clone())),
-                Some(Ok(store)) => store,
-                Some(Err(error)) => return ScheduleEnd::Violation(format!("the store cannot be opened: {error}")),
             };
             Driver::new(self, store, clock, chooser.clone()).drive().await
         };
         let execute = || {
             let runtime = tokio::runtime::Builder::new_current_thread().enable_time().start_paused(true).build();
-            let end = match runtime {
-                Ok(runtime) => runtime.block_on(drive()),
-                Err(error) => ScheduleEnd::Violation(format!("the simulator cannot run: {error}")),
-            };
+            let runtime = runtime.map_err(|error| format!("the simulator cannot run: {error}"));
+            let end = runtime.and_then(|runtime| runtime.block_on(drive())).unwrap_or_else(ScheduleEnd::Violation);
             Execution { visited: chooser.visited(), pruned_at: chooser.pruned_at(), end, tried: chooser.tried() }
         };
         if Handle::try_current().is_err() {
@@ -136,7 +135,7 @@ impl<'a> Driver<'a> {
         let mut definitions = definitions_of(sagas.definition());
         if setup.events.is_some() {
             // A child runs the version that is registered, which may be a later one than its parent names.
-            definitions.extend(sagas.declarations().iter().rev().map(|saga| (saga.definition.name, saga.definition)));
+            definitions.extend(sagas.declarations.iter().rev().map(|saga| (saga.definition.name, saga.definition)));
         }
         let blobs = |above| Encoding::default().with_blobs(Blobs::new(MemoryBlobs::default()).above(above));
         let encoding = setup.blobs_above.map_or_else(Encoding::default, blobs);
@@ -167,34 +166,30 @@ impl<'a> Driver<'a> {
         Driver { simulation, fleet: Fleet::new(context.clone(), setup), context, decided: BTreeSet::new(), seen: 0 }
     }
 
-    async fn drive(mut self) -> ScheduleEnd {
-        if let Err(violation) = self.prepare().await {
-            return ScheduleEnd::Violation(violation);
-        }
+    /// Runs the schedule to its end. An error is a violation.
+    async fn drive(mut self) -> Result<ScheduleEnd, String> {
+        self.prepare().await?;
         let chooser = self.context.chooser.clone();
+        // A violation that was reported earlier may be the cause.
+        let first_violation = |violation| chooser.violation().unwrap_or(violation);
         loop {
-            if let Some(violation) = chooser.violation() {
-                return ScheduleEnd::Violation(violation);
-            }
-            if chooser.is_pruned() {
-                return ScheduleEnd::Pruned;
+            chooser.violation().map_or(Ok(()), Err)?;
+            if chooser.pruned_at().is_some() {
+                return Ok(ScheduleEnd::Pruned);
             }
             if chooser.count() > MAX_CHOICE_POINTS {
-                return ScheduleEnd::Endless;
+                return Ok(ScheduleEnd::Endless);
             }
-            if let Err(violation) = self.fleet.ensure_workers().await {
-                return ScheduleEnd::Violation(violation);
-            }
+            self.fleet.ensure_workers().await?;
             let next = if self.context.has_events { self.next_with_events().await } else { Ok(self.next().await) };
-            match next {
-                Err(violation) => return ScheduleEnd::Violation(chooser.violation().unwrap_or(violation)),
-                Ok(Next::End) => return self.check_end().await,
-                Ok(Next::Sleep(at_most)) if !chooser.is_pruned() => tokio::select! {
+            match next.map_err(first_violation)? {
+                Next::End => return self.check_end().await.map_err(first_violation),
+                Next::Sleep(at_most) if chooser.pruned_at().is_none() => tokio::select! {
                     biased;
                     () = chooser.wake_driver.notified() => {}
                     () = tokio::time::sleep(at_most) => self.fleet.poll_now(),
                 },
-                Ok(_) => {}
+                _ => {}
             }
         }
     }
@@ -267,7 +262,7 @@ impl<'a> Driver<'a> {
             self.fleet.poll_now();
             return Ok(Next::Again);
         }
-        if !self.fleet.has_started() {
+        if !self.fleet.has_started {
             return Ok(self.sleep_until(due));
         }
         let changes = context.pace().changes;
@@ -303,7 +298,7 @@ impl<'a> Driver<'a> {
             None if context.world.has_requests_in_flight() => return Ok(self.sleep_until(None)),
             None => {}
         }
-        invariants::before_release(context, &runs).map_or(Ok(()), Err)?;
+        invariants::pauses::check_ends(context, &runs).map_or(Ok(()), Err)?;
         Ok(if events::release(context, &runs).await { Next::Again } else { Next::End })
     }
 
@@ -317,28 +312,19 @@ impl<'a> Driver<'a> {
     /// Whether no run can make progress. Chooses a response to each new wait that it finds.
     async fn all_idle(&mut self, rows: &[RunRow]) -> bool {
         let mut all = true;
-        for row in rows {
-            let is_stopped = row.state.is_terminal() || row.state == State::Review;
-            let is_idle = if is_stopped {
-                true
-            } else if self.context.pace().is_polling(row.run) && row.worker.is_none() {
+        for row in rows.iter().filter(|row| !row.state.is_terminal() && row.state != State::Review) {
+            if row.worker.is_some() {
+                return false;
+            }
+            if self.context.pace().is_polling(row.run) {
                 // It waits for an `alone` key, whose holder may be waiting for a message.
                 all &= self.due(row).await.is_none();
-                continue;
-            } else if row.state == State::Waiting && row.worker.is_none() {
+            } else if row.state == State::Waiting {
+                let Some(waits_forever) = self.respond_to_wait(row).await else { return false };
                 // Keep going, because other runs may need a response too.
-                match self.respond_to_wait(row).await {
-                    Some(forever) => {
-                        all &= forever;
-                        continue;
-                    }
-                    None => false,
-                }
-            } else {
-                // Matches a run whose unwind waits for a child. A quarantined run is due again.
-                row.worker.is_none() && row.due.is_none()
-            };
-            if !is_idle {
+                all &= waits_forever;
+            } else if row.due.is_some() {
+                // An unwind that waits for a child has no due time. A quarantined run has one.
                 return false;
             }
         }
@@ -349,36 +335,27 @@ impl<'a> Driver<'a> {
     /// forever.
     async fn respond_to_wait(&mut self, row: &RunRow) -> Option<bool> {
         let undecided = |run: &Run| {
-            let mut open = run.open_waits().filter_map(|(call, wait)| match &wait.kind {
-                WaitKind::Signal { name, .. } => Some((call, name.clone())),
-                WaitKind::Sleep { .. } => None,
-            });
-            open.find(|(call, _)| !self.decided.contains(&(row.run, *call)))
+            let (call, name) = signal_waits(run).find(|(call, _)| !self.decided.contains(&(row.run, *call)))?;
+            Some((call, name.to_owned()))
         };
         let undecided = self.context.with_run(row.run, undecided).await.ok()?;
-        if let Some((call, name)) = undecided {
-            self.decided.insert((row.run, call));
-            let messages = self.context.messages_for(|signal| WaitName(&name).is_for(signal));
-            let mut options: Vec<Choice> = messages.into_iter().map(Choice::Receive).collect();
-            options.push(Choice::Nothing);
-            let label = format!("the run waits for {name}");
-            if let Some(Choice::Receive(message)) = self.context.choose(Some(row.run), label, options).await {
-                self.context.send(row.run, message).await;
-                self.fleet.poll_now();
-            }
-            return None;
+        let Some((call, name)) = undecided else { return Some(row.due.is_none()) };
+        self.decided.insert((row.run, call));
+        let messages = self.context.messages_for(|signal| WaitName(&name).is_for(signal));
+        let options = messages.into_iter().map(Choice::Receive).chain([Choice::Nothing]).collect();
+        let label = format!("the run waits for {name}");
+        if let Some(choice @ Choice::Receive(_)) = self.context.choose(Some(row.run), label, options).await {
+            self.context.send(row.run, choice).await;
+            self.fleet.poll_now();
         }
-        Some(row.due.is_none())
+        None
     }
 
-    async fn check_end(&self) -> ScheduleEnd {
+    async fn check_end(&self) -> Result<ScheduleEnd, String> {
         tokio::time::sleep(DRAIN_TIME).await;
         let (context, setup) = (&*self.context, &self.simulation.setup);
         let (runs, reviews) = (context.runs().await, context.open_reviews().await);
-        let end = match base::build_end(context, &runs, &reviews) {
-            Ok(end) => end,
-            Err(violation) => return ScheduleEnd::Violation(context.chooser.violation().unwrap_or(violation)),
-        };
+        let end = base::build_end(context, &runs, &reviews)?;
         let mut violation = base::check_end(context, &end, &runs, &reviews)
             .or_else(|| base::check_unprovoked_reviews(context, &end))
             .or_else(|| invariants::compounds::check(context, &runs));
@@ -392,9 +369,7 @@ impl<'a> Driver<'a> {
         }
         let user_checks =
             || setup.checks.iter().find(|(_, check)| !check(&end)).map(|(name, _)| format!("not so: {name}"));
-        match context.chooser.violation().or(violation).or_else(user_checks) {
-            Some(violation) => ScheduleEnd::Violation(violation),
-            None => ScheduleEnd::Idle(Box::new(end)),
-        }
+        context.chooser.violation().or(violation).or_else(user_checks).map_or(Ok(()), Err)?;
+        Ok(ScheduleEnd::Idle(Box::new(end)))
     }
 }

@@ -23,18 +23,9 @@ use std::time::Instant;
 /// How many schedules are executed in parallel before their results are merged.
 const BATCH: usize = 64;
 
-pub(crate) struct Exploration(Simulation);
-
-impl std::ops::Deref for Exploration {
-    type Target = Simulation;
-    fn deref(&self) -> &Simulation {
-        &self.0
-    }
-}
-
-impl Exploration {
-    pub(crate) fn new(sagas: Arc<dyn SagaSet>, setup: Setup) -> Exploration {
-        let mut simulation = Simulation { sagas, setup, adoptable: Adoptable::default() };
+impl Simulation {
+    pub(crate) fn new(sagas: SagaSet, setup: Setup) -> Simulation {
+        let mut simulation = Simulation { sagas: Arc::new(sagas), setup, adoptable: Adoptable::default() };
         // Adoption needs step outputs, which only an execution can provide.
         if simulation.setup.events.is_some()
             && simulation.setup.starter.is_program()
@@ -42,7 +33,7 @@ impl Exploration {
         {
             simulation.adoptable = Adoptable::of(&end.run, simulation.sagas.definition());
         }
-        Exploration(simulation)
+        simulation
     }
 
     pub(crate) fn run(&self) -> Result<Summary, Box<Counterexample>> {
@@ -69,15 +60,12 @@ impl Exploration {
             for (candidate, execution) in batch.iter().zip(executions) {
                 tried.extend(&execution.tried);
                 count_events(&mut summary, &execution);
-                let path = search.record(candidate, &execution.visited, execution.pruned_at);
-                let end = if path.is_complete() { self.evaluate(&candidate.schedule, execution)? } else { None };
-                search.add_edges(path, end);
+                let end = || evaluate(&candidate.schedule, &execution);
+                search.record(candidate, &execution.visited, execution.pruned_at, end)?;
                 summary.played += 1;
-                if summary.played > self.setup.max_schedules {
-                    let violation = format!(
-                        "more than {} schedules: raise `.at_most(..)` or lower `.faults(..)`",
-                        self.setup.max_schedules
-                    );
+                let max = self.setup.max_schedules;
+                if summary.played > max {
+                    let violation = format!("more than {max} schedules: raise `.at_most(..)` or lower `.faults(..)`");
                     return Err(Counterexample::without_schedule(violation));
                 }
             }
@@ -96,15 +84,9 @@ impl Exploration {
             });
             for execution in executions {
                 tried.extend(&execution.tried);
-                new_states.extend(
-                    execution
-                        .visited
-                        .iter()
-                        .map(|visited| visited.state)
-                        .filter(|state| !search.known.has(*state, Budget::default())),
-                );
-                let schedule = schedule_of(&execution);
-                self.count(&mut summary, &schedule, execution)?;
+                let states = execution.visited.iter().map(|visited| visited.state);
+                new_states.extend(states.filter(|state| !search.known.has(*state, Budget::default())));
+                count_schedule(&mut summary, &schedule_of(&execution), &execution)?;
             }
         }
         summary.states += if self.setup.only_walks { 0 } else { new_states.len() };
@@ -112,7 +94,7 @@ impl Exploration {
         let all = family.values().copied().flat_map(Definition::steps).map(|step| step.name);
         let is_missing = |step: &&str| !tried.contains(step) && !family.contains_key(step);
         summary.never_ran = all.filter(is_missing).collect::<BTreeSet<_>>().into_iter().collect();
-        summary.skipped = coverage::skipped(&*self.sagas, &self.setup, &summary.events);
+        summary.skipped = coverage::skipped(&self.sagas, &self.setup, &summary.events);
         summary.took = started.elapsed();
         Ok(summary)
     }
@@ -122,8 +104,8 @@ impl Exploration {
         let schedule: Schedule = schedule.parse().map_err(Counterexample::without_schedule)?;
         let execution = self.compare_stores(self.execute(&schedule, Strategy::HappyPath, None));
         let points = execution.visited.len();
-        self.count(&mut summary, &schedule, execution)?;
-        summary.skipped = coverage::skipped(&*self.sagas, &self.setup, &summary.events);
+        count_schedule(&mut summary, &schedule, &execution)?;
+        summary.skipped = coverage::skipped(&self.sagas, &self.setup, &summary.events);
         // An unreached choice tests nothing: the saga has changed, or the index is wrong.
         match schedule.0.iter().find(|(point, _)| *point >= points) {
             Some((point, choice)) => Err(Counterexample::without_schedule(format!(
@@ -137,48 +119,17 @@ impl Exploration {
     fn compare_stores(&self, execution: Execution) -> Execution {
         let (Some(store), ScheduleEnd::Idle(end)) = (&self.setup.other_store, &execution.end) else { return execution };
         let other = self.execute_on(Some(store), Chooser::new(&schedule_of(&execution), Strategy::HappyPath, None));
-        let (expected, found) = (
-            describe_end(end),
-            match &other.end {
-                ScheduleEnd::Idle(end) => describe_end(end),
-                ScheduleEnd::Violation(violation) => violation.clone(),
-                ScheduleEnd::Pruned | ScheduleEnd::Endless => "no end".to_owned(),
-            },
-        );
+        let expected = describe_end(end);
+        let found = match other.end {
+            ScheduleEnd::Idle(end) => describe_end(&end),
+            ScheduleEnd::Violation(violation) => violation,
+            ScheduleEnd::Pruned | ScheduleEnd::Endless => "no end".to_owned(),
+        };
         if expected == found {
             return execution;
         }
         let violation = format!("the stores differ:\n  in memory: {expected}\n  the other: {found}");
         Execution { end: ScheduleEnd::Violation(violation), ..execution }
-    }
-
-    fn count(
-        &self,
-        summary: &mut Summary,
-        schedule: &Schedule,
-        execution: Execution,
-    ) -> Result<(), Box<Counterexample>> {
-        (summary.schedules, summary.played) = (summary.schedules.saturating_add(1), summary.played + 1);
-        count_events(summary, &execution);
-        if let Some(end) = self.evaluate(schedule, execution)? {
-            *summary.ends.entry(end).or_default() += 1;
-        }
-        Ok(())
-    }
-
-    /// Describes the end of an execution, or returns `None` if it was pruned. Fails with a counterexample on a
-    /// violation.
-    fn evaluate(&self, schedule: &Schedule, execution: Execution) -> Result<Option<String>, Box<Counterexample>> {
-        let violation = match execution.end {
-            ScheduleEnd::Idle(end) => return Ok(Some(describe_end(&end))),
-            ScheduleEnd::Pruned => return Ok(None),
-            ScheduleEnd::Violation(violation) => violation,
-            ScheduleEnd::Endless => format!(
-                "the run is still busy after {MAX_CHOICE_POINTS} commits, attempts and waits: a loop has no end, \
-                 or too many iterations to explore; use an input that needs fewer"
-            ),
-        };
-        Err(Box::new(Counterexample::new(violation, schedule, execution.visited)))
     }
 
     /// Fails if the saga waits again after every delivery of an unbounded message, because the search would never end.
@@ -195,6 +146,33 @@ impl Exploration {
         }
         Ok(())
     }
+}
+
+fn count_schedule(
+    summary: &mut Summary,
+    schedule: &Schedule,
+    execution: &Execution,
+) -> Result<(), Box<Counterexample>> {
+    (summary.schedules, summary.played) = (summary.schedules.saturating_add(1), summary.played + 1);
+    count_events(summary, execution);
+    if let Some(end) = evaluate(schedule, execution)? {
+        *summary.ends.entry(end).or_default() += 1;
+    }
+    Ok(())
+}
+
+/// Describes the end of an execution, or returns `None` if it was pruned. Fails with a counterexample on a violation.
+fn evaluate(schedule: &Schedule, execution: &Execution) -> Result<Option<String>, Box<Counterexample>> {
+    let violation = match &execution.end {
+        ScheduleEnd::Idle(end) => return Ok(Some(describe_end(end))),
+        ScheduleEnd::Pruned => return Ok(None),
+        ScheduleEnd::Violation(violation) => violation.clone(),
+        ScheduleEnd::Endless => format!(
+            "the run is still busy after {MAX_CHOICE_POINTS} commits, attempts and waits: a loop has no end, \
+             or too many iterations to explore; use an input that needs fewer"
+        ),
+    };
+    Err(Box::new(Counterexample::new(violation, schedule, execution.visited.clone())))
 }
 
 fn count_events(summary: &mut Summary, execution: &Execution) {
@@ -230,11 +208,8 @@ fn in_parallel(count: usize, execute: impl Fn(usize) -> Execution + Sync) -> Vec
 
 /// Returns the schedule that reproduces an execution.
 fn schedule_of(execution: &Execution) -> Schedule {
-    let points = execution.visited.iter().enumerate();
-    let other = |(point, visited): (usize, &super::search::ChoicePoint)| {
-        (visited.options.first() != Some(&visited.taken)).then_some((point, visited.taken))
-    };
-    Schedule(points.filter_map(other).collect::<Vec<(usize, Choice)>>())
+    let deviations = execution.visited.iter().enumerate().filter(|(_, visited)| visited.deviates());
+    Schedule(deviations.map(|(point, visited)| (point, visited.taken)).collect())
 }
 
 /// Describes the state, open review and existing effects of the run and of each child.
@@ -250,12 +225,9 @@ fn describe_end(end: &End) -> String {
 
 fn describe_run(end: &End) -> String {
     let review = end.review.as_ref().map(|review| format!(" ({})", review.reason.name())).unwrap_or_default();
-    let effects: Vec<String> = end
-        .run
-        .steps()
-        .filter(|(call, _)| end.world.has_effect(&end.world.sent_as(&effect_key(&end.run, *call))))
-        .map(|(_, step)| step.step.clone())
-        .collect();
+    let has_effect = |call| end.world.has_effect(&end.world.sent_as(&effect_key(&end.run, call)));
+    let effects: Vec<&str> =
+        end.run.steps().filter(|(call, _)| has_effect(*call)).map(|(_, step)| &*step.step).collect();
     let effects = if effects.is_empty() { "nothing".to_owned() } else { effects.join(", ") };
     let state = if end.run.next_turn.is_some() { "began again" } else { end.state.name() };
     format!("{state}{review}, there: {effects}")

@@ -35,8 +35,9 @@ const CONGESTED: Duration = Duration::from_secs(10);
 const OTHER_FORM: &str = ": check that it does not use the key in another form than the step";
 
 /// Produces the output of a modelled step.
-pub(crate) type Declared = Arc<dyn Fn() -> Result<Payload, PayloadError> + Send + Sync>;
+pub(crate) type Declared = Arc<dyn Fn() -> Result<Payload, DecodeError> + Send + Sync>;
 
+#[derive(Clone)]
 pub(crate) struct FaultInjector {
     pub(crate) step: Arc<dyn AnyStep>,
     pub(crate) context: Arc<Context>,
@@ -59,13 +60,7 @@ impl AnyStep for FaultInjector {
     }
 
     fn attempt(&self, phase: Phase, cx: AttemptCx, input: AttemptInput) -> AttemptFuture {
-        let injector = FaultInjector {
-            step: self.step.clone(),
-            context: self.context.clone(),
-            worker: self.worker,
-            generation: self.generation,
-            declared: self.declared.clone(),
-        };
+        let injector = self.clone();
         Box::pin(async move {
             let (chooser, worker, run, call) = (injector.context.chooser.clone(), injector.worker, cx.run, cx.call);
             chooser.start_attempt(injector.contract().name, run, call);
@@ -95,10 +90,7 @@ impl FaultInjector {
         if !events::is_explored(&context, cx.run) {
             return self.deliver(phase, cx, input).await;
         }
-        let state = match context.chooser.needs_state_hash() {
-            true => context.state_hash(cx.run, &format!("{verb} {}", cx.call), &[]).await,
-            false => 0,
-        };
+        let state = context.state_hash(cx.run, &format!("{verb} {}", cx.call), &[]).await;
         let failure = |class, message: &str| {
             Ok(Outcome::Failed(FailureReport::internal(class, "simulated", message), None).into())
         };
@@ -188,11 +180,8 @@ impl FaultInjector {
 
     fn note_request(&self, phase: Phase, call: (RunId, CallNumber), key: &str, outcome: Option<&Outcome>) {
         let contract = self.contract();
-        if self.context.has_events
-            && phase == Phase::Forward
-            && !contract.is_read_only()
-            && !contract.is_transactional()
-        {
+        let is_remote = !contract.is_read_only() && !contract.is_transactional();
+        if self.context.has_events && phase == Phase::Forward && is_remote {
             reports::note_request(&self.context, call, &self.context.world.sent_as(key), outcome);
         }
     }
@@ -231,17 +220,15 @@ impl FaultInjector {
         cx: AttemptCx,
         input: AttemptInput,
     ) -> Result<AttemptResult, DecodeError> {
-        let contract = self.contract();
+        let (contract, world) = (self.contract(), &self.context.world);
+        let (key, has_output) = (world.sent_as(&cx.effect_key), input.made.is_some());
         if contract.is_transactional() {
-            return self.model_transaction(phase, self.context.world.sent_as(&cx.effect_key).into());
+            return self.model_transaction(phase, key);
         }
-        let world = &self.context.world;
-        let (key, made) = (world.sent_as(&cx.effect_key), input.made.clone());
-        if let Some(declared) = &self.declared {
+        if let Some(output) = &self.declared {
             if phase == Phase::Forward {
                 apply_modelled_effect(world, contract, &key);
             }
-            let output = || declared().map_err(|source| DecodeError::Input { name: "the declared output", source });
             let outcome = match phase {
                 Phase::Forward => Outcome::Done(output()?),
                 Phase::Check if world.has_effect(&key) => Outcome::Found(Found::Applied(output()?)),
@@ -315,7 +302,7 @@ impl FaultInjector {
                     ": it undoes what was sent under its own key; name the effect by `cx.effect_key()`"
                 } else if world.has_alias(&key) {
                     OTHER_FORM
-                } else if made.is_none() {
+                } else if !has_output {
                     ": it was called without an output, because the outcome was unknown"
                 } else {
                     ""
@@ -358,15 +345,14 @@ impl FaultInjector {
 
     /// Models a transactional step, which takes effect exactly when its outcome is committed. Its own code cannot run,
     /// because there is no database.
-    fn model_transaction(&self, phase: Phase, key: Arc<str>) -> Result<AttemptResult, DecodeError> {
-        let Some(declared) = &self.declared else {
+    fn model_transaction(&self, phase: Phase, key: String) -> Result<AttemptResult, DecodeError> {
+        let Some(output) = &self.declared else {
             let name = self.contract().name;
             self.context.chooser.report_violation(format!(
                 "`{name}` is transactional, and the simulator has no database: add `.output::<{name}>(..)`"
             ));
             return Ok(Outcome::Interrupted.into());
         };
-        let output = || declared().map_err(|source| DecodeError::Input { name: "the declared output", source });
         let outcome = if phase == Phase::Undo { Outcome::Undone } else { Outcome::Done(output()?) };
         let store = SimulatedStore { context: self.context.clone(), worker: self.worker, generation: self.generation };
         let world = self.context.world.clone();
@@ -375,7 +361,8 @@ impl FaultInjector {
             Phase::Undo => world.revert_any_form(&key),
             _ => world.add(&key),
         };
-        let commit: Commit = Box::new(move |append| Box::pin(async move { store.commit_with(append, &effect).await }));
+        let commit: Commit =
+            Box::new(move |append| Box::pin(async move { store.commit_append(append, None, &effect).await }));
         Ok(AttemptResult { commit: Some(commit), ..outcome.into() })
     }
 }

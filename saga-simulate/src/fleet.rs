@@ -7,6 +7,7 @@ use super::setup::Setup;
 use super::store::SimulatedStore;
 use super::world::KEY;
 use saga_engine::authoring::step_table::AnyStep;
+use saga_engine::runtime::registry::describe;
 use saga_engine::{CreateResult, Engine, EngineBuilder, Settings};
 use std::sync::Arc;
 use std::time::Duration;
@@ -19,16 +20,12 @@ pub(crate) struct Fleet<'a> {
     workers: Vec<(Arc<Engine<()>>, Generation)>,
     starting: Option<JoinHandle<bool>>,
     /// Whether the run has ever been in the store. It may have been archived.
-    has_started: bool,
+    pub(crate) has_started: bool,
 }
 
 impl<'a> Fleet<'a> {
     pub(crate) fn new(context: Arc<Context>, setup: &'a Setup) -> Fleet<'a> {
         Fleet { context, setup, workers: Vec::new(), starting: None, has_started: false }
-    }
-
-    pub(crate) fn has_started(&self) -> bool {
-        self.has_started
     }
 
     pub(crate) fn poll_now(&self) {
@@ -101,15 +98,14 @@ impl<'a> Fleet<'a> {
             let declared = self.setup.declared.get(step.contract().name).cloned();
             Arc::new(FaultInjector { step, context: context.clone(), worker, generation, declared })
         };
-        let builder = context.sagas.worker(worker, generation, store, &context.world, &injector).settings(settings);
+        let builder =
+            (context.sagas.build_worker)(worker, generation, store, &context.world, &injector).settings(settings);
         let builder = context.encoding.blobs().cloned().into_iter().fold(builder, EngineBuilder::blobs);
         let engine = builder.simulating_events(context.has_events).start().await;
         let engine = Arc::new(engine.map_err(|error| format!("the simulated worker cannot start: {error}"))?);
         if context.has_events {
             let described = self.setup.described[generation as usize].get_or_init(|| engine.described());
-            saga_engine::runtime::registry::describe(&*context.store, described.clone())
-                .await
-                .map_err(|error| error.to_string())?;
+            describe(&*context.store, described.clone()).await.map_err(|error| error.to_string())?;
         }
         context.add_worker(&engine);
         self.workers.push((engine, generation));

@@ -9,7 +9,7 @@ use saga_model::run::{CallNumber, RunId, Timestamp};
 use saga_operator::RewindPreview;
 use saga_store::{DefinitionRow, RunRow};
 use std::collections::{BTreeMap, BTreeSet, HashMap};
-use std::hash::{DefaultHasher, Hash, Hasher};
+use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher, Hash};
 
 pub(crate) type Call = (RunId, CallNumber);
 
@@ -176,42 +176,35 @@ impl Record {
     /// Hashes the parts of the record that can affect the future. Runs are hashed by position, because their IDs differ
     /// between schedules.
     pub(crate) fn digest(&self, runs: &[RunId], has_turns: bool) -> u64 {
-        let position = |id: RunId| runs.iter().position(|run| *run == id);
+        let position = |id: &RunId| runs.iter().position(|run| run == id);
         let mut parts: Vec<u64> = Vec::new();
-        let mut add = |tag: u8, run: RunId, value: &dyn Fn(&mut DefaultHasher)| {
-            let mut hasher = DefaultHasher::new();
-            (tag, position(run)).hash(&mut hasher);
-            value(&mut hasher);
-            parts.push(hasher.finish());
-        };
-        for ((run, call), requests) in self.provider.iter().filter(|(_, requests)| !requests.failed.is_empty()) {
-            add(0, *run, &|hasher| (call, requests.failed.len()).hash(hasher));
+        for ((run, call), requests) in &self.provider {
+            let failures = (position(run), call, requests.failed.len());
+            parts.extend((!requests.failed.is_empty()).then(|| hash(("failed", failures))));
+            // The deduplication IDs of a turn's reports carry over to later turns.
+            parts.extend((has_turns && requests.has_settled).then(|| hash(("settled", failures))));
         }
-        // The deduplication IDs of a turn's reports carry over to later turns.
-        for ((run, call), requests) in self.provider.iter().filter(|(_, requests)| has_turns && requests.has_settled) {
-            add(7, *run, &|hasher| (call, requests.failed.len()).hash(hasher));
+        for missing @ (run, call) in &self.missing {
+            parts.push(hash(("missing", position(run), call, self.only_disputed.contains(missing))));
         }
-        self.missing.iter().for_each(|(run, call)| {
-            add(1, *run, &|hasher| (call, self.only_disputed.contains(&(*run, *call))).hash(hasher))
-        });
-        self.needs_review.iter().for_each(|((run, call), _)| add(2, *run, &|hasher| call.hash(hasher)));
-        for pause in &self.pauses {
-            add(3, pause.run, &|hasher| (pause.is_effective, pause.is_handled, pause.is_cancelled).hash(hasher));
+        parts.extend(self.needs_review.iter().map(|((run, call), _)| hash(("review", position(run), call))));
+        for Pause { run, is_effective, is_handled, is_cancelled, .. } in &self.pauses {
+            parts.push(hash(("pause", position(run), is_effective, is_handled, is_cancelled)));
         }
         for (run, topic) in &self.handled {
             // Review numbers depend on the run's history, which is irrelevant here.
-            add(4, *run, &|hasher| {
-                if let Topic::Wait(call) = topic {
-                    call.hash(hasher)
-                }
-            });
+            let wait = if let Topic::Wait(call) = topic { Some(call) } else { None };
+            parts.push(hash(("handled", position(run), wait)));
         }
-        self.late_answers.iter().for_each(|(run, _)| add(5, *run, &|_| ()));
-        self.archived.iter().for_each(|run| add(6, run.id, &|_| ()));
+        parts.extend(self.late_answers.iter().map(|(run, _)| hash(("late", position(run)))));
+        parts.extend(self.archived.iter().map(|run| hash(("archived", position(&run.id)))));
         parts.sort_unstable();
-        let mut hasher = DefaultHasher::new();
         let paused_saga = self.saga_pause.as_ref().map(|pause| &pause.definition.saga);
-        (parts, paused_saga, self.rollout, self.restarts).hash(&mut hasher);
-        hasher.finish()
+        hash((parts, paused_saga, self.rollout, self.restarts))
     }
+}
+
+/// Hashes a value, with the same result in every execution.
+pub(crate) fn hash(value: impl Hash) -> u64 {
+    BuildHasherDefault::<DefaultHasher>::default().hash_one(value)
 }

@@ -14,20 +14,18 @@ fn is_after_an_event(context: &Context) -> bool {
     context.has_events && context.chooser.is_searching() && context.chooser.has_had_event()
 }
 
-/// Whether a worker may hold a key or part of a limit, so that the exact way it is lost matters.
-fn is_contested(context: &Context) -> bool {
-    context.sagas.declarations().iter().any(|saga| saga.alone.is_some() || !saga.limits.is_empty())
-}
-
 /// Removes redundant attempt faults. A death around an attempt leaves the same journal and effects as one at the
 /// adjacent commit. A blob store failure differs from a lost reply only in the number of retries.
 pub(crate) fn filter_attempt_faults(context: &Context, options: &mut Vec<Choice>) {
-    if is_after_an_event(context) {
-        options.retain(|option| *option != Choice::BlobStoreFails);
+    if !is_after_an_event(context) {
+        return;
     }
-    if is_after_an_event(context) && !is_contested(context) {
-        options.retain(|option| !matches!(option, Choice::DieBefore | Choice::DieAfter));
-    }
+    options.retain(|option| match option {
+        Choice::BlobStoreFails => false,
+        // If a worker may hold a key or part of a limit, the exact way it is lost matters.
+        Choice::DieBefore | Choice::DieAfter => context.sagas.is_contested(),
+        _ => true,
+    });
 }
 
 /// Whether to offer a disconnect. It differs from a death only in what the worker remembers, so the search injects it
@@ -45,8 +43,8 @@ pub(crate) fn filter_commit_faults(context: &Context, append: &Append, options: 
     options.retain(|option| match option {
         // The worker retries the same commit.
         Choice::StoreFails => false,
-        // The next worker sees the same state as after a death.
-        Choice::Freeze => is_contested(context),
+        // The next worker sees the same state as after a death, unless this one holds a key or part of a limit.
+        Choice::Freeze => context.sagas.is_contested(),
         // An unwind reads no signals. Otherwise one early signal is enough, because each wait tries them all.
         Choice::Post(_) => !is_undoing && Some(*option) == first_post,
         _ => true,
@@ -79,7 +77,7 @@ pub(crate) fn filter_commit_events(context: &Context, runs: &Runs, events: &mut 
             Kind::ReportApplied | Kind::ReportFailed | Kind::ReportFailedUntimed => is_unsettled,
             Kind::Rewind => run.is_some_and(|run| !run.past_pivot() && run.open_review().is_none()),
             // Without a limit, a saga pause does not affect a leased run.
-            Kind::PauseSaga => context.limits().next().is_some(),
+            Kind::PauseSaga => context.sagas.limits().next().is_some(),
             _ => true,
         }
     });
@@ -91,7 +89,7 @@ pub(crate) fn filter_idle_events(context: &Context, events: &mut Vec<Event>) {
     if context.chooser.is_searching() && !context.chooser.is_happy_path() && !context.chooser.has_had_event() {
         events.retain(|event| match event.kind {
             Kind::Dispute | Kind::DisputeAndReport | Kind::ReportOtherOutput => false,
-            Kind::PauseSaga => context.limits().next().is_some(),
+            Kind::PauseSaga => context.sagas.limits().next().is_some(),
             _ => true,
         });
     }

@@ -34,13 +34,10 @@ pub struct Summary {
 impl fmt::Display for Summary {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let rate = self.played as f64 / self.took.as_secs_f64().max(1e-9);
+        let (Summary { schedules, played, states, .. }, ends) = (self, self.ends.len());
         writeln!(
             f,
-            "{} schedules, {} of them played at {rate:.0} a second, {} states, {} ends",
-            self.schedules,
-            self.played,
-            self.states,
-            self.ends.len()
+            "{schedules} schedules, {played} of them played at {rate:.0} a second, {states} states, {ends} ends"
         )?;
         for (end, times) in &self.ends {
             writeln!(f, "  {times:>6}  {end}")?;
@@ -51,11 +48,8 @@ impl fmt::Display for Summary {
         if !self.events.is_empty() {
             writeln!(f, "  events: {}", Vec::from_iter(self.events.keys().copied()).join(", "))?;
         }
-        writeln!(
-            f,
-            "  skipped: {}",
-            if self.skipped.is_empty() { "nothing".to_owned() } else { self.skipped.join(", ") }
-        )
+        let skipped = if self.skipped.is_empty() { "nothing".to_owned() } else { self.skipped.join(", ") };
+        writeln!(f, "  skipped: {skipped}")
     }
 }
 
@@ -90,8 +84,8 @@ impl fmt::Display for Counterexample {
         f.write_str("\n\n")?;
         let width = self.trace.iter().map(|visited| visited.label.chars().count()).max().unwrap_or(0);
         for (number, visited) in self.trace.iter().enumerate() {
-            let mark = if visited.options.first() == Some(&visited.taken) { ' ' } else { '>' };
-            writeln!(f, "{mark} {number:>3}  {:<width$}  {}", visited.label, visited.taken)?;
+            let marker = if visited.deviates() { '>' } else { ' ' };
+            writeln!(f, "{marker} {number:>3}  {:<width$}  {}", visited.label, visited.taken)?;
         }
         write!(f, "\nto see it again: .replay(\"{}\")", self.schedule)
     }

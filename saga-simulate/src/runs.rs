@@ -1,7 +1,8 @@
 //! A snapshot of all runs of an execution, and their relationships.
 
+use super::choice::event::{Event, Kind};
 use saga_engine::key_of;
-use saga_model::journal::{CallState, Phase, Run, RunPhase, StepState, ValueKind};
+use saga_model::journal::{CallState, Phase, Run, RunPhase, StepState, ValueKind, WaitKind};
 use saga_model::run::{CallNumber, RunId, Timestamp};
 use saga_store::RunRow;
 use std::ops::Deref;
@@ -10,6 +11,8 @@ use std::sync::Arc;
 /// A run's row and its folded journal.
 #[derive(Debug, Clone)]
 pub(crate) struct RunSnapshot {
+    /// The run's index in [`Runs`].
+    pub(crate) position: usize,
     pub(crate) row: RunRow,
     pub(crate) run: Arc<Run>,
 }
@@ -29,6 +32,10 @@ impl RunSnapshot {
     pub(crate) fn is_forward(&self) -> bool {
         self.phase == RunPhase::Forward
     }
+
+    pub(crate) fn event(&self, kind: Kind) -> Event {
+        kind.of(self.position)
+    }
 }
 
 /// The explored run, followed by the others in start order. Includes archived runs.
@@ -45,10 +52,6 @@ impl Deref for Runs {
 impl Runs {
     pub(crate) fn by_id(&self, id: RunId) -> Option<&RunSnapshot> {
         self.iter().find(|run| run.id == id)
-    }
-
-    pub(crate) fn position(&self, id: RunId) -> usize {
-        self.iter().position(|run| run.id == id).unwrap_or(0)
     }
 
     /// Iterates over the run and its ancestors.
@@ -118,6 +121,14 @@ pub(crate) fn detached_by(run: &Run, call: CallNumber) -> Option<(&str, RunId)> 
     let CallState::Value(start) = run.calls.get(call.0 as usize)? else { return None };
     let ValueKind::DetachedStart(saga) = start.kind() else { return None };
     Some((saga, start.value.read().ok()?))
+}
+
+/// Returns the open waits for signals, each with its name.
+pub(crate) fn signal_waits(run: &Run) -> impl Iterator<Item = (CallNumber, &str)> {
+    run.open_waits().filter_map(|(call, wait)| match &wait.kind {
+        WaitKind::Signal { name, .. } => Some((call, name.as_str())),
+        WaitKind::Sleep { .. } => None,
+    })
 }
 
 /// Returns all times at which the journal makes the run due.

@@ -3,13 +3,13 @@
 use super::declarations::Declarations;
 use super::record::Generation;
 use super::world::{KEY, World};
-use saga_engine::UntypedAdoption;
 use saga_engine::authoring::step_table::AnyStep;
 use saga_engine::authoring::{RunsOn, SagaType, Start};
 use saga_engine::storage::encoding::Encoding;
 use saga_engine::{
-    Client, ClientError, ClientFuture, Completion, Engine, EngineBuilder, PreparedRun, StartOptions, UntypedStart,
+    Client, ClientError, Completion, Engine, EngineBuilder, PreparedRun, StartOptions, UntypedAdoption, UntypedStart,
 };
+use saga_model::contract::Limit;
 use saga_model::definition::Definition;
 use saga_model::journal::Delay;
 use saga_model::payload::Payload;
@@ -25,43 +25,13 @@ pub(crate) type Wrap<'a> = &'a dyn Fn(Arc<dyn AnyStep>) -> Arc<dyn AnyStep>;
 /// A step that another system has executed: its name, its key, and its output if known.
 pub(crate) type Evidence = (&'static str, String, Option<Payload>);
 
-/// The sagas of an exploration, with their types erased.
-pub(crate) trait SagaSet: Send + Sync {
-    fn definition(&self) -> &'static Definition;
-    /// Returns the sagas of new workers, starting with the explored one.
-    fn declarations(&self) -> &[Declarations];
-    /// Returns the sagas of old workers. Empty if the test has no old version.
-    fn old_declarations(&self) -> &[Declarations];
-    /// Builds a worker that registers all sagas of its generation.
-    fn worker(
-        &self,
-        number: u32,
-        generation: Generation,
-        store: Arc<dyn Store>,
-        world: &World,
-        wrap: Wrap<'_>,
-    ) -> EngineBuilder<()>;
-    #[cfg(feature = "schedules")]
-    fn schedule(
-        &self,
-        client: &Client,
-        cron: saga_model::schedule::Cron,
-    ) -> saga_engine::client::schedules::NewSchedule;
+pub(crate) type Environment<P> = Box<dyn Fn(&World) -> P + Send + Sync>;
 
-    /// Prepares the run as a program of this generation would.
-    fn prepare_run(
-        &self,
-        generation: Generation,
-        now: Timestamp,
-        delay: Option<Duration>,
-    ) -> Result<PreparedRun, ClientError>;
-    /// Starts the new version under `key`, through the client.
-    fn start<'a>(&self, client: &'a Client, key: &str, delay: Option<Duration>) -> ClientFuture<'a, RunId>;
-    /// Reads the explored run's shown state through its handle. Fails if the handle cannot be awaited.
-    fn read<'a>(&self, client: &'a Client) -> ClientFuture<'a, Option<serde_json::Value>>;
-    /// Adopts the run with this evidence. Returns whether that was accepted.
-    fn adopt<'a>(&'a self, world: &World, evidence: Vec<Evidence>, by: &'a Operator) -> ClientFuture<'a, bool>;
-}
+/// Builds the worker with this number, which registers all sagas of its generation.
+type BuildWorker = Box<dyn Fn(u32, Generation, Arc<dyn Store>, &World, Wrap<'_>) -> EngineBuilder<()> + Send + Sync>;
+
+/// Decodes the outcome of a run, as the saga's handle does.
+type ReadOutcome = fn(Completion) -> Result<(), ClientError>;
 
 pub(crate) struct Registration<P> {
     register: fn(EngineBuilder<P>) -> EngineBuilder<P>,
@@ -102,159 +72,99 @@ impl<P> Default for OtherSagas<P> {
     }
 }
 
-/// The sagas of one generation of workers.
-struct Registry<P> {
-    register: Vec<fn(EngineBuilder<P>) -> EngineBuilder<P>>,
-    declarations: Vec<Declarations>,
-}
-
-impl<P> Registry<P> {
-    fn of<'a>(members: impl Iterator<Item = &'a Registration<P>>) -> Registry<P>
-    where
-        P: 'a,
-    {
-        let (register, declarations) = members.map(|member| (member.register, member.declarations.clone())).unzip();
-        Registry { register, declarations }
-    }
-}
-
-/// A saga in its environment.
-pub(crate) struct TypedSagaSet<P> {
-    start: MakeStart,
-    /// Decodes the outcome of a run, as the saga's handle does.
-    read_outcome: fn(Completion) -> Result<(), ClientError>,
-    environment: Box<dyn Fn(&World) -> P + Send + Sync>,
-    new: Registry<P>,
-    old: Registry<P>,
+/// The sagas of an exploration and their environment, with their types erased.
+pub(crate) struct SagaSet {
+    /// The sagas of new workers, starting with the explored one.
+    pub(crate) declarations: Vec<Declarations>,
+    /// The sagas of old workers. Empty if the test has no old version.
+    pub(crate) old_declarations: Vec<Declarations>,
+    pub(crate) build_worker: BuildWorker,
+    pub(crate) make_start: MakeStart,
     old_start: Option<MakeStart>,
+    read_outcome: ReadOutcome,
 }
 
-impl<P: Send + Sync + 'static> TypedSagaSet<P> {
-    pub(crate) fn of<S: RunsOn<P>>(
-        start: MakeStart,
-        environment: Box<dyn Fn(&World) -> P + Send + Sync>,
-        mut others: OtherSagas<P>,
-    ) -> TypedSagaSet<P> {
-        others.children.insert(0, Registration::of::<S>());
-        TypedSagaSet::new(start, |completion| completion.read::<S::Output, S::Error>().map(drop), environment, others)
-    }
-
+impl SagaSet {
     /// `others.children[0]` must be the explored saga.
-    fn new(
-        start: MakeStart,
-        read_outcome: fn(Completion) -> Result<(), ClientError>,
-        environment: Box<dyn Fn(&World) -> P + Send + Sync>,
+    pub(crate) fn new<P: Send + Sync + 'static>(
+        make_start: MakeStart,
+        read_outcome: ReadOutcome,
+        environment: Environment<P>,
         others: OtherSagas<P>,
-    ) -> TypedSagaSet<P> {
+    ) -> SagaSet {
         let OtherSagas { children: new, old, old_start } = others;
         // As in a real deploy, new workers keep the old versions that they do not continue.
-        let is_replaced = |old: &&Registration<P>| {
-            new.iter().any(|new| new.declarations.runs(old.name(), old.declarations.definition.version))
+        let is_kept = |old: &&Registration<P>| {
+            !new.iter().any(|new| new.declarations.runs(old.name(), old.declarations.definition.version))
         };
         let is_unchanged = |new: &&Registration<P>| !old.is_empty() && old.iter().all(|old| old.name() != new.name());
-        TypedSagaSet {
-            new: Registry::of(new.iter().chain(old.iter().filter(|old| !is_replaced(old)))),
-            old: Registry::of(old.iter().chain(new.iter().filter(is_unchanged))),
-            start,
-            read_outcome,
-            environment,
-            old_start,
-        }
+        let split = |saga: &Registration<P>| (saga.register, saga.declarations.clone());
+        let (on_new, declarations): (Vec<_>, _) = new.iter().chain(old.iter().filter(is_kept)).map(split).unzip();
+        let (on_old, old_declarations): (Vec<_>, _) =
+            old.iter().chain(new.iter().filter(is_unchanged)).map(split).unzip();
+        let build_worker: BuildWorker = Box::new(move |number, generation, store, world, wrap| {
+            let sagas = if generation == Generation::Old { &on_old } else { &on_new };
+            let builder = Engine::builder(store, environment(world));
+            sagas.iter().fold(builder, |builder, register| register(builder)).simulated(number, wrap)
+        });
+        SagaSet { declarations, old_declarations, build_worker, make_start, old_start, read_outcome }
     }
 
-    fn builder(&self, generation: Generation, store: Arc<dyn Store>, world: &World) -> EngineBuilder<P> {
-        let registry = if generation == Generation::Old { &self.old } else { &self.new };
-        registry.register.iter().fold(Engine::builder(store, (self.environment)(world)), |builder, saga| saga(builder))
-    }
-}
-
-impl<P: Send + Sync + 'static> SagaSet for TypedSagaSet<P> {
-    fn definition(&self) -> &'static Definition {
-        self.new.declarations[0].definition
+    /// Returns the definition of the explored saga.
+    pub(crate) fn definition(&self) -> &'static Definition {
+        self.declarations[0].definition
     }
 
-    fn declarations(&self) -> &[Declarations] {
-        &self.new.declarations
+    pub(crate) fn limits(&self) -> impl Iterator<Item = Limit> {
+        self.declarations.iter().flat_map(|saga| saga.limits.values().copied())
     }
 
-    fn old_declarations(&self) -> &[Declarations] {
-        &self.old.declarations
+    /// Whether runs can compete for a limit or an `alone` key.
+    pub(crate) fn is_contested(&self) -> bool {
+        self.declarations.iter().any(|saga| saga.alone.is_some() || !saga.limits.is_empty())
     }
 
-    fn worker(
-        &self,
-        number: u32,
-        generation: Generation,
-        store: Arc<dyn Store>,
-        world: &World,
-        wrap: Wrap<'_>,
-    ) -> EngineBuilder<()> {
-        self.builder(generation, store, world).simulated(number, wrap)
-    }
-
-    #[cfg(feature = "schedules")]
-    fn schedule(
-        &self,
-        client: &Client,
-        cron: saga_model::schedule::Cron,
-    ) -> saga_engine::client::schedules::NewSchedule {
-        client.untyped_schedule(KEY.to_owned(), cron, (self.start)())
-    }
-
-    fn prepare_run(
+    /// Prepares the run as a program of this generation would.
+    pub(crate) fn prepare_run(
         &self,
         generation: Generation,
         now: Timestamp,
         delay: Option<Duration>,
     ) -> Result<PreparedRun, ClientError> {
-        let start = self.old_start.as_ref().filter(|_| generation == Generation::Old).unwrap_or(&self.start);
+        let start = self.old_start.as_ref().filter(|_| generation == Generation::Old).unwrap_or(&self.make_start);
         start().prepare(options(KEY, delay), &Encoding::default(), now)
     }
 
-    fn start<'a>(&self, client: &'a Client, key: &str, delay: Option<Duration>) -> ClientFuture<'a, RunId> {
-        let started = client.clone().untyped_start((self.start)(), options(key, delay));
-        Box::pin(async move { Ok(started.await?.run) })
+    /// Starts the new version under `key`, through the client.
+    pub(crate) async fn start(
+        &self,
+        client: &Client,
+        key: &str,
+        delay: Option<Duration>,
+    ) -> Result<RunId, ClientError> {
+        Ok(client.clone().untyped_start((self.make_start)(), options(key, delay)).await?.run)
     }
 
-    fn read<'a>(&self, client: &'a Client) -> ClientFuture<'a, Option<serde_json::Value>> {
-        read(client, self.definition(), self.read_outcome)
-    }
-
-    fn adopt<'a>(&'a self, world: &World, evidence: Vec<Evidence>, by: &'a Operator) -> ClientFuture<'a, bool> {
-        // The engine only supplies the sagas. The adopted run is written to the operator's store.
-        let builder = self.builder(Generation::New, Arc::new(MemoryStore::new()), world).simulated(0, &|step| step);
-        adopt(builder, &self.start, evidence, by)
-    }
-}
-
-fn read<'a>(
-    client: &'a Client,
-    saga: &'static Definition,
-    read_outcome: fn(Completion) -> Result<(), ClientError>,
-) -> ClientFuture<'a, Option<serde_json::Value>> {
-    Box::pin(async move {
-        let Some(handle) = client.untyped_find(saga, "", KEY).await? else { return Ok(None) };
+    /// Reads the explored run's shown state through its handle. Fails if the handle cannot be awaited.
+    pub(crate) async fn read(&self, client: &Client) -> Result<Option<serde_json::Value>, ClientError> {
+        let Some(handle) = client.untyped_find(self.definition(), "", KEY).await? else { return Ok(None) };
         if let Ok(ended) = tokio::time::timeout(Duration::ZERO, handle.completion_or_review()).await
             && let Ok(completion) = ended?
         {
-            read_outcome(completion)?;
+            (self.read_outcome)(completion)?;
         }
         Ok(handle.shown_state().await?.map(|state| state.read()).transpose()?)
-    })
-}
+    }
 
-fn adopt<'a>(
-    builder: EngineBuilder<()>,
-    start: &'a MakeStart,
-    evidence: Vec<Evidence>,
-    by: &'a Operator,
-) -> ClientFuture<'a, bool> {
-    Box::pin(async move {
-        let Ok(engine) = builder.start().await else { return Ok(false) };
-        let mut adoption = UntypedAdoption::new(start(), options(KEY, None));
+    /// Adopts the run with this evidence. Returns whether that was accepted.
+    pub(crate) async fn adopt(&self, world: &World, evidence: Vec<Evidence>, by: &Operator) -> bool {
+        // The engine only supplies the sagas. The adopted run is written to the operator's store.
+        let builder = (self.build_worker)(0, Generation::New, Arc::new(MemoryStore::new()), world, &|step| step);
+        let Ok(engine) = builder.start().await else { return false };
+        let mut adoption = UntypedAdoption::new((self.make_start)(), options(KEY, None));
         for (step, key, output) in evidence {
             adoption = adoption.with(step, Ok(output), key, "simulated".to_owned());
         }
-        Ok(adoption.by(engine.untyped(), by, "simulated").await?.is_ok())
-    })
+        matches!(adoption.by(engine.untyped(), by, "simulated").await, Ok(Ok(_)))
+    }
 }

@@ -4,6 +4,7 @@ use super::choice::Choice;
 use super::context::Context;
 use super::invariants::base::End;
 use super::store::SimulatedStore;
+use super::world::KEY;
 use saga_engine::Client;
 use saga_model::run::Timestamp;
 use saga_model::schedule::{Cron, Overlap, Repeated, Skipped};
@@ -12,7 +13,8 @@ use std::time::Duration;
 
 pub(crate) async fn declare(context: &Context, overlap: Overlap) -> Result<(), String> {
     let each_minute = Cron::checked("* * * * *", "UTC", Skipped::Skip, Repeated::First);
-    let schedule = context.sagas.schedule(&Client::new(context.store.clone()), each_minute).overlap(overlap);
+    let (client, start) = (Client::new(context.store.clone()), (context.sagas.make_start)());
+    let schedule = client.untyped_schedule(KEY.to_owned(), each_minute, start).overlap(overlap);
     let declared = schedule.not_after(context.now().plus(Duration::from_secs(120))).await;
     declared.map(drop).map_err(|error| error.to_string())
 }

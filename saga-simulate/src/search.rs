@@ -20,6 +20,13 @@ pub(crate) struct ChoicePoint {
     pub(crate) state: u64,
 }
 
+impl ChoicePoint {
+    /// Whether the execution left the happy path here.
+    pub(crate) fn deviates(&self) -> bool {
+        self.options.first() != Some(&self.taken)
+    }
+}
+
 /// The explored states, each with the remaining budgets that it was explored with.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct ExploredStates(Arc<RwLock<HashMap<u64, Vec<Budget>>>>);
@@ -41,20 +48,6 @@ pub(crate) struct Candidate {
     pub(crate) schedule: Schedule,
     /// The schedule's last choice, and the state in which it is made.
     new: Option<(u64, Choice)>,
-}
-
-/// The new choices that an execution made, each with its state.
-pub(crate) struct NewPath {
-    choices: Vec<(u64, Choice)>,
-    /// The explored state at which the path ends, if any.
-    known: Option<u64>,
-}
-
-impl NewPath {
-    /// Whether the path reached its end without meeting an explored state.
-    pub(crate) fn is_complete(&self) -> bool {
-        self.known.is_none()
-    }
 }
 
 #[derive(Debug, Default)]
@@ -90,35 +83,41 @@ impl Search {
     }
 
     /// Records an execution up to its first explored state, and queues the alternatives at each new choice point.
-    /// `pruned_at` is the state at which the execution was pruned.
-    pub(crate) fn record(&mut self, candidate: &Candidate, visited: &[ChoicePoint], pruned_at: Option<u64>) -> NewPath {
-        let left = self.left(candidate);
-        let mut path = NewPath { choices: candidate.new.into_iter().collect(), known: pruned_at };
-        for (index, visited) in visited.iter().enumerate().skip(candidate.schedule.first_new()) {
-            if self.known.has(visited.state, left) {
-                path.known = Some(visited.state);
+    ///
+    /// `pruned_at` is the state at which the execution was pruned. `describe_end` is called only if the execution has
+    /// met no explored state.
+    pub(crate) fn record<E>(
+        &mut self,
+        candidate: &Candidate,
+        visited: &[ChoicePoint],
+        pruned_at: Option<u64>,
+        describe_end: impl FnOnce() -> Result<Option<String>, E>,
+    ) -> Result<(), E> {
+        let (left, mut explored) = (self.left(candidate), pruned_at);
+        let mut path = Vec::from_iter(candidate.new);
+        for (index, point) in visited.iter().enumerate().skip(candidate.schedule.first_new()) {
+            if self.known.has(point.state, left) {
+                explored = Some(point.state);
                 break;
             }
-            self.known.add(visited.state, left);
-            path.choices.push((visited.state, visited.taken));
-            for option in
-                visited.options.iter().filter(|option| **option != visited.taken && left.covers(option.cost()))
-            {
+            self.known.add(point.state, left);
+            path.push((point.state, point.taken));
+            for option in point.options.iter().filter(|option| **option != point.taken && left.covers(option.cost())) {
                 let schedule = candidate.schedule.with(index, *option);
-                let next = Candidate { schedule, new: Some((visited.state, *option)) };
+                let next = Candidate { schedule, new: Some((point.state, *option)) };
                 self.queue.entry(next.schedule.cost().total()).or_default().push_back(next);
             }
         }
-        self.first = self.first.or(path.choices.first().map(|(state, _)| *state));
-        path
-    }
-
-    pub(crate) fn add_edges(&mut self, path: NewPath, end: Option<String>) {
-        for (number, (state, choice)) in path.choices.iter().enumerate() {
-            let next = path.choices.get(number + 1).map(|(next, _)| *next).or(path.known);
-            let next = next.map_or_else(|| Next::End(end.clone().unwrap_or_default()), Next::State);
-            self.graph.add(*state, *choice, next);
+        self.first = self.first.or(path.first().map(|(state, _)| *state));
+        let end = match explored {
+            Some(state) => Next::State(state),
+            None => Next::End(describe_end()?.unwrap_or_default()),
+        };
+        let successors = path.iter().skip(1).map(|(state, _)| Next::State(*state)).chain([end]);
+        for (&(state, choice), next) in path.iter().zip(successors) {
+            self.graph.add(state, choice, next);
         }
+        Ok(())
     }
 
     /// Returns the number of schedules that reach each end, and the number of (state, budget) pairs.

@@ -13,6 +13,7 @@ use std::time::Duration;
 type Check = Box<dyn Fn(&End) -> bool + Send + Sync>;
 
 /// The options that [`Explore`](crate::Explore) collects, apart from the sagas.
+#[derive(Default)]
 pub(crate) struct Setup {
     pub(crate) declared: HashMap<&'static str, Declared>,
     pub(crate) messages: Vec<Message>,
@@ -37,9 +38,10 @@ pub(crate) struct Setup {
     pub(crate) described: [OnceLock<Vec<(DefinitionRow, String)>>; 2],
 }
 
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, Default)]
 pub(crate) enum Starter {
     /// By a worker, which keeps the lease.
+    #[default]
     Worker,
     /// By a program inside its transaction, with an optional delay.
     Caller(Option<Duration>),

@@ -4,9 +4,7 @@
 //! IDs, absolute times and the history of settled steps.
 
 use super::context::Context;
-use super::world::World;
 use saga_engine::authoring::{FailureReport, Found, StepErrorRecord};
-use saga_model::contract::StepContract;
 use saga_model::decide::Outcome;
 use saga_model::journal::{
     Attempts, CallState, Cause, End, Entry, Phase, ReviewKind, Run, RunPhase, StepState, StepStatus, ValueKind,
@@ -14,21 +12,21 @@ use saga_model::journal::{
 };
 use saga_model::payload::Payload;
 use saga_model::run::{CallNumber, RunId, Timestamp};
-use saga_store::{InboxItem, NewEntry, RunRow};
+use saga_store::{InboxItem, NewEntry};
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::mem::discriminant;
 
 impl Context {
-    /// Hashes the whole simulation as `run` reaches a choice point. `pending` holds the entries that its worker has not
-    /// committed yet.
+    /// Hashes the whole simulation as `run` reaches a choice point, or returns 0 if no hash is needed. `pending` holds
+    /// the entries that its worker has not committed yet.
     pub(crate) async fn state_hash(&self, run: RunId, label: &str, pending: &[NewEntry]) -> u64 {
+        if !self.chooser.needs_state_hash() {
+            return 0;
+        }
         let rows = self.run_rows().await;
-        let now = self.now();
         let run_ids: Vec<String> = rows.iter().map(|row| row.run.to_string()).collect();
-        let mut state = StateHasher { run_ids: &run_ids, now, context: self, hasher: DefaultHasher::new() };
-        label.hash(&mut state.hasher);
-        rows.iter().position(|row| row.run == run).hash(&mut state.hasher);
-        state.world(&self.world);
+        let mut state = StateHasher { run_ids: &run_ids, now: self.now(), context: self, hasher: DefaultHasher::new() };
+        state.add((label, rows.iter().position(|row| row.run == run), self.world.digest(&run_ids)));
         if let Some(schedules) = self.store.schedules().filter(|_| self.is_scheduled) {
             for schedule in schedules.schedules_from("", 1).await.unwrap_or_default() {
                 state.until(schedule.due);
@@ -46,20 +44,23 @@ impl Context {
             non_blocking.sort_unstable();
             state.add(non_blocking);
         }
-        self.chooser.frozen_work().hash(&mut state.hasher);
-        self.chooser.was_cancelled().hash(&mut state.hasher);
+        state.add((self.chooser.frozen_work(), self.chooser.was_cancelled()));
         for (number, _) in self.messages.iter().enumerate().filter(|(_, message)| message.times.is_some()) {
-            self.chooser.arrivals(number).hash(&mut state.hasher);
+            state.add(self.chooser.arrivals(number));
         }
         for row in &rows {
             let uncommitted = if row.run == run { pending } else { &[] };
-            state.row(row, row.run == run);
+            // Only repeated crashes matter, so nearby claim counts hash the same.
+            state.add((row.quarantined.is_some(), row.claims / 3));
+            if row.run != run {
+                state.until(row.due);
+            }
             let inbox = self.store.inbox(row.run, 0, u32::MAX).await.unwrap_or_default();
             let _ = self.with_run(row.run, |folded| state.run(folded, uncommitted, &inbox)).await;
         }
         if rows.is_empty() {
             // The run is being created.
-            pending.iter().for_each(|entry| entry.kind.hash(&mut state.hasher));
+            pending.iter().for_each(|entry| state.add(entry.kind));
         }
         state.hasher.finish()
     }
@@ -78,18 +79,6 @@ impl StateHasher<'_> {
         value.hash(&mut self.hasher);
     }
 
-    fn world(&mut self, world: &World) {
-        self.add(world.digest(self.run_ids));
-    }
-
-    fn row(&mut self, row: &RunRow, is_current: bool) {
-        // Only repeated crashes matter, so nearby claim counts hash the same.
-        self.add((row.quarantined.is_some(), row.claims / 3));
-        if !is_current {
-            self.until(row.due);
-        }
-    }
-
     /// Hashes the remaining time on a logarithmic scale, because small differences in a long wait do not matter.
     fn until(&mut self, until: Option<Timestamp>) {
         self.add(until.map(|until| until.since(self.now).as_secs().checked_ilog2()));
@@ -102,15 +91,11 @@ impl StateHasher<'_> {
 
     fn text(&mut self, bytes: &[u8]) {
         let text = std::str::from_utf8(bytes).unwrap_or_default();
-        match self.run_ids.iter().any(|name| text.contains(name)) {
-            false => self.add(bytes),
-            true => {
-                let normalized =
-                    |text: String, (number, name): (usize, &String)| text.replace(name, &format!("run {number}"));
-                let normalized = self.run_ids.iter().enumerate().fold(text.to_owned(), normalized);
-                self.add(normalized);
-            }
+        if !self.run_ids.iter().any(|id| text.contains(id)) {
+            return self.add(bytes);
         }
+        let replace = |text: String, (number, id): (usize, &String)| text.replace(id, &format!("run {number}"));
+        self.add(self.run_ids.iter().enumerate().fold(text.to_owned(), replace));
     }
 
     fn payload(&mut self, payload: &Payload) {
@@ -155,11 +140,7 @@ impl StateHasher<'_> {
         if let Some(review) = run.open_review() {
             self.add((review.call, review.reason.name(), review.actions.len()));
         }
-        let definition = self.context.definitions.get(&*run.saga);
-        for (call, step) in run.steps() {
-            let contract = definition.and_then(|definition| definition.step(&step.step));
-            self.step(run, call, step, contract);
-        }
+        run.steps().for_each(|(call, step)| self.step(run, call, step));
         // Outcomes that the worker has not committed yet.
         for (call, outcome) in self.context.chooser.ended(run.id) {
             if run.step(call).is_some_and(|step| step.running().is_some()) {
@@ -215,7 +196,7 @@ impl StateHasher<'_> {
         }
     }
 
-    fn step(&mut self, run: &Run, call: CallNumber, step: &StepState, contract: Option<&StepContract>) {
+    fn step(&mut self, run: &Run, call: CallNumber, step: &StepState) {
         let is_settled = step.undone.is_some() || step.consumed_by.is_some() || step.kept;
         self.add((&step.step, step.consumed_by, step.undone.is_some(), step.kept, step.neutralise));
         self.add(step.child.map(|child| (child.recalled, child.gone)));
@@ -231,6 +212,7 @@ impl StateHasher<'_> {
             StepStatus::Failed { error: StepErrorRecord::Failed(error) } => self.payload(error),
             StepStatus::Failed { error: StepErrorRecord::Unanswered(message) } => self.add(message),
             StepStatus::Open => {
+                let contract = self.context.contract_named(run, &step.step);
                 self.payload(&step.inputs);
                 self.attempts(&step.forward);
                 self.attempts(&step.check);
@@ -275,8 +257,8 @@ impl StateHasher<'_> {
     }
 
     fn attempts(&mut self, attempts: &Attempts) {
-        let Attempts { started: _, failed, lost, running, again, last, look, urge } = attempts;
-        self.add((failed, lost, running, look.as_ref().map(discriminant), discriminant(urge)));
+        let Attempts { started: _, failed, lost, running, again, last, look, urge: retry_cause } = attempts;
+        self.add((failed, lost, running, look.as_ref().map(discriminant), discriminant(retry_cause)));
         self.until(*again);
         if let Some((report, error)) = last.as_deref() {
             self.failure(report, error.as_ref());

@@ -48,14 +48,15 @@ impl SimulatedStore {
         Ok(results)
     }
 
-    /// Commits an append, and applies `effect` if it is accepted.
-    pub(crate) async fn commit_with(
+    /// Commits an append, together with the start of the next turn if there is one. Applies `effect` if it is accepted.
+    pub(crate) async fn commit_append(
         &self,
         append: Append,
+        next_turn: Option<NewRun>,
         effect: &(impl Fn() + Sync),
     ) -> Result<Result<Written, Refused>, StoreError> {
-        let mut results = self.commit_with_faults(vec![Write::Append(append)], None, effect).await?;
-        results.pop().ok_or_else(no_result)
+        let mut results = self.commit_with_faults(vec![Write::Append(append)], next_turn, effect).await?;
+        results.pop().ok_or_else(|| StoreError::Unavailable("the simulated store returned no result".to_owned()))
     }
 
     async fn commit_with_faults(
@@ -94,8 +95,7 @@ impl SimulatedStore {
             options.extend(events::before_commit(context, append).await);
         }
         // The pending entries are recorded nowhere else, so they must be part of the state hash.
-        let state =
-            if context.chooser.needs_state_hash() { context.state_hash(run, &description, entries).await } else { 0 };
+        let state = context.state_hash(run, &description, entries).await;
         let choice = context.chooser.at(format!("worker {} commits {description}", self.worker), options, state).await;
         if matches!(choice, Choice::DieBefore | Choice::DieAfter | Choice::Freeze) {
             context.excuse_lost_worker();
@@ -112,23 +112,20 @@ impl SimulatedStore {
                 context.chooser.gate(self.worker).await;
             }
             Choice::Disconnect => context.disconnect(self.worker).await,
-            Choice::Cancel => context.cancel(run).await,
-            Choice::Deadline => {
-                if let Some(deadline) = definition.and_then(|definition| definition.deadline) {
-                    // A healthy worker would have renewed its leases during the skipped time.
-                    context.clock.skip(deadline + Duration::from_secs(1));
-                    context.record().jumped_to = Some(context.now());
-                    // The worker's timers do not see the jump, so excuse their delay.
-                    context.excuse_lost_worker();
-                    if context.has_events {
-                        context.change();
-                    }
-                    if let Some(worker) = context.store.run(run).await?.and_then(|row| row.worker) {
-                        context.store.renew(&worker, context.lease).await?;
-                    }
+            Choice::Cancel | Choice::Post(_) => context.send(run, choice).await,
+            Choice::Deadline if let Some(deadline) = definition.and_then(|definition| definition.deadline) => {
+                // A healthy worker would have renewed its leases during the skipped time.
+                context.clock.skip(deadline + Duration::from_secs(1));
+                context.record().jumped_to = Some(context.now());
+                // The worker's timers do not see the jump, so excuse their delay.
+                context.excuse_lost_worker();
+                if context.has_events {
+                    context.change();
+                }
+                if let Some(worker) = context.store.run(run).await?.and_then(|row| row.worker) {
+                    context.store.renew(&worker, context.lease).await?;
                 }
             }
-            Choice::Post(message) => context.send(run, message).await,
             Choice::Event(event) => events::perform(context, event).await,
             _ => {}
         }
@@ -207,10 +204,6 @@ impl SimulatedStore {
     }
 }
 
-fn no_result() -> StoreError {
-    StoreError::Unavailable("the simulated store returned no result".to_owned())
-}
-
 fn describe_entries(entries: &[NewEntry]) -> String {
     let describe = |entry: &NewEntry| match &entry.step {
         Some(step) => format!("{} of {step}", entry.kind),
@@ -245,8 +238,7 @@ impl Store for SimulatedStore {
             if self.context.with_run(append.run, |run| run.turn >= self.context.turns).await.unwrap_or(true) {
                 (next.then, next.head.state) = (LeaseAction::Release(Due::Never), State::Waiting);
             }
-            let mut results = self.commit_with_faults(vec![Write::Append(append)], Some(next), &|| ()).await?;
-            results.pop().ok_or_else(no_result)
+            self.commit_append(append, Some(next), &|| ()).await
         })
     }
 
@@ -285,7 +277,7 @@ impl Store for SimulatedStore {
                 deploys::claimed(context, self.generation);
                 // Idle simulated workers do not renew, so others would consider this one lost and take its share of a
                 // limit.
-                if context.has_events && context.limits().next().is_some() {
+                if context.has_events && context.sagas.limits().next().is_some() {
                     context.store.renew(&worker, lease).await?;
                     context.changed.notify_waiters();
                 }

@@ -6,10 +6,10 @@
 //! The public methods take the key as a step sends it. The crate's own methods take the request's name, from
 //! [`World::sent_as`], and cover all forms of its key.
 
+use super::record::hash;
 use saga_model::key::{KeyForm, KeyTarget};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
-use std::hash::{DefaultHasher, Hash, Hasher};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 /// The start key of the explored run, which makes a retried start idempotent.
@@ -125,6 +125,7 @@ impl World {
         had_no_overlap
     }
 
+    /// Locks the ledger on behalf of a step, and counts the access.
     fn ledger(&self) -> MutexGuard<'_, Ledger> {
         let mut ledger = self.0.locked();
         ledger.accesses += 1;
@@ -137,8 +138,10 @@ impl World {
         self.0.locked().requests.entry(name).or_insert_with(|| (key.clone(), target));
     }
 
-    /// Returns the ledger key for a key that a step uses. The other forms are computed only for an unknown key.
-    fn entry_for(&self, ledger: &mut Ledger, text: &str) -> String {
+    /// Returns the ledger, and the entry for a key that a step uses. The other forms are computed only for an unknown
+    /// key.
+    fn entry_for(&self, text: &str) -> (MutexGuard<'_, Ledger>, String) {
+        let mut ledger = self.ledger();
         if !ledger.requests.contains_key(text) && !ledger.aliases.contains_key(text) {
             // The function passed to `.keys(..)` may only handle long keys.
             let is_sent_as = |key: &str| {
@@ -152,15 +155,15 @@ impl World {
             ledger.aliases.extend(alias);
         }
         let name = ledger.name_of(text);
-        if ledger.in_any_form.contains(name) { name } else { text }.to_owned()
+        let key = if ledger.in_any_form.contains(name) { name } else { text }.to_owned();
+        (ledger, key)
     }
 
     /// Applies an effect at a service that deduplicates by key.
     ///
     /// Returns `false` if the effect already exists or has been reverted.
     pub fn apply(&self, key: &str) -> bool {
-        let mut ledger = self.ledger();
-        let key = self.entry_for(&mut ledger, key);
+        let (mut ledger, key) = self.entry_for(key);
         ledger.sent.push(key.clone());
         let effect = ledger.effects.entry(key).or_default();
         let new = effect.count == 0 && !effect.reverted;
@@ -170,8 +173,7 @@ impl World {
 
     /// Applies an effect at a service that ignores keys. Each call adds another effect.
     pub fn add(&self, key: &str) {
-        let mut ledger = self.ledger();
-        let key = self.entry_for(&mut ledger, key);
+        let (mut ledger, key) = self.entry_for(key);
         ledger.sent.push(key.clone());
         ledger.effects.entry(key).or_default().count += 1;
     }
@@ -180,8 +182,7 @@ impl World {
     ///
     /// Returns whether an effect existed.
     pub fn revert(&self, key: &str) -> bool {
-        let mut ledger = self.ledger();
-        let key = self.entry_for(&mut ledger, key);
+        let (mut ledger, key) = self.entry_for(key);
         let effect = ledger.effects.entry(key).or_default();
         let existed = effect.count > 0;
         *effect = Effect { count: 0, reverted: true, ..*effect };
@@ -195,8 +196,7 @@ impl World {
 
     /// Returns how many effects exist under this key.
     pub fn times(&self, key: &str) -> u32 {
-        let mut ledger = self.ledger();
-        let key = self.entry_for(&mut ledger, key);
+        let (ledger, key) = self.entry_for(key);
         ledger.effects.get(&key).map_or(0, |effect| effect.count)
     }
 
@@ -289,8 +289,7 @@ impl World {
 
     /// Records a request in flight, so that the state differs from one in which the request was lost.
     pub(crate) fn mark_in_flight(&self, key: &str) {
-        let mut ledger = self.0.locked();
-        ledger.effects.entry(key.to_owned()).or_default().in_flight += 1;
+        self.0.locked().effects.entry(key.to_owned()).or_default().in_flight += 1;
     }
 
     pub(crate) fn mark_arrived(&self, key: &str) {
@@ -311,17 +310,14 @@ impl World {
     /// Hashes the effects, with run IDs replaced by their positions.
     pub(crate) fn digest(&self, runs: &[String]) -> u64 {
         let ledger = self.0.locked();
-        let effects = &ledger.effects;
         let normalized = |text: &'_ String| {
             let alias = ledger.aliases.get(text).map(|(name, form)| format!("{name} {form:?}"));
             let key = alias.as_ref().unwrap_or(text);
             let known = runs.iter().enumerate().find_map(|(number, run)| Some((number, key.strip_prefix(&**run)?)));
             known.map_or_else(|| (None, key.clone()), |(number, rest)| (Some(number), rest.to_owned()))
         };
-        let mut entries: Vec<_> = effects.iter().map(|(key, effect)| (normalized(key), effect)).collect();
+        let mut entries: Vec<_> = ledger.effects.iter().map(|(key, effect)| (normalized(key), effect)).collect();
         entries.sort_by(|left, right| left.0.cmp(&right.0));
-        let mut hasher = DefaultHasher::new();
-        entries.hash(&mut hasher);
-        hasher.finish()
+        hash(entries)
     }
 }

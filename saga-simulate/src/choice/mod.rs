@@ -129,16 +129,10 @@ impl FromStr for Choice {
     type Err = String;
     fn from_str(text: &str) -> Result<Choice, String> {
         let numbered = |prefix| text.strip_prefix(prefix).and_then(|number: &str| number.parse().ok());
-        if let Some(message) = numbered("post-") {
-            return Ok(Choice::Post(message));
-        }
-        if let Some(message) = numbered("receive-") {
-            return Ok(Choice::Receive(message));
-        }
-        let known = NAMES.iter().find(|(_, name)| *name == text).map(|(choice, _)| *choice);
-        known
-            .or_else(|| text.parse().ok().map(Choice::Event))
-            .ok_or_else(|| format!("`{text}` is nothing that can happen in a schedule"))
+        let named = || NAMES.iter().find(|(_, name)| *name == text).map(|(choice, _)| *choice);
+        let message = numbered("post-").map(Choice::Post).or_else(|| numbered("receive-").map(Choice::Receive));
+        let choice = message.or_else(named).or_else(|| text.parse().ok().map(Choice::Event));
+        choice.ok_or_else(|| format!("`{text}` is nothing that can happen in a schedule"))
     }
 }
 
@@ -180,12 +174,10 @@ impl FromStr for Schedule {
             Ok((point, choice.parse()?))
         };
         let choices: Vec<(usize, Choice)> = text.split_whitespace().map(parse_item).collect::<Result<_, String>>()?;
-        match choices.windows(2).find(|pair| pair[0].0 >= pair[1].0) {
-            Some(pair) => {
-                Err(format!("place {} stands behind place {}: each once, in ascending order", pair[1].0, pair[0].0))
-            }
-            None => Ok(Schedule(choices)),
+        if let Some([(earlier, _), (later, _)]) = choices.windows(2).find(|pair| pair[0].0 >= pair[1].0) {
+            return Err(format!("place {later} stands behind place {earlier}: each once, in ascending order"));
         }
+        Ok(Schedule(choices))
     }
 }
 

@@ -43,7 +43,7 @@ impl Adoptable {
         let is_known = |call| event.kind == Kind::Adopt || call < event.call();
         let evidence =
             steps().map(|(call, step, output)| (step.name, key(*call), is_known(*call).then(|| output.clone())));
-        if !context.sagas.adopt(&context.world, evidence.collect(), &context.person()).await.unwrap_or(false) {
+        if !context.sagas.adopt(&context.world, evidence.collect(), &context.person()).await {
             return;
         }
         let Ok(Some(row)) = context.store.find("", KEY).await else { return };

@@ -26,15 +26,12 @@ pub(super) async fn perform(context: &Context, runs: &Runs) -> Result<(), Client
     // The explored run, in its latest turn.
     let latest = std::iter::successors(runs.first(), |turn| runs.by_id(turn.next_turn?)).last();
     if latest.is_some_and(RunSnapshot::is_open) {
-        match context.sagas.read(client).await {
-            Ok(after) if after == before => {}
-            Ok(_) => {
-                context.chooser.report_violation("archiving has changed the state that an open run shows".to_owned())
-            }
-            Err(error) => {
-                context.chooser.report_violation(format!("archiving has removed what an open run needs: {error}"))
-            }
-        }
+        let violation = match context.sagas.read(client).await {
+            Ok(after) if after == before => return Ok(()),
+            Ok(_) => "archiving has changed the state that an open run shows".to_owned(),
+            Err(error) => format!("archiving has removed what an open run needs: {error}"),
+        };
+        context.chooser.report_violation(violation);
     }
     Ok(())
 }

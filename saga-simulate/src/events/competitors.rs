@@ -3,6 +3,7 @@
 use crate::choice::event::{Event, Kind};
 use crate::context::Context;
 use crate::record::{Generation, Rollout};
+use crate::sagas::SagaSet;
 use saga_engine::ClientError;
 use saga_model::contract::Limit;
 
@@ -10,10 +11,9 @@ use saga_model::contract::Limit;
 const MAX_COMPETITORS: u32 = 2;
 
 pub(super) fn options(context: &Context) -> Option<Event> {
-    let is_contested = context.sagas.declarations().iter().any(|saga| saga.alone.is_some() || !saga.limits.is_empty());
     let record = context.record();
     let is_new = record.rollout.generations() == [Generation::New] || record.rollout == Rollout::Overlap;
-    (is_contested && is_new && record.competitors.is_empty()).then(|| Kind::Compete.event())
+    (context.sagas.is_contested() && is_new && record.competitors.is_empty()).then(|| Kind::Compete.event())
 }
 
 /// Returns how many attempts a limit admits before one has to wait.
@@ -22,17 +22,16 @@ fn width(limit: Limit) -> Option<u32> {
 }
 
 /// Returns how many competitors fill the narrowest limit, or one if there is only an `alone` key.
-fn count(limits: impl Iterator<Item = Limit>) -> u32 {
-    limits.filter_map(width).min().unwrap_or(1).min(MAX_COMPETITORS)
+fn count(sagas: &SagaSet) -> u32 {
+    sagas.limits().filter_map(width).min().unwrap_or(1).min(MAX_COMPETITORS)
 }
 
-pub(crate) fn has_spare_capacity(mut limits: impl Iterator<Item = Limit> + Clone) -> bool {
-    let competitors = count(limits.clone());
-    limits.any(|limit| width(limit) > Some(competitors))
+pub(crate) fn has_spare_capacity(sagas: &SagaSet) -> bool {
+    sagas.limits().any(|limit| width(limit) > Some(count(sagas)))
 }
 
 pub(super) async fn start(context: &Context) -> Result<(), ClientError> {
-    for number in 0..count(context.limits()) {
+    for number in 0..count(&context.sagas) {
         let run = context.sagas.start(&context.operators.client, &format!("competitor {number}"), None).await?;
         context.record().competitors.insert(run);
     }

@@ -4,13 +4,13 @@
 
 use crate::choice::event::{Event, Kind};
 use crate::context::Context;
-use crate::record::{Generation, Rollout};
+use crate::record::{Generation, Record, Rollout};
 use crate::runs::Runs;
 use crate::world::KEY;
 use saga_engine::ClientError;
 
 pub(super) fn before_start(context: &Context) -> Option<Event> {
-    (!context.sagas.old_declarations().is_empty()).then(|| Kind::StartOld.event())
+    (!context.sagas.old_declarations.is_empty()).then(|| Kind::StartOld.event())
 }
 
 pub(super) fn next_step(context: &Context, runs: &Runs) -> Option<Event> {
@@ -26,46 +26,41 @@ pub(super) fn options(context: &Context, runs: &Runs) -> Vec<Event> {
             kinds.extend(can_stop.then_some(Kind::Rollback));
         }
         // Restarting an idle worker can only affect rate limits.
-        kinds.extend((can_stop && context.limits().any(|limit| limit.rate.is_some())).then_some(Kind::Restart));
+        kinds.extend((can_stop && context.sagas.limits().any(|limit| limit.rate.is_some())).then_some(Kind::Restart));
     }
     kinds.into_iter().map(Kind::event).collect()
 }
 
 pub(super) async fn perform(context: &Context, runs: &Runs, kind: Kind) -> Result<(), ClientError> {
-    {
-        let mut record = context.record();
-        match kind {
-            Kind::StartOld => record.rollout = Rollout::Before,
-            Kind::Deploy => record.rollout = Rollout::Deployed,
-            Kind::Overlap => (record.rollout, record.has_rolled_back) = (Rollout::Overlap, true),
-            Kind::Rollback => {
-                (record.rollout, record.has_rolled_back) = (Rollout::RolledBack, true);
-                record.stopping = Some(Generation::New);
-            }
-            _ => {
-                record.restarts += 1;
-                record.stopping = record.rollout.generations().first().copied();
-            }
+    advance(&mut context.record(), kind);
+    if kind == Kind::Deploy { retry_start(context, runs).await } else { Ok(()) }
+}
+
+fn advance(record: &mut Record, kind: Kind) {
+    record.has_rolled_back |= matches!(kind, Kind::Overlap | Kind::Rollback);
+    match kind {
+        Kind::StartOld => record.rollout = Rollout::Before,
+        Kind::Deploy => record.rollout = Rollout::Deployed,
+        Kind::Overlap => record.rollout = Rollout::Overlap,
+        Kind::Rollback => (record.rollout, record.stopping) = (Rollout::RolledBack, Some(Generation::New)),
+        _ => {
+            record.restarts += 1;
+            record.stopping = record.rollout.generations().first().copied();
         }
     }
-    if kind == Kind::Deploy {
-        retry_start(context, runs).await?;
-    }
-    Ok(())
 }
 
 /// Checks that a caller who retries its start with the new code gets the existing run.
 async fn retry_start(context: &Context, runs: &Runs) -> Result<(), ClientError> {
     let Some(first) = runs.first().filter(|first| !context.is_archived(first.id)) else { return Ok(()) };
     let inputs = context.sagas.prepare_run(Generation::New, context.now(), None)?.run.inputs;
-    let is_continued = context.sagas.declarations().first().is_some_and(|new| new.runs(&first.saga, first.version));
+    let is_continued = context.sagas.declarations.first().is_some_and(|new| new.runs(&first.saga, first.version));
     if is_continued
         && inputs.same_value(&first.inputs)
         && let Err(error) = context.sagas.start(&context.operators.client, KEY, context.delay).await
     {
-        context
-            .chooser
-            .report_violation(format!("a start that is retried after the deploy does not return its run: {error}"));
+        let violation = format!("a start that is retried after the deploy does not return its run: {error}");
+        context.chooser.report_violation(violation);
     }
     Ok(())
 }

@@ -3,20 +3,17 @@
 use super::reviews::approve;
 use crate::choice::Choice;
 use crate::choice::event::{Event, Kind};
-use crate::context::Context;
+use crate::context::{Context, Message};
 use crate::record::{Sent, Topic};
-use crate::runs::{RunSnapshot, Runs};
+use crate::runs::{RunSnapshot, Runs, signal_waits};
 use saga_engine::ClientError;
-use saga_model::journal::{Reason, WaitKind, WaitName};
+use saga_model::journal::{Reason, WaitName};
 use saga_model::run::{CallNumber, RunId, Timestamp};
 use saga_store::ReviewRow;
 use std::time::Duration;
 
 fn awaited(run: &RunSnapshot) -> impl Iterator<Item = (CallNumber, &str)> {
-    run.open_waits().filter(|_| run.is_forward()).filter_map(|(call, wait)| match &wait.kind {
-        WaitKind::Signal { name, .. } => Some((call, name.as_str())),
-        WaitKind::Sleep { .. } => None,
-    })
+    signal_waits(run).filter(|_| run.is_forward())
 }
 
 fn answer_review(reviews: &[ReviewRow], run: RunId, call: CallNumber) -> Option<&ReviewRow> {
@@ -29,37 +26,31 @@ fn first_timer(run: &RunSnapshot) -> Option<Timestamp> {
 
 /// Returns the first signal wait without a response, and the possible responses.
 pub(super) fn prompt(context: &Context, runs: &Runs, reviews: &[ReviewRow]) -> Option<(RunId, String, Vec<Choice>)> {
-    let (position, run, call, name) = runs.iter().enumerate().find_map(|(position, run)| {
+    let (run, (call, name)) = runs.iter().find_map(|run| {
         let is_new = |(call, _): &(CallNumber, &str)| !context.record().handled.contains(&(run.id, Topic::Wait(*call)));
-        awaited(run).find(is_new).map(|(call, name)| (position, run, call, name))
+        Some((run, awaited(run).find(is_new)?))
     })?;
     context.record().handled.insert((run.id, Topic::Wait(call)));
     let messages = context.messages_for(|signal| WaitName(name).is_for(signal));
     let mut options: Vec<Choice> = messages.iter().copied().map(Choice::Receive).collect();
     if answer_review(reviews, run.id, call).is_some() {
-        options.extend(messages.iter().map(|message| Choice::Event(Kind::Answer.of(position).at(call).with(*message))));
+        options.extend(messages.iter().map(|message| Choice::Event(run.event(Kind::Answer).at(call).with(*message))));
     }
     options.push(Choice::Nothing);
     Some((run.id, format!("the run waits for {name}"), options))
 }
 
-pub(super) fn options(
-    context: &Context,
-    runs: &Runs,
-    position: usize,
-    run: &RunSnapshot,
-    reviews: &[ReviewRow],
-) -> Vec<Event> {
+pub(super) fn options(context: &Context, runs: &Runs, run: &RunSnapshot, reviews: &[ReviewRow]) -> Vec<Event> {
     let mut events = Vec::new();
     if run.is_open() && context.record().messages.iter().any(|sent| sent.run == run.id && !sent.is_dropped) {
-        events.push(Kind::Resend.of(position));
+        events.push(run.event(Kind::Resend));
     }
     // A late answer needs all workers to be down until the timer expires, so none may hold a run.
     let can_be_down = !context.is_scheduled && runs.iter().all(|run| run.row.worker.is_none());
     if can_be_down && first_timer(run).is_some() && !context.record().may_delay_runs() {
         for (call, name) in awaited(run).filter(|(call, _)| answer_review(reviews, run.id, *call).is_some()) {
             let messages = context.messages_for(|signal| WaitName(name).is_for(signal));
-            events.extend(messages.into_iter().map(|message| Kind::AnswerLate.of(position).at(call).with(message)));
+            events.extend(messages.into_iter().map(|message| run.event(Kind::AnswerLate).at(call).with(message)));
         }
     }
     events
@@ -105,9 +96,8 @@ pub(super) async fn send(context: &Context, run: RunId, message: usize) -> Resul
     }
     if delivered == Some(false) {
         let name = context.messages[message].name;
-        context.chooser.report_violation(format!(
-            "`{name}` was accepted and dropped as a duplicate, although the run does not have it"
-        ));
+        let violation = format!("`{name}` was accepted and dropped as a duplicate, although the run does not have it");
+        context.chooser.report_violation(violation);
     }
     Ok(())
 }
@@ -116,21 +106,17 @@ pub(super) async fn send(context: &Context, run: RunId, message: usize) -> Resul
 pub(super) async fn resend(context: &Context, run: &RunSnapshot) -> Result<(), ClientError> {
     let last = context.record().messages.iter().rfind(|sent| sent.run == run.id && !sent.is_dropped).cloned();
     let Some(Sent { message, id, .. }) = last else { return Ok(()) };
-    let name = context.messages[message].name;
+    let Message { name, body, .. } = &context.messages[message];
     if deliver(context, run.id, message, &id).await? == Some(true) {
         context.chooser.report_violation(format!("`{name}` was delivered twice under one deduplication ID"));
     }
     let signals = context.declarations(run).map(|declared| declared.definition.signals()).unwrap_or_default();
-    let other = context
-        .messages
-        .iter()
-        .position(|other| signals.contains(&other.name) && other.body != context.messages[message].body);
+    let other = context.messages.iter().position(|other| signals.contains(&other.name) && other.body != *body);
     if let Some(other) = other
         && deliver(context, run.id, other, &id).await? == Some(false)
     {
-        context.chooser.report_violation(format!(
-            "another message under the deduplication ID of `{name}` was accepted and dropped"
-        ));
+        let violation = format!("another message under the deduplication ID of `{name}` was accepted and dropped");
+        context.chooser.report_violation(violation);
     }
     Ok(())
 }

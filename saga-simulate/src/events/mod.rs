@@ -48,12 +48,10 @@ pub(super) async fn before_commit(context: &Context, append: &Append) -> Vec<Cho
 
 fn at_any_time(context: &Context, runs: &Runs) -> Vec<Event> {
     let mut events = Vec::from_iter(competitors::options(context));
-    for (position, run) in runs.iter().enumerate() {
-        if is_explored(context, run.id) && !context.is_past_last_turn(run) {
-            events.extend(reports::options(context, runs, position, run));
-            events.extend(pauses::options(context, runs, position, run));
-            events.extend(rewinds::options(position, run));
-        }
+    for run in runs.iter().filter(|run| is_explored(context, run.id) && !context.is_past_last_turn(run)) {
+        events.extend(reports::options(context, runs, run));
+        events.extend(pauses::options(context, runs, run));
+        events.extend(rewinds::options(run));
     }
     events
 }
@@ -65,9 +63,9 @@ pub(super) async fn when_idle(context: &Context, runs: &Runs) -> Vec<Choice> {
         events.extend(deploys::options(context, runs));
         events.extend(archive::options(context, runs));
         let reviews = context.open_reviews().await;
-        for (position, run) in runs.iter().enumerate().filter(|(_, run)| is_explored(context, run.id)) {
-            events.extend(reports::discrepancies(context, runs, position, run));
-            events.extend(messages::options(context, runs, position, run, &reviews));
+        for run in runs.iter().filter(|run| is_explored(context, run.id)) {
+            events.extend(reports::discrepancies(context, runs, run));
+            events.extend(messages::options(context, runs, run, &reviews));
         }
         reduction::filter_idle_events(context, &mut events);
     }
@@ -107,23 +105,18 @@ pub(super) async fn forget_closed_topics(context: &Context, runs: &Runs) {
 
 /// Finishes a deploy or ends the pauses, once nothing else can happen. Returns whether that changed anything.
 pub(super) async fn release(context: &Context, runs: &Runs) -> bool {
-    let released = match deploys::finish(context, runs) {
-        true => Ok(true),
-        false => pauses::resume_all(context, runs).await,
-    };
+    let released = if deploys::finish(context, runs) { Ok(true) } else { pauses::resume_all(context, runs).await };
     report_failure(context, "a resume", released).unwrap_or(false)
 }
 
 pub(super) async fn perform(context: &Context, event: Event) {
     let runs = context.runs().await;
-    let before = match runs.get(usize::from(event.run)) {
-        Some(run) => (run.id, run.row.inbox_last),
-        None => (RunId(uuid::Uuid::nil()), 0),
-    };
+    let target = runs.get(usize::from(event.run));
+    let (run, before) = target.map_or((RunId(uuid::Uuid::nil()), 0), |run| (run.id, run.row.inbox_last));
     report_failure(context, event.name(), Box::pin(dispatch(context, &runs, event)).await);
-    let (run, last) = (before.0, context.inbox_last(before.0).await);
+    let last = context.inbox_last(run).await;
     if event.kind != Kind::Resend {
-        context.record().accepted.extend((before.1 + 1..=last).map(|item| (run, item, event.name())));
+        context.record().accepted.extend((before + 1..=last).map(|item| (run, item, event.name())));
     }
     context.change();
     context.chooser.wake_driver.notify_one();

@@ -12,17 +12,17 @@ use std::time::Duration;
 /// Long enough for retries to become due and for most rate limits to reset.
 const SAGA_PAUSE: Duration = Duration::from_secs(2 * 3_600);
 
-pub(super) fn options(context: &Context, runs: &Runs, position: usize, run: &RunSnapshot) -> Vec<Event> {
+pub(super) fn options(context: &Context, runs: &Runs, run: &RunSnapshot) -> Vec<Event> {
     let record = context.record();
     let mut events = Vec::new();
     if run.is_open() && record.pauses.iter().all(|pause| pause.run != run.id) {
-        events.push(Kind::Pause.of(position));
+        events.push(run.event(Kind::Pause));
     }
     let first_of_its_saga = runs.iter().find(|other| other.is_open() && other.row.definition == run.row.definition);
     // A cron schedule skips the times that it misses, which its invariant would report as lost runs.
     if record.saga_pause.is_none() && !context.is_scheduled && first_of_its_saga.is_some_and(|first| first.id == run.id)
     {
-        events.push(Kind::PauseSaga.of(position));
+        events.push(run.event(Kind::PauseSaga));
     }
     events
 }
@@ -32,7 +32,8 @@ pub(super) fn prompt(context: &Context, runs: &Runs) -> Option<(RunId, String, V
     let mut record = context.record();
     let pause = record.pauses.iter_mut().find(|pause| !pause.is_handled)?;
     pause.is_handled = true;
-    let [resume, cancel] = [Kind::Resume, Kind::Cancel].map(|kind| Choice::Event(kind.of(runs.position(pause.run))));
+    let position = runs.by_id(pause.run).map_or(0, |run| run.position);
+    let [resume, cancel] = [Kind::Resume, Kind::Cancel].map(|kind| Choice::Event(kind.of(position)));
     Some((pause.run, "the run is paused".to_owned(), vec![resume, cancel, Choice::Nothing]))
 }
 

@@ -46,20 +46,20 @@ fn calls<'a>(context: &'a Context, run: &'a RunSnapshot) -> impl Iterator<Item =
     })
 }
 
-pub(super) fn truthful_reports(
+/// Returns the truthful reports about a call, as events of the kinds `applied` and `failed`.
+pub(super) fn truthful(
     context: &Context,
-    position: usize,
-    call: Call,
+    run: &RunSnapshot,
+    call: CallNumber,
     applied: Kind,
     failed: Kind,
 ) -> Vec<Event> {
     let record = context.record();
-    let Some(requests) = record.provider.get(&call).filter(|_| !record.missing.contains(&call)) else {
-        return Vec::new();
-    };
+    let requests = record.provider.get(&(run.id, call)).filter(|_| !record.missing.contains(&(run.id, call)));
+    let Some(requests) = requests else { return Vec::new() };
     let failures = (0..requests.failed.len()).rev().take(REPORTED_FAILURES);
-    let failures = failures.map(|index| failed.of(position).at(call.1).with(index));
-    requests.applied.iter().map(|_| applied.of(position).at(call.1)).chain(failures).collect()
+    let failures = failures.map(|index| run.event(failed).at(call).with(index));
+    requests.applied.iter().map(|_| run.event(applied).at(call)).chain(failures).collect()
 }
 
 /// Whether the effect is confirmed, exists, and is relied on by its family.
@@ -70,30 +70,30 @@ fn can_go_missing(context: &Context, runs: &Runs, run: &RunSnapshot, call: CallN
         && !context.world.is_in_flight(&context.world_key(run, call))
 }
 
-pub(super) fn options(context: &Context, runs: &Runs, position: usize, run: &RunSnapshot) -> Vec<Event> {
+pub(super) fn options(context: &Context, runs: &Runs, run: &RunSnapshot) -> Vec<Event> {
     let mut events = Vec::new();
     for (call, step) in calls(context, run) {
-        let reports = truthful_reports(context, position, (run.id, call), Kind::ReportApplied, Kind::ReportFailed);
+        let reports = truthful(context, run, call, Kind::ReportApplied, Kind::ReportFailed);
         if reports.iter().any(|report| report.kind == Kind::ReportFailed) {
-            events.push(Kind::ReportFailedUntimed.of(position).at(call));
+            events.push(run.event(Kind::ReportFailedUntimed).at(call));
         }
         events.extend(reports);
         if can_go_missing(context, runs, run, call, step) {
-            events.push(Kind::ReportMissing.of(position).at(call));
+            events.push(run.event(Kind::ReportMissing).at(call));
         }
     }
     events
 }
 
 /// Returns the events that involve no worker, and therefore need not race with commits.
-pub(super) fn discrepancies(context: &Context, runs: &Runs, position: usize, run: &RunSnapshot) -> Vec<Event> {
+pub(super) fn discrepancies(context: &Context, runs: &Runs, run: &RunSnapshot) -> Vec<Event> {
     let mut events = Vec::new();
     for (call, step) in calls(context, run).filter(|(call, step)| can_go_missing(context, runs, run, *call, step)) {
         let other = step.output().and_then(altered_output).map(|_| Kind::ReportOtherOutput);
         // A second dispute counts as a duplicate of the first, so only a report can reveal a second loss.
         let was_lost = context.record().provider.get(&(run.id, call)).is_some_and(|requests| requests.losses > 0);
         let kinds = (!was_lost).then_some(Kind::Dispute).into_iter().chain([Kind::DisputeAndReport]).chain(other);
-        events.extend(kinds.map(|kind| kind.of(position).at(call)));
+        events.extend(kinds.map(|kind| run.event(kind).at(call)));
     }
     events
 }
@@ -201,9 +201,8 @@ async fn report_and_check(
     context.record().provider.entry((run.id, call)).or_default().has_settled |= !is_dropped;
     if is_new && !is_ambiguous && is_dropped && matches!(reported, Reported::Settles { .. }) {
         let step = run.step(call).map_or("", |step| &step.step);
-        context
-            .chooser
-            .report_violation(format!("a new report about `{step}` ({call}) was accepted, and dropped as a duplicate"));
+        let violation = format!("a new report about `{step}` ({call}) was accepted, and dropped as a duplicate");
+        context.chooser.report_violation(violation);
     }
     Ok(())
 }

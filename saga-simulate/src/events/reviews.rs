@@ -15,7 +15,7 @@ use saga_store::ReviewRow;
 
 /// Returns the first review without a response, and the possible responses.
 pub(super) fn prompt(context: &Context, runs: &Runs, reviews: &[ReviewRow]) -> Option<(RunId, String, Vec<Choice>)> {
-    let (position, run, review) = runs.iter().enumerate().find_map(|(position, run)| {
+    let (run, review) = runs.iter().find_map(|run| {
         let is_ready = |review: &&ReviewRow| {
             // No truthful decision is possible while a request is in flight.
             let is_in_flight =
@@ -24,21 +24,19 @@ pub(super) fn prompt(context: &Context, runs: &Runs, reviews: &[ReviewRow]) -> O
                 && (review.requested.is_none() && !is_in_flight)
                 && !context.record().handled.contains(&(run.id, Topic::Review(review.review)))
         };
-        Some((position, run, reviews.iter().filter(is_ready).min_by_key(|review| review.review)?))
+        Some((run, reviews.iter().filter(is_ready).min_by_key(|review| review.review)?))
     })?;
     context.record().handled.insert((run.id, Topic::Review(review.review)));
     let mut events = Vec::new();
     if review.reason == Reason::Discrepancy {
-        events.extend(review.call.map(|call| Kind::Correct.of(position).at(call)));
-        let root = runs.root(run.id);
-        events.extend(runs.by_id(root).filter(|root| root.is_open()).map(|_| Kind::Cancel.of(runs.position(root))));
+        events.extend(review.call.map(|call| run.event(Kind::Correct).at(call)));
+        events.extend(runs.lineage(run.id).last().filter(|root| root.is_open()).map(|root| root.event(Kind::Cancel)));
     } else {
         let kinds = [Kind::Mark, Kind::Retry, Kind::Verify, Kind::Compensate, Kind::Abandon];
         let is_possible = |kind: &Kind| decision(context, run, review, *kind).is_some();
-        events.extend(kinds.into_iter().filter(is_possible).map(|kind| kind.of(position)));
+        events.extend(kinds.into_iter().filter(is_possible).map(|kind| run.event(kind)));
         if let Some(call) = review.call.filter(|call| run.step(*call).is_some_and(|step| step.key.is_none())) {
-            let call = (run.id, call);
-            events.extend(reports::truthful_reports(context, position, call, Kind::SettleApplied, Kind::SettleFailed));
+            events.extend(reports::truthful(context, run, call, Kind::SettleApplied, Kind::SettleFailed));
         }
     }
     let mut options: Vec<Choice> = [Choice::Nothing].into_iter().chain(events.into_iter().map(Choice::Event)).collect();

@@ -9,9 +9,9 @@ use saga_model::run::CallNumber;
 use saga_operator::Answer;
 
 /// Offers a rewind to every step that still counts. The engine must refuse the invalid ones.
-pub(super) fn options(position: usize, run: &RunSnapshot) -> impl Iterator<Item = Event> {
+pub(super) fn options(run: &RunSnapshot) -> impl Iterator<Item = Event> {
     let steps = run.steps().filter(|(call, _)| run.is_forward() && !run.has_lost(*call));
-    steps.map(move |(call, _)| Kind::Rewind.of(position).at(call))
+    steps.map(|(call, _)| run.event(Kind::Rewind).at(call))
 }
 
 pub(super) async fn perform(
@@ -25,15 +25,12 @@ pub(super) async fn perform(
     if preview.refused.is_some() {
         return Ok(());
     }
-    let answer = match person.rewind(&preview, "simulated").await? {
-        Answer::Proposed { .. } => context.second_person().rewind(&preview, "simulated").await?,
-        answer => {
-            if answer.is_accepted() {
-                approvals::check_single_actor(context, runs, run, &|call| call >= to, "rewound");
-            }
-            answer
-        }
-    };
+    let mut answer = person.rewind(&preview, "simulated").await?;
+    if matches!(answer, Answer::Proposed { .. }) {
+        answer = context.second_person().rewind(&preview, "simulated").await?;
+    } else if answer.is_accepted() {
+        approvals::check_single_actor(context, runs, run, &|call| call >= to, "rewound");
+    }
     if answer.is_accepted() {
         context.record().rewinds.push(preview);
     }

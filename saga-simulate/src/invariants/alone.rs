@@ -4,15 +4,22 @@ use super::commit::Commit;
 use crate::context::Context;
 use crate::record::Generation;
 use crate::runs::{RunSnapshot, Runs};
+use saga_engine::authoring::InputReader;
+use saga_model::exchange::catch_panic;
+
+/// Returns the name and the value of a run's `alone` key.
+fn key_of(context: &Context, run: &RunSnapshot) -> Option<(&'static str, String)> {
+    let (name, value) = context.declarations(run)?.alone?;
+    Some((name, catch_panic(|| value(&InputReader::new(run.id, &run.inputs, &[])?))?.ok()?))
+}
 
 /// Returns the other open runs with the same key. Ancestors and descendants share the key, or they would deadlock.
 fn rivals<'a>(context: &'a Context, runs: &'a Runs, run: &'a RunSnapshot) -> impl Iterator<Item = &'a RunSnapshot> {
-    let key = |run: &RunSnapshot| context.declarations(run)?.key_of(run);
-    let own = key(run);
+    let own = key_of(context, run);
     runs.iter().filter(move |other| {
         let is_related = runs.is_within(run.id, other.id) || runs.is_within(other.id, run.id);
         let is_next_turn = other.previous_turn == Some(run.id);
-        own.is_some() && other.is_open() && !is_related && !is_next_turn && key(other) == own
+        own.is_some() && other.is_open() && !is_related && !is_next_turn && key_of(context, other) == own
     })
 }
 
@@ -29,8 +36,7 @@ fn excludes(
         // A completed child can be undone until its family ends. Until then, only that family may use the key.
         return root != runs.root(run.id) && runs.lineage(holder.id).all(RunSnapshot::is_open);
     }
-    let key = |run: &RunSnapshot| context.declarations(run)?.key_of(run);
-    runs.turns_back_from(holder.id).take_while(|turn| key(turn) == key(holder)).any(has_calls)
+    runs.turns_back_from(holder.id).take_while(|turn| key_of(context, turn) == key_of(context, holder)).any(has_calls)
 }
 
 /// Whether another run holds this run's key.
@@ -49,11 +55,11 @@ pub(super) fn check(context: &Context, runs: &Runs, run: &RunSnapshot, commit: &
     if run.cause.is_some() {
         return None;
     }
-    let (name, value) = context.declarations(run)?.key_of(run)?;
+    let (name, value) = key_of(context, run)?;
     let is_active = |run: &RunSnapshot| context.record().active.contains_key(&run.id);
     let began_on_old = |run: &RunSnapshot| context.record().active.get(&run.id) == Some(&Generation::Old);
     let knew_the_key = |run: &RunSnapshot| {
-        context.sagas.old_declarations().iter().all(|old| old.definition.name != run.saga || old.alone.is_some())
+        context.sagas.old_declarations.iter().all(|old| old.definition.name != run.saga || old.alone.is_some())
     };
     // Runs that were already concurrent when the key was introduced must be allowed to continue. So must a run that may
     // have taken the key before the other's saga had one.
@@ -62,18 +68,14 @@ pub(super) fn check(context: &Context, runs: &Runs, run: &RunSnapshot, commit: &
         let last_active = runs.turns_back_from(other.id).find(|turn| is_active(turn));
         (began_on_old(run) || knew_the_key(run) && !knew_the_key(other)) && last_active.is_some_and(began_on_old)
     };
-    if rivals(context, runs, run)
-        .any(|other| excludes(context, runs, other, run, &is_active) && !is_older_than_key(other))
-    {
+    let is_blocking = |other| excludes(context, runs, other, run, &is_active) && !is_older_than_key(other);
+    if rivals(context, runs, run).any(is_blocking) {
         return Some(format!("`{}` makes a call while another run holds its key `{name}` = {value}", run.saga));
     }
-    let is_excused = {
-        let record = context.record();
-        record.may_delay_runs() || record.excused_until.is_some()
-    };
+    let may_be_delayed = context.record().may_delay_runs();
+    let is_excused = may_be_delayed || context.record().excused_until.is_some();
     let is_held_by_family = runs.iter().any(|other| {
-        let has_the_key =
-            context.declarations(other).and_then(|saga| saga.key_of(other)) == Some((name, value.clone()));
+        let has_the_key = key_of(context, other) == Some((name, value.clone()));
         other.id != run.id && runs.root(other.id) == runs.root(run.id) && has_the_key && is_active(other)
     });
     if is_excused || is_active(run) || run.turn > 1 || is_held_by_family || !commit.creates_the_first_call() {

@@ -7,7 +7,7 @@ use crate::world::World;
 use saga_engine::authoring::AttemptCx;
 use saga_engine::authoring::step_table::UNRECORDABLE;
 use saga_engine::key_of;
-use saga_model::contract::{Idempotency, Reversibility, StepContract};
+use saga_model::contract::{Idempotency, StepContract};
 use saga_model::decide::State;
 use saga_model::definition::Definition;
 use saga_model::journal::{Phase, Reason, Run, RunPhase, StepStatus};
@@ -50,11 +50,9 @@ fn attempt_violation(
     phase: Phase,
     cx: &AttemptCx,
 ) -> Option<String> {
-    if row.fence != cx.fence.epoch {
-        return Some(format!(
-            "a worker acts after losing the run (its fence is {}, the current one is {})",
-            cx.fence.epoch, row.fence
-        ));
+    let (own, current) = (cx.fence.epoch, row.fence);
+    if own != current {
+        return Some(format!("a worker acts after losing the run (its fence is {own}, the current one is {current})"));
     }
     let Some(step) = run.step(cx.call) else { return Some("it is sent before its intent is durable".to_owned()) };
     if !step.attempts(phase).running || step.attempts(phase).started != cx.attempt {
@@ -75,10 +73,7 @@ fn attempt_violation(
             Some("an unwind past the pivot".to_owned())
         }
         Phase::Undo if matches!(run.phase, RunPhase::Unwinding(_)) => {
-            let owed = |name: &str| {
-                let contract = context.definitions.get(&*run.saga).and_then(|definition| definition.step(name));
-                contract.is_some_and(|contract| matches!(contract.reversibility, Reversibility::Compensable { .. }))
-            };
+            let owed = |name: &str| context.contract_named(run, name).is_some_and(StepContract::is_compensable);
             let mut later_steps = run.unsettled_steps().skip_while(|(call, _)| *call != cx.call).skip(1);
             let later = later_steps.find(|(_, step)| owed(&step.step));
             later.map(|(later, _)| format!("call {later} came later and is not undone yet"))
@@ -129,7 +124,7 @@ pub(crate) fn check_end(context: &Context, end: &End, runs: &Runs, reviews: &[Re
 
 /// Finds a review that was caused by the saga's own code, not by an injected fault.
 pub(crate) fn check_unprovoked_reviews(context: &Context, end: &End) -> Option<String> {
-    let (definitions, chooser) = (&context.definitions, &context.chooser);
+    let chooser = &context.chooser;
     std::iter::once(end).chain(&end.children).find_map(|end| {
         let unrecordable = end.run.steps().find_map(|(call, step)| {
             let unknown = step.first_unknown.as_ref().filter(|seen| seen.code.as_deref() == Some(UNRECORDABLE))?;
@@ -154,7 +149,7 @@ pub(crate) fn check_unprovoked_reviews(context: &Context, end: &End) -> Option<S
             && !chooser.has_had_event()
         {
             let prefix = if undoing { "the undo of " } else { "" };
-            let contract = definitions.get(&*end.run.saga).and_then(|definition| definition.step(step));
+            let contract = context.contract_named(&end.run, step);
             let hint = if !undoing && contract.is_some_and(|contract| contract.retriable) {
                 "; it is `retriable`, so a refusal goes to a person and not to the saga"
             } else {
@@ -274,16 +269,14 @@ fn check_call(end: &End, contract: &StepContract, call: CallNumber, count: u32) 
     let step = end.run.step(call)?;
     let needs_person = end.state == State::Review || end.state == State::Abandoned;
     if count > 1 {
-        let class = if contract.idempotency == Idempotency::NotIdempotent {
-            "must not be sent twice"
-        } else {
-            "is declared idempotent"
-        };
         let lags = contract.verification.is_some_and(|known| !known.declares_settle());
-        let hint = if lags && contract.idempotency == Idempotency::NotIdempotent {
-            "; where its check may not see an effect yet, say for how long: `settle = \"..\"`"
-        } else {
-            ""
+        let (class, hint) = match contract.idempotency {
+            Idempotency::NotIdempotent if lags => (
+                "must not be sent twice",
+                "; where its check may not see an effect yet, say for how long: `settle = \"..\"`",
+            ),
+            Idempotency::NotIdempotent => ("must not be sent twice", ""),
+            _ => ("is declared idempotent", ""),
         };
         return Some(format!("it took effect {count} times, and it {class}{hint}"));
     }
@@ -307,16 +300,12 @@ fn check_call(end: &End, contract: &StepContract, call: CallNumber, count: u32) 
         return (count > 0).then(|| message.to_owned());
     }
     let is_blocked = needs_person || end.run.paused().is_some() || waits_for_a_recall(end);
+    let is_consumer_undone = end.run.steps().any(|(_, other)| other.undone.is_some() && other.consumes.contains(&call));
     match &step.status {
         // After an undo with an unknown outcome, the effect may or may not exist.
         StepStatus::Done { .. } if is_blocked && step.undo.started > 0 => None,
         // Undoing the step that consumed it may have removed this effect too.
-        StepStatus::Done { .. }
-            if count == 0
-                && end.run.steps().any(|(_, other)| other.undone.is_some() && other.consumes.contains(&call)) =>
-        {
-            None
-        }
+        StepStatus::Done { .. } if count == 0 && is_consumer_undone => None,
         StepStatus::Done { .. } if count == 0 && step.consumed_by.is_none() => {
             Some("the journal says that it is done, and it is not there".to_owned())
         }
@@ -324,20 +313,17 @@ fn check_call(end: &End, contract: &StepContract, call: CallNumber, count: u32) 
             let undone = matches!(end.state, State::Refused | State::Cancelled);
             // The consuming step takes over the obligation, unless that step was undone.
             let is_in_effect = |by: CallNumber| end.run.step(by).is_some_and(|by| by.undone.is_none());
-            let owed = matches!(contract.reversibility, Reversibility::Compensable { .. })
-                && !step.consumed_by.is_some_and(is_in_effect)
-                && !step.kept;
+            let owed = contract.is_compensable() && !step.consumed_by.is_some_and(is_in_effect) && !step.kept;
             (undone && owed).then(|| "the run was unwound, but this effect was not undone".to_owned())
         }
-        // The contract allows this effect to remain unverified.
-        StepStatus::Failed { .. } if contract.may_be_left_unknown() => None,
-        StepStatus::Failed { .. } if count > 0 => Some("the body was told that it is not there, and it is".to_owned()),
-        StepStatus::Failed { .. } => None,
-        StepStatus::Open if needs_person => None,
-        StepStatus::Open if end.state.is_terminal() && count > 0 && !step.kept => {
+        // The contract may allow the effect to remain unverified.
+        StepStatus::Failed { .. } if count > 0 && !contract.may_be_left_unknown() => {
+            Some("the body was told that it is not there, and it is".to_owned())
+        }
+        StepStatus::Open if !needs_person && end.state.is_terminal() && count > 0 && !step.kept => {
             Some("the run ended with this effect unaccounted for".to_owned())
         }
-        StepStatus::Open => None,
+        StepStatus::Failed { .. } | StepStatus::Open => None,
     }
 }
 

@@ -27,17 +27,14 @@ pub(crate) fn begin(context: &Arc<Context>, limit: Limit, worker: u32) -> InFlig
     let (mut record, now) = (context.record(), context.now());
     let others = || record.limited.iter().filter(|attempt| attempt.limit == limit);
     let in_flight = others().filter(|other| other.ended.is_none() && context.chooser.is_healthy(other.worker)).count();
+    let exceeded =
+        |excess| context.chooser.report_violation(format!("the limit `{}` is exceeded: {excess}", limit.name));
     if let Some(max) = limit.at_once.filter(|max| in_flight >= *max as usize) {
-        context
-            .chooser
-            .report_violation(format!("the limit `{}` is exceeded: more than {max} attempts at once", limit.name));
+        exceeded(format!("more than {max} attempts at once"));
     }
     if let Some((max, period)) = limit.rate {
         if others().filter(|other| now.since(other.began) < period).count() >= max as usize {
-            context.chooser.report_violation(format!(
-                "the limit `{}` is exceeded: more than {max} attempts in {period:?}",
-                limit.name
-            ));
+            exceeded(format!("more than {max} attempts in {period:?}"));
         }
         context.pace().add_rate_expiry(now.plus(period));
     }

@@ -2,8 +2,8 @@
 
 use super::alone::waits_for_key;
 use crate::context::Context;
-use crate::runs::{RunSnapshot, Runs};
-use saga_model::journal::{Reason, WaitKind};
+use crate::runs::{RunSnapshot, Runs, signal_waits};
+use saga_model::journal::Reason;
 use saga_store::ReviewRow;
 
 /// Whether the run is blocked for a reason outside its journal: another run holds its key, or its family has an open
@@ -17,7 +17,7 @@ pub(crate) fn is_held_by_others(context: &Context, runs: &Runs, run: &RunSnapsho
 /// Finds a stuck run. Must be called only when no run is due.
 pub(super) fn check(context: &Context, runs: &Runs, reviews: &[ReviewRow]) -> Option<String> {
     let can_progress = |run: &RunSnapshot| {
-        let awaits_a_signal = run.open_waits().any(|(_, wait)| matches!(wait.kind, WaitKind::Signal { .. }));
+        let awaits_a_signal = signal_waits(run).next().is_some();
         let has_a_review = reviews.iter().any(|review| review.run == run.id && review.reason != Reason::Discrepancy);
         run.is_forward() && run.paused().is_none() && awaits_a_signal || has_a_review || context.is_past_last_turn(run)
     };
@@ -26,9 +26,8 @@ pub(super) fn check(context: &Context, runs: &Runs, reviews: &[ReviewRow]) -> Op
     loop {
         let is_alive = |id| alive.iter().any(|run| run.id == id);
         let waits_for_live_run = |run: &&RunSnapshot| {
-            let children = run.unsettled_steps().filter_map(|(_, step)| step.child);
             let for_parent = run.waits_for_parent().is_some_and(|parent| is_alive(parent.run));
-            let for_child = children.into_iter().any(|child| {
+            let for_child = run.unsettled_steps().filter_map(|(_, step)| step.child).any(|child| {
                 is_alive(child.run) && runs.by_id(child.run).is_some_and(|child| child.waits_for_parent().is_none())
             });
             for_parent || for_child || is_held_by_others(context, runs, run, reviews)

@@ -12,7 +12,7 @@ mod commit;
 pub(super) mod compounds;
 pub(super) mod limits;
 pub(super) mod liveness;
-mod pauses;
+pub(super) mod pauses;
 mod pivots;
 mod reviews;
 mod rewinds;
@@ -71,11 +71,6 @@ pub(super) async fn when_settled(context: &Context, runs: &Runs) -> Option<Strin
         return Some(violation);
     }
     accepted::check_requests(context, runs).await
-}
-
-/// Checks the invariants that hold when no timer is left, before an operator ends the remaining pauses.
-pub(super) fn before_release(context: &Context, runs: &Runs) -> Option<String> {
-    pauses::check_ends(context, runs)
 }
 
 pub(super) async fn at_end(context: &Context, runs: &Runs) -> Option<String> {

@@ -45,7 +45,9 @@ pub(super) fn note_settled(context: &Context, runs: &Runs) {
     }
 }
 
-pub(super) fn check_ends(context: &Context, runs: &Runs) -> Option<String> {
+/// Checks that no pause has outlasted a cancel or a deadline. Must be called when no timer is left, before an operator
+/// ends the remaining pauses.
+pub(crate) fn check_ends(context: &Context, runs: &Runs) -> Option<String> {
     context.record().pauses.iter().find_map(|pause| {
         // A run that is still due is waiting for a worker with its version.
         let run = runs.by_id(pause.run).filter(|run| run.open_review().is_none() && run.row.due.is_none())?;

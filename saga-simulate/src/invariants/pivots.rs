@@ -9,10 +9,8 @@ pub(super) fn check(context: &Context, runs: &Runs, run: &RunSnapshot, commit: &
     commit.sends(run).find_map(|(call, step)| {
         let mut evidence = step.needs.iter().chain(&step.consumes).filter_map(|call| run.step(*call));
         if let Some(undone) = evidence.find(|evidence| evidence.undone.is_some()) {
-            return Some(format!(
-                "`{}` ({call}) is sent on the evidence of `{}`, which is undone",
-                step.step, undone.step
-            ));
+            let (step, undone) = (&step.step, &undone.step);
+            return Some(format!("`{step}` ({call}) is sent on the evidence of `{undone}`, which is undone"));
         }
         let record = context.record();
         let is_relied_on =

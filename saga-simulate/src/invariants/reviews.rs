@@ -2,29 +2,25 @@
 
 use crate::context::Context;
 use crate::record::Rollout;
-use crate::runs::{RunSnapshot, Runs};
-use saga_model::journal::{Discrepancy, Reason, WaitKind, WaitName};
+use crate::runs::{RunSnapshot, Runs, signal_waits};
+use saga_model::journal::{Discrepancy, Reason, WaitName};
 use saga_store::limits::LONGEST_BATCH;
 use saga_store::{Page, ReviewRow};
 
 pub(super) async fn check(context: &Context, runs: &Runs) -> Option<String> {
     let all = context.store.reviews(false, Page::first(LONGEST_BATCH)).await.ok()?;
-    let open = || all.iter().filter(|review| review.settled.is_none());
     let needed = std::mem::take(&mut context.record().needs_review);
     for ((id, call), reason) in needed {
         let has_review =
             all.iter().any(|review| (review.run, review.call, review.reason) == (id, Some(call), Reason::Discrepancy));
         if !has_review && runs.relies_on(id, call) && !context.is_archived(id) {
-            return Some(format!(
-                "no review asks about `{}` ({call}), although {reason}",
-                runs.by_id(id)?.step(call)?.step
-            ));
+            let step = &runs.by_id(id)?.step(call)?.step;
+            return Some(format!("no review asks about `{step}` ({call}), although {reason}"));
         }
     }
-    open().find_map(|review| check_spurious(context, runs.by_id(review.run)?, review)).or_else(|| {
-        let reviews: Vec<&ReviewRow> = open().collect();
-        runs.iter().find_map(|run| check_missing(context, run, &reviews))
-    })
+    let open: Vec<&ReviewRow> = all.iter().filter(|review| review.settled.is_none()).collect();
+    let spurious = open.iter().find_map(|review| check_spurious(context, runs.by_id(review.run)?, review));
+    spurious.or_else(|| runs.iter().find_map(|run| check_missing(context, run, &open)))
 }
 
 fn check_spurious(context: &Context, run: &RunSnapshot, review: &ReviewRow) -> Option<String> {
@@ -44,8 +40,7 @@ fn check_missing(context: &Context, run: &RunSnapshot, open: &[&ReviewRow]) -> O
     // A wait that started under another version gets its review only when a new worker loads the run.
     let declared =
         context.declarations(run).filter(|_| run.is_forward() && context.record().rollout == Rollout::None)?;
-    run.open_waits().find_map(|(call, wait)| {
-        let WaitKind::Signal { name, .. } = &wait.kind else { return None };
+    signal_waits(run).find_map(|(call, name)| {
         let has_review = open.iter().any(|review| (review.run, review.call) == (run.id, Some(call)));
         (!has_review && declared.asked.iter().any(|signal| WaitName(name).is_for(signal)))
             .then(|| format!("`{}` waits for a person to give `{name}`, and no review asks for it", run.saga))

@@ -4,9 +4,9 @@
 use super::commit::Commit;
 use crate::context::Context;
 use crate::runs::{RunSnapshot, Runs, detached_by};
+use saga_model::decide::State;
 use saga_model::journal::Entry;
 use saga_model::run::CallNumber;
-use saga_operator::RewindPreview;
 
 /// Returns the saga of a detached run that one of these calls has started, directly or through a child.
 fn detached<'a>(runs: &'a Runs, run: &RunSnapshot, is_chosen: &dyn Fn(CallNumber) -> bool) -> Option<&'a str> {
@@ -25,10 +25,6 @@ pub(super) fn check_races(runs: &Runs) -> Option<String> {
     })
 }
 
-fn announces(preview: &RewindPreview, step: &str) -> bool {
-    preview.plan.iter().any(|planned| planned.step == step)
-}
-
 pub(super) async fn check(context: &Context, runs: &Runs) -> Option<String> {
     let has_rewound = |run: &&RunSnapshot| !run.withdrawn().is_empty() && !run.is_rewinding() && run.cause.is_none();
     for run in runs.iter().filter(has_rewound).filter(|run| !context.is_archived(run.id)) {
@@ -36,11 +32,16 @@ pub(super) async fn check(context: &Context, runs: &Runs) -> Option<String> {
             let Some(contract) = context.contract(owner, call).filter(|_| context.has_effect(owner, call)) else {
                 continue;
             };
-            let is_announced = context.record().rewinds.iter().any(|preview| announces(preview, contract.name));
+            let is_announced = context
+                .record()
+                .rewinds
+                .iter()
+                .flat_map(|preview| &preview.plan)
+                .any(|plan| plan.step == contract.name);
             let is_consumed = owner.step(call).is_some_and(|step| step.consumed_by.is_some());
             // The preview cannot list an effect that was sent after it, or whose outcome is unknown.
             let is_confirmed = owner.step(call).is_some_and(|step| step.output().is_some());
-            let is_abandoned = runs.lineage(owner.id).any(|run| run.row.state == saga_model::decide::State::Abandoned);
+            let is_abandoned = runs.lineage(owner.id).any(|run| run.row.state == State::Abandoned);
             if is_confirmed && !is_announced && !is_consumed && !is_abandoned {
                 return Some(format!(
                     "`{}` is not undone and will be repeated by a rewind, but the preview does not list it",

@@ -12,7 +12,7 @@ pub(super) fn check(context: &Context, run: &RunSnapshot, commit: &Commit) -> Op
     if commit.generation != Generation::Old || !has_returned {
         return None;
     }
-    let old = context.sagas.old_declarations().iter().find(|old| old.runs(&run.saga, run.version))?.definition;
+    let old = context.sagas.old_declarations.iter().find(|old| old.runs(&run.saga, run.version))?.definition;
     let unknown = run.steps().find(|(call, step)| !run.has_lost(*call) && old.step(&step.step).is_none());
     let call = unknown.map(|(call, _)| call).or(run.open_waits().next().map(|(call, _)| call))?;
     Some(format!("an old worker completes `{}`, whose call {call} only the new version makes", run.saga))
@@ -29,11 +29,7 @@ pub(super) fn check_deadlines(context: &Context, runs: &Runs) -> Option<String> 
     let has_a_deadline =
         |run: &&RunSnapshot| context.declarations(run).is_some_and(|new| new.definition.deadline.is_some());
     // A run that has a deadline may still be waiting for the undo of a child.
-    let run = runs
-        .iter()
-        .filter(|run| run.deadline.is_none())
-        .filter(can_be_undone)
-        .filter(is_continued)
-        .find(has_a_deadline)?;
+    let without_deadline = runs.iter().filter(|run| run.deadline.is_none());
+    let run = without_deadline.filter(can_be_undone).filter(is_continued).find(has_a_deadline)?;
     Some(format!("`{}` waits forever, although the version that continues it has a deadline", run.saga))
 }
