@@ -40,13 +40,13 @@ impl Backoff {
     /// Updates the state from an error response, given its status and its `Retry-After` header.
     pub(crate) fn record_failure(&self, status: u16, retry_after: Option<&str>) {
         let state = match (status, retry_after.and_then(|text| parse_retry_after(text, SystemTime::now()))) {
-            (410, _) => State::Gone,
+            (410, _) => {
+                tracing::error!("a webhook responded with 410 Gone: it sends no more review notifications");
+                State::Gone
+            }
             (_, Some(delay)) => State::Until(Instant::now() + delay.min(MAX_DELAY)),
             _ => return,
         };
-        if let State::Gone = state {
-            tracing::error!("a webhook responded with 410 Gone: it sends no more review notifications");
-        }
         *self.0.lock().unwrap_or_else(PoisonError::into_inner) = state;
     }
 }

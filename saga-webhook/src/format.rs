@@ -139,9 +139,6 @@ impl Recipient {
 
     /// Builds the request for a notice. `id` identifies the notification across retries, and `at` is the Unix time in
     /// seconds.
-    ///
-    /// # Errors
-    /// Fails if the notice cannot be serialized.
     pub(crate) fn post(&self, notice: &Notice, id: &str, at: u64) -> serde_json::Result<Post> {
         let title = title(notice);
         // A run that waits for an answer is working as intended, so it gets a low priority. The service's own settings
@@ -201,11 +198,10 @@ impl Recipient {
     /// Returns the URL and the request that close the alert `id`, or `None` for a service without alerts.
     pub(crate) fn resolve(&self, url: &str, id: &str) -> Option<(String, Post)> {
         let (url, body, headers) = match self {
-            Recipient::PagerDuty { routing_key } => (
-                url.to_owned(),
-                json!({ "routing_key": routing_key, "event_action": "resolve", "dedup_key": id }),
-                vec![],
-            ),
+            Recipient::PagerDuty { routing_key } => {
+                let body = json!({ "routing_key": routing_key, "event_action": "resolve", "dedup_key": id });
+                (url.to_owned(), body, vec![])
+            }
             Recipient::Jira { authorization } => {
                 let (alerts, query) = url.split_once('?').unwrap_or((url, ""));
                 let separator = if query.is_empty() { "" } else { "&" };
@@ -234,7 +230,7 @@ fn topic(url: &str) -> Result<(String, String), WebhookError> {
     Ok((format!("{scheme}://{server}{folder}/"), name.to_owned()))
 }
 
-/// Returns a one-line summary of who has to do what.
+/// Returns a one-line summary that names the owner and the action required.
 fn title(notice: &Notice) -> String {
     let Notice { owner, saga, .. } = notice;
     let step = |prefix: &str| notice.step.as_ref().map_or_else(String::new, |step| format!("{prefix}{step}"));
@@ -281,10 +277,8 @@ fn describe_discrepancy(code: &str) -> String {
         (Discrepancy::OnlyHere, "The remote service does not have an effect that is confirmed here"),
         (Discrepancy::AmountDiffers, "The remote service has a different amount, or has the effect more than once"),
     ];
-    known
-        .iter()
-        .find(|(kind, _)| kind.name() == code)
-        .map_or_else(|| truncate(code, 300), |(_, text)| (*text).to_owned())
+    let text = known.into_iter().find_map(|(kind, text)| (kind.name() == code).then_some(text));
+    text.map_or_else(|| truncate(code, 300), str::to_owned)
 }
 
 /// The body of the standard format.

@@ -69,7 +69,7 @@ use saga_core::{Notice, Notifier, NotifyError, Resolution};
 use std::fmt;
 use std::net::IpAddr;
 use std::sync::Arc;
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::time::{Duration, SystemTime};
 use ureq::Agent;
 use ureq::http::Uri;
 use ureq::tls::{RootCerts, TlsConfig};
@@ -178,16 +178,11 @@ impl Webhook {
     }
 
     /// Posts a request. `guard` lives as long as the request does, even if this future is dropped.
-    async fn send(
-        &self,
-        url: Arc<str>,
-        Post { body, headers }: Post,
-        guard: Option<Arc<str>>,
-    ) -> Result<(), NotifyError> {
+    async fn send(&self, url: Arc<str>, post: Post, guard: Option<Arc<str>>) -> Result<(), NotifyError> {
         if let Some(reason) = self.backoff.refusal() {
             return Err(reason.into());
         }
-        let agent = self.agent.clone();
+        let (agent, Post { body, headers }) = (self.agent.clone(), post);
         let posting = tokio::task::spawn_blocking(move || {
             let _guard = guard;
             let request = agent.post(&*url).header("content-type", "application/json");
@@ -198,9 +193,9 @@ impl Webhook {
             Ok(response) if response.status().is_success() => Ok(()),
             // A redirect is a failure too: it may lead to a login page, and then nobody has seen the notice.
             Ok(response) => {
-                let (status, headers) = (response.status(), response.headers());
-                self.backoff
-                    .record_failure(status.as_u16(), headers.get("retry-after").and_then(|value| value.to_str().ok()));
+                let status = response.status();
+                let retry_after = response.headers().get("retry-after").and_then(|value| value.to_str().ok());
+                self.backoff.record_failure(status.as_u16(), retry_after);
                 let hint =
                     if matches!(status.as_u16(), 400..=404) { ": check its address, secret and format" } else { "" };
                 Err(format!("the webhook responded with {status}{hint}").into())
@@ -215,8 +210,7 @@ impl Webhook {
 impl Notifier for Webhook {
     async fn notify(&self, notice: &Notice) -> Result<(), NotifyError> {
         let key = alert_key(&Resolution::of(notice));
-        let at = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_secs();
-        let post = self.recipient.post(notice, &key, at)?;
+        let post = self.recipient.post(notice, &key, signature::unix_seconds(SystemTime::now()))?;
         self.send(self.url.clone(), post, Some(self.in_flight.begin(&key))).await
     }
 

@@ -1,10 +1,10 @@
 //! Verifies the signature and the timestamp of incoming requests, for Stripe's scheme and for Standard Webhooks.
 
 use crate::WebhookError;
-use crate::signature::{self, TOLERANCE, mac, matches_any};
+use crate::signature::{self, TOLERANCE, mac, matches_any, unix_seconds};
 use hmac::Mac;
 use std::fmt;
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::time::{Duration, SystemTime};
 
 const STRIPE: &str = "stripe-signature";
 
@@ -134,7 +134,7 @@ impl Signatures {
         if !self.keys.iter().any(|key| matches_any(&mac(key, &prefix, body), &given)) {
             return Err(SignatureError::Mismatch);
         }
-        if seconds(now).abs_diff(at) > self.tolerance.as_secs() {
+        if unix_seconds(now).abs_diff(at) > self.tolerance.as_secs() {
             return Err(SignatureError::Time(self.tolerance));
         }
         Ok(())
@@ -143,7 +143,7 @@ impl Signatures {
     /// Returns the headers with which the provider would send `body`, with one signature for each secret. Use it to
     /// simulate the provider in tests. Stripe's scheme ignores `id`.
     pub fn sign(&self, id: &str, body: &[u8], now: SystemTime) -> Vec<(&'static str, String)> {
-        let (at, keys) = (seconds(now), self.keys.iter());
+        let (at, keys) = (unix_seconds(now), self.keys.iter());
         match self.scheme {
             Scheme::Stripe => {
                 let signed = keys.map(|key| hex::encode(mac(key, &format!("{at}."), body).finalize().into_bytes()));
@@ -152,10 +152,6 @@ impl Signatures {
             Scheme::Standard => signature::headers(keys, id, at, body),
         }
     }
-}
-
-fn seconds(time: SystemTime) -> u64 {
-    time.duration_since(UNIX_EPOCH).unwrap_or_default().as_secs()
 }
 
 #[cfg(test)]
@@ -171,7 +167,7 @@ mod tests {
     const SIGNED: &str = "7ecf4116779eec8b81b5217cb950431c01fbb61dfe4e0ffde3a4457dcc57af7d";
 
     fn at(seconds: u64) -> SystemTime {
-        UNIX_EPOCH + Duration::from_secs(seconds)
+        SystemTime::UNIX_EPOCH + Duration::from_secs(seconds)
     }
 
     #[test]

@@ -30,8 +30,11 @@ pub fn verify(
     if !matches_any(&message_mac(&key(secret)?, id, at, body), &parse_header(signature)) {
         return Err(WebhookError::Signature);
     }
-    let now = now.duration_since(UNIX_EPOCH).unwrap_or_default().as_secs();
-    if now.abs_diff(at) > TOLERANCE.as_secs() { Err(WebhookError::Time) } else { Ok(()) }
+    if unix_seconds(now).abs_diff(at) > TOLERANCE.as_secs() { Err(WebhookError::Time) } else { Ok(()) }
+}
+
+pub(crate) fn unix_seconds(time: SystemTime) -> u64 {
+    time.duration_since(UNIX_EPOCH).unwrap_or_default().as_secs()
 }
 
 /// Decodes a secret. Providers show theirs with or without prefix and padding, and one that is read from a file ends
