@@ -87,9 +87,8 @@ impl Matcher<'_> {
                 confirmed += u64::from(details.was_confirmed);
                 referable += u64::from(reference.is_some());
                 let adopted = Some(&effect.key).filter(|key| KeyForm::of(key).is_none());
-                for alias in
-                    reference.iter().chain(adopted).filter(|alias| contents.has_references && !alias.is_empty())
-                {
+                let aliases = reference.iter().chain(adopted);
+                for alias in aliases.filter(|alias| contents.has_references && !alias.is_empty()) {
                     spill.add_alias(alias, id, false)?;
                 }
                 for form in [KeyForm::Short, KeyForm::Uuid].into_iter().filter(|_| contents.has_compact_keys) {
@@ -234,6 +233,7 @@ impl Matcher<'_> {
             }
         };
         let Place { source, line, .. } = self.statement.place(booking);
+        // Such lines are listed from the account's point of view.
         let amount = booking.amount.as_ref().map(|amount| amount.times(options.sign()));
         self.statement.spill.add_passed_over(id, &PassedOver { line, source, amount, why: reason, text })
     }

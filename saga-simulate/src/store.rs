@@ -164,7 +164,7 @@ impl SimulatedStore {
             Write::Create(new) => (new.run, &new.entries, None),
             Write::Append(append) => {
                 if !events::is_explored(context, append.run) {
-                    let started = append.relatives.iter().filter_map(|relative| match relative {
+                    let started = append.relatives.iter().filter_map(|write| match write {
                         RelatedWrite::Begin(new) => Some(&**new),
                         RelatedWrite::Tell(_) => None,
                     });

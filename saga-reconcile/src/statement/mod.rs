@@ -151,10 +151,8 @@ impl Statement {
 
     /// Whether effects in this currency must have a line.
     pub(crate) fn has_currency(&self, currency: &str) -> bool {
-        self.options
-            .currency
-            .as_deref()
-            .is_none_or(|own| own == currency || self.contents.currencies.contains(currency))
+        self.options.currency.as_deref().is_none_or(|own| own == currency)
+            || self.contents.currencies.contains(currency)
     }
 }
 

@@ -7,6 +7,7 @@ use crate::runs::{RunSnapshot, Runs, detached_by};
 use saga_model::decide::State;
 use saga_model::journal::Entry;
 use saga_model::run::CallNumber;
+use saga_operator::RewindPreview;
 
 /// Returns the saga of a detached run that one of these calls has started, directly or through a child.
 fn detached<'a>(runs: &'a Runs, run: &RunSnapshot, is_chosen: &dyn Fn(CallNumber) -> bool) -> Option<&'a str> {
@@ -32,12 +33,8 @@ pub(super) async fn check(context: &Context, runs: &Runs) -> Option<String> {
             let Some(contract) = context.contract(owner, call).filter(|_| context.has_effect(owner, call)) else {
                 continue;
             };
-            let is_announced = context
-                .record()
-                .rewinds
-                .iter()
-                .flat_map(|preview| &preview.plan)
-                .any(|plan| plan.step == contract.name);
+            let announces = |preview: &RewindPreview| preview.plan.iter().any(|planned| planned.step == contract.name);
+            let is_announced = context.record().rewinds.iter().any(announces);
             let is_consumed = owner.step(call).is_some_and(|step| step.consumed_by.is_some());
             // The preview cannot list an effect that was sent after it, or whose outcome is unknown.
             let is_confirmed = owner.step(call).is_some_and(|step| step.output().is_some());
