@@ -1,6 +1,5 @@
-//! The conformance suite as the author of a store runs it, here on the memory store.
+//! The conformance suite as the author of a direct `Store` implementation runs it, here on the memory store.
 
-// ANCHOR: suite
 use typed_sagas::{
     store::conformance::{Fresh, run},
     store::{ManualClock, MemoryStore},
@@ -14,4 +13,3 @@ async fn the_store_keeps_the_contract() {
     })
     .await;
 }
-// ANCHOR_END: suite

@@ -30,6 +30,8 @@ pub mod evidence;
 pub mod first_saga;
 #[path = "../examples/labels.rs"]
 pub mod labels;
+#[path = "../examples/operator_actions.rs"]
+pub mod operator_actions;
 #[path = "../examples/outbox.rs"]
 pub mod outbox;
 #[path = "../examples/outcomes.rs"]
