@@ -7,7 +7,7 @@ use saga_store::audit::{AuditFilter, AuditRecord};
 use saga_store::backend::{Backend, Job, JobOutput, Kernel, Mutation, Query, Rows};
 use saga_store::{
     Capability, Change, Changed, Claim, Claimed, Lease, ManualClock, MemoryBackend, MemoryStore, NewRun, OperatorStore,
-    Refused, RunFilter, RunWalk, Store, StoreFuture, WorkerId, Write,
+    Refused, RunFilter, RunPages, Store, StoreFuture, WorkerId, Write,
 };
 use saga_store_suite::requests::{append, audit_record, head_in, new_run};
 use saga_store_suite::{Fresh, MinimalStore, run};
@@ -75,7 +75,7 @@ async fn create(store: &dyn Store, first: u128, count: u128) {
 
 /// Walks through all runs, and calls `change` after each page. Returns the runs and the number of pages.
 async fn walk(store: &dyn Store, change: impl AsyncFn(&[RunId])) -> (Vec<RunId>, u32) {
-    let (mut walk, mut seen, mut pages) = (RunWalk::new(RunFilter::default()), Vec::new(), 0);
+    let (mut walk, mut seen, mut pages) = (RunPages::new(RunFilter::default()), Vec::new(), 0);
     loop {
         let page = walk.next(store).await.unwrap();
         pages += 1;

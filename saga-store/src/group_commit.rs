@@ -111,9 +111,6 @@ impl<J> Drop for Committer<J> {
     }
 }
 
-/// The former name of [`Committer`].
-pub type Turn<J> = Committer<J>;
-
 #[cfg(test)]
 mod tests {
     use super::*;

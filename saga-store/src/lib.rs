@@ -53,7 +53,7 @@ pub use rows::{
     ClaimFigures, Claimed, DefinitionRow, Health, InboxItem, Lease, Notice, Page, Proposal, Quarantined, ReviewRow,
     RunFilter, RunRow, StoredEntry, WorkerId, WorkerRow,
 };
-pub use run_query::{RunPages, RunPages as RunWalk, RunQuery};
+pub use run_query::{RunPages, RunQuery};
 pub use saga_model::key::RunIdPattern;
 pub use schedules::{ScheduleRow, ScheduleStore, ScheduleWrite};
 pub use updates::{Heard, Listener, RunUpdates};

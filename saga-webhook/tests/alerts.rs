@@ -4,7 +4,7 @@ use crate::notifying::order;
 use saga_core::journal::Decision;
 use saga_core::store::{MemoryStore, Page, Store, StoreFuture, VirtualClock};
 use saga_core::{Client, Engine, Notice, Notifier, NotifyError, Resolution, RunId};
-use saga_faults::intercept::{InterceptedStore, Interceptor, cut_off};
+use saga_faults::intercept::{InterceptedStore, Interceptor, unavailable};
 use saga_faults::{wait_for, wait_until};
 use saga_webhook::{Format, Webhook};
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -45,7 +45,7 @@ struct Crash(AtomicBool);
 
 impl Interceptor for Crash {
     fn request<'a>(&'a self, _: &'static str) -> StoreFuture<'a, ()> {
-        Box::pin(async { if self.0.load(Ordering::SeqCst) { cut_off() } else { Ok(()) } })
+        Box::pin(async { if self.0.load(Ordering::SeqCst) { unavailable() } else { Ok(()) } })
     }
 }
 

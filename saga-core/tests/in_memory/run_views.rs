@@ -47,6 +47,7 @@ impl Propagator for FixedTrace {
 }
 
 #[tokio::test(start_paused = true)]
+#[allow(deprecated, reason = "also covers the released methods of `RunPage`")]
 async fn run_details_have_the_trace_and_the_related_runs() {
     set_propagator(FixedTrace).unwrap();
     let store = Arc::new(MemoryStore::new());

@@ -5,7 +5,7 @@ use crate::storage::codec;
 use crate::storage::encoding::Encoding;
 use saga_model::decide::State;
 use saga_model::journal::{Amount, End, Run, StepStatus};
-use saga_store::{RunFilter, RunWalk, Store, StoreError};
+use saga_store::{RunFilter, RunPages, Store, StoreError};
 use serde::Serialize;
 use std::collections::BTreeMap;
 use std::fmt;
@@ -77,7 +77,7 @@ pub async fn total(store: &dyn Store, encoding: &Encoding, filter: &RunFilter) -
         .filter(|state| !state.is_terminal() || *state == State::Abandoned)
         .partition(|state| state.is_terminal());
     for states in [open, abandoned].into_iter().filter(|states| !states.is_empty()) {
-        let mut walk = RunWalk::new(RunFilter { states, ..filter.clone() });
+        let mut walk = RunPages::new(RunFilter { states, ..filter.clone() });
         while let rows = walk.next(store).await?
             && !rows.is_empty()
         {

@@ -1,6 +1,6 @@
 //! Group commit: batches the writes of all runs, so that they share the store's wait for the disk.
 
-use saga_store::group_commit::{CommitQueue, Grouping, Turn};
+use saga_store::group_commit::{CommitQueue, Committer, Grouping};
 use saga_store::{Refused, Store, StoreError, Write, Written};
 use std::sync::Arc;
 use std::task::Poll;
@@ -38,35 +38,35 @@ impl Writer {
     /// Enqueues a write immediately. The future completes when the write is durable or refused.
     pub(crate) fn write(&self, write: Write) -> impl Future<Output = WriteResult> + use<> {
         let (reply, result) = oneshot::channel();
-        if let Some(turn) = self.queue.push((write, reply), 1) {
-            self.runtime.spawn(commit_all(Arc::clone(&self.store), turn));
+        if let Some(committer) = self.queue.push((write, reply), 1) {
+            self.runtime.spawn(commit_all(Arc::clone(&self.store), committer));
         }
         async { result.await.map_err(|_| StoreError::Unavailable("the engine's writer has stopped".to_owned()))? }
     }
 }
 
 /// Commits groups until the queue is empty.
-async fn commit_all(store: Arc<dyn Store>, first: Turn<Job>) {
+async fn commit_all(store: Arc<dyn Store>, first: Committer<Job>) {
     let mut next = Some(first);
-    while let Some(turn) = next {
-        let (writes, replies): (Vec<Write>, Vec<_>) = turn.group();
+    while let Some(committer) = next {
+        let (writes, replies): (Vec<Write>, Vec<_>) = committer.group();
         let is_single = writes.len() == 1;
         if !writes.is_empty() {
             commit(&*store, writes, replies).await;
         }
-        if !is_single || turn.waiting() > 0 {
-            gather(&turn).await;
+        if !is_single || committer.waiting() > 0 {
+            gather(&committer).await;
         }
-        next = turn.again();
+        next = committer.again();
     }
 }
 
 /// Yields so that the runs whose writes just completed can enqueue their next ones. Otherwise they would narrowly miss
 /// the next commit, and the runs would split into two alternating groups that need twice as many commits.
-async fn gather(turn: &Turn<Job>) {
+async fn gather(committer: &Committer<Job>) {
     let mut before = None;
     for _ in 0..MAX_YIELDS {
-        let waiting = turn.waiting();
+        let waiting = committer.waiting();
         if waiting >= SECOND_COMMIT_FROM || before.replace(waiting) == Some(waiting) {
             break;
         }
@@ -146,7 +146,7 @@ mod tests {
     #[tokio::test]
     async fn commit_gathers_only_the_writes_of_ready_tasks() {
         let queue = CommitQueue::new(GROUPING);
-        let turn = queue.push((post(), oneshot::channel().0), 1).unwrap();
+        let committer = queue.push((post(), oneshot::channel().0), 1).unwrap();
         for is_ready in [true, false, true] {
             let queue = Arc::clone(&queue);
             tokio::spawn(async move {
@@ -156,8 +156,8 @@ mod tests {
                 assert!(queue.push((post(), oneshot::channel().0), 1).is_none());
             });
         }
-        gather(&turn).await;
-        assert_eq!(turn.waiting(), 3);
+        gather(&committer).await;
+        assert_eq!(committer.waiting(), 3);
     }
 
     #[test]

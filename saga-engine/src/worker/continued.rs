@@ -5,7 +5,7 @@ use crate::client::Client;
 use crate::client::error::ClientError;
 use saga_model::decide::State;
 use saga_model::decide::directive::Directive;
-use saga_store::{DefinitionRow, InboxPost, RunFilter, RunWalk};
+use saga_store::{DefinitionRow, InboxPost, RunFilter, RunPages};
 use std::time::Duration;
 
 /// The delay before a retry if the store is unavailable.
@@ -21,7 +21,7 @@ pub(crate) async fn wake_continued(client: Client, old: DefinitionRow, version: 
 
 async fn wake_all(client: &Client, old: &DefinitionRow, version: u32) -> Result<(), ClientError> {
     let (states, saga) = (vec![State::Waiting], Some(old.saga.clone()));
-    let mut runs = RunWalk::new(RunFilter { states, saga, version: Some(old.version), ..RunFilter::default() });
+    let mut runs = RunPages::new(RunFilter { states, saga, version: Some(old.version), ..RunFilter::default() });
     while let page = runs.next(&*client.store).await?
         && !page.is_empty()
     {

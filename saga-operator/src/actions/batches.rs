@@ -13,7 +13,7 @@ use saga_model::journal::Action;
 use saga_model::run::{RunId, Timestamp};
 use saga_store::audit::{AuditFilter, AuditRecord};
 use saga_store::{
-    BatchRow, Change, ListedReview, NewBatch, Page, Refused, ReviewFilter, ReviewRow, RunFilter, RunRow, RunWalk,
+    BatchRow, Change, ListedReview, NewBatch, Page, Refused, ReviewFilter, ReviewRow, RunFilter, RunPages, RunRow,
     limits,
 };
 use std::collections::BTreeSet;
@@ -55,7 +55,7 @@ impl Operator {
         }
         // Exclude runs that start during the scan.
         let before = self.client.store.now().await?.min(filter.created_before.unwrap_or(Timestamp::LATEST));
-        let mut walk = RunWalk::new(RunFilter { created_before: Some(before), ..filter });
+        let mut walk = RunPages::new(RunFilter { created_before: Some(before), ..filter });
         let mut items = Vec::new();
         loop {
             let rows = walk.next(&*self.client.store).await?;

@@ -7,7 +7,7 @@ use saga_model::key::{KeyForm, KeyTarget};
 use saga_model::payload::Payload;
 use saga_model::run::{CallNumber, RunId, Timestamp};
 use saga_store::limits::LONGEST_BATCH;
-use saga_store::{RunFilter, RunRow, RunWalk};
+use saga_store::{RunFilter, RunPages, RunRow};
 use serde::{Deserialize, Serialize};
 use std::ops::Range;
 
@@ -73,7 +73,7 @@ pub struct Effects<'a> {
     period: Range<Timestamp>,
     includes_earlier: bool,
     /// One cursor for each saga that has the step.
-    walks: Vec<RunWalk>,
+    walks: Vec<RunPages>,
     unreadable: u64,
 }
 
@@ -185,7 +185,7 @@ impl Operator {
         }
         let walk = |saga: &String| {
             let (saga, tenant) = (Some(saga.clone()), tenant.map(str::to_owned));
-            RunWalk::new(RunFilter { saga, tenant, created_before: Some(period.end), ..RunFilter::default() })
+            RunPages::new(RunFilter { saga, tenant, created_before: Some(period.end), ..RunFilter::default() })
         };
         let walks = sagas.into_iter().map(walk).collect();
         Ok(Ok(Effects { operator: self, step: step.to_owned(), period, includes_earlier: false, walks, unreadable: 0 }))

@@ -6,7 +6,7 @@ use saga_model::decide::State;
 use saga_model::journal::Reason;
 use saga_model::run::{RunId, Timestamp};
 use saga_store::limits::LONGEST_BATCH;
-use saga_store::{DefinitionRow, ExportedRun, InboxItem, Page, ReviewFilter, ReviewRow, RunFilter, RunRow, RunWalk};
+use saga_store::{DefinitionRow, ExportedRun, InboxItem, Page, ReviewFilter, ReviewRow, RunFilter, RunPages, RunRow};
 use std::collections::HashSet;
 
 /// The reason why an ended run must stay in the store.
@@ -33,7 +33,7 @@ pub fn ended_before(before: Timestamp) -> RunFilter {
 #[derive(Debug)]
 pub struct Export<'a> {
     operator: &'a Operator,
-    walk: RunWalk,
+    walk: RunPages,
     /// Runs that are listed but not read yet, in reverse order.
     rows: Vec<RunRow>,
     described: HashSet<DefinitionRow>,
@@ -42,7 +42,7 @@ pub struct Export<'a> {
 impl<'a> Export<'a> {
     /// The caller must have authorized and audited the export.
     pub(crate) fn new(operator: &'a Operator, filter: RunFilter) -> Export<'a> {
-        Export { operator, walk: RunWalk::new(filter), rows: Vec::new(), described: HashSet::new() }
+        Export { operator, walk: RunPages::new(filter), rows: Vec::new(), described: HashSet::new() }
     }
 
     /// Returns up to `limit` more runs, or an empty list at the end.

@@ -50,7 +50,7 @@ pub trait Interceptor: Send + Sync + 'static {
     }
 
     /// Transforms a run summary that was read.
-    fn head(&self, row: Option<RunRow>) -> Option<RunRow> {
+    fn run_summary(&self, row: Option<RunRow>) -> Option<RunRow> {
         row
     }
 }
@@ -156,13 +156,13 @@ impl Store for InterceptedStore {
 
     fn run(&self, run: RunId) -> StoreFuture<'_, Option<RunRow>> {
         let row = self.intercept("run", move |store| store.run(run));
-        Box::pin(async move { Ok(self.interceptor.head(row.await?)) })
+        Box::pin(async move { Ok(self.interceptor.run_summary(row.await?)) })
     }
 
     fn find(&self, tenant: &str, key: &str) -> StoreFuture<'_, Option<RunRow>> {
         let (tenant, key) = (tenant.to_owned(), key.to_owned());
         let row = self.intercept("find", move |store| store.find(&tenant, &key));
-        Box::pin(async move { Ok(self.interceptor.head(row.await?)) })
+        Box::pin(async move { Ok(self.interceptor.run_summary(row.await?)) })
     }
 
     fn changed(&self) -> Pin<Box<dyn Future<Output = ()> + Send + '_>> {
@@ -203,12 +203,12 @@ impl Store for InterceptedStore {
 
 impl RegisterStore for InterceptedStore {
     fn registers_from(&self, from: &str, limit: u32) -> StoreFuture<'_, Vec<(String, String)>> {
-        let Some(registers) = self.store.registers() else { return Box::pin(async { cut_off() }) };
+        let Some(registers) = self.store.registers() else { return Box::pin(async { unavailable() }) };
         registers.registers_from(from, limit)
     }
 
     fn swap_register(&self, name: &str, expected: Option<String>, value: Option<String>) -> StoreFuture<'_, bool> {
-        let Some(registers) = self.store.registers() else { return Box::pin(async { cut_off() }) };
+        let Some(registers) = self.store.registers() else { return Box::pin(async { unavailable() }) };
         self.interceptor.swap(registers, name, expected, value)
     }
 }
@@ -217,6 +217,6 @@ impl RegisterStore for InterceptedStore {
 ///
 /// # Errors
 /// Always fails.
-pub fn cut_off<T>() -> Result<T, StoreError> {
+pub fn unavailable<T>() -> Result<T, StoreError> {
     Err(StoreError::Unavailable("simulated outage".to_owned()))
 }

@@ -7,7 +7,7 @@ use saga_core::time::seconds;
 use saga_core::{
     Client, Engine, EngineBuilder, Limit, PlainFailure, RunOutcome, Saga, StepCx, child, saga, signal, step,
 };
-use saga_faults::intercept::{InterceptedStore, Interceptor, cut_off};
+use saga_faults::intercept::{InterceptedStore, Interceptor, unavailable};
 use saga_faults::{wait_for, wait_until};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
@@ -42,7 +42,7 @@ impl Interceptor for LateSwap {
     fn request<'a>(&'a self, name: &'static str) -> StoreFuture<'a, ()> {
         let is_refused = self.is_disconnected.load(Ordering::SeqCst) && matches!(name, "renew" | "commit")
             || name == "claim" && !self.can_claim.load(Ordering::SeqCst);
-        Box::pin(std::future::ready(if is_refused { cut_off() } else { Ok(()) }))
+        Box::pin(std::future::ready(if is_refused { unavailable() } else { Ok(()) }))
     }
 
     fn swap<'a>(
@@ -61,7 +61,7 @@ impl Interceptor for LateSwap {
                 self.is_disconnected.store(true, Ordering::SeqCst);
             }
             if self.fails && self.is_disconnected.load(Ordering::SeqCst) {
-                return cut_off();
+                return unavailable();
             }
             wait_until!(!self.is_disconnected.load(Ordering::SeqCst), seconds = 600);
             registers.swap_register(&name, expected, value).await

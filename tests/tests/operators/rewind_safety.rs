@@ -170,7 +170,7 @@ async fn preview(harness: &Harness, run: RunId, step: &str) -> RewindPreview {
 #[tokio::test(start_paused = true)]
 async fn a_rewind_that_would_miss_or_double_an_effect_is_refused() {
     let cases = [
-        (Parcel::Unwrapped, "wrap", "has undone an earlier step since: go back to that step, `reserve`"),
+        (Parcel::Unwrapped, "wrap", "has undone an earlier step since: rewind to that step, `reserve`"),
         (Parcel::HandedOut, "wrap", "has consumed an earlier effect, that of `reserve`"),
         (Parcel::HandedOut, "reserve", "has consumed the effect of `reserve`, which would be there twice"),
         (Parcel::Wired, "wrap", "`wire` cannot be undone, and would be there twice"),

@@ -3,7 +3,7 @@
 use crate::fixtures::{Decision, FakeRemote, RemoteError, approval, engine_on, settings, sleeper};
 use saga_core::store::{MemoryStore, Page, Refused, Store, StoredEntry, Write};
 use saga_core::{Client, Engine, RunId, RunOutcome, Saga, StepCx, StepError, saga, step};
-use saga_faults::intercept::{CommitFuture, InterceptedStore, Interceptor, cut_off};
+use saga_faults::intercept::{CommitFuture, InterceptedStore, Interceptor, unavailable};
 use saga_faults::wait_until;
 use std::sync::Arc;
 use std::sync::Mutex;
@@ -26,7 +26,7 @@ struct StoreProbe {
 impl Interceptor for StoreProbe {
     fn commit<'a>(&'a self, store: &'a dyn Store, writes: Vec<Write>) -> CommitFuture<'a> {
         if self.unavailable.fetch_update(Ordering::SeqCst, Ordering::SeqCst, |left| left.checked_sub(1)).is_ok() {
-            return Box::pin(async { cut_off() });
+            return Box::pin(async { unavailable() });
         }
         let one_less = |left: u32| left.checked_sub(1);
         if writes.len() > 1 && self.partial_commits.fetch_update(Ordering::SeqCst, Ordering::SeqCst, one_less).is_ok() {

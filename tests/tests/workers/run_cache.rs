@@ -4,7 +4,7 @@ use saga_core::decide::State;
 use saga_core::store::{MemoryStore, Store, StoreFuture, StoredEntry};
 use saga_core::time::seconds;
 use saga_core::{Engine, Handle, PlainFailure, RunId, RunOutcome, Saga, Settings, Signal, saga, signal};
-use saga_faults::intercept::{InterceptedStore, Interceptor, cut_off};
+use saga_faults::intercept::{InterceptedStore, Interceptor, unavailable};
 use saga_faults::wait_until;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
@@ -34,7 +34,7 @@ struct ReadProbe {
 impl Interceptor for ReadProbe {
     fn request<'a>(&'a self, name: &'static str) -> StoreFuture<'a, ()> {
         let refuses = name == "claim" && self.rejects_claims.load(Ordering::SeqCst);
-        Box::pin(std::future::ready(if refuses { cut_off() } else { Ok(()) }))
+        Box::pin(std::future::ready(if refuses { unavailable() } else { Ok(()) }))
     }
     fn journal(&self, _: RunId, _: u32, entries: Vec<StoredEntry>) -> Vec<StoredEntry> {
         self.entries.fetch_add(entries.len(), Ordering::SeqCst);

@@ -120,8 +120,8 @@ pub(super) const MUTANTS: &[Mutant] = &[
         saga: "undone",
         breaks: "the attempt of a lost worker raises no doubt about its effect",
         file: "saga-model/src/journal/fold.rs",
-        right: "                attempts.urge = RetryCause::Repeat;\n                if *phase == Phase::Forward {",
-        wrong: "                attempts.urge = RetryCause::Repeat;\n                if *phase == Phase::Forward && !MUTANT {",
+        right: "        attempts.urge = RetryCause::Repeat;\n        if phase == Phase::Forward {",
+        wrong: "        attempts.urge = RetryCause::Repeat;\n        if phase == Phase::Forward && !(MUTANT && report == lost()) {",
     },
     Mutant {
         name: "lost_attempt_forgotten",

@@ -15,7 +15,7 @@ use saga_model::exchange::catch_panic;
 use saga_model::journal::{Entry, Run};
 use saga_model::payload::Payload;
 use saga_model::run::{RunId, Timestamp};
-use saga_store::{RegisterStore, RunFilter, RunRow, RunWalk, StoreError, limits};
+use saga_store::{RegisterStore, RunFilter, RunPages, RunRow, StoreError, limits};
 use std::future::poll_fn;
 use std::task::Poll;
 use std::time::Duration;
@@ -65,7 +65,7 @@ pub(super) async fn queue_older_runs(
     let is_recent = scan.from.is_some_and(|from| began.since(from) <= RECENT);
     let mut rows = Vec::new();
     for saga in shared.registry.with_key(name) {
-        let mut walk = RunWalk::new(RunFilter {
+        let mut walk = RunPages::new(RunFilter {
             saga: Some(saga.to_owned()),
             states: State::ALL.into_iter().filter(|state| !is_recent && !state.is_terminal()).collect(),
             created_from: scan.from,

@@ -9,7 +9,7 @@ use crate::steps::*;
 use saga_core::decide::RunSummary;
 use saga_core::store::{Append, Due, LeaseAction, Refused, StoreError, StoreFuture, Write};
 use saga_core::{EngineBuilder, RunOutcome, Saga, StepCx, Timestamp, UndoCx, saga, step};
-use saga_faults::intercept::{Interceptor, cut_off};
+use saga_faults::intercept::{Interceptor, unavailable};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 use std::time::{Duration, Instant};
@@ -103,7 +103,7 @@ pub(crate) const FAULTS: &[Fault] = &[
         tests: &[
             here![clock_jump_takes_no_run_from_its_worker],
             elsewhere![
-                "saga-store/src/pace.rs": after_a_jump_leases_are_judged_by_the_old_time_until_they_could_be_renewed
+                "saga-store/src/clock_jumps.rs": a_forward_jump_is_ignored_for_one_lease
             ],
         ],
         needs: None,
@@ -335,7 +335,7 @@ impl Interceptor for FaultyLink {
                 self.renewed.fetch_add(1, Ordering::SeqCst);
             }
             let refused = name == "claim" && self.fails_claims.load(Ordering::SeqCst);
-            if refused || self.is_down.load(Ordering::SeqCst) { cut_off::<()>() } else { Ok::<(), StoreError>(()) }
+            if refused || self.is_down.load(Ordering::SeqCst) { unavailable::<()>() } else { Ok::<(), StoreError>(()) }
         })
     }
 }
@@ -436,7 +436,7 @@ impl Interceptor for FailingRenewals {
     fn request<'a>(&'a self, name: &'static str) -> StoreFuture<'a, ()> {
         let refuses = name == "renew" && self.is_failing.load(Ordering::SeqCst);
         self.refused.fetch_add(u32::from(refuses), Ordering::SeqCst);
-        Box::pin(std::future::ready(if refuses { cut_off() } else { Ok(()) }))
+        Box::pin(std::future::ready(if refuses { unavailable() } else { Ok(()) }))
     }
 }
 

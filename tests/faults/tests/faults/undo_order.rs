@@ -149,7 +149,7 @@ pub(crate) fn failure_at_any_step_undoes_the_earlier_steps() {
 struct Replica(Mutex<HashMap<RunId, RunRow>>);
 
 impl Interceptor for Replica {
-    fn head(&self, row: Option<RunRow>) -> Option<RunRow> {
+    fn run_summary(&self, row: Option<RunRow>) -> Option<RunRow> {
         row.map(|row| self.0.lock().unwrap().entry(row.run).or_insert(row).clone())
     }
 }

@@ -5,7 +5,7 @@ use crate::registry::{Fault, here};
 use crate::steps::*;
 use saga_core::store::{Refused, Store, StoreFuture, Write, Written};
 use saga_core::{OutcomeOrReview, RunOutcome, Saga, Signal, StepCx, saga, signal, step};
-use saga_faults::intercept::{Interceptor, cut_off};
+use saga_faults::intercept::{Interceptor, unavailable};
 use saga_faults::wait_until;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
@@ -44,7 +44,7 @@ struct SlowIntent(AtomicU32);
 impl Interceptor for SlowIntent {
     fn request<'a>(&'a self, name: &'static str) -> StoreFuture<'a, ()> {
         let is_held = name == "renew" && self.0.load(Ordering::SeqCst) == 1;
-        Box::pin(std::future::ready(if is_held { cut_off() } else { Ok(()) }))
+        Box::pin(std::future::ready(if is_held { unavailable() } else { Ok(()) }))
     }
 
     fn commit<'a>(
@@ -85,7 +85,7 @@ struct Partition(AtomicU32);
 
 impl Interceptor for Partition {
     fn request<'a>(&'a self, _: &'static str) -> StoreFuture<'a, ()> {
-        Box::pin(std::future::ready(if self.0.load(Ordering::SeqCst) == 1 { cut_off() } else { Ok(()) }))
+        Box::pin(std::future::ready(if self.0.load(Ordering::SeqCst) == 1 { unavailable() } else { Ok(()) }))
     }
 
     fn commit<'a>(
@@ -95,7 +95,7 @@ impl Interceptor for Partition {
     ) -> StoreFuture<'a, Vec<Result<Written, Refused>>> {
         let is_first = self.0.compare_exchange(0, 1, Ordering::SeqCst, Ordering::SeqCst).is_ok();
         if is_first || self.0.load(Ordering::SeqCst) == 1 {
-            Box::pin(async { cut_off() })
+            Box::pin(async { unavailable() })
         } else {
             store.commit(writes)
         }
@@ -143,7 +143,7 @@ struct Gate {
 
 impl Interceptor for Gate {
     fn request<'a>(&'a self, _: &'static str) -> StoreFuture<'a, ()> {
-        Box::pin(std::future::ready(if self.is_cut_off.load(Ordering::SeqCst) { cut_off() } else { Ok(()) }))
+        Box::pin(std::future::ready(if self.is_cut_off.load(Ordering::SeqCst) { unavailable() } else { Ok(()) }))
     }
 
     fn commit<'a>(
