@@ -21,10 +21,10 @@ impl Inbox {
         self.arrived.push(at);
     }
 
+    /// Removes the items that `keep` rejects. Calls `keep` once for each item.
     pub(super) fn retain(&mut self, keep: impl Fn(&Item) -> bool) {
-        let mut kept = self.items.iter().map(&keep).collect::<Vec<bool>>().into_iter();
-        self.arrived.retain(|_| kept.next().unwrap_or_default());
-        self.items.retain(keep);
+        let entries = self.items.drain(..).zip(self.arrived.drain(..));
+        (self.items, self.arrived) = entries.filter(|(item, _)| keep(item)).unzip();
     }
 
     pub(super) fn has_cancel(&self) -> bool {

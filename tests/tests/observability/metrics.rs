@@ -1,10 +1,11 @@
 //! The values and labels of the engine's metrics.
 
 use crate::fixtures::{Act, Decision, FakeRemote, Metrics, approval, engine_on, settings, sleeper, virtual_store};
+use saga_core::decide::Command;
 use saga_core::journal::Reason;
-use saga_core::store::{Store, Write};
+use saga_core::store::{InboxKind, InboxPost, Store, Write};
 use saga_core::time::seconds;
-use saga_core::{Client, Engine, Notice, Notifier, NotifyError, RunOutcome};
+use saga_core::{Client, Engine, Notice, Notifier, NotifyError, Payload, RunOutcome};
 use saga_faults::intercept::{CommitFuture, InterceptedStore, Interceptor};
 use std::sync::{Arc, Mutex};
 
@@ -70,6 +71,29 @@ async fn counters_start_at_zero() {
     }
     let client = Metrics::record(async { drop(Client::new(virtual_store())) }).await;
     client.assert(&[("saga_reviews_opened_total reason=discrepancy", &[0.0])]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_skipped_signal_is_counted_once() {
+    let metrics = Metrics::record(async {
+        let store = virtual_store();
+        let engine = engine_on(store.clone(), &FakeRemote::default()).await;
+        let run = engine.start(approval("a".to_owned())).await.unwrap();
+        let name = "Decision".to_owned();
+        let malformed = Command::Signal { name: name.clone(), payload: Payload::of(&3).unwrap() };
+        let post = InboxPost {
+            run: run.run(),
+            kind: InboxKind::Signal { name },
+            body: serde_json::to_vec(&malformed).unwrap(),
+            by: "an old program".to_owned(),
+            note: String::new(),
+            once: None,
+        };
+        store.commit(vec![Write::Post(post)]).await.unwrap().remove(0).unwrap();
+        run.send(Decision::Reject).await.unwrap();
+        assert!(matches!(run.outcome().await.unwrap(), RunOutcome::Refused(_)));
+    });
+    metrics.await.assert(&[("saga_signals_skipped_total signal=Decision", &[1.0])]);
 }
 
 struct FailsTwice;
