@@ -38,7 +38,7 @@ async fn a_rewind_of_a_small_amount_follows_its_preview() {
     let plan = "<li><b>take_deposit</b> is undone: 5.00 EUR</li><li><b>book_room</b> is undone</li>";
     assert!(preview.text.contains(plan) && !preview.text.contains("second person"), "{}", preview.text);
     let nowhere = get(&shop.app, "anna operator", &format!("{to}?to=99")).await.text;
-    assert!(nowhere.contains("cannot go back") && !nowhere.contains("name=\"confirm\""), "{nowhere}");
+    assert!(nowhere.contains("cannot be rewound") && !nowhere.contains("name=\"confirm\""), "{nowhere}");
     assert_eq!(get(&shop.app, "anna operator", &format!("{to}?to=x")).await.status, StatusCode::BAD_REQUEST);
 
     let seen = preview.hidden("seen");

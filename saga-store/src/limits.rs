@@ -95,7 +95,7 @@ pub fn deed(record: &AuditRecord) -> Result<(), Refused> {
 }
 
 fn relatives(relatives: &[RelatedWrite]) -> Result<(), Refused> {
-    relatives.iter().try_for_each(|relative| match relative {
+    relatives.iter().try_for_each(|related| match related {
         RelatedWrite::Begin(run) => new(run),
         RelatedWrite::Tell(item) => post(item),
     })

@@ -31,7 +31,7 @@ async fn confirm(cx: &StepCx, seat: Done<reserve_seat>, _paid: Done<charge>) -> 
     Ok(format!("ticket for seat {}", *seat))
 }
 
-#[saga(version = 1, owner = "travel desk")]
+#[saga(version = 1, owner = "travel")]
 async fn trip(cx: &mut Saga, city: String, euros: u32) -> Result<String, PlainFailure> {
     let seat = reserve_seat(cx, &city).await?;
     let paid = charge(cx, euros).await?;

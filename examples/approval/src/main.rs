@@ -52,8 +52,8 @@ enum Command {
         #[arg(long, default_value_t = 1)]
         revision: u32,
         /// How long to wait for an editor's decision
-        #[arg(long, value_parser = typed_sagas::time::parse, default_value = "3d")]
-        patience: Duration,
+        #[arg(long, alias = "patience", value_parser = typed_sagas::time::parse, default_value = "3d")]
+        timeout: Duration,
     },
     /// Approve a submission
     Approve {
@@ -159,8 +159,8 @@ async fn run(arguments: Arguments) -> AppResult<ExitCode> {
 
 async fn run_on_store(app: &App, command: Command) -> AppResult<String> {
     Ok(match command {
-        Command::Submit { id, title, body, revision, patience } => {
-            let run = app.submit(Submission { id, revision, title, body }, patience).await?;
+        Command::Submit { id, title, body, revision, timeout } => {
+            let run = app.submit(Submission { id, revision, title, body }, timeout).await?;
             format!("{} is run {}", run.key(), run.run())
         }
         Command::Approve { key } => {

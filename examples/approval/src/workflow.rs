@@ -90,12 +90,12 @@ pub async fn find_publication(
     })
 }
 
-/// Reserves a slot, waits up to `patience` for an editor, and publishes. The engine releases the slot after a
+/// Reserves a slot, waits up to `timeout` for an editor, and publishes. The engine releases the slot after a
 /// rejection, a timeout, a cancellation or a failed step.
 #[saga(version = 1, owner = "editors", deadline = "7d")]
-pub async fn approval(cx: &mut Saga, submission: Submission, patience: Duration) -> Result<Publication, Refusal> {
+pub async fn approval(cx: &mut Saga, submission: Submission, timeout: Duration) -> Result<Publication, Refusal> {
     let slot = reserve_slot(cx, &submission).await?;
-    match signal::<Decision>(cx).within(patience).await {
+    match signal::<Decision>(cx).within(timeout).await {
         Some(Decision::Approve) => {}
         Some(Decision::Reject { reason }) => return Err(Refusal::Rejected(reason)),
         None => return Err(Refusal::Expired),

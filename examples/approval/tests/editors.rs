@@ -63,9 +63,9 @@ mod without_ask {
     }
 
     #[saga(version = 1, owner = "editors", deadline = "7d")]
-    pub async fn approval(cx: &mut Saga, submission: Submission, patience: Duration) -> Result<Publication, Refusal> {
+    pub async fn approval(cx: &mut Saga, submission: Submission, timeout: Duration) -> Result<Publication, Refusal> {
         let slot = reserve_slot(cx, &submission).await?;
-        match signal::<Decision>(cx).within(patience).await {
+        match signal::<Decision>(cx).within(timeout).await {
             Some(Decision::Approve) => {}
             Some(Decision::Reject { reason }) => return Err(Refusal::Rejected(reason)),
             None => return Err(Refusal::Expired),

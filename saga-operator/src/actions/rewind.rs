@@ -67,7 +67,7 @@ impl Operator {
 
     pub(super) fn check_rewind_withdrawal(&self, preview: &RewindPreview) -> Result<(), Refusal> {
         self.require(Right::Arrange)?;
-        let missing = || Refusal::NotFound("nobody proposes to go back there".to_owned());
+        let missing = || Refusal::NotFound("nobody has proposed this rewind".to_owned());
         self.authorize_withdrawal(&preview.proposed.as_ref().ok_or_else(missing)?.by)
     }
 

@@ -148,7 +148,7 @@ impl Operator {
             amounts,
             two_people: may_grow || needs_two_for(&member, &affected, &descendants),
             proposed: None,
-            refused: refused.map(|reason| format!("the run cannot go back there: {reason}")),
+            refused: refused.map(|reason| format!("the run cannot be rewound to that step: {reason}")),
         })
     }
 

@@ -90,8 +90,8 @@ impl Touched {
     }
 
     fn relatives(&mut self, relatives: &[RelatedWrite]) {
-        for relative in relatives {
-            match relative {
+        for related in relatives {
+            match related {
                 RelatedWrite::Begin(child) => self.new_run(child),
                 RelatedWrite::Tell(post) => self.post(post),
             }

@@ -85,8 +85,8 @@ impl RunTable {
                 rules::open_review(run, review.review, self.reviews.contains_key(&(run, review.review)))?;
             }
         }
-        for relative in &append.relatives {
-            if let RelatedWrite::Begin(child) = relative
+        for related in &append.relatives {
+            if let RelatedWrite::Begin(child) = related
                 && (self.keys.contains_key(&(child.tenant.clone(), child.key.clone()))
                     || self.runs.contains_key(&child.run))
             {
@@ -133,8 +133,8 @@ impl RunTable {
     /// Applies an append's writes to other runs. A message to a run that has ended or is missing is dropped.
     fn write_related(&mut self, relatives: Vec<RelatedWrite>, now: Timestamp) -> Result<Vec<(RunId, u64)>, Refused> {
         let mut told = Vec::new();
-        for relative in relatives {
-            match relative {
+        for related in relatives {
+            match related {
                 RelatedWrite::Begin(child) => drop(self.create(*child, now)?),
                 RelatedWrite::Tell(post) => {
                     let run = post.run;

@@ -56,7 +56,7 @@ fn entries(write: &Write) -> Vec<String> {
     match write {
         Write::Create(new) => lines(new.run, 0, &new.entries),
         Write::Append(append) => {
-            let children = append.relatives.iter().flat_map(|relative| match relative {
+            let children = append.relatives.iter().flat_map(|related| match related {
                 RelatedWrite::Begin(child) => lines(child.run, 0, &child.entries),
                 RelatedWrite::Tell(_) => Vec::new(),
             });

@@ -48,7 +48,7 @@ async fn a_rewind_undoes_in_reverse_and_repeats_with_new_keys() {
     assert_eq!(harness.remote.sent()[3..], ["unreserve", "refund", "charge", "reserve"]);
     let keys = harness.remote.keys("charge");
     assert_ne!(keys[0], keys[1]);
-    assert_refused(harness.anna().rewind(&preview, "twice").await.unwrap(), "cannot go back");
+    assert_refused(harness.anna().rewind(&preview, "twice").await.unwrap(), "cannot be rewound");
 
     // A second rewind may go further back than the first.
     assert_done(harness.anna().rewind(&preview_rewind(&harness, &run, 0).await, "all of it").await.unwrap());

@@ -7,7 +7,7 @@ use typed_sagas::{answer_request, request};
 pub struct Book;
 
 #[saga(version = 1, owner = "me")]
-pub async fn desk(cx: &mut Saga) -> Result<(), Refusal> {
+pub async fn support(cx: &mut Saga) -> Result<(), Refusal> {
     while let Some((Book, reply)) = request::<Book>(cx).within(days(1)).await {
         if reserve(cx, 1).await.is_err() {
             answer_request(cx, reply, false).await;

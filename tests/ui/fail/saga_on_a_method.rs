@@ -1,8 +1,8 @@
 use saga_tests::prelude::*;
 
-pub struct Desk;
+pub struct Office;
 
-impl Desk {
+impl Office {
     #[saga(version = 1, owner = "me")]
     pub async fn order(&self, cx: &mut Saga) -> Result<(), Refusal> {
         publish(cx, 1).await?;

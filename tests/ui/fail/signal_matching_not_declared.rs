@@ -5,7 +5,7 @@ pub struct Vote {
     voter: String,
 }
 
-#[saga(version = 1, owner = "desk")]
+#[saga(version = 1, owner = "support")]
 pub async fn asks(cx: &mut Saga, voter: String) -> Result<bool, String> {
     Ok(signal::<Vote>(cx).matching(&voter).within(days(1)).await.is_some())
 }

@@ -1,7 +1,7 @@
 #![deny(deprecated)]
 use saga_tests::prelude::*;
 
-#[saga(version = 1, owner = "desk")]
+#[saga(version = 1, owner = "support")]
 pub async fn both(cx: &mut Saga) -> Result<bool, String> {
     let (one, other) = join!(
         cx,

@@ -8,12 +8,12 @@ pub async fn void(_cx: &saga_core::UndoCx<Gateway>, _made: Option<&u64>) -> Resu
     Ok(())
 }
 
-#[saga(version = 1, owner = "desk", deadline = "6d")]
+#[saga(version = 1, owner = "support", deadline = "6d")]
 pub async fn in_time(cx: &mut Saga) -> Result<u64, StepError<Refused>> {
     Ok(hold(cx).await?.into_inner())
 }
 
-#[saga(version = 1, owner = "desk", deadline = "8d")]
+#[saga(version = 1, owner = "support", deadline = "8d")]
 pub async fn too_long(cx: &mut Saga) -> Result<u64, StepError<StepError<Refused>>> {
     child(cx, in_time()).await
 }

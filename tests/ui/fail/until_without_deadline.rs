@@ -8,7 +8,7 @@ pub async fn void(_cx: &saga_core::UndoCx<Gateway>, _made: Option<&u64>) -> Resu
     Ok(())
 }
 
-#[saga(version = 1, owner = "desk")]
+#[saga(version = 1, owner = "support")]
 pub async fn without_end(cx: &mut Saga) -> Result<u64, StepError<Refused>> {
     Ok(hold(cx).await?.into_inner())
 }

@@ -66,7 +66,7 @@ pub(crate) const FAULTS: &[Fault] = &[
                     a review, which states how often and when it crashed.",
         tests: &[
             here![crash_loop_opens_a_review_only_for_the_culprit],
-            elsewhere!["saga-engine/src/runtime/crash_throttle.rs": the_more_often_attempts_were_lost_the_fewer_begin_together],
+            elsewhere!["saga-engine/src/runtime/crash_throttle.rs": more_losses_allow_fewer_concurrent_attempts],
         ],
         needs: None,
     },
