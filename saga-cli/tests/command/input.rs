@@ -104,7 +104,7 @@ async fn check_validation(store: Arc<dyn Store>, url: String, folder: &Path) {
         assert_eq!((&shown["proposed"], &shown["result"]["example"]), (&Value::Null, &Value::from("\"...\"")));
         assert_eq!(shown["notes"][0]["deed"]["why"], "they call back");
         let (_, shown, _) = saga.run(&["review", "show", "r0"]);
-        for fragment in ["they call back", "Retries the step under the same key", "has to be a text in quotes"] {
+        for fragment in ["they call back", "Retries the step under the same key", "must be a text in quotes"] {
             assert!(shown.contains(fragment), "{fragment}: {shown}");
         }
         // A refused action needs no confirmation.

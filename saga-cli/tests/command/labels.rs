@@ -23,7 +23,7 @@ async fn runs_are_listed_and_counted_by_their_labels() {
         ("run list --label cents>5", 0, "sale-5", 2),
         ("run list --label cents>5 --label cents<=50", 0, "sale-5", 1),
         ("run count --label cents>=50 --output json", 0, "2", 1),
-        ("run list --label cents>much", 2, "compare with a whole number", 1),
+        ("run list --label cents>much", 2, "a comparison with an integer", 1),
         ("run show sale-500", 0, "cents = 500", 1),
     ] {
         let output =
