@@ -6,7 +6,7 @@
 //! - `views` only reads.
 //! - `rules` has the checks that both need, such as the two-person rule.
 //! - `text` has the wording and the formats that the front ends share.
-//! - `legacy` has deprecated names and old stored forms.
+//! - `legacy` has the deprecated names. Old stored forms are decoded in `actions::legacy`.
 
 mod actions;
 mod answer;

@@ -1,6 +1,6 @@
 //! The actions of operators as data, with the right and the audit record of each.
 
-use crate::legacy::audit_details::WITHDRAW_REWIND;
+use super::legacy::{REWIND, WITHDRAW_REWIND};
 use crate::{Effect, Right, is_sensitive};
 use saga_model::exchange::cut;
 use saga_model::journal::{Action, Decision, Discrepancy, ReviewKind};
@@ -144,7 +144,7 @@ impl OperatorAction {
             Self::Cancel { run } => of_run("cancel", run, none),
             Self::PauseRun { run } => of_run("pause_run", run, none),
             Self::ResumeRun { run } => of_run("resume_run", run, none),
-            Self::Rewind { run, to, .. } => of_run(crate::legacy::audit_details::REWIND, run, format!("to call {to}")),
+            Self::Rewind { run, to, .. } => of_run(REWIND, run, format!("to call {to}")),
             Self::WithdrawRewind { run, to } => of_run(WITHDRAW_REWIND, run, format!("to call {to}")),
             Self::Signal { run, signal, .. } => of_run("send", run, cut(signal)),
             Self::Note { run, review } => AuditRecord { review: *review, ..of_run("note", run, none) },

@@ -9,6 +9,7 @@ mod attempt;
 mod batches;
 mod discrepancies;
 mod dispatch;
+mod legacy;
 mod pauses;
 mod plan;
 mod reports;

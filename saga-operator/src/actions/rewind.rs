@@ -1,9 +1,9 @@
 //! Rewinding a run to a step. The run's worker carries out the rewind between two attempts.
 
 use super::attempt::{Attempt, Step, refuse};
+use super::legacy::{self, PROPOSE_REWIND, WITHDRAW_REWIND};
 use super::plan::ActionOutcome;
 use super::rewind_proposals::ProposalState;
-use crate::legacy::audit_details::{self, PROPOSE_REWIND, WITHDRAW_REWIND};
 use crate::role::joint_name;
 use crate::{Operator, Refusal, RewindPreview, RewindProposal, Right};
 use saga_model::decide::directive::Directive;
@@ -79,7 +79,7 @@ impl Operator {
     ) -> Step<(RewindPreview, ProposalState)> {
         let mut preview = self.describe_rewind(run, to).await?;
         let state = self.load_rewind_proposal(&mut preview).await?;
-        attempt.record.detail = audit_details::encode_rewind(&preview.target());
+        attempt.record.detail = legacy::encode_rewind(&preview.target());
         attempt.details.calls = Some(preview.calls);
         attempt.details.proposal = preview.proposed.as_ref().map(|proposal| proposal.at);
         Ok((preview, state))

@@ -3,7 +3,7 @@
 //! Earlier releases, and stores without operator state, have only the audit records. `legacy` decodes those.
 
 use super::attempt::{Step, Stop, completed_at};
-use crate::legacy::audit_details::RewindLog;
+use super::legacy::RewindLog;
 use crate::views::{PendingRewind, RewindTarget};
 use crate::{Operator, RewindPreview, RewindProposal};
 use saga_engine::ClientError;

@@ -2,8 +2,8 @@
 
 use super::action::NewStart;
 use super::attempt::{Attempt, Step, Stop, refuse};
+use super::legacy::RestartLink;
 use super::plan::ActionOutcome;
-use crate::legacy::audit_details::RestartLink;
 use crate::refusal::Checked;
 use crate::{Form, Operator, Refusal};
 use saga_engine::storage::encoding::Encoding;

@@ -1,6 +1,5 @@
-//! Deprecated names, and data that is stored as text in the audit log.
+//! Deprecated names and methods.
 
-pub(crate) mod audit_details;
 mod checks;
 mod names;
 mod run_page;

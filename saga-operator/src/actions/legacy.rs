@@ -10,18 +10,18 @@ use std::cmp::Reverse;
 use std::collections::HashSet;
 
 /// The audit action that stores a rewind proposal.
-pub(crate) const PROPOSE_REWIND: &str = "propose_going_back";
+pub(super) const PROPOSE_REWIND: &str = "propose_going_back";
 
 /// The audit action that withdraws one.
-pub(crate) const WITHDRAW_REWIND: &str = "withdraw_going_back";
+pub(super) const WITHDRAW_REWIND: &str = "withdraw_going_back";
 
 /// The audit action that starts a rewind, and so approves its proposal.
-pub(crate) const REWIND: &str = "go_back";
+pub(super) const REWIND: &str = "go_back";
 
 /// The number of newest records of each of these actions that are read.
 const SCAN_LIMIT: u32 = 100;
 
-pub(crate) fn encode_rewind(RewindTarget { to, step, calls, .. }: &RewindTarget) -> String {
+pub(super) fn encode_rewind(RewindTarget { to, step, calls, .. }: &RewindTarget) -> String {
     format!("to call {to} ({step}), of {calls} calls")
 }
 
@@ -32,11 +32,11 @@ fn decode_rewind(run: RunId, detail: &str) -> Option<RewindTarget> {
 }
 
 /// The latest accepted audit record about each rewind, newest first.
-pub(crate) struct RewindLog(Vec<(RewindTarget, Recorded)>);
+pub(super) struct RewindLog(Vec<(RewindTarget, Recorded)>);
 
 impl RewindLog {
     /// Reads the records of one run, or of all runs.
-    pub(crate) async fn read(store: &dyn OperatorStore, run: Option<RunId>) -> Result<RewindLog, StoreError> {
+    pub(super) async fn read(store: &dyn OperatorStore, run: Option<RunId>) -> Result<RewindLog, StoreError> {
         let mut records: Vec<Recorded> = Vec::new();
         for action in [PROPOSE_REWIND, WITHDRAW_REWIND, REWIND] {
             let action = Some(action.to_owned());
@@ -56,7 +56,7 @@ impl RewindLog {
     }
 
     /// Returns the proposals that have been neither withdrawn nor approved.
-    pub(crate) fn pending(&self) -> impl Iterator<Item = PendingRewind> {
+    pub(super) fn pending(&self) -> impl Iterator<Item = PendingRewind> {
         let proposals = self.0.iter().filter(|(_, recorded)| recorded.deed.action == PROPOSE_REWIND).cloned();
         proposals.map(|(target, Recorded { at, deed: record, .. })| PendingRewind {
             target,
@@ -65,7 +65,7 @@ impl RewindLog {
     }
 
     /// Returns whether a client that wrote only audit records has withdrawn, approved or replaced a stored proposal.
-    pub(crate) fn overrides(&self, PendingRewind { target, proposal }: &PendingRewind) -> bool {
+    pub(super) fn overrides(&self, PendingRewind { target, proposal }: &PendingRewind) -> bool {
         self.0.iter().find(|(logged, _)| logged == target).is_some_and(|(_, Recorded { deed: record, .. })| {
             record.action != PROPOSE_REWIND || record.actor.id != proposal.by || record.why != proposal.why
         })
@@ -74,7 +74,7 @@ impl RewindLog {
 
 /// The link between a run and its restart. Each of the two has an audit record that names the other.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum RestartLink {
+pub(super) enum RestartLink {
     /// In the record of the old run: the new run.
     To(RunId),
     /// In the record of the new run: the old run.
@@ -82,14 +82,14 @@ pub(crate) enum RestartLink {
 }
 
 impl RestartLink {
-    pub(crate) fn encode(self) -> String {
+    pub(super) fn encode(self) -> String {
         match self {
             RestartLink::To(run) => format!("as run {run}"),
             RestartLink::From(run) => format!("from run {run}"),
         }
     }
 
-    pub(crate) fn decode(record: &AuditRecord) -> Option<RestartLink> {
+    pub(super) fn decode(record: &AuditRecord) -> Option<RestartLink> {
         match record.detail.split_once(" run ")? {
             ("as", run) => run.parse().ok().map(RestartLink::To),
             ("from", run) => run.parse().ok().map(RestartLink::From),
