@@ -170,7 +170,7 @@ async fn a_rewind_shows_its_undos_and_large_amounts_need_approval() {
     saga.expect_output(0, &format!("{back} --yes"), &["proposed"]);
     saga.expect_output(3, &format!("--as eve --role viewer {back} --withdraw"), &["as viewer"]);
     saga.expect_exit(0, &format!("--as carl {back} --withdraw"));
-    saga.expect_output(3, &format!("{back} --withdraw"), &["nobody proposes"]);
+    saga.expect_output(3, &format!("{back} --withdraw"), &["nobody has proposed"]);
     assert_eq!(saga.json_line("--as carl review list --to-approve"), json!([]));
     saga.expect_output(0, &format!("{back} --yes"), &["proposed"]);
     saga.expect_output(3, &format!("{back} --yes"), &["you proposed it"]);
