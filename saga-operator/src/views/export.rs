@@ -39,9 +39,9 @@ pub struct Export<'a> {
     described: HashSet<DefinitionRow>,
 }
 
-impl<'a> Export<'a> {
+impl Export<'_> {
     /// The caller must have authorized and audited the export.
-    pub(crate) fn new(operator: &'a Operator, filter: RunFilter) -> Export<'a> {
+    pub(crate) fn new(operator: &Operator, filter: RunFilter) -> Export<'_> {
         Export { operator, walk: RunPages::new(filter), rows: Vec::new(), described: HashSet::new() }
     }
 

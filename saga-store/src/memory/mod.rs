@@ -22,9 +22,11 @@ use std::time::Duration;
 
 /// A store in memory. Clones share their data.
 #[derive(Debug, Clone)]
-pub struct MemoryStore(Kernel<MemoryBackend>);
+pub struct MemoryStore {
+    kernel: Kernel<MemoryBackend>,
+}
 
-crate::impl_store!(MemoryStore, 0);
+crate::impl_store!(MemoryStore, kernel);
 
 impl Default for MemoryStore {
     fn default() -> Self {
@@ -40,13 +42,14 @@ impl MemoryStore {
 
     /// Creates an empty store that uses this clock.
     pub fn with_clock(clock: impl Clock) -> MemoryStore {
-        MemoryStore(Kernel::new(MemoryBackend::new(clock)))
+        MemoryStore { kernel: Kernel::new(MemoryBackend::new(clock)) }
     }
 
     /// Returns an independent copy with another clock, for model checkers that explore every continuation.
     pub fn fork(&self, clock: impl Clock) -> MemoryStore {
-        let tables = self.0.backend().tables.lock().unwrap_or_else(PoisonError::into_inner).clone();
-        MemoryStore(Kernel::new(MemoryBackend { tables: Arc::new(Mutex::new(tables)), ..MemoryBackend::new(clock) }))
+        let tables = self.kernel.backend().tables.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        let backend = MemoryBackend { tables: Arc::new(Mutex::new(tables)), ..MemoryBackend::new(clock) };
+        MemoryStore { kernel: Kernel::new(backend) }
     }
 }
 
