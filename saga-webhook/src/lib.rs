@@ -210,7 +210,7 @@ impl Webhook {
 impl Notifier for Webhook {
     async fn notify(&self, notice: &Notice) -> Result<(), NotifyError> {
         let key = alert_key(&Resolution::of(notice));
-        let post = self.recipient.post(notice, &key, signature::unix_seconds(SystemTime::now()))?;
+        let post = self.recipient.post(notice, &key, signature::epoch_seconds(SystemTime::now()))?;
         self.send(self.url.clone(), post, Some(self.in_flight.begin(&key))).await
     }
 

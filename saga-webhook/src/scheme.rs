@@ -1,7 +1,7 @@
 //! Verifies the signature and the timestamp of incoming requests, for Stripe's scheme and for Standard Webhooks.
 
 use crate::WebhookError;
-use crate::signature::{self, TOLERANCE, mac, matches_any, unix_seconds};
+use crate::signature::{self, TOLERANCE, epoch_seconds, mac, matches_any};
 use hmac::Mac;
 use std::fmt;
 use std::time::{Duration, SystemTime};
@@ -134,7 +134,7 @@ impl Signatures {
         if !self.keys.iter().any(|key| matches_any(&mac(key, &prefix, body), &given)) {
             return Err(SignatureError::Mismatch);
         }
-        if unix_seconds(now).abs_diff(at) > self.tolerance.as_secs() {
+        if epoch_seconds(now).abs_diff(at) > self.tolerance.as_secs() {
             return Err(SignatureError::Time(self.tolerance));
         }
         Ok(())
@@ -143,7 +143,7 @@ impl Signatures {
     /// Returns the headers with which the provider would send `body`, with one signature for each secret. Use it to
     /// simulate the provider in tests. Stripe's scheme ignores `id`.
     pub fn sign(&self, id: &str, body: &[u8], now: SystemTime) -> Vec<(&'static str, String)> {
-        let (at, keys) = (unix_seconds(now), self.keys.iter());
+        let (at, keys) = (epoch_seconds(now), self.keys.iter());
         match self.scheme {
             Scheme::Stripe => {
                 let signed = keys.map(|key| hex::encode(mac(key, &format!("{at}."), body).finalize().into_bytes()));

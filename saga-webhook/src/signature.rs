@@ -30,10 +30,10 @@ pub fn verify(
     if !matches_any(&message_mac(&key(secret)?, id, at, body), &parse_header(signature)) {
         return Err(WebhookError::Signature);
     }
-    if unix_seconds(now).abs_diff(at) > TOLERANCE.as_secs() { Err(WebhookError::Time) } else { Ok(()) }
+    if epoch_seconds(now).abs_diff(at) > TOLERANCE.as_secs() { Err(WebhookError::Time) } else { Ok(()) }
 }
 
-pub(crate) fn unix_seconds(time: SystemTime) -> u64 {
+pub(crate) fn epoch_seconds(time: SystemTime) -> u64 {
     time.duration_since(UNIX_EPOCH).unwrap_or_default().as_secs()
 }
 
