@@ -7,11 +7,11 @@
 //!
 //! | module | contents |
 //! | --- | --- |
-//! | `engine` | [`Engine`] and its builder, starts on the local worker, adoption |
+//! | `engine` | [`Engine`] and its builder; starting runs on the local worker; adoption |
 //! | [`replay`] | replays exported journals against a saga's body, for tests |
 //! | `worker` | background loops: claims, lease renewal, limits, schedules, notifications |
 //! | `driver` | executes one leased run: decide, persist, attempt, record |
-//! | [`client`] | [`Client`] and [`Handle`]: starts, signals, cancels, decisions, status |
+//! | [`client`] | [`Client`] and [`Handle`]: starting, signalling and cancelling runs; decisions; status |
 //! | [`runtime`] | in-process state: registered sagas, leases, slots, queues |
 //! | [`storage`] | encodes entries and payloads, loads journals, groups writes into commits |
 //! | [`telemetry`] | metrics, spans, trace propagation |

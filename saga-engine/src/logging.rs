@@ -1,6 +1,6 @@
 //! Wrappers of the `tracing` macros that set the target. Use them for every event and span of this crate.
 //!
-//! Users filter by the released prefix, as in `RUST_LOG=saga_core=debug`. So the target is the module path, with
+//! Users filter by the released prefix, as in `RUST_LOG=saga_core=debug`. The target is therefore the module path, with
 //! `saga_core::engine` in place of this crate's name.
 
 pub(crate) const PREFIX: &str = "saga_core::engine";

@@ -45,7 +45,7 @@ impl UndoReason {
     }
 }
 
-/// Builds the start of the follow-up saga from the inputs of the undone run. Used by generated code.
+/// Builds the follow-up saga's `Start` from the inputs of the undone run. Used by generated code.
 pub type AfterUndo = fn(&InputReader<'_>, UndoReason) -> Result<AnyStart, DecodeError>;
 
 /// A type-erased [`Start`](super::Start). Used by generated code.

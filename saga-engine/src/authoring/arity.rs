@@ -1,7 +1,7 @@
 //! Macros that generate one method per number of inputs.
 //!
-//! Separate methods are the cheapest for the user to compile, and let the compiler name the function whose signature
-//! does not match. The caller must import the names that the generated methods use.
+//! Separate methods are the cheapest for the user to compile. They also let the compiler name the user's function if
+//! its signature does not match. A module that invokes these macros must import the names that the methods use.
 
 /// Invokes `$method!` once for each number of inputs from 0 to 12, with the matching name and the remaining tokens.
 macro_rules! by_number_of_inputs {
@@ -26,8 +26,8 @@ pub(crate) use by_number_of_inputs;
 
 /// Generates a method that offers a step function to an `Attempt`.
 ///
-/// The arguments are the operation that the function serves, its parameters besides the inputs, its return type, and
-/// the adapter that turns its future into an `OperationFuture`.
+/// The arguments are: the operation that the function serves; its parameters other than the inputs; its return type;
+/// and the adapter that turns its future into an `OperationFuture`.
 macro_rules! offer {
     ($name:ident ($($input:ident: $Input:ident),*)
      for $act:pat => $cx:ident $($made:ident: $Made:ty)?, answers<$($generic:ident: $bound:path),*> $Answer:ty, $prepare:expr) => {

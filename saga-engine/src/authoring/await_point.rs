@@ -1,9 +1,9 @@
 //! Compile-time classification of the expressions that a saga body awaits.
 //!
 //! Every step and every wait is also a *type* of the same name. `#[saga]` imports each awaited path under a fixed name
-//! that shadows a glob import of [`fallback`]. If the path is a plain function, the import brings no type, so the
-//! fallback type is used and the definition gets a `NotJournaled` node, which our own diagnostic reports. If the path
-//! does not resolve at all, the fallback *value* is used too, and the error is left to rustc.
+//! that shadows a glob import of [`fallback`]. A plain function has no such type, so the name resolves to the fallback
+//! type. The definition then gets a `NotJournaled` node, which our own diagnostic reports. If the path does not resolve
+//! at all, the name also resolves to the fallback *value*, and rustc reports the error.
 
 use super::environment::FindsEnvironment;
 use super::saga_type::{SagaType, SignalShape};
@@ -105,7 +105,7 @@ pub type request<M> = signal<M>;
 pub trait NotASignal {
     /// A wait without a name.
     const NODE: NodeKind = NodeKind::Signal { name: "", bounded: true };
-    /// Any shape.
+    /// A placeholder shape.
     const SHAPE: SignalShape =
         SignalShape { name: "", shape: || JsonShape::Any, reads: SignalReader(|_| Ok(None)), form: SignalForm::NONE };
 }

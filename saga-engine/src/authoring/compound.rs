@@ -6,9 +6,9 @@ use std::sync::Arc;
 
 /// Runs a block and, if it returns `Err`, undoes the block's steps before the body continues.
 ///
-/// An `Err` from a step or a child means that it left no effect. An `Err` from a part, `join!`, `all!` or `first!` does
-/// not: their completed steps stay in effect until the whole saga is undone. Wrap such a call in this macro before you
-/// retry it or fall back to an alternative.
+/// An `Err` from a step or a child means that it left no effect. An `Err` from a part, `join!`, `all!` or `first!`
+/// gives no such guarantee: their completed steps stay in effect until the whole saga is undone. Wrap such a call in
+/// this macro before you retry it or fall back to an alternative.
 ///
 /// The block is written like a branch of [`join!`](crate::join): it evaluates to a `Result` with the saga's error type,
 /// and `?` and `return` leave only the block. An effect that cannot be undone is allowed only where the block can no

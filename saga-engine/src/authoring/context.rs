@@ -13,9 +13,9 @@ use tokio::time::Instant;
 
 /// The context of one attempt of a step or of its check. `E` is the step's environment.
 ///
-/// An undo may take a `StepCx` too, but [`UndoCx`] is safer there.
+/// An undo may also take a `StepCx`, but should prefer [`UndoCx`], which prevents mixing up its two keys.
 pub struct StepCx<E = ()> {
-    /// The data lives in an `UndoCx` so that an undo can borrow either view.
+    /// The data lives in an `UndoCx`, so that an undo can borrow it as either context type.
     undo: UndoCx<E>,
 }
 
@@ -91,7 +91,7 @@ impl<'a, E> CheckContext<'a, E> for &'a UndoCx<E> {
     }
 }
 
-/// A type in which an undo may take the output of its step.
+/// A parameter type through which an undo can receive its step's output.
 #[diagnostic::on_unimplemented(
     message = "an undo cannot take `{Self}` for what its step made",
     label = "the last parameter of this undo is not what the step made",
@@ -175,7 +175,7 @@ impl CancelFlag {
 /// Send the epoch to the remote service, so that it can reject a late request from a worker that has lost the run.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Fence {
-    /// Increases with each claim of the run. The remote service should reject an epoch lower than one it has seen.
+    /// Increases with each claim of the run. The remote service should reject an epoch below the highest it has seen.
     pub epoch: u64,
     /// The end of this worker's lease, unless the worker renews it.
     pub deadline: std::time::Instant,
@@ -228,7 +228,7 @@ impl<E> UndoCx<E> {
         self.attempt.effect_target().key_in(&self.attempt.effect_key, form)
     }
 
-    /// Returns [`UndoCx::undo_key`] in another form, for a service that does not accept the long one.
+    /// Returns [`UndoCx::undo_key`] in another form, for a service that does not accept the default form.
     pub fn undo_key_in(&self, form: KeyForm) -> String {
         self.attempt.target().key_in(&self.attempt.key, form)
     }
@@ -306,11 +306,11 @@ impl<E> StepCx<E> {
         &self.undo.attempt.effect_key
     }
 
-    /// Returns [`StepCx::key`] in another form, for a service that does not accept the long one.
+    /// Returns [`StepCx::key`] in another form, for a service that does not accept the default form.
     ///
-    /// Use it instead of truncating or hashing the key: it is distinct for every call and undo, and reports,
-    /// reconciliation and search resolve it. The key of an adopted effect is returned unchanged, because the remote
-    /// service knows the effect by it.
+    /// Use this instead of truncating or hashing the key yourself. The result is distinct for every call and undo, and
+    /// provider reports, reconciliation and search all recognize it. The key of an adopted effect is returned
+    /// unchanged, because the remote service knows the effect by that key.
     pub fn key_in(&self, form: KeyForm) -> String {
         self.undo.undo_key_in(form)
     }

@@ -1,8 +1,8 @@
 //! Builds a saga's definition from the outline that `#[saga]` generates, and checks its order rules at compile time.
 //!
-//! Each constant costs the user compile time, so definitions are evaluated lazily. The graph is not walked at all if no
-//! step requires another and the saga has no pivot, or a single pivot that comes last: such a saga cannot break an
-//! order rule. The rules themselves are in `saga_model::definition`.
+//! Each constant costs the user compile time, so definitions are evaluated lazily, and the graph of a simple saga is
+//! not walked at all. A saga cannot break an order rule if no step requires another and its only pivot, if any, comes
+//! last. The rules themselves are in `saga_model::definition`.
 
 use super::await_point::{Site, SiteOn};
 use super::saga_type::{MachineOf, SagaType};
@@ -25,7 +25,7 @@ impl<S: SagaType, const STATES: usize, const TRANSITIONS: usize> MachineOf<S> fo
     const SOUND: bool = Checked::of(&<Self as MachineOf<S>>::DEFINITION).is_sound();
 }
 
-/// An analysis of a body for the order rules. It may be more precise than the one that the fingerprint covers.
+/// An analysis of a body for the order rules. It may be more precise than the analysis used for the fingerprint.
 pub trait Reading: Sized + 'static {
     /// The compact encoding of the graph.
     const OUTLINE: &'static str;
@@ -74,7 +74,7 @@ impl Order {
         if !known { Order(None) } else { check_unless_trivial::<S, Awaited>() }
     }
 
-    /// Like [`Order::of`], for a body whose analysis is more precise than its fingerprint.
+    /// Like [`Order::of`], for a body that has a more precise analysis than the one used for its fingerprint.
     pub const fn read<R: Reading>(known: bool) -> Order {
         if !known { Order(None) } else { check_reading::<R>() }
     }
@@ -95,7 +95,7 @@ impl Order {
         }
     }
 
-    /// Fails the build if a label expression uses one of `names` that is redacted.
+    /// Fails the build if any of `names`, which a label expression uses, is redacted.
     #[track_caller]
     pub const fn label_of(self, names: &[&str]) {
         if let Order(Some(checked)) = self {
@@ -111,7 +111,7 @@ impl Order {
         }
     }
 
-    /// Fails the build if the signal at node `index` shares its name with a signal of another type at one of `others`.
+    /// Fails the build if the signal at node `index` and a signal at one of `others` share a name but not a type.
     #[track_caller]
     pub const fn signal_apart_from(self, index: usize, others: &[usize]) {
         if let Order(Some(checked)) = self {
@@ -184,7 +184,7 @@ const fn with_findings<S: SagaType>() -> Order {
 
 /// Returns whether the saga is too simple to break an order rule. `outline` starts with one byte per step.
 const fn cannot_be_broken(steps: &[&str], waits: &[NodeKind], outline: &str) -> bool {
-    // A child may have a pivot, and two signals may share a name.
+    // Other waits need the full check: a child may have a pivot, and two signals may share a name.
     let harmless = matches!(waits, [] | [NodeKind::Signal { bounded: true, .. }]);
     if !harmless {
         return false;
@@ -204,7 +204,7 @@ const fn cannot_be_broken(steps: &[&str], waits: &[NodeKind], outline: &str) -> 
         }
         let mut earlier = 0;
         while earlier < step {
-            // Names that may be equal are left to the walk, which compares them in full.
+            // If two names may be equal, fall back to the graph walk, which compares them in full.
             let other = steps[earlier].as_bytes();
             if name[0] == other[3] && name[1] == other[4] {
                 return false;
@@ -224,7 +224,7 @@ pub trait Steps {
     const OUTLINES: &'static [&'static str] = &[""];
 }
 
-/// Returns the steps' nodes. This is a function because the compiler evaluates a named constant wherever it sees it.
+/// Returns the steps' nodes. A constant would be evaluated wherever it is named, but a function call is lazy.
 pub const fn nodes<S: Steps>() -> Chain<NodeKind> {
     S::NODES
 }

@@ -24,7 +24,7 @@ pub struct Done<S: Step> {
     output: S::Output,
 }
 
-/// Creates evidence from a recorded output. A free function, so that the compiler never suggests it as a constructor.
+/// Creates evidence from a recorded output. It is a free function so that the compiler never suggests it to users.
 pub(crate) fn recorded<S: Step>(run: RunId, call: CallNumber, output: S::Output) -> Done<S> {
     Done { run, call, output }
 }

@@ -1,6 +1,6 @@
 //! The functions that generated code calls, one for each number of inputs.
 //!
-//! They are free functions because calling an associated function makes the user's compiler check its type again.
+//! They are free functions, because each call of an associated function makes the compiler check its `Self` type again.
 
 #![allow(missing_docs, reason = "only generated code uses these items")]
 
@@ -134,7 +134,7 @@ pub const fn longest(micros: &[u64]) -> u64 {
     note = "write a saga that calls it, and name that saga here"
 )]
 pub trait FollowsAnUndo<F, Impl> {
-    /// `F`. If `Self` is not a saga, this type is unknown, which suppresses errors about the call's arguments.
+    /// Always `F`. If `Self` is not a saga, the type is unknown, which suppresses errors about the call's arguments.
     type Function;
     fn function(function: F) -> Self::Function;
 }
@@ -147,7 +147,8 @@ impl<S: SagaType, F> FollowsAnUndo<F, ()> for S {
     }
 }
 
-/// Never applies. With only one candidate, the compiler would take `Function` from it although its bound is not met.
+/// A decoy that never applies. If the impl above were the only one, the compiler would take `Function` from it even
+/// when its bound is not met.
 #[diagnostic::do_not_recommend]
 impl<S: SagaType + Iterator, F> FollowsAnUndo<F, bool> for S {
     type Function = ();

@@ -76,7 +76,6 @@ struct Member<'a> {
     lent: OnceLock<Box<dyn Any + Send + Sync>>,
 }
 
-/// The members of a JSON object. A `Vec` suffices because a step has few inputs.
 struct Members<'a>(Vec<Member<'a>>);
 
 impl<'de> Deserialize<'de> for Members<'de> {
@@ -122,7 +121,7 @@ impl<'a> InputReader<'a> {
         Ok(InputReader { run, members, evidence, shapes: None })
     }
 
-    /// Calls `read` with a reader that has no inputs, and returns the shapes that it records there.
+    /// Calls `read` with a reader that has no inputs, and returns the shapes that `read` records in the reader.
     pub(super) fn collect_shapes(read: impl FnOnce(&InputReader<'_>)) -> Vec<(&'static str, JsonShape)> {
         let run = RunId(uuid::Uuid::nil());
         let reader = InputReader { run, members: Vec::new(), evidence: &[], shapes: Some(Mutex::default()) };

@@ -12,7 +12,7 @@ use std::marker::PhantomData;
     label = "declare it with `#[part]`, or remove it from `parts(..)`"
 )]
 pub trait Part {
-    /// The analysis of the body that fingerprints cover.
+    /// The analysis from which the fingerprint is computed.
     type Recorded: Reading;
     /// The analysis of the body that the order rules use.
     type Precise: Reading;
@@ -27,7 +27,7 @@ pub trait Part {
         PartSummary::of(&<<Self::Precise as Reading>::Machine as Read<Self::Precise>>::MACHINE);
     /// Whether it returns the evidence of a compensable step.
     const RETURNS_EVIDENCE: bool = false;
-    /// The evidence that is its whole output, if any.
+    /// If the part returns exactly `Result<Done<S>, _>`, the evidence of step `S`.
     const EVIDENCE: Evidence = Evidence { step: "", consumes_others: true };
     /// Whether it returns an answer that its caller must inspect.
     const RETURNS_AN_ANSWER: bool = false;

@@ -17,7 +17,8 @@ use std::task::Poll;
 ///
 /// - Their waits end and consume no further signals.
 /// - Their steps and children are settled and undone, in reverse order, before the body continues.
-/// - The compiler therefore rejects a step that cannot be undone in a branch, unless it is `may_stay` and has no check.
+/// - The compiler therefore rejects a branch with a step that cannot be undone. The exception is a `may_stay` step
+///   without a check.
 ///
 /// `first!(cx, item in items => { .. })` runs one branch per item, and returns `Ok(None)` if there are no items. The
 /// macro works only inside `#[saga]`.
@@ -53,8 +54,7 @@ macro_rules! first {
         }
         race
     }};
-    // `#[saga]` gives `$output` and `$checked` the span of the end of each branch, so that a branch of another type is
-    // reported there.
+    // `#[saga]` gives `$output` and `$checked` the span of each branch's end, so that type errors point there.
     (@each_of $saga:ident, $($output:ident => $checked:expr => $branch:block),+) => {{
         let mut race = $crate::authoring::Race::new($saga);
         $(
@@ -194,8 +194,8 @@ impl<T> RaceOutput<T, ()> {
 }
 
 impl<T, U, E> RaceOutput<T, Result<U, E>> {
-    /// Requires the branch's output to be a `T`. This is a separate method because the compiler must know both types
-    /// before it sees the bound, or it reports a plain mismatch.
+    /// Requires the branch's output to be a `T`. This is a separate method so that the compiler knows both types before
+    /// it checks the bound. Otherwise it reports a plain type mismatch instead of our diagnostic.
     pub fn same_type(self) -> Result<T, E>
     where
         (): SameOutput<T, U>,

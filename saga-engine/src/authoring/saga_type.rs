@@ -86,7 +86,7 @@ pub trait SagaType: Sized + 'static {
     /// The compact encoding of the graph.
     #[doc(hidden)]
     const OUTLINE: &'static str;
-    /// The source text of the inputs and the output, each between two line breaks. A continuing version compares them.
+    /// The source text of the inputs and the output, each enclosed in line breaks. `continues` compares this text.
     #[doc(hidden)]
     const SIGNATURE: &'static str = "";
     /// The distinct steps.
@@ -113,7 +113,7 @@ pub trait SagaType: Sized + 'static {
     /// The names of the labels.
     #[doc(hidden)]
     const LABEL_NAMES: &'static [&'static str] = &[];
-    /// The key for which only one run executes at a time.
+    /// The saga's `alone` key. Only one run at a time executes for each value of the key.
     #[doc(hidden)]
     const ALONE: Option<super::Alone> = None;
     /// The type that builds the definition.
@@ -143,7 +143,7 @@ pub trait SagaType: Sized + 'static {
     }
 }
 
-/// A saga all of whose steps an engine with environment `P` can run. Implemented by `#[saga]`.
+/// A saga whose steps can all run on an engine with environment `P`. Implemented by `#[saga]`.
 #[diagnostic::on_unimplemented(
     message = "an engine with environment `{P}` cannot run the saga `{Self}`",
     label = "one of its steps needs an environment that `{P}` does not provide"
@@ -188,7 +188,6 @@ pub struct Start<S> {
 }
 
 impl<S: SagaType> Start<S> {
-    /// Creates a start whose inputs `write` serializes.
     pub(super) fn with(write: impl FnOnce(&mut InputWriter)) -> Self {
         // The run does not exist yet, so no evidence can belong to it.
         let mut inputs = InputWriter::new(RunId(uuid::Uuid::nil()));

@@ -33,7 +33,7 @@ pub trait Step: Sized + 'static {
     /// Whether it takes evidence by value.
     #[doc(hidden)]
     const CONSUMES_EVIDENCE: bool = false;
-    /// What the compile-time checks know of a `Done<Self>`.
+    /// The description of `Done<Self>` that the compile-time checks use.
     #[doc(hidden)]
     const EVIDENCE: Evidence = Evidence { step: Self::CONTRACT.name, consumes_others: Self::CONSUMES_EVIDENCE };
     /// The environment that the step needs.
@@ -141,7 +141,7 @@ pub(super) fn failed<E: Failure>(error: &E, value: Option<Payload>) -> Outcome {
 /// The error code for an output that cannot be journaled.
 pub const UNRECORDABLE: &str = "unrecordable_output";
 
-/// Returns an unknown outcome: the effect exists, but the journal cannot prove it without the output.
+/// Returns an unknown outcome for an output that cannot be journaled: the effect exists, but cannot be recorded.
 pub(crate) fn unrecordable(error: &PayloadError) -> Outcome {
     let message = match error {
         // The usual cause is an infinite number or a NaN, which JSON cannot represent.
@@ -194,7 +194,7 @@ impl<'a, S: Step> Attempt<'a, S> {
         Attempt { location: Some(location), ..self }
     }
 
-    /// Selects the function that `prepare` calls.
+    /// Records the current offer as the matching function, and calls `prepare` to create its future.
     pub(crate) fn found(
         mut self,
         prepare: impl FnOnce(&'a InputReader<'a>) -> Result<OperationFuture<'a>, DecodeError>,

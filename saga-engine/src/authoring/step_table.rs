@@ -27,7 +27,6 @@ pub struct StepTable<P> {
     pub extras: BTreeMap<&'static str, super::Extras>,
 }
 
-/// Binds a step to the engine's environment.
 type Bind<P> = fn(Arc<P>) -> Arc<dyn AnyStep>;
 
 /// The steps of one saga, bound to their environment. This erases the user's types, so the engine is compiled once

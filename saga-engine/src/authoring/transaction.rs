@@ -106,7 +106,7 @@ fn adapt_transactional_undo<'a, T: Send + 'static, E: Failure>(
     }))
 }
 
-/// Rolls back a failed attempt. If that fails too, the failure is attributed to the store instead of the step.
+/// Rolls back a failed attempt. If the rollback fails, the failure is attributed to the store instead of the step.
 async fn roll_back<T>(Open { transaction, roll_back, .. }: Open<T>, failure: Outcome) -> AttemptResult {
     match (roll_back(transaction).await, failure) {
         (Err(error), Outcome::Failed(report, own) | Outcome::Deferred(report, own, _)) => {

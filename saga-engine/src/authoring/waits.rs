@@ -165,8 +165,8 @@ fn sleep_for(saga: &mut Saga, limit: Limit) -> Wait<'_, ()> {
 /// - The child is a separate run with its own journal, owner and deadline.
 /// - `Err` means that the child was undone, because its body returned an error or it was cancelled.
 /// - If this saga is undone later, so is the child. A completed child therefore stays open until this saga ends.
-/// - A saga with an irreversible step cannot be undone once it has completed. As a child, it counts as an irreversible
-///   step from the moment it starts.
+/// - A child that has an irreversible step cannot be undone once it has completed. This saga therefore treats the child
+///   as an irreversible step from the moment the child starts.
 ///
 /// ```
 /// # use saga_core::{PlainFailure, Saga, StepCx, StepError, child, saga, step};
@@ -231,9 +231,9 @@ pub fn undo<S: Step>(saga: &mut Saga, made: Done<S>) -> Wait<'_, Result<(), Step
 ///
 /// - The call never returns.
 /// - Each turn is a separate run with an empty journal and a new deadline. The commit that ends this turn passes the
-///   key and the unread signals to the next.
-/// - A later turn cannot undo this one. The compiler therefore rejects an effect that could still be undone at this
-///   point, unless the saga lists its step in `keeps(..)`.
+///   key and the unread signals to the next turn.
+/// - A later turn cannot undo this turn. The compiler therefore rejects the call while an effect could still be undone,
+///   unless the saga lists that effect's step in `keeps(..)`.
 pub fn again<S: SagaType>(saga: &mut Saga, next: Start<S>) -> Wait<'_, Result<S::Output, S::Error>> {
     match readable_inputs(saga, next) {
         Ok(inputs) => ask(saga, RequestKind::Again { inputs }, |call, _| Err(BodyFault::Mismatch { call })),
@@ -254,8 +254,8 @@ pub fn start_detached<S: SagaType>(saga: &mut Saga, start: Start<S>) -> Wait<'_,
     }
 }
 
-/// Serializes another run's inputs and checks that they deserialize. A failure thus stops this run, which a person can
-/// still undo.
+/// Serializes another run's inputs and checks that they deserialize. Bad inputs thus stop this run, which a person can
+/// still undo, instead of the new run.
 fn readable_inputs<S: SagaType>(saga: &Saga, start: Start<S>) -> Result<Payload, EncodeError> {
     let inputs = start.inputs()?;
     match can_begin::<S>(saga.exchange.run(), &inputs) {

@@ -15,7 +15,7 @@ use saga_store::{InboxItem, Refused};
 pub(crate) struct Message {
     pub(crate) name: &'static str,
     pub(crate) payload: Payload,
-    /// Re-serializes a stored message with this program's type. Another sender may have omitted a field with a default.
+    /// Re-serializes a stored message with this program's type, which fills in defaults that its sender omitted.
     normalize: fn(&Payload) -> Option<Payload>,
 }
 
@@ -30,7 +30,7 @@ impl Message {
         Message { name, payload, normalize: |_| None }
     }
 
-    /// Fails unless `stored`, the item that has the ID `once`, is this message.
+    /// Fails unless this message equals `stored`, the inbox item with the deduplication ID `once`.
     pub(crate) fn check(
         &self,
         run: RunId,

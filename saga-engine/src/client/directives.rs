@@ -68,7 +68,7 @@ impl Client {
         Ok(active)
     }
 
-    /// Returns whether the run has received this inbox item and a pending rewind will revert that.
+    /// Returns whether the run has received this inbox item, and a pending rewind will revert the receipt.
     pub(crate) async fn is_about_to_be_rewound(&self, run: RunId, item: u64) -> Result<bool, ClientError> {
         let later = self.store.inbox(run, item, limits::LONGEST_BATCH).await?;
         let rewinds =

@@ -134,15 +134,15 @@ impl<S: SagaType> Handle<S> {
         &self.untyped.key
     }
 
-    /// Returns whether the start that returned this handle created the run, or `false` if the key already had one.
+    /// Returns `true` if the call that returned this handle created the run, and `false` if the run already existed.
     pub fn is_new(&self) -> bool {
         self.untyped.origin == Origin::Created
     }
 
     /// Returns whether the run was already cancelled when this handle was created.
     ///
-    /// A start that returns such a handle has started nothing. A cancelled run keeps its key, so use a new key to try
-    /// again.
+    /// If so, the call that returned this handle started nothing. A cancelled run keeps its key, so use a new key to
+    /// try again.
     pub fn was_cancelled(&self) -> bool {
         self.untyped.origin == Origin::Cancelled
     }
@@ -189,12 +189,13 @@ impl<S: SagaType> Handle<S> {
     /// Sends a signal at most once.
     ///
     /// `once` is the deduplication ID: 1 to 255 bytes without control characters. A second call with the same ID and
-    /// message does nothing, even after the run has ended. A rewind to before the signal was received frees the ID.
+    /// message does nothing, even after the run has ended. The ID becomes free again if the run is rewound to a point
+    /// before it received the signal.
     ///
     /// # Errors
-    /// Fails like [`Handle::send`], with [`Refused::DeduplicationIdTaken`](saga_store::Refused::DeduplicationIdTaken)
-    /// if a different message has the ID, and with [`Refused::BadText`](saga_store::Refused::BadText) if the ID is
-    /// malformed.
+    /// Fails like [`Handle::send`]. It also fails with
+    /// [`Refused::DeduplicationIdTaken`](saga_store::Refused::DeduplicationIdTaken) if a different message has the ID,
+    /// and with [`Refused::BadText`](saga_store::Refused::BadText) if the ID is malformed.
     pub fn send_once<M: SentTo<S>>(&self, once: &str, message: M) -> Sending<'_> {
         let delivered = self.deliver(message, Some(once.to_owned()));
         Box::pin(async move { delivered.await.map(drop) })

@@ -1,5 +1,4 @@
-//! The [`Client`], which starts runs, sends signals, cancels, and reads state. It needs only a store, so it can run in
-//! another process than the workers.
+//! The [`Client`], which starts, signals, cancels and inspects runs. It needs only a store, not a worker.
 
 pub mod amounts;
 mod deduplication;
@@ -51,7 +50,7 @@ pub struct Client {
     pub(crate) completions: Arc<CompletionWaiters>,
     pub(crate) leases: Option<Arc<HeldLeases>>,
     pub(crate) signal_shapes: Arc<SignalShapeCache>,
-    /// The simulator replaces it; everything else uses [`Client::encoding()`].
+    /// Public so that the simulator can replace it. All other code uses [`Client::encoding()`].
     #[doc(hidden)]
     pub encoding: Encoding,
 }
@@ -140,7 +139,7 @@ impl Client {
     /// Decides a review. [`ReviewRow::actions`] lists the possible decisions.
     ///
     /// A worker applies the decision after this call returns. For a quarantined run (review [`QUARANTINE_REVIEW`]), the
-    /// store applies it before the call returns, because there may be no worker that can.
+    /// store applies it before the call returns, because no worker may be able to load the run.
     ///
     /// # Errors
     /// Fails with [`Refused::ReviewNotOpen`], or with [`Refused::AlreadyRequested`] if another decision is pending. For

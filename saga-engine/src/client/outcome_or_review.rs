@@ -34,7 +34,7 @@ impl<S: SagaType> Handle<S> {
 }
 
 impl UntypedHandle {
-    /// Waits until the run ends. Returns the status of the run that needs a person if that happens first.
+    /// Waits until the run ends. If it or a child needs a person first, returns the status of that run instead.
     pub fn completion_or_review(&self) -> ClientFuture<'_, Result<Completion, Status>> {
         Box::pin(async move {
             tokio::select! {
@@ -61,10 +61,10 @@ impl UntypedHandle {
 }
 
 impl Client {
-    /// Returns the run, or a child that it waits for, if that has a review that blocks it.
+    /// Returns the run if a review blocks it, or else an awaited descendant that a review blocks.
     fn find_blocked_run(&self, row: RunRow, definition: &'static Definition) -> ClientFuture<'_, Option<RunRow>> {
         Box::pin(async move {
-            // A run in review is due once a decision has arrived.
+            // A run in review becomes due when a decision arrives, and then no longer needs a person.
             if row.quarantined.is_some() || (row.state == State::Review && row.due.is_none()) {
                 return Ok(Some(row));
             }

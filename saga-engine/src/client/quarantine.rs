@@ -1,7 +1,7 @@
 //! Prepares decisions about a quarantined run, which the store applies.
 //!
-//! If an abandoned run's journal cannot be read, every intended effect that is not known to have failed or been undone
-//! counts as left behind.
+//! If an abandoned run's journal cannot be read, every intended effect counts as left behind, unless it is known to
+//! have failed or been undone.
 
 use super::Client;
 use super::error::ClientError;
@@ -85,8 +85,8 @@ async fn abandon(client: &Client, row: &RunRow, by: &str, note: &str) -> Result<
     // Without a readable journal, the run's parent and children are unknown.
     let relatives = match run {
         Some(mut run) => {
-            // Descendants already have the pauses that are still in this run's inbox. Add them to this copy, so that
-            // ending the run lifts them too.
+            // A pause that is still in this run's inbox has already reached its descendants. Record it in this copy of
+            // the run, so that the run's final messages end that pause too.
             for cause in client.requested_pauses(row.run).await? {
                 let lifted = Entry::pause_ended(cause, by.to_owned());
                 run.apply(&lifted, row.updated).map_err(|error| ClientError::Journal(error.to_string()))?;

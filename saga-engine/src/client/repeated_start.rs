@@ -1,6 +1,6 @@
-//! Checks whether a start whose key is taken repeats the start that created the existing run.
+//! Checks whether a start request with a taken key is a duplicate of the request that created the existing run.
 //!
-//! It does if the saga and the input are the same. The version is ignored, because a deploy may come between the two.
+//! It is a duplicate if the saga and input match. The version is ignored, as a deploy may come between the requests.
 
 use super::Client;
 use super::error::ClientError;
@@ -14,16 +14,17 @@ use saga_model::payload::Payload;
 use saga_model::run::RunId;
 use saga_store::{Refused, RunRow, StoredEntry};
 
-/// The parts of a start that are compared, besides its saga and key.
+/// The compared fields of a start request, besides its saga and key.
 pub(crate) struct StartRequest {
     pub(crate) inputs: Payload,
     pub(crate) delay: Option<Delay>,
 }
 
 impl StartRequest {
-    /// Fails unless this start repeats the one that created `run`, whose journal begins with the two `entries`.
+    /// Fails unless this request duplicates the one that created `run`. `entries` are the run's first two entries.
     ///
-    /// It compares the inputs themselves. With a codec, the store keeps no digest, which would let anyone test guesses.
+    /// It compares the inputs itself. With a codec, the store keeps no digest, because a digest would let anyone
+    /// confirm a guess of the input.
     pub(crate) fn check(
         &self,
         key: &str,
@@ -50,7 +51,8 @@ impl StartRequest {
             (Some(Entry::StartDelayed { delay }), ours) => Some(delay) == ours,
             (_, ours) => ours.is_none(),
         };
-        // The caller is trying to reschedule by cancelling and restarting, and would wait for a run that never starts.
+        // A new start time means that the caller cancelled the run to reschedule it. Fail, or the caller would wait for
+        // a run that never starts.
         if !is_same_time {
             return taken("start time");
         }
@@ -60,7 +62,7 @@ impl StartRequest {
 }
 
 impl Client {
-    /// Resolves a start that created no run. Returns a handle to the existing run if the start repeats its start.
+    /// Handles a request that created no run. If the request is a duplicate, returns a handle to the existing run.
     pub(crate) async fn existing(
         &self,
         saga: &'static Definition,
@@ -70,7 +72,7 @@ impl Client {
         let row = match result {
             Ok(row) if !self.encoding().has_codec() && !row.is_cancelled() => return self.handle(saga, *row).await,
             Ok(row) => *row,
-            // The digests also differ if the original start predates the codec.
+            // With a codec, equal inputs have different stored digests if the run was created before the codec was set.
             Err(Refused::KeyTaken { run, other, .. })
                 if other == "version" || other == "input" && self.encoding().has_codec() =>
             {

@@ -35,15 +35,15 @@ impl<S: SagaType> Handle<S> {
     /// waiting.
     ///
     /// # Errors
-    /// Fails like [`Handle::send`], and with [`ClientError::Unanswered`] if the run ends or is undone first, or if a
-    /// lost race or a rewind drops the request.
+    /// Fails like [`Handle::send`]. It also fails with [`ClientError::Unanswered`] if the run ends or is undone before
+    /// it answers, or if the request is dropped by a rewind or by a branch that loses a race.
     pub fn ask<M: AskedOf<S>>(&self, request: M) -> Reading<'_, M::Answer> {
         Box::pin(self.answer_to(request, None))
     }
 
     /// Like [`Handle::ask`], but sends the request at most once per deduplication ID, as [`Handle::send_once`] does.
     ///
-    /// A repeated call returns the answer to the first, so a caller can safely retry after a crash or a timeout.
+    /// A repeated call returns the answer to the first request, so you can safely retry after a crash or a timeout.
     pub fn ask_once<M: AskedOf<S>>(&self, once: &str, request: M) -> Reading<'_, M::Answer> {
         Box::pin(self.answer_to(request, Some(once.to_owned())))
     }
@@ -60,7 +60,7 @@ impl UntypedHandle {
     pub fn shown_state(&self) -> ClientFuture<'_, Option<Payload>> {
         Box::pin(async move {
             let mut turn = self.client.inspect(self.row().await?.run).await?;
-            // Earlier releases did not carry the state over.
+            // Search earlier turns, because earlier releases did not copy the state to the next turn.
             while let (None, Some(previous)) = (turn.shown_state(), turn.previous_turn) {
                 turn = match self.client.inspect(previous).await {
                     Err(ClientError::Refused(Refused::NoSuchRun(_))) => break,
@@ -110,7 +110,7 @@ impl Client {
     /// Returns the turn that received an inbox item, searching backwards from `run`.
     async fn find_receiving_turn(&self, mut run: RunId, number: u64) -> Result<RunId, ClientError> {
         loop {
-            // Read the inbox first, because an item moves from there to the journal.
+            // Read the inbox before the journal, so that an item that is consumed in between is not missed.
             let is_unread = self.is_unread(run, number).await?;
             let turn = self.inspect(run).await?;
             let is_here = is_unread || turn.inbox_taken.contains(&number);
@@ -122,7 +122,6 @@ impl Client {
     }
 }
 
-/// The result of a request within one run.
 enum RequestResult {
     Answered(Payload),
     Unanswered(&'static str),
@@ -145,7 +144,6 @@ struct RequestTracker {
     answer: Option<(CallNumber, Payload)>,
     /// The first event after which this run cannot answer.
     end: Option<RequestResult>,
-    /// The number of entries read so far.
     read: u64,
 }
 
@@ -156,7 +154,7 @@ impl RequestTracker {
 
     /// Reads all new entries before deciding, because a rewind may revert an answer.
     async fn catch_up(&mut self, client: &Client) -> Result<Option<RequestResult>, ClientError> {
-        // Read the inbox first, because an item moves from there to the journal.
+        // Read the inbox before the journal, so that an item that is consumed in between is not missed.
         let was_taken = std::mem::take(&mut self.may_be_old) && !client.is_unread(self.run, self.number).await?;
         loop {
             // Reread one entry, so that an empty page means that the run was purged.
@@ -193,7 +191,7 @@ impl RequestTracker {
             }
             Entry::WentBack { to, .. } => {
                 self.answer.take_if(|(call, _)| *call >= to);
-                // A body that still has the request answers it again.
+                // If the rewind's target comes after the wait that received the request, the body answers again.
                 if self.received.is_none_or(|wait| wait < to) {
                     return;
                 }

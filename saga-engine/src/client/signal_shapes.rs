@@ -1,4 +1,4 @@
-//! Validates a signal against the shape that the workers registered, so that a sender with another type fails at once.
+//! Validates a signal against the shape that the workers registered, so that an incompatible sender fails early.
 //!
 //! A signal is rejected only after a fresh read of the store, and never because the shape is unknown.
 
@@ -13,7 +13,7 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// How long a cached shape may accept signals. Workers can register another type at any time.
+/// How long a cached shape is trusted. It expires because workers can register a different type at any time.
 const CACHE_TTL: Duration = Duration::from_secs(10);
 
 /// The shapes of signals by name, if they are known.

@@ -25,7 +25,7 @@ impl Client {
     }
 }
 
-/// A builder for the start of a run, returned by [`Client::start`]. It does nothing until it is awaited.
+/// A builder that starts a run, returned by [`Client::start`]. It does nothing until it is awaited.
 #[must_use = "a start does nothing until it is awaited"]
 #[derive(Debug)]
 pub struct StartRun<S> {
@@ -56,13 +56,13 @@ impl<S: SagaType> StartRun<S> {
         self
     }
 
-    /// Sets the idempotency key of the start. Without a key, every start creates a new run.
+    /// Sets the run's idempotency key. Without a key, every call creates a new run.
     ///
-    /// A second start with the same key and input returns the existing run, even for another version of the saga. With
-    /// a different input or saga, it fails with [`Refused::KeyTaken`](saga_store::Refused::KeyTaken).
+    /// Starting again with the same key and input returns the existing run, even for another version of the saga. With
+    /// a different input or saga, the call fails with [`Refused::KeyTaken`](saga_store::Refused::KeyTaken).
     ///
-    /// A cancelled run keeps its key. A second start then returns that run, logs a warning and starts nothing: see
-    /// [`Handle::was_cancelled`]. If it has a different start time than the first, it fails with `KeyTaken`.
+    /// A cancelled run keeps its key. Starting again then returns the cancelled run, logs a warning and starts nothing:
+    /// see [`Handle::was_cancelled`]. If the two calls ask for different start times, the second fails with `KeyTaken`.
     pub fn key(mut self, key: impl Into<String>) -> Self {
         self.options.key = Some(key.into());
         self

@@ -28,7 +28,7 @@ pub struct UntypedHandle {
     pub(crate) tenant: String,
     pub(crate) key: String,
     pub(crate) origin: Origin,
-    /// Identifies an endless saga that was looked up, not created. Its key may be reused after it has ended.
+    /// The first turn of an endless saga that was looked up. It detects that a later saga has reused the key.
     pub(crate) first_turn: Option<RunId>,
 }
 
@@ -190,7 +190,8 @@ impl UntypedHandle {
     pub(crate) async fn row(&self) -> Result<RunRow, ClientError> {
         let store = &self.client.store;
         let own = store.run(self.run).await?;
-        // A later version may have made the saga endless, in which case this run was the first turn.
+        // If a later version made the saga endless, this purged run was its first turn. Follow the key only if the
+        // current turn's journal proves that.
         let needs_proof = own.is_none() && !self.saga.is_endless();
         let row = match own {
             Some(row) if row.key == self.key => Some(row),
@@ -202,7 +203,7 @@ impl UntypedHandle {
             && let Some(ours) = self.first_turn.or((needs_proof || self.origin == Origin::Created).then_some(self.run))
             && self.client.first_turn_of(row.run).await?.map_or(needs_proof, |theirs| theirs != ours)
         {
-            // The saga ended and was purged, and a new one has its key.
+            // The key belongs to an unrelated run: this handle's saga has ended and was purged.
             return Err(Refused::NoSuchRun(self.run).into());
         }
         Ok(row)
@@ -257,7 +258,7 @@ impl UntypedHandle {
         })
     }
 
-    /// Posts a message. Returns the turn that has it, as far as the store can tell, and its number in that inbox.
+    /// Posts a message. Returns the turn that received it, as far as the store can tell, and its inbox number.
     pub(crate) fn deliver(&self, message: Message, once: Option<String>) -> ClientFuture<'_, (RunId, u64)> {
         Box::pin(async move {
             let client = &self.client;
@@ -294,7 +295,7 @@ impl UntypedHandle {
             if let Some(turn) = self.confirm(posted, &message, &once).await? {
                 return Ok((turn, posted.1));
             }
-            // A rewind has freed the ID since the post, which may have counted as a duplicate.
+            // The post may have been dropped as a duplicate, and a rewind has since freed the ID. Post again.
             let again = self.post(InboxPost { run: posted.0, ..item.clone() }).await?;
             if std::mem::replace(&mut posted, again) == again {
                 return Ok(posted);
@@ -302,8 +303,8 @@ impl UntypedHandle {
         }
     }
 
-    /// Checks that the item which has the ID `once` is this message, and returns its turn. `None` if the posted item no
-    /// longer has the ID.
+    /// Checks that the item with the deduplication ID `once` is this message, and returns the item's turn. Returns
+    /// `None` if the posted item no longer has that ID.
     async fn confirm(&self, posted: (RunId, u64), message: &Message, once: &str) -> Result<Option<RunId>, ClientError> {
         let (client, (mut run, number)) = (&self.client, posted);
         let Some(ids) = client.store.deduplication() else { return Ok(Some(run)) };
@@ -319,7 +320,7 @@ impl UntypedHandle {
             {
                 return message.check(run, once, &stored, client.encoding()).map(|()| Some(turn));
             }
-            // Only the turn that has the key sees the IDs of all turns.
+            // Retry on the current turn, which is the only one that sees the deduplication IDs of all turns.
             let current = self.row().await?.run;
             if std::mem::replace(&mut run, current) == current {
                 return Ok(None);

@@ -19,7 +19,7 @@ const MAX_OUTCOMES: usize = 128;
 
 #[derive(Default)]
 pub(super) struct Attempts {
-    /// Attempts whose start is in the journal buffer. They all begin after the next commit.
+    /// Attempts whose start entry is in the journal buffer. They are all sent after the next commit.
     pub(super) due: Vec<AttemptStart>,
     in_flight: Vec<InFlight>,
     /// A reusable buffer for [`Attempts::busy`].
@@ -43,7 +43,6 @@ pub(super) struct InFlight {
 }
 
 impl Attempts {
-    /// Returns whether any attempt is due or in flight.
     pub(super) fn has_any(&self) -> bool {
         !self.due.is_empty() || !self.in_flight.is_empty()
     }
@@ -70,7 +69,7 @@ impl Attempts {
     }
 
     pub(super) fn add_in_flight(&mut self, attempt: InFlight) {
-        // Most runs have one at a time.
+        // Most runs have only one attempt at a time.
         if self.in_flight.is_empty() {
             self.in_flight.reserve_exact(1);
         }
@@ -96,12 +95,11 @@ impl Attempts {
         self.in_flight.drain(..).map(|attempt| attempt.info).collect()
     }
 
-    /// Waits until an attempt ends, and returns up to [`MAX_OUTCOMES`] ended attempts in the order in which they
-    /// started.
+    /// Waits until an attempt ends. Returns up to [`MAX_OUTCOMES`] ended attempts, in the order of their starts.
     ///
-    /// With `only_transactions`, other attempts are not polled, because no more outcomes fit into the next append.
+    /// With `only_transactions`, it polls only transactional attempts. Use that when the next append is full.
     ///
-    /// Returns `None` if the lease has expired. A process that was stalled must not poll its attempts even once more.
+    /// Returns `None` if the lease has expired, without polling any attempt: the process may have been stalled.
     pub(super) async fn any_ended(
         &mut self,
         lease: &HeldLease,
@@ -132,7 +130,6 @@ impl Attempts {
     }
 }
 
-/// The number of store failures during one attempt.
 #[derive(Clone, Copy, Default)]
 pub(super) struct StoreFailures {
     before: u16,
@@ -152,7 +149,6 @@ impl StoreFailures {
         u32::from(self.within) < CRASH_LIMIT
     }
 
-    /// Returns the delay before the attempt is retried.
     pub(super) fn backoff(self) -> Duration {
         match u32::from(self.before) + u32::from(self.within) {
             0 => Duration::ZERO,

@@ -67,7 +67,7 @@ async fn run_with_timeout(
     outcome
 }
 
-/// Attributes a failure to the blob store if that failed during the attempt, whatever error the step returned.
+/// If the blob store failed during a failed attempt, reports the blob store's error instead of the step's.
 fn attribute_to_blob_store(outcome: &mut Outcome, blobs: &BlobAccess) {
     let (Outcome::Failed(report, _), Some(error)) = (&*outcome, blobs.failure()) else { return };
     metrics::counter!("saga_blob_store_failures_total").increment(1);

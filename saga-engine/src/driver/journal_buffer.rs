@@ -21,7 +21,7 @@ pub(super) struct JournalBuffer {
     pub(super) review_changes: Vec<ReviewChange>,
     /// A reason for waiting that the journal does not record, such as a limit or an exclusive key.
     pub(super) wait_reason: Option<String>,
-    /// The number of leading entries that are facts, such as outcomes. They are kept even if the rest is refused.
+    /// The number of leading entries that are facts, such as outcomes. Facts are rewritten if the commit is refused.
     facts: usize,
     /// The length of the journal in the store.
     stored: u64,
@@ -72,7 +72,7 @@ impl JournalBuffer {
         &self.entries[..self.facts]
     }
 
-    /// Returns the entries after the facts. They were decided from the inbox as it was at the time.
+    /// Returns the entries after the facts. These depend on the inbox, so a new item can invalidate them.
     pub(super) fn decisions(&self) -> &[Entry] {
         &self.entries[self.facts..]
     }

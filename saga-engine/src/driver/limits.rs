@@ -1,7 +1,8 @@
 //! Gets permits for the calls that `decide` reports as blocked at a limit, and waits for them.
 //!
-//! A run that only waits gives up its slot. It keeps its lease, which is cheaper, unless its tenant has a limit: stores
-//! count leases against that. Such a run waits in the store, and its tickets stay in the worker's queues.
+//! A run that has nothing to do but wait for a permit gives up its slot. It normally keeps its lease, which is cheaper
+//! than claiming it again. If its tenant has a limit, the run releases the lease too, because stores count leases
+//! against that limit. Its tickets then stay in the worker's queues.
 
 use super::{RunDriver, Stop};
 use crate::authoring::step_table::AttemptFuture;
@@ -19,19 +20,19 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// A run that has waited for this long names the limit in its summary.
+/// After a run has waited this long, its summary names the limit as the reason.
 const REPORT_AFTER: Duration = Duration::from_millis(50);
 
 /// The most attempts that wait in a worker's memory at one limit. Further runs wait in the store.
 const MAX_QUEUE_LEN: usize = 1_000;
 
-/// A run that waits in the store is claimed again after half of this time to all of it, unless it is woken before.
+/// A run that waits in the store and is not woken becomes due after 50% to 100% of this time.
 const RECHECK: Duration = Duration::from_secs(10);
 
 /// How long a permit is reserved for a run that was woken and has not been claimed yet.
 const RESERVED: Duration = Duration::from_secs(1);
 
-/// How often the worker checks during that time whether another worker has claimed the run.
+/// How often the worker checks, during a reservation, whether the run has been claimed.
 const RESERVATION_POLL: Duration = Duration::from_millis(50);
 
 /// A run's tickets in the queues of its limits.
@@ -45,9 +46,8 @@ pub(super) struct Tickets {
 }
 
 enum WaitResult {
-    /// There is something to decide.
+    /// Something has changed, so the run has to decide again.
     Decide,
-    /// The run has to release its lease.
     Park,
 }
 
@@ -84,8 +84,8 @@ impl RunDriver {
         let tickets = self.tickets.get_or_insert_default();
         let mut before = std::mem::take(&mut tickets.unsent);
         tickets.unsent.extend(before.extract_if(.., |attempt, _| self.attempts.is_due(attempt.call)));
-        // A run that was woken had reached the front of a queue. Any other has waited since its last entry, also if
-        // that was in another worker.
+        // A run that was woken for a permit had reached the front of a queue, so it goes first. Any other run counts as
+        // waiting since its last journal entry, even if another worker held it then.
         let since = if tickets.woken.is_some() { Timestamp(0) } else { self.run.updated };
         let mut queued: BTreeMap<&str, usize> = BTreeMap::new();
         for attempt in blocked {
@@ -99,7 +99,7 @@ impl RunDriver {
         }
     }
 
-    /// Makes an attempt count against its limit from when it is sent.
+    /// Wraps an attempt so that it counts against its limit from the moment it is sent.
     pub(super) fn with_ticket(&mut self, shared: &Shared, start: AttemptStart, future: AttemptFuture) -> AttemptFuture {
         let Some(tickets) = &mut self.tickets else { return future };
         let is_for = |attempt: &LimitedCall, _: &mut Ticket| {
@@ -117,7 +117,6 @@ impl RunDriver {
         })
     }
 
-    /// Releases the permits of the attempts that have ended.
     pub(super) fn release_permits(&mut self) {
         if let Some(tickets) = &mut self.tickets {
             tickets.sent.retain(|(call, _)| self.attempts.is_in_flight(*call));
@@ -176,7 +175,7 @@ impl RunDriver {
                 return Ok(WaitResult::Park);
             }
             if reports_at.take_if(|at| *at <= now).is_some() {
-                // The worker otherwise learns of a pause at its next renewal, and the summary would blame the limit.
+                // Check for a pause now instead of at the next renewal, or the summary would wrongly blame the limit.
                 if let Ok(paused) = shared.store.paused().await
                     && shared.paused.replace(paused)
                 {
@@ -199,10 +198,10 @@ impl RunDriver {
     fn keeps_lease_for(&self, shared: &Shared) -> Option<Duration> {
         shared.settings.tenants.of(&self.run.tenant)?;
         let Some(woken) = self.tickets.as_ref().and_then(|tickets| tickets.woken) else { return Some(Duration::ZERO) };
-        // A busy tenant can delay the claim beyond the reservation every time. The first run in the queue must not
-        // starve then.
+        // If the tenant is busy, every claim may come after the reservation has expired. To avoid starving, a run that
+        // missed its permit and is first in the queue keeps its lease indefinitely.
         let missed_its_permit = shared.clock.now().since(woken) >= RESERVED;
-        // Otherwise another worker may still hold the permit, and needs a moment to give it up.
+        // Any other woken run keeps its lease briefly, because another worker may be about to give up the permit.
         (!missed_its_permit || self.waiting().all(|ticket| ticket.is_preceded_by(1))).then_some(RESERVED)
     }
 
@@ -223,7 +222,7 @@ impl RunDriver {
         if let Some(reservation) = reservation {
             let (store, waker) = (shared.store.clone(), RunWaker::of(shared));
             tokio::spawn(async move {
-                // By then the run has been due for a while, so another worker has it or nobody can claim it.
+                // At the timeout, the run has long been due: another worker has claimed it, or no worker can.
                 if let Ok(Err(error)) = tokio::time::timeout(2 * RECHECK, reservation.serve(&*store, waker)).await {
                     warn!(run = %reservation.run, %error, "could not wake a run that waits at a limit");
                 }
@@ -254,7 +253,7 @@ impl Reservation {
             if !is_claimed && !std::mem::replace(&mut is_woken, true) {
                 waker.wake(run, Directive::PermitGranted).await?;
             }
-            // If the claim was this worker's, the run takes its tickets back meanwhile.
+            // If this worker claimed the run, the sleep gives the run time to take its tickets back.
             tokio::time::sleep(RESERVATION_POLL).await;
             if is_claimed {
                 break;

@@ -94,7 +94,8 @@ impl RunDriver {
         let before = review_state(&run);
         let run = codec::load_remaining(Some(run), &*shared.store, &shared.encoding, row.run).await?;
         let mut driver = Box::new(RunDriver::new(run, registered, lease));
-        // Replay the body after a decision or a rewind: it may no longer be stuck, or be past the rewind's target.
+        // Keep the body unless a review or a rewind has changed the run. A replay is then needed, because the body may
+        // no longer be stuck, or may be past the rewind's target.
         if before == review_state(&driver.run) {
             driver.body = body;
         }

@@ -65,7 +65,7 @@ pub(crate) struct RunDriver {
     attempts: Attempts,
     /// The waits for signals that were open when the run was loaded.
     inherited_waits: Vec<CallNumber>,
-    /// Set until the run itself is durable.
+    /// `Some` until the commit that creates the run.
     create: Option<Box<PendingCreate>>,
     /// The run's tickets at limits. Boxed, because most runs have none.
     tickets: Option<Box<Tickets>>,
@@ -93,9 +93,9 @@ pub enum CreateResult {
 enum WaitFor {
     /// The commit that creates the run.
     Create,
-    /// The run's attempts or, if it has none, an inbox item. The value is the time limit.
+    /// The end of an attempt or, if the run has none in flight, an inbox item. The value is the time limit.
     Until(Option<Timestamp>),
-    /// Like `Until`, or a permit from a limit.
+    /// Like `Until`, but a permit from a limit also ends the wait.
     Permit(Option<Timestamp>),
     /// The exclusive key of `alone`. The value is the time limit.
     Key(Option<Timestamp>),
@@ -215,8 +215,8 @@ impl RunDriver {
             self.begin(shared).await?;
             return self.persist_and_wait(shared, None).await;
         }
-        // A guarded commit vouches for every item read so far. While decisions are buffered, leave new items unread, so
-        // that the commit is refused with `InboxMoved`.
+        // A guarded commit claims that its decisions considered every item read so far. While decisions are buffered,
+        // leave new items unread, so that the store refuses the commit with `InboxMoved`.
         if self.lease.inbox_last() > self.inbox.seen && self.create.is_none() && self.journal.decisions().is_empty() {
             Box::pin(self.read_inbox(shared)).await?;
         }
@@ -387,7 +387,6 @@ impl RunDriver {
         Ok(true)
     }
 
-    /// Emits the logs and metrics for an entry.
     fn log_entry(&self, entry: &Entry) {
         if let Entry::ReviewOpened { reason, owner, last, .. } = entry {
             count_reviews(*reason, 1);

@@ -1,9 +1,9 @@
 //! Derives a run's non-blocking reviews from its journal. A review that asks for a signal is open exactly as long as
 //! the run waits for that signal.
 //!
-//! They are derived again whenever a run is loaded, because other code may have written its journal: an adoption, or a
-//! version in which the signal's `ask` was different. Stores ignore opening a review that exists, and settling one that
-//! does not.
+//! The reviews are derived again whenever a run is loaded, because its journal may have been written by an adoption, or
+//! by a version in which the signal's `ask` was different. This is idempotent: stores ignore a request to open an
+//! existing review or to settle a missing one.
 
 use super::RunDriver;
 use crate::authoring::SignalShape;
@@ -40,7 +40,7 @@ impl RunDriver {
         }
     }
 
-    /// Returns the open waits that have a review, or may have one from other code.
+    /// Returns the open waits that may have a review: those that declare `ask`, and those open at load time.
     pub(super) fn waits_with_reviews(&self) -> Vec<CallNumber> {
         if !self.may_have_signal_reviews() || self.run.phase != RunPhase::Forward {
             return Vec::new();
@@ -114,7 +114,7 @@ impl RunDriver {
     /// Returns the reason that a person's answer does not match this wait, if any.
     pub(super) fn answer_mismatch(&self, call: CallNumber, answer: &Payload) -> Option<String> {
         let wait = self.wait_name(call)?;
-        // The review may be from a version in which the signal had `ask`.
+        // Search all signals, not only those with `ask`: an earlier version may have opened the review.
         let Some(signal) = self.registered.signals.iter().find(|signal| WaitName(wait).is_for(signal.name)) else {
             return Some(format!("this worker's saga does not wait for {wait}"));
         };

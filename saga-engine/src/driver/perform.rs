@@ -26,10 +26,10 @@ use tokio::time::Instant;
 type Uncommitted = (AttemptInfo, Outcome, Commit);
 
 impl RunDriver {
-    /// Commits the starts of the due attempts, and then sends them.
+    /// Commits the start entries of the due attempts, and then sends the attempts.
     pub(super) async fn begin(&mut self, shared: &Shared) -> Result<(), Stop> {
         let due = std::mem::take(&mut self.attempts.due);
-        // A new inbox item need not delay an undo or a check, unless the commit has a decision that it could change.
+        // A new inbox item need not delay an undo or a check. Guard the commit only if an item could change a decision.
         let is_independent = |entry: &Entry| match entry {
             Entry::AttemptStarted { phase, .. } => *phase != Phase::Forward,
             _ => matches!(entry, Entry::AttemptLost { .. } | Entry::StepFailed { .. } | Entry::Kept { .. }),
@@ -37,7 +37,8 @@ impl RunDriver {
         let guarded = !self.journal.decisions().iter().all(is_independent);
         let persisted = self.persist(shared, LeaseAction::Keep, guarded).await;
         if let Err(stop) = persisted {
-            // The starts may have been stored anyway. After a reload, this lease may still send them.
+            // The start entries may have been stored despite the error, so remember that nothing was sent. A reload is
+            // the exception, because this lease may still send the attempts afterwards.
             if !matches!(stop, Stop::Reload(_)) {
                 shared.unsent.remember(self.id(), self.lease.fence, due);
             }
@@ -138,7 +139,7 @@ impl RunDriver {
 
     /// Commits, and then waits until an attempt ends, `until` passes, the lease is lost, or a cancel or stop arrives.
     pub(super) async fn persist_and_wait(&mut self, shared: &Shared, until: Option<Timestamp>) -> Result<(), Stop> {
-        // Known outcomes must not wait for attempts that are still in flight.
+        // Commit first, so that known outcomes become durable without waiting for the attempts in flight.
         self.persist(shared, LeaseAction::Keep, true).await?;
         self.wait_for_attempts(shared, until).await
     }
@@ -146,7 +147,7 @@ impl RunDriver {
     /// Returns whether a transactional attempt may hold the store's only write lock.
     ///
     /// Until that attempt ends, the run must not wait for a write, because nothing would poll the attempt meanwhile.
-    /// The outcomes of other attempts are committed with it.
+    /// The outcomes of other attempts are committed in that attempt's transaction.
     pub(super) fn may_hold_write_lock(&self, shared: &Shared) -> bool {
         self.attempts.has_transaction() && shared.store.has_one_writer()
     }
@@ -209,8 +210,8 @@ impl RunDriver {
         Ok(in_transactions)
     }
 
-    /// Handles a store failure during a transactional step. The step left no effect and is not to blame, so the same
-    /// attempt is retried after a backoff, without a journal entry, unless the run no longer wants it.
+    /// Handles a store failure during a transactional step. The step left no effect and is not to blame. If the run
+    /// still needs the attempt, it is retried after a backoff, without a journal entry.
     fn store_failed(
         &mut self,
         shared: &Shared,
@@ -258,8 +259,8 @@ impl RunDriver {
         Ok(())
     }
 
-    /// Commits a step's transaction together with its outcome and all other buffered facts. Those cannot be written
-    /// earlier if the store has a single writer, which the transaction holds.
+    /// Commits a step's transaction together with its outcome and all other buffered facts. On a single-writer store,
+    /// those facts cannot be written earlier, because the transaction holds the write lock.
     ///
     /// If the commit fails, the effect does not exist. The journal then shows a lost attempt, which is retried.
     async fn commit(

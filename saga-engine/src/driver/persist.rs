@@ -38,7 +38,7 @@ impl RunDriver {
                 Ok(Err(Refused::InboxMoved { last, .. }))
                     if Box::pin(self.can_ignore_new_items(shared, last)).await? => {}
                 Ok(result) => return self.handle_append_result(shared, result),
-                // Nothing was written. Retry while the lease holds, so that a known outcome is not lost.
+                // Nothing was written. Give up only once the lease has expired, because that loses a known outcome.
                 Err(error) if !self.lease.may_act() => return Err(Stop::Store(error)),
                 Err(_) => {
                     tokio::time::sleep(delay).await;

@@ -29,7 +29,7 @@ impl RunDriver {
             return Err("the turn has not ended".to_owned());
         };
         let saga = shared.registry.newest(&run.saga, run.version, inputs)?;
-        // The store gives it the key of this turn.
+        // The key is a placeholder: the store moves this turn's key to the next turn.
         let names = RunNames { run: *next, tenant: run.tenant.clone(), key: next.to_string() };
         let mut turn =
             prepare_run(saga.definition, saga.row.clone(), names, inputs, None, &shared.encoding, run.updated)?;

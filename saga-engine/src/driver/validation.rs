@@ -1,4 +1,4 @@
-//! Validates entries before they are journaled. This code must be able to read each of them back after a crash.
+//! Validates entries before they are journaled, so that this worker can read each of them back after a crash.
 
 use super::RunDriver;
 use crate::authoring::InputReader;

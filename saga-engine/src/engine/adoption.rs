@@ -1,5 +1,5 @@
-//! Adoption of runs that started in another system. The caller's evidence becomes the start of a journal, from which
-//! workers continue.
+//! Adoption of runs that started in another system. The caller's evidence becomes the first entries of a journal, and
+//! workers continue from those entries.
 //!
 //! The saga's body runs once in a sandbox, with the evidence in place of its steps. The journal is therefore one that
 //! the body could have written, and no request is sent.
@@ -142,10 +142,10 @@ impl<P: Send + Sync + 'static, S: RunsOn<P>> Adoption<'_, P, S> {
     /// Records that the next call, of the step `T`, was sent under `key` with an unknown outcome.
     ///
     /// The engine resolves the outcome as the step declares: it runs the check, retries under that key, or opens a
-    /// review. The remote service's retention of `key` is counted from the adoption, so if the key may have expired
-    /// already, determine the outcome yourself.
+    /// review. The engine counts the time for which the remote service remembers `key` from the adoption. If the
+    /// service may already have forgotten the key, determine the outcome yourself.
     ///
-    /// The adoption is refused if the step is `transactional`, because the database shows whether it was applied.
+    /// The adoption is refused if the step is `transactional`: look up its outcome in your database instead.
     pub fn sent<T: Step>(mut self, key: impl Into<String>, evidence: impl Into<String>) -> Self {
         if T::CONTRACT.is_transactional() {
             let message = format!(
@@ -272,17 +272,18 @@ impl UntypedAdoption {
             };
             let is_adopted = |call| adopted.as_ref().is_some_and(|run| run.step(call).is_some());
             match &mut entry {
-                // In branches, the result of a known step may come after that call.
+                // With branches, an adopted step may complete after the first call that has no evidence. Keep its
+                // result.
                 Entry::StepDone { call, by, .. } if is_adopted(*call) => *by = By::Person,
                 _ if is_past_evidence => continue,
                 Entry::StepIntended { step, key, worker, .. } if let Some(known) = remaining.next() => {
-                    // This workspace's tests enable all features, but not debug assertions.
+                    // The feature turns this check on in this workspace's tests, which run without debug assertions.
                     if cfg!(any(debug_assertions, feature = "simulate")) {
                         assert_eq!(known.step, step.as_str());
                     }
                     (*key, *worker) = (Some(known.key.clone()), None);
                 }
-                // The sandbox's own attempts of a step with an unknown outcome.
+                // Drop the attempts that the sandbox made for a step with an unknown outcome.
                 Entry::AttemptStarted { .. } | Entry::AttemptFailed { .. } | Entry::AttemptDeferred { .. } => continue,
                 Entry::SignalReceived { signal, .. } => {
                     (*signal, received) = (Item::adopted_number(*signal), received + 1)

@@ -69,7 +69,7 @@ pub enum BuildError {
         /// The version of the child that the parent starts.
         version: u32,
     },
-    /// The version that continues a child breaks an assumption that its parent was checked against.
+    /// A parent was checked against one version of its child, and the version that continues it is incompatible.
     #[error(
         "`{child}` v{version} would run the children of `{parent}`, but it {why}: register the version of `{child}` that \
          `{parent}` starts too, or give `{parent}` a new version that starts v{version}"
@@ -144,8 +144,8 @@ impl<P: Send + Sync + 'static> EngineBuilder<P> {
 
     /// Sets the notifier that informs the owner of each new review.
     ///
-    /// Without a notifier, each review is logged once, and [`Client::reviews`] lists the open ones. If only some
-    /// workers of a store have a notifier, they send all notifications.
+    /// Without a notifier, each review is logged once, and [`Client::reviews`] lists the open reviews. If only some
+    /// workers of a store have a notifier, those workers send all notifications.
     pub fn notify(mut self, notifier: impl Notifier) -> Self {
         self.notifier = Some(Arc::new(notifier));
         self
@@ -221,10 +221,10 @@ impl EngineBuilder<()> {
     /// because their sagas must be registered too.
     async fn require(&self, capability: Capability, needs: fn(&RegisteredSaga) -> bool) -> Result<(), BuildError> {
         let Some(&Definition { name: saga, version, .. }) = self.registry.find(needs) else { return Ok(()) };
-        // An error is no evidence: a store that implements the method may fail on the probe. If the store is down, the
-        // next request reports that.
+        // An error does not prove that the capability is missing, because the probe can fail on a store that has it. If
+        // the store is down, the next request reports the outage.
         let is_missing = matches!(self.store.supports(capability).await, Ok(false))
-            // A wrapper may forward `supports` but not `registers`. Its limits and keys would be ignored.
+            // A wrapper may forward `supports` but not `registers`. Limits and `alone` would then be ignored.
             || (capability == Capability::Registers && self.store.registers().is_none());
         if is_missing {
             return Err(BuildError::CapabilityMissing { saga, version, capability });

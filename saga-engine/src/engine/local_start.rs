@@ -108,7 +108,7 @@ impl<'a> UntypedEngine<'a> {
     fn start(self, start: UntypedStart, options: StartOptions) -> ClientFuture<'a, UntypedHandle> {
         let (shared, client) = (&self.worker.shared, self.client.clone());
         let (saga, definition) = (start.saga, &start.row);
-        // Only the store knows how many runs a limited tenant has in flight.
+        // If the tenant has a limit, go through the store, which alone knows how many of its runs are in flight.
         let is_limited = shared.settings.tenants.of(options.tenant.as_deref().unwrap_or_default()).is_some();
         let must_enqueue = is_limited
             || options.delay.is_some()

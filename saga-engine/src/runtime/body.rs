@@ -65,7 +65,6 @@ impl Body {
         self.exchange.set_history(RunHistory { version: run.version, withdrawn: run.withdrawn().to_vec() });
     }
 
-    /// Returns the number that the next call will get.
     pub(crate) fn next_call(&self) -> CallNumber {
         self.exchange.next_call()
     }
@@ -128,7 +127,7 @@ fn withdrawn_by(request: &Request) -> &[CallNumber] {
     }
 }
 
-/// Concatenates the requests, and replaces each one that a new request withdraws with a placeholder.
+/// Concatenates the requests. A request that a new request withdraws is replaced by a placeholder.
 fn merge_requests(earlier: &[Request], new: &[Request]) -> Arc<[Request]> {
     let has_lost = |call: CallNumber| new.iter().any(|request| withdrawn_by(request).binary_search(&call).is_ok());
     let kept = |request: &Request| match has_lost(request.call) {

@@ -1,7 +1,7 @@
 //! Wakes the tasks in this process that wait for a run to end.
 //!
-//! A local driver announces the end of its run. For all other runs, one waiter polls the store on behalf of all, and
-//! another takes over when the first has its result.
+//! A local driver announces the end of its run. For all other runs, one waiter polls the store on behalf of all
+//! waiters. When that waiter's own run ends, another waiter takes over the polling.
 
 use super::polling::{FIRST_INTERVAL, MAX_INTERVAL_WITHOUT_UPDATES, StorePoller};
 use crate::sync::Mutex;
@@ -62,7 +62,7 @@ impl Awaited {
         self.pruned_len = self.runs.len();
     }
 
-    /// Makes the runs that an update concerns due for a poll.
+    /// Schedules an immediate poll for each run that the updates concern.
     fn apply_updates(&mut self, updates: &Heard, now: Instant) {
         match updates.runs() {
             None => self.runs.values_mut().for_each(|subscription| subscription.next = now),
@@ -95,7 +95,7 @@ impl CompletionWaiters {
         f(&mut self.awaited.lock())
     }
 
-    /// Waits for a run to end after this call. The caller must then check whether it has ended already.
+    /// Returns a future for the run's end. It misses an earlier end, so check the store after subscribing.
     ///
     /// The future yields `None` if the run has ended but its result has to be read from the store.
     pub(crate) fn subscribe(&self, run: RunId) -> impl Future<Output = Option<Completion>> + Send + use<> {

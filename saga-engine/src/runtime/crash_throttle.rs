@@ -1,18 +1,18 @@
 //! Throttles attempts that were repeatedly lost with their workers, until each runs alone.
 //!
-//! One of them may be crashing the process, while the others merely ran beside it. Running fewer at a time isolates the
-//! culprit, so that a review is opened only for that one.
+//! One of these attempts may be crashing the process, while the others merely ran at the same time. Running fewer at
+//! once isolates the culprit, so that only the culprit gets a review.
 
 use crate::sync::Mutex;
 use saga_model::run::RunId;
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// The number of consecutive losses from which an attempt is throttled.
+/// An attempt is throttled once it has been lost this many times in a row.
 const THROTTLE_FROM: u32 = 2;
 
-/// The delay before a throttled run tries again. It is long enough that the run releases its lease, and so is not lost
-/// with this worker.
+/// The delay before a throttled run tries again. It is long enough to make the run release its lease, so a crash of
+/// this worker does not affect the run.
 pub(crate) const RECHECK: Duration = Duration::from_millis(1_500);
 
 /// How long a throttled run keeps its priority over runs with fewer losses. It tries again within this time.
@@ -59,7 +59,7 @@ impl CrashThrottle {
             }
             return false;
         }
-        // A crash usually comes quickly, so an attempt that runs for longer stops blocking others.
+        // A crash usually comes early in an attempt, so the attempt blocks others only for a limited time.
         let hold_for = Duration::from_secs(if lost > THROTTLE_FROM { 30 } else { 5 });
         state.in_flight.push(Suspect { run, lost, until: now + hold_for });
         true

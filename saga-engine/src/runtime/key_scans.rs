@@ -4,7 +4,7 @@ use saga_model::run::{RunId, Timestamp};
 use std::collections::{BTreeMap, BTreeSet};
 use tokio::sync::Mutex;
 
-/// Keyed by the name in `alone(..)`. The lock is held during a scan, so that runs that wait for it share the next one.
+/// Keyed by the name in `alone(..)`. A scan holds the lock, so all runs that queue for the lock share the next scan.
 pub(crate) type KeyScans = Mutex<BTreeMap<&'static str, KeyScan>>;
 
 #[derive(Debug, Default)]

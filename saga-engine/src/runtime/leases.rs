@@ -1,7 +1,7 @@
 //! The leases that this worker holds, and its estimate of the store's clock.
 //!
-//! A lease is timed on the process's monotonic clock from before the request that acquired it, so it expires here
-//! before it expires in the store.
+//! A lease is timed on the process's monotonic clock, starting before the request that acquired it. It therefore
+//! expires in this process before it expires in the store.
 
 use crate::sync::Mutex;
 use crate::telemetry::blocked_threads::StepPolls;
@@ -41,7 +41,7 @@ impl StoreClock {
 pub(crate) struct HeldLease {
     pub(crate) fence: u64,
     until: Mutex<Instant>,
-    /// When the store confirmed the lease. A renewal that was requested earlier says nothing about it.
+    /// When the store confirmed the lease. A renewal requested before then may omit the lease although it is valid.
     confirmed_at: Mutex<Option<Instant>>,
     lost: AtomicBool,
     inbox_last: AtomicU64,
@@ -84,7 +84,6 @@ impl HeldLease {
     }
 }
 
-/// All leases that this worker holds.
 #[derive(Debug, Default)]
 pub(crate) struct HeldLeases {
     runs: Mutex<HashMap<RunId, Arc<HeldLease>>>,
@@ -130,7 +129,7 @@ impl HeldLeases {
         self.with(|runs| runs.contains_key(&run))
     }
 
-    /// If this worker holds the run, returns a future that completes when it lets go.
+    /// If this worker holds the run, returns a future that completes when its driver is done with the lease.
     pub(crate) fn released(&self, run: RunId) -> Option<impl Future<Output = ()> + use<>> {
         let lease = self.with(|runs| runs.get(&run).cloned())?;
         Some(async move { *lease.left.wait().await })
@@ -139,7 +138,8 @@ impl HeldLeases {
     /// Removes this lease and frees its slot. A newer lease on the same run is kept.
     pub(crate) fn remove(&self, run: RunId, lease: &HeldLease) {
         self.with(|runs| {
-            // Compare by address: a run that is created without a claim has the same fence here as its first claim.
+            // Compare by address, because two leases can share a fence: a run that is created without a claim uses the
+            // same fence as its first claim.
             if runs.get(&run).is_some_and(|current| std::ptr::eq(&**current, lease)) {
                 runs.remove(&run);
             }

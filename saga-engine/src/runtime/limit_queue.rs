@@ -1,4 +1,4 @@
-//! One worker's queue at one limit: the waiting attempts, undos first, and the admitted ones.
+//! One worker's queue for one limit. It tracks waiting and admitted attempts, and admits undos first.
 //!
 //! `worker/limits` decides how many attempts the worker may admit.
 
@@ -14,7 +14,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use tokio::sync::Notify;
 use tokio::time::Instant;
 
-/// The maximum length of [`Usage::expiries`]. Neighbouring attempts share an element if there are more.
+/// The maximum length of [`Usage::expiries`]. If there are more attempts, adjacent ones share an element.
 const MAX_EXPIRIES: usize = 32;
 
 /// The part of a limit that a worker uses, and the part that it requests.
@@ -26,8 +26,8 @@ pub(crate) struct Usage {
     pub(crate) recent: u32,
     /// The numbers of waiting undos and of other waiting attempts.
     pub(crate) waiting: [u32; 2],
-    /// The times at which attempts in `recent` stop counting, ascending, each with a number of attempts. Attempts that
-    /// are not sent yet have no time, and neither have those of a worker that runs an earlier release.
+    /// When the attempts in `recent` stop counting, as ascending pairs of a time and a number of attempts. It omits
+    /// attempts that are not sent yet, and is empty for a worker that runs an earlier release.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) expiries: Vec<(Timestamp, u32)>,
 }
@@ -50,7 +50,7 @@ pub(crate) struct Queue {
     pub(crate) changed: Notify,
 }
 
-/// The time since which an attempt waits, and the number of its ticket.
+/// The time at which an attempt started to wait, and the number of its ticket.
 type Position = (Timestamp, u64);
 
 #[derive(Default)]
@@ -68,7 +68,7 @@ struct State {
     sent: VecDeque<(Instant, Timestamp)>,
 }
 
-/// One attempt's place in the queue, and later its permit. Dropping the ticket frees it.
+/// One attempt's place in the queue, and later its permit. Dropping the ticket gives up either.
 pub(crate) struct Ticket {
     queue: Arc<Queue>,
     lane: usize,
@@ -76,10 +76,9 @@ pub(crate) struct Ticket {
     is_sent: AtomicBool,
 }
 
-/// The state of a queue at one moment.
 pub(crate) struct Snapshot {
     pub(crate) usage: Usage,
-    /// When the usage next changes by itself.
+    /// When the usage next changes because a sent attempt stops counting against the rate.
     pub(crate) expires: Option<Instant>,
     /// The number of tickets issued so far.
     issued: u64,
@@ -95,7 +94,7 @@ impl Queue {
         self.limit.at_once.into_iter().chain(self.limit.rate.map(|(max, _)| max)).min().unwrap_or(1) as usize
     }
 
-    /// Queues an attempt that has been waiting `since` then.
+    /// Queues an attempt. `since` is the time at which it started to wait.
     pub(crate) fn join(self: &Arc<Queue>, is_undo: bool, since: Timestamp, run: Arc<HeldLease>) -> Ticket {
         let (mut state, lane) = (self.state.lock(), usize::from(!is_undo));
         let position = (since, state.next);
@@ -123,7 +122,7 @@ impl Queue {
         Snapshot { usage, expires: state.sent.front().map(|(until, _)| *until), issued: state.next }
     }
 
-    /// Admits up to `attempts` waiting attempts, and notifies the snapshot's other attempts that they must wait.
+    /// Admits up to `attempts` waiting attempts. Notifies newly queued ones that were not admitted, too.
     pub(crate) fn admit(&self, attempts: u32, snapshot: &Snapshot) {
         let state = &mut *self.state.lock();
         for _ in 0..attempts {

@@ -1,7 +1,7 @@
 //! Support for a tokio runtime with paused time, as in tests, where every sleep returns immediately.
 //!
-//! If the store's clock follows the runtime's, the worker polls rarely, and exactly when one of its runs is due. If it
-//! does not, the worker lets real time pass between polls, to avoid a busy loop.
+//! If the store's clock follows the runtime's clock, the worker polls rarely, plus whenever one of its runs is due.
+//! Otherwise the worker lets real time pass between polls, to avoid a busy loop.
 
 use crate::sync::Mutex;
 use saga_model::run::Timestamp;
@@ -53,7 +53,7 @@ impl ClockMonitor {
         ClockMonitor { real: Instant::now(), runtime: tokio::time::Instant::now(), store: None, has_warned: false }
     }
 
-    /// Lets real time pass, if the runtime skipped time that did not pass for the store.
+    /// Sleeps in real time if the runtime's clock has skipped ahead and the store's clock has not.
     pub(crate) async fn catch_up(&mut self, store: &dyn Store, paused_time: &PausedTime, poll: Duration) {
         let skipped = self.runtime.elapsed().saturating_sub(self.real.elapsed());
         if skipped < Duration::from_secs(1) {

@@ -32,7 +32,7 @@ impl Random {
         matches!(self, Random::Deterministic(_))
     }
 
-    /// Returns the ID for a run that another run starts. Runs that one commit creates sort in call order.
+    /// Returns the ID for a run that another run starts. IDs from one commit sort in the order of the calls.
     pub(crate) fn run_id(&self, drawn: RunId) -> RunId {
         if self.is_simulated() { drawn } else { RunId::fresh() }
     }

@@ -131,13 +131,12 @@ pub(crate) struct Registry {
 }
 
 impl Registry {
-    /// Adds a saga that continues the versions in `continued`. Returns `false` if another saga has its name and
-    /// version.
+    /// Adds a saga that continues the versions in `continued`. Returns `false` if its name and version are taken.
     pub(crate) fn add(&mut self, registered: RegisteredSaga, continued: &[&'static Definition]) -> bool {
         let definition = registered.definition;
         for old in continued {
             let row = new_run::row_of(old);
-            // An earlier version that is registered itself keeps its runs. Otherwise the newest version takes them.
+            // An earlier version keeps its runs if it is registered too. Otherwise its newest successor takes them.
             let yields = |other: &RegisteredSaga| other.is_continued() && other.definition.version < definition.version;
             if self.sagas.get(&row).is_none_or(|other| yields(other)) {
                 self.sagas.insert(row.clone(), Arc::new(RegisteredSaga { row, ..registered.clone() }));
@@ -152,7 +151,7 @@ impl Registry {
         !has_other_graph && !has_other_type
     }
 
-    /// Gives the versions of a saga that predate its `alone` the key of a later version, so that their open runs count.
+    /// Copies a later version's `alone` to the versions that predate it, so that their open runs hold the key too.
     fn inherit_alone(&mut self, name: &str) {
         let rows: Vec<DefinitionRow> = self.sagas.keys().filter(|row| row.saga == name).cloned().collect();
         for row in rows {
@@ -243,7 +242,7 @@ impl Registry {
         parents.into_iter().find_map(|parent| Some((parent, parent.children().find(is_missing)?)))
     }
 
-    /// Returns a parent, the incompatible later version that would run its child, and the reason.
+    /// Finds a child that an incompatible later version would run. Returns the parent, that version and the reason.
     pub(crate) fn unfit_child(&self) -> Option<(&'static Definition, &'static Definition, &'static str)> {
         let successor = |child| Some(self.serving(child).filter(|saga| saga.is_continued())?.definition);
         self.sorted().find_map(|parent| {

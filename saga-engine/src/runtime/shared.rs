@@ -86,8 +86,8 @@ impl Shared {
         self.grace().is_some()
     }
 
-    /// Returns whether this worker can renew leases. Until it can, it takes no runs, because it would lose them and
-    /// their requests would be sent again.
+    /// Returns whether this worker can renew leases. If it cannot, it takes no runs: it would lose them, and their
+    /// attempts would be repeated.
     pub(crate) fn can_renew(&self) -> bool {
         self.renews.load(Ordering::Acquire)
     }

@@ -1,8 +1,8 @@
 //! The slots that limit how many runs this worker executes at once.
 //!
 //! After the first local start, one slot in eight is reserved for local starts, which would otherwise queue behind
-//! every due run. The other slots are first come, first served. While runs are being started here, claims are kept
-//! small, because claimed runs share each commit with new runs whose callers are waiting.
+//! every due run. The other slots are first come, first served. While this worker is starting runs, it keeps its claims
+//! small: claimed runs share commits with the new runs, and would slow down the callers that wait for them.
 
 use crate::sync::Mutex;
 use std::sync::Arc;
@@ -11,7 +11,7 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 const RESERVE_ONE_IN: usize = 8;
 
-/// The number of claims after a start that are kept small.
+/// After a local start, this many claims are kept small.
 const SMALL_CLAIMS: usize = 16;
 
 /// The minimum size of a small claim, because each claim has a fixed cost.
@@ -49,7 +49,7 @@ impl Slots {
             }
         }
         let slot = self.for_starts.clone().try_acquire_owned().ok().or_else(|| self.slot());
-        // A start without a slot queues behind the due runs, so small claims would only delay it.
+        // A start that gets no slot queues behind the due runs, so small claims would only delay it.
         self.small_claims_left.store(if slot.is_some() { SMALL_CLAIMS } else { 0 }, Ordering::Relaxed);
         slot
     }

@@ -1,4 +1,4 @@
-//! Attempts that this worker did not send because its lease expired, although their start may be in the journal.
+//! Attempts that this worker did not send because its lease expired, although their start entries may be stored.
 //!
 //! In the journal they look like attempts that were lost with their worker. Only this process knows the difference.
 
@@ -25,8 +25,8 @@ impl Unsent {
 
     /// Forgets the run, and returns its unsent attempts if they belong to the lease directly before `fence`.
     ///
-    /// Older ones are dropped. If their start never reached the store, a lease in between may have sent attempts with
-    /// the same numbers.
+    /// Attempts from older leases are dropped. If their start entries never reached the store, an intervening lease may
+    /// have sent attempts with the same numbers.
     pub(crate) fn take(&self, run: RunId, fence: u64) -> Vec<AttemptStart> {
         let mut unsent = self.0.lock();
         let remembered = if unsent.is_empty() { None } else { unsent.remove(&run) };

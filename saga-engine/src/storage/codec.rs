@@ -140,14 +140,14 @@ pub(crate) async fn last_entry(
     Ok(decode(stored.first().ok_or(Broken::NoBeginning)?, encoding)?)
 }
 
-/// Returns the digest of the input that a run's key was first started with, from the first two journal entries.
+/// Returns the input digest of the first start with a run's key, given the run's first two journal entries.
 pub(crate) fn first_input_digest(id: RunId, entries: &[StoredEntry], encoding: &Encoding) -> Result<String, LoadError> {
     Ok(fold(None, id, entries, encoding)?.ok_or(Broken::NoBeginning)?.first_input_digest())
 }
 
 /// Encodes a command as the body of an inbox item.
 pub fn encode_command(command: &mut Command, encoding: &Encoding) -> Result<Vec<u8>, PayloadError> {
-    // Only a child's output may go to the blob store, because a signal can move on to another run.
+    // Only a child's output may go to the blob store. A blob belongs to one run, and a signal can move to another.
     let encoding = if matches!(command, Command::ChildReported { .. }) { encoding } else { &encoding.without_blobs() };
     if let Some(payload) = command.payload_mut() {
         encoding.encode("a message", payload)?;

@@ -73,7 +73,7 @@ impl Encoding {
     }
 }
 
-/// An unavailable blob store only delays the run. A missing or corrupt chunk breaks it.
+/// Maps a blob error. An unavailable blob store only delays the run; a missing or corrupt chunk makes it unreadable.
 fn load_error(error: BlobError, broken: impl FnOnce(String) -> LoadError) -> LoadError {
     match error {
         BlobError::Unavailable(_) => StoreError::Unavailable(error.to_string()).into(),
@@ -94,7 +94,7 @@ fn access(blobs: &Blobs, run: RunId) -> Arc<BlobAccess> {
     Arc::new(BlobAccess::new(blobs.clone(), None, run))
 }
 
-/// Returns the offset of a JSON member value in `body`. String contents cannot match, because their quotes are escaped.
+/// Returns the offset of a JSON member value in `body`. Text inside a string cannot match, as its quotes are escaped.
 fn find_value(value: &[u8], body: &[u8]) -> Option<usize> {
     (2..body.len()).find(|at| body[at - 2..*at] == *b"\":" && body[*at..].starts_with(value))
 }

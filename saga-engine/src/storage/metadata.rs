@@ -1,7 +1,8 @@
-//! Metadata entries, which do not affect a run's execution: its labels, its trace, and the other runs whose blobs it
-//! uses.
+//! Metadata entries, which do not affect a run's execution. They record its labels, its trace, and the other runs whose
+//! blobs it uses.
 //!
-//! A program that has the saga's code writes them with the start. Otherwise the first worker that claims the run does.
+//! A program that has the saga's code writes them when it starts the run. Otherwise the first worker to claim the run
+//! writes them.
 
 use crate::authoring::{InputReader, Labels};
 use saga_model::exchange::catch_panic;
@@ -25,7 +26,7 @@ pub(crate) fn from_inputs(run: &Run, labels: Option<Labels>) -> Vec<Entry> {
     entries
 }
 
-/// Returns the entry that must precede `entry` if that refers to blobs of other runs.
+/// If `entry` refers to blobs of other runs, returns the `UsesBlobs` entry that must precede it.
 pub(crate) fn blobs_in(run: &Run, entry: &mut Entry) -> Option<Entry> {
     let arrives = matches!(
         entry,

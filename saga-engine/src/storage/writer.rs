@@ -7,7 +7,7 @@ use std::task::Poll;
 use tokio::runtime::Handle;
 use tokio::sync::oneshot;
 
-/// The number of writes that justifies a second, concurrent commit. Each commit has a fixed cost.
+/// The number of queued writes that justifies the fixed cost of a second, concurrent commit.
 const SECOND_COMMIT_FROM: usize = 64;
 
 /// Larger groups would add latency without adding throughput.
@@ -74,8 +74,8 @@ async fn gather(committer: &Committer<Job>) {
     }
 }
 
-/// Yields once. No other thread can steal a task that waits in tokio's `yield_now`, so with that function a step that
-/// blocks this thread would stall all commits.
+/// Yields once. It avoids tokio's `yield_now`, because no other thread can steal a task that waits in that function. A
+/// step that blocked this thread would then stall all commits.
 async fn yield_to_ready_tasks() {
     let mut has_yielded = false;
     let yielding = std::future::poll_fn(|context| {

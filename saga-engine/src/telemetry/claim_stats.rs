@@ -7,7 +7,7 @@ use saga_store::{ClaimFigures, Claimed};
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// The reported wait is the maximum over the current window of this length and the previous one.
+/// The reported wait is the maximum over two windows of this length: the current one and the previous one.
 const WINDOW: Duration = Duration::from_secs(60);
 
 #[derive(Debug)]
@@ -19,7 +19,7 @@ struct Counters {
     since: Instant,
     waited: Duration,
     waited_before: Duration,
-    /// The figures that the store has. `None` after a failed report.
+    /// The figures that were last reported to the store. `None` after a failed report.
     reported: Option<ClaimFigures>,
 }
 

@@ -1,7 +1,7 @@
 //! The names and fields of the engine's spans.
 //!
-//! The short field names are part of the released API. The namespaced ones are for OpenTelemetry. Their prefix is not
-//! `saga.`, because log stores such as Elasticsearch cannot have both a string `saga` and an object `saga`.
+//! The short field names are part of the released API. The namespaced fields are for OpenTelemetry. They avoid the
+//! prefix `saga.`, because log stores such as Elasticsearch cannot have both a string `saga` and an object `saga`.
 
 use saga_model::decide::{AttemptStart, Outcome};
 use saga_model::journal::{Phase, Run};

@@ -1,7 +1,7 @@
 //! Propagates a [W3C trace context](https://www.w3.org/TR/trace-context/) through the store, so that one trace covers
 //! the caller, every worker and every child of a run.
 //!
-//! The library creates `tracing` spans and does not depend on a tracer. A [`Propagator`] connects the two.
+//! The library creates `tracing` spans and depends on no particular tracer. A [`Propagator`] connects it to yours.
 
 use saga_model::journal::Entry;
 pub use saga_model::journal::TraceContext;

@@ -1,8 +1,9 @@
-//! Tracks each alert that a notifier may have raised in a register, until it is resolved.
+//! Tracks the alerts that a notifier may have raised. Each alert has a register until it is resolved.
 //!
-//! The registers are independent of the runs, so it does not matter who ends a review, or whether its run is removed.
-//! An alert is recorded before and after each trigger, and removed only if it has not changed since its resolution
-//! started. The last message about an alert is therefore always a resolution.
+//! The registers are independent of the runs, so it does not matter who ends a review, or whether its run is removed. A
+//! trigger is a call of the notifier that raises an alert. The register is written before and after each trigger, and
+//! removed only if it has not changed since the resolution started. The last message about an alert is therefore always
+//! a resolution.
 
 use saga_model::payload::Payload;
 use saga_model::run::{RunId, Timestamp};
@@ -13,7 +14,7 @@ use std::time::Duration;
 
 const PREFIX: &str = "alert ";
 
-/// How long after its request a trigger may still take effect: pagers process their events asynchronously.
+/// How long a trigger may take to have its effect, because pagers process their events asynchronously.
 const TRIGGER_DELAY: Duration = Duration::from_secs(60);
 
 /// Reports that the review of a [`Notice`] has ended. All fields except `attempt` have the values of that notice.
@@ -42,7 +43,6 @@ impl Resolution {
     }
 }
 
-/// The value of a register.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 struct State {
     run: RunId,
@@ -52,15 +52,14 @@ struct State {
     reminder: u32,
     /// Until this time, a trigger or a resolution may be in flight.
     not_before: Timestamp,
-    /// A resolution that starts earlier is repeated at this time, in case a trigger took effect after it.
+    /// If a resolution starts before this time, it is repeated at this time, in case a delayed trigger overtook it.
     repeat_at: Timestamp,
     /// The number of attempts to resolve the alert.
     attempts: u32,
-    /// Makes each trigger change the value.
+    /// Incremented by each trigger, so that the register's value changes.
     revision: u64,
 }
 
-/// An alert as it was read from its register.
 #[derive(Debug)]
 pub(crate) struct Alert {
     name: String,
@@ -135,7 +134,7 @@ impl Alert {
         if !self.save(store).await? || !send(Resolution { run, review, opened, owner, reminder, attempt }).await {
             return Ok(());
         }
-        // Either swap fails if a trigger was sent meanwhile. The alert is then resolved again.
+        // If a trigger was sent meanwhile, the swap in either branch fails, and the alert is resolved again later.
         if started < repeat_at {
             (self.state.not_before, self.state.attempts) = (repeat_at, 0);
             self.save(store).await?;

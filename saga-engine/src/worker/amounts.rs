@@ -11,7 +11,7 @@ use tokio::time::Instant;
 /// The minimum time between two counts.
 const PAUSE: Duration = Duration::from_secs(30);
 
-/// The pause is at least this many times as long as the count took.
+/// The pause between two counts is at least this multiple of a count's duration.
 const PAUSE_FACTOR: u32 = 100;
 
 pub(crate) async fn amounts_loop(shared: Arc<Shared>, saga: &'static str) {

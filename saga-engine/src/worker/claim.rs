@@ -19,8 +19,8 @@ use tokio::time::Instant;
 /// The most runs in one claim.
 const MAX_CLAIM: usize = limits::LONGEST_BATCH as usize;
 
-/// After a claim that was kept small for new runs, the worker yields the store to them for this multiple of the claim's
-/// duration.
+/// After a claim that was kept small in favour of new runs, the worker pauses for this multiple of the claim's
+/// duration, to leave the store to those runs.
 const PAUSE_FACTOR: u32 = 3;
 const MAX_PAUSE: Duration = Duration::from_millis(20);
 
@@ -40,8 +40,8 @@ pub(crate) async fn claim_loop(worker: Worker) {
         if !shared.random.is_simulated() {
             clocks.catch_up(&*shared.store, &shared.paused_time, shared.settings.poll).await;
         }
-        // Wait for free slots without acquiring them. A run that is started here meanwhile would otherwise find none,
-        // and need a claim of its own.
+        // Wait for free slots without acquiring them. Otherwise a run that is started on this worker meanwhile would
+        // find no slot, and would have to wait for a claim.
         let free = loop {
             match if shared.can_renew() { shared.slots.available_for_claims() } else { 0 } {
                 0 => tokio::select! {
@@ -135,13 +135,13 @@ impl ClaimedRun {
     }
 }
 
-/// The most journals in one batched read, and the most entries of each.
+/// The maximum number of journals in one batched read. `PREFIX_LEN` limits the entries per journal.
 const READ_BATCH: usize = 64;
 const PREFIX_LEN: u32 = 64;
 
 /// Returns whether the run's previous worker was lost before the run made progress.
 fn is_stuck(row: &RunRow) -> bool {
-    // Creating a run counts as its first claim, although that worker did bring the run to its first step.
+    // Creating a run counts as its first claim. That claim is no sign of trouble if the run reached its first step.
     let was_with_creator = row.fence == 2 && row.length > 1;
     row.claims > 1 && !was_with_creator
 }
@@ -164,8 +164,8 @@ async fn resume_claimed(worker: Worker, mut claimed_runs: Vec<ClaimedRun>) {
         }
         next.into_iter().for_each(spawn);
     }
-    // One of these runs may have crashed its workers. Start them one at a time in random order, so that the others make
-    // progress whenever they come before it.
+    // One of these runs may be crashing its workers. Start them one at a time in random order, so that a healthy run
+    // makes progress whenever it starts before the culprit.
     stuck.sort_by_cached_key(|run| (run.row.claims, uuid::Uuid::new_v4()));
     for run in stuck {
         let lease = run.lease.clone();

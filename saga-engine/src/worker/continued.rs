@@ -1,5 +1,5 @@
-//! Wakes the waiting runs of an earlier version after a deploy, if the version that continues them has another
-//! deadline or asks people. Such a run may otherwise never be loaded, and the new code would not reach it.
+//! After a deploy, wakes the waiting runs of an earlier version if the version that continues it has a deadline or a
+//! signal with `ask`. Otherwise such a run might never be loaded, and the new declarations would not apply to it.
 
 use crate::client::Client;
 use crate::client::error::ClientError;
@@ -8,7 +8,6 @@ use saga_model::decide::directive::Directive;
 use saga_store::{DefinitionRow, InboxPost, RunFilter, RunPages};
 use std::time::Duration;
 
-/// The delay before a retry if the store is unavailable.
 const RETRY: Duration = Duration::from_secs(10);
 
 /// Wakes the waiting runs of `old`, which `version` continues.

@@ -1,7 +1,7 @@
 //! Notifies the owner of a review, at least once, through the user's [`Notifier`].
 //!
-//! A notifier never blocks a run. It has its own tasks and a timeout, and after a failure, a panic or a lost worker,
-//! some worker retries later. Pending notifications are kept in the store.
+//! A notifier never blocks a run: it has its own tasks and a timeout. Pending notifications are kept in the store, so
+//! any worker can retry them after a failure, a panic or a crash.
 
 use super::alerts::{self, Alert, Resolution};
 use crate::runtime::body::catch_async_panic;
@@ -60,7 +60,6 @@ pub trait Notifier: Send + Sync + 'static {
 
 type Notifying<'a> = Pin<Box<dyn Future<Output = Result<(), NotifyError>> + Send + 'a>>;
 
-/// A type-erased [`Notifier`].
 pub(crate) trait AnyNotifier: Send + Sync {
     fn notify<'a>(&'a self, notice: &'a Notice) -> Notifying<'a>;
     fn resolves(&self) -> bool;
@@ -82,7 +81,7 @@ impl<N: Notifier> AnyNotifier for N {
     }
 }
 
-/// The most concurrent calls of the notifier, so that one that hangs does not block the others.
+/// The maximum number of concurrent notifier calls. With several, one hanging call does not block the others.
 const CONCURRENCY: usize = 16;
 
 /// The maximum time between two polls for pending notifications.
@@ -192,8 +191,8 @@ async fn send_loop(shared: Arc<Shared>, notifier: Arc<dyn AnyNotifier>, resolves
     }
 }
 
-/// Returns the reminder interval, if the review asks for a signal that has one. It is read from the store, because this
-/// worker may not have the saga.
+/// Returns the reminder interval of the signal that the review asks for, if any. The interval is read from the store,
+/// because this worker may not have registered the saga.
 async fn reminder_interval(store: &dyn Store, notice: &Notice) -> Result<Option<Duration>, StoreError> {
     let Some(signal) = notice.step.as_ref().filter(|_| notice.reason == Reason::AnswerWanted) else { return Ok(None) };
     let Some(row) = store.run(notice.run).await? else { return Ok(None) };
@@ -209,13 +208,14 @@ async fn send_notice(shared: &Shared, notifier: &dyn AnyNotifier, mut notice: No
     notice.reminder = period.map_or(0, |period| u32::try_from(periods(period)).unwrap_or(u32::MAX - 1));
     let notice = &notice;
     let timeout = shared.settings.notify_within;
-    // After the first attempt, notify anyway: an alert that stays open is better than an owner who is never notified.
+    // If the alert cannot be recorded, skip only the first attempt. Later attempts notify anyway: an alert that stays
+    // open is better than an owner who is never notified.
     if resolves && !record_alert(shared, notice, timeout).await && notice.attempt == 1 {
         return;
     }
     let failure = failure_of(notifier.notify(notice), timeout).await;
     if resolves {
-        // A request that failed may still be in flight.
+        // Record the alert again. After a failure, delay its resolution, because the request may still be in flight.
         record_alert(shared, notice, if failure.is_none() { Duration::ZERO } else { timeout }).await;
     }
     let outcome = if failure.is_none() { "told" } else { "failed" };

@@ -12,7 +12,7 @@ use tokio::time::Instant;
 /// The minimum time between two counts.
 const PAUSE: Duration = Duration::from_secs(30);
 
-/// The maximum, so that one slow count does not freeze the gauge.
+/// The maximum time between two counts, so that one slow count does not freeze the gauge.
 const MAX_PAUSE: Duration = Duration::from_secs(300);
 
 /// Within these bounds, the pause is this multiple of the count's duration, which limits the load on the store.

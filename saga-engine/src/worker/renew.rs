@@ -40,7 +40,7 @@ pub(crate) async fn renew_loop(shared: Arc<Shared>) {
                     shared.leases.freed.notify_one();
                 }
                 shared.leases.renewed(&leases, requested_at, shared.settings.lease);
-                // A lease that is unheld once may just have been claimed. One that is unheld twice has no driver.
+                // A lease without a driver may just have been claimed, so release it only if two renewals find it so.
                 let unheld = shared.leases.unheld(&leases);
                 for (run, fence) in unheld.intersection(&unheld_before) {
                     tokio::spawn(release_unheld(shared.clone(), *run, *fence));
@@ -84,7 +84,6 @@ pub(crate) async fn renew_loop(shared: Arc<Shared>) {
     }
 }
 
-/// Refreshes the list of paused sagas.
 pub(crate) async fn read_paused(shared: &Shared) {
     // The timeout protects the next renewal.
     match tokio::time::timeout(shared.settings.lease / 2, shared.store.paused()).await {

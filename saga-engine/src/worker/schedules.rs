@@ -1,4 +1,4 @@
-//! Starts the runs of schedules that are due. Every worker that has the saga tries, and the store accepts one of them.
+//! Starts the runs of due schedules. Every worker that has registered the saga tries, and the store accepts one write.
 
 use crate::client::error::ClientError;
 use crate::client::schedules::stored::{LoadedSchedule, replace, running_versions};
@@ -82,7 +82,7 @@ pub(crate) async fn start_due(shared: &Shared, ahead: Duration) -> Result<Option
     failure.map_or(Ok(again), Err)
 }
 
-/// The worker that handles a due schedule.
+/// Whether this worker handled a due schedule, or left it to another worker.
 enum Advanced {
     Here,
     LeftToOthers,
@@ -105,7 +105,8 @@ async fn advance(
     };
     let starts = take_runs(shared, name, &mut loaded, now);
     if let Some(why) = &loaded.plan.problem {
-        // The time limit keeps two workers that both cannot start the run from waiting for each other.
+        // Defer to other workers only for a limited time. Otherwise two workers that both cannot start the run would
+        // wait for each other.
         let is_recent = before.due.is_none_or(|due| now < due.plus(RETRY));
         if starts.is_empty() && is_recent && others_may_start(shared, &loaded.plan.declared).await? {
             return Ok(Advanced::LeftToOthers);

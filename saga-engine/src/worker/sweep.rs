@@ -1,4 +1,4 @@
-//! Opens reviews for runs whose saga no worker has, and removes the registers and blobs of runs that are gone.
+//! Opens reviews for runs whose saga no worker has registered, and removes leftover registers and blobs.
 
 use crate::driver::sweep_keys;
 use crate::runtime::shared::Shared;
@@ -35,7 +35,7 @@ pub(crate) async fn sweep_loop(shared: Arc<Shared>) {
     }
 }
 
-/// The time between two cleanups of the blob store. A younger chunk is kept, because its run may not be committed yet.
+/// The time between two cleanups of the blob store. Newer chunks are kept: their runs may not be committed yet.
 const CLEAN_INTERVAL: Duration = Duration::from_secs(3_600);
 
 pub(crate) async fn clean_loop(shared: Arc<Shared>, blobs: Blobs) {

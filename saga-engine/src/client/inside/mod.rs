@@ -1,6 +1,6 @@
 //! Starts, signals and cancels inside the caller's own transaction.
 //!
-//! No worker sees the run before the commit, so the types prevent waiting for it until then.
+//! No worker sees the run before the commit, so waiting for it before the commit does not compile.
 
 pub mod request;
 
@@ -48,7 +48,7 @@ impl<S: SagaType> StartRun<S> {
 }
 
 impl<S: SagaType> FindRun<'_, S> {
-    /// Looks up the run inside your own transaction, to signal or cancel it there. See [`StartRun::inside`].
+    /// Looks up the run inside your own transaction, so that you can signal or cancel it. See [`StartRun::inside`].
     ///
     /// # Errors
     /// Fails if the run belongs to another saga or the database returns an error.
@@ -95,7 +95,7 @@ impl<S: SagaType, D: JoinsTransactions> Uncommitted<S, D> {
         self.handle.untyped.run
     }
 
-    /// Returns whether this start created the run, or `false` if the key already had one.
+    /// Returns `true` if this start created the run, and `false` if a run with the key already existed.
     pub fn is_new(&self) -> bool {
         self.handle.is_new()
     }
@@ -115,7 +115,7 @@ impl<S: SagaType, D: JoinsTransactions> Uncommitted<S, D> {
         self.store.perform_inside(tx, Request(self.signal(&message, Some(once.to_owned()))))
     }
 
-    /// Like [`Handle::cancel`], but inside the transaction. [`CancelAnswer::Accepted`] holds once you have committed.
+    /// Like [`Handle::cancel`], but inside the transaction. [`CancelAnswer::Accepted`] applies only once you commit.
     pub fn cancel<'a>(&self, tx: D::Connection<'a>, by: &str, reason: &str) -> Answer<'a, D, CancelAnswer> {
         let post = self.handle.untyped.client.cancel_item(self.run(), by, reason);
         let operation =

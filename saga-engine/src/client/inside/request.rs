@@ -66,8 +66,8 @@ pub trait OpenTransaction {
         std::future::ready(Ok(false))
     }
 
-    /// Returns the inbox item with this deduplication ID for the run with this key, if the store supports that. See
-    /// [`DeduplicationStore`](saga_store::DeduplicationStore).
+    /// Finds the run with this key, and returns its inbox item with this deduplication ID. This needs a store that
+    /// implements [`DeduplicationStore`](saga_store::DeduplicationStore).
     fn sent_once(
         &mut self,
         tenant: &str,
@@ -156,7 +156,7 @@ async fn post(open: &mut impl OpenTransaction, item: Item) -> Result<(), ClientE
     }
     let (run, once) = (post.run, post.once.clone());
     open.post(&tenant, &key, post).await?;
-    // The store has dropped the post if the ID was used, so a refusal leaves nothing in the transaction.
+    // It is safe to check after posting: if the ID was taken, the store dropped the post and wrote nothing.
     if let (Some(message), Some(once)) = (message, once)
         && let Some(stored) = open.sent_once(&tenant, &key, &once).await?
     {

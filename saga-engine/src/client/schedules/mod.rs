@@ -117,7 +117,7 @@ impl NewSchedule {
         self.with(|declared| declared.missed = missed)
     }
 
-    /// Sets how late an occurrence may start before it counts as missed. The default is a minute, the minimum a second.
+    /// Sets how late an occurrence may start before it counts as missed. Defaults to a minute; at least a second.
     pub fn missed_after(self, late: Duration) -> Self {
         self.with(|declared| declared.missed_after = late.max(Duration::from_secs(1)))
     }
@@ -148,7 +148,7 @@ impl NewSchedule {
 
     /// Replaces the stored declaration even if it is for a newer version of the saga.
     ///
-    /// By default, an older version replaces a newer one only after the last worker with the newer one has stopped.
+    /// By default, an older version's declaration takes effect only once no live worker runs the newer version.
     pub fn rollback(self) -> Self {
         NewSchedule { is_rollback: true, ..self }
     }

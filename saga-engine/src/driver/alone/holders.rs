@@ -1,8 +1,8 @@
 //! The runs that hold one exclusive key, and the rule for which of them may use it.
 //!
-//! The key belongs to the family that is listed first, for as long as any of its members is listed. So other families
-//! also wait for a completed child that can still be undone. A member may use the key if every active holder is one of
-//! its ancestors.
+//! The key belongs to the family that is listed first, for as long as any of its members is listed. A completed child
+//! stays listed while it can still be undone, so it keeps blocking other families. Within the family, a member may use
+//! the key if every active holder is one of its ancestors.
 
 use saga_model::run::RunId;
 use serde::{Deserialize, Serialize};
@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Member {
     pub(super) run: RunId,
-    /// The root of the family first, the parent last.
+    /// Ordered from the root of the family down to the parent.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(super) ancestors: Vec<RunId>,
 }
@@ -25,7 +25,6 @@ impl Member {
         self.ancestors.first().copied().unwrap_or(self.run)
     }
 
-    /// Returns the ancestors, followed by the run itself.
     pub(super) fn lineage(&self) -> impl Iterator<Item = RunId> {
         self.ancestors.iter().copied().chain([self.run])
     }
@@ -39,8 +38,9 @@ pub(super) enum Hold {
     Active,
     /// The run is a completed child that its parent may still undo.
     Retained,
-    /// The run has made calls and needs the key to continue: a retained child that is being undone, an adopted run, or
-    /// a run that started before its saga had `alone`. It takes priority over runs that have made no calls.
+    /// The run has already made calls and needs the key to continue, so it takes priority over runs that have made
+    /// none. It is a retained child that is being undone, an adopted run, or a run that started before its saga had
+    /// `alone`.
     Pending,
 }
 
@@ -48,10 +48,11 @@ pub(super) enum Hold {
 pub(super) struct Holder {
     pub(super) member: Member,
     pub(super) hold: Hold,
-    /// The IDs generated for its next turn. At most one of these runs is ever created, and it inherits the key.
+    /// The candidate IDs of the run's next turn. At most one of these runs is ever created, and it inherits the key.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(super) successors: Vec<RunId>,
-    /// For a child, the fence of the last lease that wrote its hold. Only a child's hold goes back and forth.
+    /// The fence of the last lease that wrote a child's hold. Roots need no fence: only a child's hold can go from
+    /// `Active` to `Retained` and back.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     fence: Option<u64>,
 }
@@ -67,7 +68,7 @@ impl Holder {
 pub(super) struct Holders(Vec<Holder>);
 
 impl Holders {
-    /// Parses a register: either a JSON list, or a single run ID, which is all that earlier releases write.
+    /// Parses a register, which holds a JSON list or a single run ID. Earlier releases write only the latter.
     pub(super) fn parse(text: &str) -> Result<Holders, serde_json::Error> {
         match text.parse() {
             Ok(run) => Ok(Holders(vec![Holder::active_root(run)])),
@@ -116,8 +117,8 @@ impl Holders {
         self.0.insert(index, Holder { member: member.clone(), hold, successors: Vec::new(), fence: None });
     }
 
-    /// Like [`Holders::set`], but does nothing if a later lease has written the hold. The fence is part of the
-    /// register's value, so a compare-and-swap that an earlier lease has in flight fails.
+    /// Like [`Holders::set`], but does nothing if a later lease has written the hold. Storing the fence changes the
+    /// register's value, so any pending compare-and-swap from an earlier lease will fail.
     pub(super) fn set_fenced(&mut self, fence: u64, member: &Member, hold: Hold) {
         if !self.is_superseded(member.run, fence) {
             self.set(member, hold);
@@ -141,8 +142,7 @@ impl Holders {
         next.into_iter().for_each(|next| self.0.insert(0, Holder::active_root(next)));
     }
 
-    /// Activates the pending holders that may use the key now, in the order in which they were listed, and returns
-    /// them.
+    /// Activates and returns the pending holders that may use the key now, in list order.
     pub(super) fn promote(&mut self) -> Vec<RunId> {
         let mut promoted = Vec::new();
         for index in 0..self.0.len() {

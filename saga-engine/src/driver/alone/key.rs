@@ -3,11 +3,11 @@
 //! | register | value |
 //! | --- | --- |
 //! | `alone DIGEST` | the [`Holders`] |
-//! | `alone DIGEST SINCE RUN` | the ID of a run that waits. The names sort oldest first |
-//! | `alone DIGEST/FAMILY SINCE RUN` | the [`Member`] of a child that waits: the queue while its family has the key |
+//! | `alone DIGEST SINCE RUN` | the ID of a waiting run. These registers form the queue, and sort oldest first |
+//! | `alone DIGEST/FAMILY SINCE RUN` | the [`Member`] of a waiting child. This per-family queue is used while that family holds the key |
 //!
-//! Only the first register grants the key; the others determine the order. A run is listed until it ends, so no lease
-//! is needed, and any worker may remove the registers of a run that has ended.
+//! Only the first register grants the key; the others determine the order. A run stays in the registers until it ends,
+//! so they need no lease, and any worker may remove the registers of a run that has ended.
 
 use super::holders::{Hold, Holders, Member};
 use crate::runtime::run_waker::RunWaker;
@@ -29,7 +29,7 @@ const CLOCK_LAG: Duration = Duration::from_secs(1);
 /// A run that needs a key.
 #[derive(Debug, Clone)]
 pub(super) struct Applicant {
-    /// The name of the key's first register.
+    /// The name of the register that lists the key's holders.
     pub(super) key: String,
     pub(super) member: Member,
     /// The run's creation time, or the start time of its body if that is delayed.
@@ -37,7 +37,6 @@ pub(super) struct Applicant {
 }
 
 impl Applicant {
-    /// Returns the names and values of the run's queue registers.
     fn queue_registers(&self) -> Result<Vec<(String, String)>, StoreError> {
         let (key, run, since) = (&self.key, self.member.run, self.since.0);
         let mut queue_registers = vec![(format!("{key} {since:020} {run}"), run.to_string())];
@@ -76,7 +75,6 @@ fn unreadable(error: serde_json::Error) -> StoreError {
     StoreError::Unavailable(format!("a register of an `alone` key has an unexpected value: {error}"))
 }
 
-/// Parses the value of a queue register.
 pub(super) fn waiting_member(value: &str) -> Option<Member> {
     value.parse().map(Member::root).ok().or_else(|| serde_json::from_str(value).ok())
 }
@@ -135,7 +133,7 @@ impl Key<'_> {
         }
     }
 
-    /// Adds a run to the queue, unless it is there already.
+    /// Adds a run to the queue, unless it is already queued.
     pub(super) async fn enqueue(&self, applicant: &Applicant) -> Result<(), StoreError> {
         for (name, value) in applicant.queue_registers()? {
             self.registers.swap_register(&name, None, Some(value)).await?;
@@ -154,19 +152,19 @@ impl Key<'_> {
     pub(super) async fn release(&self, ended: &Applicant) -> Result<(), StoreError> {
         let run = ended.member.run;
         let end = |holders: &mut Holders| {
-            // A holder with a next turn is replaced by it instead.
+            // Keep a holder that has successors: `remove_ended` hands its key to the next turn.
             if holders.iter().all(|holder| holder.member.run != run || holder.successors.is_empty()) {
                 holders.end(run, None);
             }
         };
         let (_, has_woken) = self.update_and_wake(None, end).await?;
         self.dequeue(ended).await?;
-        // Earlier releases name a queue register after the run only.
+        // In earlier releases, a queue register's name has the run ID but no timestamp.
         self.registers.swap_register(&format!("{} {run}", self.name), Some(run.to_string()), None).await?;
         if has_woken {
             return Ok(());
         }
-        // The run may have been first in the queue of a free key.
+        // The run may have ended while it was first in the queue for a free key. The next run then needs waking.
         self.wake_next(&self.read().await?.1, None).await
     }
 
@@ -218,7 +216,8 @@ impl Key<'_> {
             for run in store.ended(runs.to_vec()).await? {
                 let holder = holders.iter().find(|holder| holder.member.run == run);
                 let successors = holder.map(|holder| holder.successors.clone()).unwrap_or_default();
-                // A turn ends in the commit that creates the next one, so this order of reads cannot miss both.
+                // One commit ends a turn and creates the next. We have already seen this turn end, so its successor, if
+                // any, is visible now.
                 let gone = if successors.is_empty() { Vec::new() } else { store.ended(successors.clone()).await? };
                 holders.end(run, successors.into_iter().find(|next| !gone.contains(next)));
             }
@@ -239,13 +238,12 @@ impl Key<'_> {
         }
     }
 
-    /// Returns the oldest waiting run.
     async fn first_in_queue(&self, holders: &Holders) -> Result<Option<Waiter>, StoreError> {
         self.first(format!("{} ", self.name), holders, |_| true).await
     }
 
-    /// Returns the oldest waiting member of a family that may use the key now. An older one may be waiting for an
-    /// ancestor of that member, so it must not block the member.
+    /// Returns the oldest waiting member of a family that may use the key now. Blocked members are skipped even if they
+    /// are older: they may be waiting for an ancestor of the eligible member, which would deadlock.
     async fn first_in_family(&self, holders: &Holders, family: RunId) -> Result<Option<Waiter>, StoreError> {
         self.first(format!("{}/{family} ", self.name), holders, |member| holders.blocker(member).is_none()).await
     }

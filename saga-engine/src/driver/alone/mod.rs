@@ -22,8 +22,8 @@ use saga_model::run::{RunId, Timestamp};
 use saga_store::{Due, InboxPost, LeaseAction, RelatedWrite, RunRow, StoreError};
 use std::time::Duration;
 
-/// The poll intervals of the next run in the queue, and of all others. A run that frees the key wakes the next one, so
-/// polling matters only if its worker dies first.
+/// The poll interval of the first run in the queue, and that of the runs after it. A run that frees the key wakes the
+/// next run, so polling matters only if a worker dies between those two actions.
 const RECHECK: (Duration, Duration) = (Duration::from_secs(2), Duration::from_secs(30));
 
 /// The driver's view of its run's exclusive key.
@@ -33,7 +33,7 @@ pub(super) struct KeyState {
     applicant: Option<Box<Applicant>>,
     /// The run's hold. Only the run itself gives up an active hold, so this cannot go stale.
     hold: Option<Hold>,
-    /// An input of the next decision: the endless saga that was just found to hold the key.
+    /// The turn of an endless saga that was just found to hold the key. It is passed to the next `decide` call.
     pub(super) endless_holder: Option<RunId>,
 }
 
@@ -104,8 +104,9 @@ impl RunDriver {
         Err(Stop::Parked)
     }
 
-    /// Prevents a deadlock in an unwind. A run recalls its children one at a time, so the undo of one child can wait
-    /// for a key that is held below another child, whose recall would only come later. That recall is sent early.
+    /// Recalls the child that blocks this run's undo, to prevent a deadlock. An unwinding run recalls its children one
+    /// at a time. The undo of one child may need a key that a sibling or its descendant holds, so the sibling must be
+    /// recalled early.
     async fn recall_rival(&mut self, shared: &Shared, me: &Member, rival: &Member) -> Result<(), Stop> {
         let common = me.lineage().zip(rival.lineage()).take_while(|(mine, theirs)| mine == theirs).count();
         let Some((ancestor, branch)) = rival.lineage().zip(rival.lineage().skip(1)).take(common).last() else {
@@ -114,7 +115,7 @@ impl RunDriver {
         let run = match codec::load(&*shared.store, &shared.encoding, ancestor).await {
             Ok(run) => run,
             Err(codec::LoadError::Store(error)) => return Err(error.into()),
-            // That run is quarantined, so a person has been told.
+            // The ancestor cannot be loaded, so it is quarantined and a person is notified.
             Err(_) => return Ok(()),
         };
         let unwanted = run.open_steps().find(|(call, step)| {
@@ -140,14 +141,14 @@ impl RunDriver {
             && self.run.waits_for_parent().is_some()
     }
 
-    /// Lets the family of a completed child use its key. Other families still wait, because it may be undone.
+    /// Lets a completed child's family use its key. Other families still wait, because the child may be undone.
     pub(super) async fn retain_key(&mut self, shared: &Shared) -> Result<(), Stop> {
-        // Until its last outcome is durable, a step of the run could be retried.
+        // Commit before giving up the key: until its outcome is durable, the run's last step could be retried.
         self.persist(shared, LeaseAction::Keep, true).await?;
         self.key.hold = Some(Hold::Retained);
         let Some(me) = self.applicant(shared).await? else { return Ok(()) };
         let Some(key) = key_of(shared, &me) else { return Ok(()) };
-        // Another worker may be undoing the run by now.
+        // If the lease has expired, another worker may be undoing the run and needs the hold to stay active.
         let retain = |holders: &mut holders::Holders| {
             if self.lease.may_act() {
                 holders.set_fenced(self.lease.fence, &me.member, Hold::Retained);
@@ -157,8 +158,8 @@ impl RunDriver {
         if self.lease.may_act() { Ok(()) } else { Err(Stop::Gone) }
     }
 
-    /// Commits the end of the run, and passes its key on: to its next turn if that has the same key, or else to the
-    /// queue.
+    /// Commits the end of the run. The key passes to the run's next turn if that turn has the same key, and otherwise
+    /// to the queue.
     pub(super) async fn end_with_key(&mut self, shared: &Shared) -> Result<(), Stop> {
         if let Some(Entry::BeganAgain { next, inputs }) = self.journal.entries().last()
             && let Some(me) = &self.key.applicant
@@ -183,8 +184,8 @@ impl RunDriver {
     }
 }
 
-/// Returns whether the holder is a turn of an endless saga that is not about to end. If this worker does not have the
-/// saga, the first turn is not recognized.
+/// Returns whether the holder is a turn of an endless saga that is not about to end. A worker that has not registered
+/// the saga recognizes only the second and later turns.
 async fn is_endless(shared: &Shared, holder: &Member) -> Result<bool, StoreError> {
     let continues = |row: &RunRow| !row.cancel_requested && row.state != State::Unwinding && !row.state.is_terminal();
     let Some(row) = shared.store.run(holder.run).await?.filter(continues) else { return Ok(false) };

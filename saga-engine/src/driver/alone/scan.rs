@@ -1,9 +1,10 @@
 //! Finds the runs that need a key but have not asked for it, and the registers that no run needs any more.
 //!
-//! A start writes no register: it can come from any client, a transaction or another run. So before a run takes a key
-//! for the first time, its worker queues every open run that was created earlier. The first scan of a worker reads all
-//! open runs of the sagas with that key name, which finds runs that began before a deploy added `alone`. Later scans
-//! read only new runs, and runs that ask together share one scan.
+//! Starting a run writes no register, because any client, transaction or other run may start one. Before a run first
+//! takes a key, its worker therefore queues every open run that was created earlier.
+//!
+//! A worker's first scan reads all open runs of the sagas with that key name, including runs that started before a
+//! deploy added `alone`. Later scans read only new runs. Runs that ask at the same time share one scan.
 
 use super::holders::{Hold, Holders, Member};
 use super::key::{Applicant, Key, PREFIX, waiting_member};
@@ -23,7 +24,7 @@ use std::time::Duration;
 /// How far each scan overlaps the previous one, because a run gets its timestamp before it is committed.
 const OVERLAP: Duration = Duration::from_secs(2);
 
-/// A scan that reaches back at most this far lists runs in all states by creation time. A longer one lists open runs.
+/// A scan that looks back at most this far lists runs in every state. A longer scan lists only open runs.
 const RECENT: Duration = Duration::from_secs(60);
 
 /// How many runs are read, and queued, concurrently. Their writes can then share a commit.
@@ -35,7 +36,6 @@ pub(super) fn key_name((name, value): Alone, tenant: &str, run: RunId, inputs: &
     Some(format!("{PREFIX}{}", Payload::written(&(tenant, name, value)).ok()?.digest()))
 }
 
-/// Reads the ancestors of a run, and returns it as an applicant for the key.
 pub(super) async fn applicant(shared: &Shared, key: String, run: &Run) -> Result<Applicant, StoreError> {
     let (mut ancestors, mut parent, encoding) = (Vec::new(), run.parent, shared.encoding.clone().lenient());
     while let Some(ancestor) = parent.filter(|parent| !ancestors.contains(&parent.run)) {
@@ -105,7 +105,7 @@ async fn queue_runs(shared: &Shared, registers: &dyn RegisterStore, rows: &[RunR
     let keys: Vec<Key<'_>> = found.iter().map(|(run, _)| Key { shared, registers, name: &run.key }).collect();
     for (key, (Applicant { member, .. }, hold)) in keys.iter().zip(&found) {
         if let Some(hold) = *hold {
-            // One at a time, so that the oldest of them becomes the active holder.
+            // Add these runs one at a time, so that the oldest becomes the active holder.
             let list = |holders: &mut Holders| {
                 if holders.hold_of(member.run).is_none() {
                     holders.set(member, hold);
@@ -116,7 +116,7 @@ async fn queue_runs(shared: &Shared, registers: &dyn RegisterStore, rows: &[RunR
     }
     let waiting = keys.iter().zip(&found).filter(|(_, (_, hold))| hold.is_none());
     try_join_all(waiting.map(|(key, (run, _))| key.enqueue(run)).collect()).await?;
-    // A run that has ended meanwhile did not see these registers.
+    // A run that ended during the scan could not remove the registers that were just written, so remove them here.
     let ended = shared.store.ended(found.iter().map(|(run, _)| run.member.run).collect()).await?;
     for (key, (run, _)) in keys.iter().zip(&found).filter(|(_, (run, _))| ended.contains(&run.member.run)) {
         key.release(run).await?;
@@ -148,7 +148,7 @@ async fn load_unlisted(
     };
     match read.await {
         Err(LoadError::Store(error)) => Err(error),
-        // The run is quarantined when a worker claims it, and it asks for its key when it has been repaired.
+        // Skip an unreadable run. A worker that claims it quarantines it, and it asks for its key after the repair.
         Err(_) => Ok(None),
         Ok(found) => Ok(found),
     }
@@ -173,7 +173,8 @@ where
 
 /// Removes ended runs from one page of registers, and returns the name at which the next page starts.
 ///
-/// A run removes its own registers, unless its worker is lost right after its end or it is abandoned in quarantine.
+/// A run normally removes its own registers. They remain if its worker dies right after the run ends, or if the run is
+/// abandoned in quarantine.
 pub(crate) async fn sweep_keys(shared: &Shared, from: Option<&str>) -> Result<Option<String>, StoreError> {
     let Some(registers) = shared.store.registers() else { return Ok(None) };
     let mut page = registers.registers_from(from.unwrap_or(PREFIX), limits::LONGEST_BATCH).await?;

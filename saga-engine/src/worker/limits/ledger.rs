@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-/// How often a waiting worker repeats its report. Nothing is reserved for one that is silent for three times as long.
+/// How often a waiting worker repeats its report. After three missed reports, no capacity is reserved for it.
 pub(super) const REPEAT: Duration = Duration::from_millis(400);
 
 /// Workers' views of the store's clock differ a little, so an attempt of another worker counts for this much longer.
@@ -25,7 +25,7 @@ pub(super) struct Ledger {
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 struct Share {
     usage: Usage,
-    /// The time of the report. For a lost worker, the latest time at which it can have sent an attempt.
+    /// The time of the report. For a lost worker, the latest time at which it could have sent an attempt.
     at: Timestamp,
     /// The value of `Ledger::turn` at this worker's last grant.
     served: u64,
@@ -46,15 +46,15 @@ impl Ledger {
         self.shares.keys().all(|worker| worker == me)
     }
 
-    /// Returns the time before which the rate admits nothing, if attempts with known send times exhaust it.
+    /// If the rate is used up by attempts with known send times, returns when the first of them stops counting.
     pub(super) fn exhausted_until(&self, limit: &Limit) -> Option<Timestamp> {
         let expiries = || self.shares.values().flat_map(|share| &share.usage.expiries);
         let is_exhausted = expiries().map(|(_, count)| *count).fold(0, u32::saturating_add) >= limit.rate?.0;
         expiries().map(|(until, _)| *until).min().filter(|_| is_exhausted)
     }
 
-    /// Frees the in-flight attempts of lost workers. A worker with an unsent attempt keeps reporting, so such an
-    /// attempt was sent within a `lease` of its last report, if at all.
+    /// Frees the in-flight attempts of lost workers. A worker keeps reporting while it has an unsent attempt, so it
+    /// cannot have sent that attempt more than one `lease` after its last report.
     pub(super) fn reclaim_lost(&mut self, is_alive: impl Fn(&str) -> bool, lease: Duration, now: Timestamp) {
         for (_, share) in self.shares.iter_mut().filter(|(worker, share)| !share.is_lost && !is_alive(worker)) {
             (share.usage.under_way, share.usage.waiting) = (0, [0, 0]);
@@ -78,7 +78,8 @@ impl Ledger {
         let remaining = |max: Option<u32>, used: u32| max.map_or(u32::MAX, |max| max.saturating_sub(used));
         let free = remaining(limit.at_once, sum(|usage| usage.under_way))
             .min(remaining(limit.rate.map(|(max, _)| max), sum(|usage| usage.recent)));
-        // Deal out all free capacity on a copy. Other workers take their part at their next exchange.
+        // Distribute all free capacity in a copy of the shares, and store only this worker's share. Other workers take
+        // theirs at their next exchange.
         let mut dealt = self.shares.clone();
         dealt.retain(|_, share| !share.is_silent(now));
         let (mut turn, mut granted) = (self.turn + 1, 0);
@@ -114,8 +115,7 @@ impl Ledger {
 }
 
 impl Share {
-    /// Forgets the attempts that no longer count against the rate. The worker may have stopped, and cannot do so
-    /// itself.
+    /// Drops the attempts that no longer count against the rate. Other workers call this, as the owner may be gone.
     fn expire(&mut self, now: Timestamp) {
         for (_, count) in self.usage.expiries.extract_if(.., |(until, _)| until.plus(CLOCK_MARGIN) <= now) {
             self.usage.recent = self.usage.recent.saturating_sub(count);

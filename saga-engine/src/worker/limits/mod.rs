@@ -17,15 +17,15 @@ use tokio::time::Instant;
 /// How often a waiting worker checks whether others have freed capacity.
 const POLL: Duration = Duration::from_millis(20);
 
-/// How often it checks whether the other workers that have shares are still alive.
+/// How often a waiting worker checks whether the other workers that have shares are still alive.
 const LIVENESS_POLL: Duration = Duration::from_secs(1);
 
 /// Serves one limit for as long as the engine runs.
 pub(crate) async fn limit_loop(shared: Arc<Shared>, queue: Arc<Queue>) {
     let Some(registers) = shared.store.registers() else { return };
     let (name, mut checked) = (queue.limit.name, None::<Instant>);
-    // A failed write may still take effect at any time, and record permits that no attempt holds. After one, the worker
-    // keeps synchronizing even when it is idle.
+    // A write that reported failure may still take effect later, and record permits that no attempt holds. After any
+    // failed write, the worker therefore keeps synchronizing even when it is idle.
     let mut idle_pause = None;
     queue.changed.notified().await;
     loop {
@@ -62,16 +62,16 @@ pub(crate) async fn limit_loop(shared: Arc<Shared>, queue: Arc<Queue>) {
 /// Returns the time until the next exchange, assuming that nothing changes in this worker.
 fn next_exchange(shared: &Shared, usage: &Usage, reply: &Reply) -> Option<Duration> {
     if !usage.is_waiting() || reply.is_only_user {
-        // Other workers rely on a recent report to bound the time at which an attempt can have been sent.
+        // Keep reporting while an attempt is unsent: if this worker is lost, its last report bounds the send time.
         return usage.has_unsent().then_some(REPEAT);
     }
     let poll = if shared.random.is_simulated() { REPEAT } else { POLL.mul_f64(0.5 + shared.random.jitter()) };
-    // Report again before the rate has capacity, so that other workers reserve this worker's part.
+    // Report again shortly before the rate frees up, so that other workers reserve capacity for this worker.
     let exhausted = reply.exhausted_until.map(|until| until.since(shared.clock.now()).saturating_sub(2 * REPEAT));
     Some(exhausted.map_or(poll, |exhausted| exhausted.max(poll)))
 }
 
-/// Reports the final usage of a worker that stops, so that other workers need not wait until they find it gone.
+/// Reports a stopping worker's final usage, so that other workers need not wait to detect that it is gone.
 pub(crate) async fn release_shares(shared: &Shared) {
     let Some(registers) = shared.store.registers() else { return };
     shared.parked_tickets.clear();
@@ -83,11 +83,10 @@ pub(crate) async fn release_shares(shared: &Shared) {
     }
 }
 
-/// The result of an exchange with the register.
 struct Reply {
     /// The number of attempts that may start.
     granted: u32,
-    /// Whether no other worker has a share. Then only this worker can free something.
+    /// Whether no other worker has a share. If so, only this worker can free capacity.
     is_only_user: bool,
     /// The time before which the rate admits nothing, if it is known.
     exhausted_until: Option<Timestamp>,
