@@ -6,12 +6,12 @@ use saga_operator::{HistoryEntry, OperatorClient, Principal};
 use saga_store::audit::AuditRecord;
 use saga_store::{InboxKind, LeaseAction};
 
-// Variants cannot be imported through a type alias, so these enums are renamed by `use`, which cannot be deprecated.
+// These enums are renamed with `use`, which cannot be deprecated, because a type alias cannot import variants.
 pub use saga_model::journal::RetryCause as Urge;
 pub use saga_store::QuarantineDecision as AsideDecision;
 pub use saga_store::RelatedWrite as Relative;
 
-// Generated code now reaches these through `__private`.
+// Generated code reaches these through `__private`.
 pub use saga_engine::authoring::{NotAStep, Site, SiteOn, StepTable, fallback};
 
 /// The former name of [`Principal`].

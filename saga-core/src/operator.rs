@@ -2,9 +2,9 @@
 //! tools.
 //!
 //! Every change is an [`OperatorAction`]. [`Operator::plan`] checks it and writes nothing, and [`Operator::apply`]
-//! carries it out or returns a [`Refusal`]. Both check the principal's rights, and `apply` audits the action or its
-//! refusal. This module needs only a store, not the code of your sagas, because workers register their definitions
-//! there.
+//! carries it out or returns a [`Refusal`]. Both check the principal's permissions, and `apply` audits the action or
+//! its refusal. This module needs only a store, not the code of your sagas, because workers register their definitions
+//! in the store.
 //!
 //! ```
 //! use saga_core::operator::{OperatorClient, Role, Principal};

@@ -14,8 +14,8 @@ pub use saga_macros::checked_cron;
 pub use saga_model::definition::{PartSummary, notes, outline};
 pub use saga_model::shape::JsonShape;
 
-/// Traits without the derive macros of the same name, and functions without the marker types of the same name.
-/// `typed-sagas` documents them separately.
+/// Re-exports of traits and functions without the derive macros and marker types that share their names, so that
+/// `typed-sagas` can document each item separately.
 pub mod documented {
     pub use saga_engine::authoring::Signal;
     pub use saga_engine::authoring::requests::{answer_request, request, show_state};

@@ -7,12 +7,12 @@
 //! 1. **Durable before acknowledged.** When [`Store::commit`] returns, everything it accepted survives a power failure.
 //! 2. **One commit, many runs.** The writes of one call become durable together, and each is accepted or refused on its
 //!    own. A refused write leaves no trace and does not affect the others.
-//! 3. **Fenced.** A claim increments the run's fence. Every append names its fence and the journal length that it was
-//!    computed from, and is refused if either is stale. Exactly one row changes, or none.
+//! 3. **Fenced.** A claim increments the run's fence. Every append carries its fence and the journal length that it was
+//!    computed from, and is refused if either is stale. An append updates exactly one run's row, or nothing.
 //! 4. **The store's clock decides** what is due and what has expired. Callers pass durations, never their own time. All
 //!    entries of a write have one timestamp, which is never before the run's last entry, even if the clock steps back.
 //! 5. **Exact.** Bytes and text come back as they were written, including NUL and text that looks like an escape.
-//! 6. **Row by row.** A row that cannot be decoded never hides another one; it is reported instead.
+//! 6. **Row by row.** A row that cannot be decoded is reported, and never prevents other rows from being read.
 //! 7. **History is cheap.** Claims read only runnable runs, so their cost does not grow with the number of ended runs.
 //! 8. **Fair.** Claims serve tenants round-robin, and respect their limits however many workers claim at once.
 //!
@@ -67,7 +67,7 @@ pub mod rules {
     };
 }
 
-/// Working sets: the rows that some writes touch, loaded into memory so that the rules can be applied to them.
+/// Working sets: the rows that a batch of writes touches, loaded into memory so that the rules can be applied.
 ///
 /// A database locks and loads the rows that `Touched` names, and then stores the `Changes`. That takes a few statements
 /// for any number of writes, and gives the same results in every store.

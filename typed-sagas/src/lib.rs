@@ -154,8 +154,9 @@ pub use saga_sqlite::{SqliteOptions, SqliteTransaction};
 #[allow(deprecated, reason = "released names")]
 pub use saga_core::{NotAStep, Site, SiteOn, StartHere, StepTable, fallback};
 
-// `#[saga]` identifies each built-in function by a marker type of the same name, so one `use` must import both. A glob
-// is the only way to export just the types: the documented functions above shadow the functions in it.
+// `#[saga]` identifies each built-in function by a marker type of the same name, so a user's `use` must import both the
+// function and the type. A glob is the only way to export just the types: it also names the functions, but the
+// documented functions above shadow them.
 #[doc(hidden)]
 pub use markers::*;
 

@@ -6,16 +6,17 @@
 /// [`Failure`](crate::Failure). In a saga it is called with the [`Saga`](crate::Saga) in place of the context:
 /// `reserve(cx, &city).await?`.
 ///
-/// Each step has **exactly one** of `compensable`, `verifiable` (alone), `may_stay`, `irreversible` and `read_only`,
-/// and **exactly one** of `idempotent`, `not_idempotent` and `transactional`. The other properties are optional.
-/// Durations are strings such as `"200ms"`, `"5s"`, `"2m"`, `"4h"` and `"7d"`.
+/// Each step declares **exactly one** kind of reversibility: `compensable`, `verifiable` (on its own), `may_stay`,
+/// `irreversible` or `read_only`. It also declares **exactly one** of `idempotent`, `not_idempotent` and
+/// `transactional`. The other properties are optional. Durations are strings such as `"200ms"`, `"5s"`, `"2m"`, `"4h"`
+/// and `"7d"`.
 ///
 /// # Reversibility
 ///
 /// ## `compensable(undo = f)`
-/// `f` undoes the effect. It takes an [`UndoCx`](crate::UndoCx), the step's inputs, and its output as a
-/// [`Made`](crate::Made). That is `Unknown` if the reply was lost, so the effect may or may not exist. A nested
-/// `retry(..)` sets the undo's retry policy.
+/// `f` undoes the effect. It takes an [`UndoCx`](crate::UndoCx), the step's inputs, and the step's output as a
+/// [`Made`](crate::Made). The output is `Unknown` if the reply was lost, in which case the effect may or may not exist.
+/// A nested `retry(..)` sets the undo's retry policy.
 /// ```
 /// # use typed_sagas::{Made, UndoCx, PlainFailure, StepCx, step};
 /// # struct Airline;
@@ -54,10 +55,10 @@
 /// ```
 ///
 /// ## `verifiable(check = g)`
-/// `g` looks up the effect and returns [`Found`](crate::Found). On its own, `verifiable` means that the effect may
-/// stay. It can also be combined with `compensable` or `irreversible`. `settle` is the time after a lost reply during
-/// which "not found" is inconclusive (`"0s"` if lookups are immediately consistent). A nested `retry(..)` sets the
-/// retry policy of the lookups.
+/// `g` looks up the effect and returns [`Found`](crate::Found). On its own, `verifiable` means that the effect may stay
+/// when the run is undone. It can also be combined with `compensable` or `irreversible`. `settle` is the time after a
+/// lost reply during which "not found" is inconclusive (`"0s"` if lookups are immediately consistent). A nested
+/// `retry(..)` sets the retry policy of the lookups.
 /// ```
 /// # use typed_sagas::{Found, PlainFailure, StepCx, step};
 /// #[step(verifiable(check = find, settle = "10s", retry(times = 5)), idempotent)]
@@ -72,7 +73,7 @@
 ///
 /// ## `irreversible`
 /// The pivot. The effect cannot be undone, so from here the saga can only go forward. Each later step must be
-/// `retriable`, or the saga must continue without it if it is refused.
+/// `retriable`, unless the saga handles that step's error and continues.
 /// ```
 /// # use typed_sagas::{PlainFailure, StepCx, step};
 /// #[step(irreversible, idempotent)]
@@ -82,8 +83,9 @@
 /// ```
 ///
 /// ## `may_stay`
-/// The effect may stay when the run is undone, and cannot be looked up, like an email. After a lost reply it may or may
-/// not exist, and no review is opened. Combining it with `worth` causes the warning `money_may_stay`.
+/// The effect, such as an email, may stay when the run is undone, and cannot be looked up. After a lost reply, the
+/// effect may or may not exist, and no review is opened. Combining `may_stay` with `worth` causes the warning
+/// `money_may_stay`.
 /// ```
 /// # use typed_sagas::{PlainFailure, StepCx, step};
 /// #[step(may_stay, not_idempotent)]
@@ -119,8 +121,9 @@
 /// ```
 ///
 /// ## `not_idempotent`
-/// The engine never retries the step while its effect may exist. After an unknown outcome it looks up the effect or
-/// opens a review, so the step must declare one of the two.
+/// The engine never retries the step while its effect may exist. After an unknown outcome, the engine looks up the
+/// effect or opens a review, so the step must be `verifiable` or declare `unknown = review`. A `may_stay` or
+/// `read_only` step needs neither.
 /// ```
 /// # use typed_sagas::{PlainFailure, StepCx, step};
 /// #[step(irreversible, not_idempotent, unknown = review)]
@@ -157,9 +160,10 @@
 /// # Retries and timeouts
 ///
 /// `retry(times, base, factor, cap, jitter)` retries transient failures with exponential backoff. The defaults are 5
-/// attempts, 200 ms, 2.0, 30 s, and jitter. `retry = CONSTANT` names a [`Retry`](crate::contract::Retry) that several
-/// steps share. `timeout` limits one attempt (default: 30 s), and `within` limits all attempts together. A `retriable`
-/// step is never finally refused: in every saga that calls it, it is retried until it succeeds or a person decides.
+/// attempts, a base of 200 ms, a factor of 2.0, a cap of 30 s, and jitter. `retry = CONSTANT` names a
+/// [`Retry`](crate::contract::Retry) that several steps share. `timeout` limits one attempt (default: 30 s), and
+/// `within` limits all attempts together. A `retriable` step never returns `Err` to a saga: the engine retries it until
+/// it succeeds or a person decides.
 /// ```
 /// # use typed_sagas::{PlainFailure, StepCx, step};
 /// #[step(
@@ -182,7 +186,7 @@
 /// | `requires(step, ..)` | these steps must have completed on every path to this one. A parameter `&Done<step>` requires the same. A parameter `Done<step>` also consumes the evidence, so that step is no longer undone |
 /// | `unknown = review` | an unknown outcome opens a review immediately |
 /// | `owner = ".."` | the owner of this step's reviews; defaults to the saga's owner |
-/// | `approval = "two"` | irreversible decisions of operators need a second person's approval |
+/// | `approval = "two"` | an operator's irreversible decision about this step needs a second person's approval |
 /// | `redact(input, output)` | hides these values from people who inspect the run |
 /// | `allow(misused_key, ..)` | turns off the named warnings for this step. Each warning shows its name |
 /// | `crate = path` | the path of the library, if this crate does not depend on it directly |
@@ -213,9 +217,9 @@
 ///
 /// | property | means |
 /// | --- | --- |
-/// | `worth(amount = cents, currency = "EUR")` | the [`Amount`](crate::Amount) of the effect: expressions over the inputs, in the currency's smallest unit. It is stored in clear text |
+/// | `worth(amount = cents, currency = "EUR")` | the [`Amount`](crate::Amount) of the effect, in the currency's smallest unit. Both values are expressions over the inputs, and are stored in clear text |
 /// | `approval(above = 100_000)` | like `approval = "two"`, but only for amounts above this one |
-/// | `link = "https://.."` | a URL at which operators can find the effect. After the host it may contain `{key}`, and `{reference}` for the reference of the last failure |
+/// | `link = "https://.."` | a URL at which operators can find the effect. After the host, it may contain the placeholders `{key}` (the idempotency key) and `{reference}` (the reference of the last failure) |
 /// | `limit = CONSTANT` | a [`Limit`](crate::Limit) on the attempts of all steps that name it, including their checks and undos, across all workers |
 /// ```
 /// # use typed_sagas::{Limit, PlainFailure, StepCx, step, time::seconds};
@@ -250,15 +254,15 @@ pub use saga_macros::typed_step as step;
 ///
 /// | property | means |
 /// | --- | --- |
-/// | `version = 1` | required. Runs keep the version with which they started, so a changed body needs a new one |
+/// | `version = 1` | required. Runs keep the version with which they started, so a changed body needs a new version |
 /// | `owner = ".."` | required. The person or team that decides this saga's reviews |
 /// | `deadline = "7d"` | after this time, forward work stops and the run is undone. By default there is no deadline |
 /// | `keeps(charge)` | in an endless saga: the steps and children whose effects become permanent when the next turn starts |
-/// | `after_undo = \|why\| other(input, why)` | a saga that starts when a run has been undone. Its call may use the inputs, and a [`UndoReason`](crate::UndoReason) |
+/// | `after_undo = \|why\| other(input, why)` | a saga to start when a run has been undone. Its arguments may use this saga's inputs and the [`UndoReason`](crate::UndoReason) |
 /// | `parts(pay)` | the [parts](macro@part) that the body calls |
 /// | `labels(customer: String = order.customer)` | values from the inputs by which runs can be filtered; see [`Label`](crate::Label) |
-/// | `alone(account)`, `alone(account = order.account)` | one run at a time for each value of this input or expression, among all sagas that use this name |
-/// | `continues = v1::trip` | this version takes over the open runs of that one. It compiles only if they can continue; guard new calls with [`since`](crate::since()) |
+/// | `alone(account)`, `alone(account = order.account)` | only one run at a time executes for each value of this input or expression. All sagas that use the same name (`account`) exclude each other |
+/// | `continues = v1::trip` | this version takes over the open runs of the named version. It compiles only if those runs can continue under the new body; guard new calls with [`since`](crate::since()) |
 /// | `allow(half_done, ..)` | turns off the named warnings for this saga. Each warning shows its name |
 /// | `crate = path` | the path of the library, if this crate does not depend on it directly |
 /// ```
@@ -365,7 +369,7 @@ pub use saga_macros::TypedFailure as Failure;
 ///
 /// | property | means |
 /// | --- | --- |
-/// | `ask = "editors"` | while a run waits for the signal, this owner has a review. The type, with its doc comments, is the form for the answer |
+/// | `ask = "editors"` | while a run waits for the signal, a review is open for this owner. The answer form is generated from the type and its doc comments |
 /// | `remind = "1d"` | reminds the owner at this interval |
 /// | `approval = "two"` | a second person must approve an operator's answer |
 /// ```

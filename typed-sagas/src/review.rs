@@ -17,8 +17,8 @@
 //! }
 //! ```
 //!
-//! A [`Notifier`] tells the owner when a review opens. The client checks no roles or approvals: use
-//! [`operator`](crate::operator) for tools that people use.
+//! A [`Notifier`] notifies the owner when a review opens. The client checks no roles or approvals, so build tools for
+//! people on [`operator`](crate::operator) instead.
 
 #[doc(no_inline)]
 pub use crate::Page;

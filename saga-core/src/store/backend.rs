@@ -6,22 +6,23 @@
 //!
 //! # What to write
 //!
-//! 1. **Tables** for runs, journal entries, inbox items, reviews, assignments, workers and their definitions,
+//! 1. **Tables** for runs, journal entries, inbox items, reviews, assignments, workers, the workers' definitions,
 //!    descriptions, pauses, batches, audit records, schedules and registers. `saga-sqlite/SCHEMA.md` is a good model.
-//! 2. **One `match` each on [`Query`], [`Load`] and [`Mutation`].** Almost every variant is one statement. Share the
-//!    functions between the backend and its transaction. The enums can grow, so return [`unsupported`] for other
-//!    variants.
+//! 2. **One `match` each on [`Query`], [`Load`] and [`Mutation`].** Almost every variant is one SQL statement. The
+//!    backend and its transaction can share this code. The enums may gain variants, so return [`unsupported`] from the
+//!    wildcard arm.
 //! 3. **[`Transaction::store`]**, which inserts and updates runs, entries, items and reviews.
-//! 4. **[`Backend::transact`]**, which begins, calls [`Job::run`], commits, and retries after a conflict.
+//! 4. **[`Backend::transact`]**, which opens a transaction, calls [`Job::run`], commits, and retries after a conflict.
 //! 5. **[`Backend::claim`] and [`Backend::renew`].** [`select_due`] keeps claims fair among tenants.
 //! 6. **A test** that runs the conformance suite (feature `conformance`) with `Fresh::with_operators`.
 //!
 //! For speed, override [`Backend::commit`] with a [fast path](Operation::fast_path).
 //!
-//! Transactional steps ([`TransactionalStore`](super::TransactionalStore)), starts in the caller's transaction
+//! Four features have separate, optional traits: transactional steps
+//! ([`TransactionalStore`](super::TransactionalStore)), starting runs in the caller's transaction
 //! ([`JoinsTransactions`](crate::inside::JoinsTransactions)), the [outbox](crate::outbox::Outbox) and
-//! [blobs](crate::blobs::BlobStore) are separate, optional traits. Implement them on a type of your own, and let
-//! [`impl_store!`] forward the other traits to its kernel. The first two write to runs by calling [`execute`].
+//! [blobs](crate::blobs::BlobStore). Implement them on a type of your own, and let [`impl_store!`] forward the other
+//! traits to its kernel. To write to runs, implementations of the first two traits call [`execute`].
 //!
 //! # Example
 //!

@@ -11,7 +11,7 @@ use uuid::Uuid;
 /// Forwards the required methods and `describe` to another store.
 pub struct CustomStore(pub Arc<dyn OperatorStore>);
 
-/// Like [`CustomStore`], but the probe for endless sagas fails, and it claims registers that it does not forward.
+/// Like [`CustomStore`], but its `supports` fails for endless sagas, and wrongly returns `true` for registers.
 pub struct UnusualStore(pub Arc<dyn OperatorStore>);
 
 macro_rules! forward {

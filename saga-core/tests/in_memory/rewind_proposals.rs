@@ -1,4 +1,4 @@
-//! Rewind proposals as operator state, and as the audit records that earlier releases wrote.
+//! Rewind proposals in both stored forms: operator state, and the audit records that earlier releases wrote.
 
 use crate::custom_store::CustomStore;
 use crate::{Go, admin, let_workers_run};

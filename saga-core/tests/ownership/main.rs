@@ -17,8 +17,8 @@ use world::{Action, ExpectedRun, LEASE, ModelState, RUNS, RareEvent, Worker, app
 /// The maximum length of each run's journal, including the `started` entry.
 const ENTRIES: [u64; 2] = [3, 2];
 
-/// The part of a state that can affect later transitions, by which states are deduplicated. Times are relative to the
-/// current tick.
+/// The part of a state that can affect later transitions. The search uses it to deduplicate states. Times are relative
+/// to the current tick.
 #[derive(PartialEq, Eq, PartialOrd, Ord, Hash)]
 struct CanonicalState<'a> {
     workers: [&'a Worker; 2],

@@ -3,7 +3,7 @@
 use super::*;
 use saga_core::simulate::{Counterexample, explore};
 
-/// Replays a disconnect at each position of the schedule that allows one. At least three positions must allow it.
+/// Replays the schedule with a disconnect at each possible position. Asserts that there are at least three.
 #[track_caller]
 fn assert_survives(replay: impl Fn(&str) -> Result<Summary, Box<Counterexample>>) {
     let mut played = 0;
