@@ -33,7 +33,7 @@ impl Errors {
         self.levels = attributes.iter().filter(applies).cloned().collect();
     }
 
-    /// Turns off the warnings that `#[attribute(allow(..))]` names.
+    /// Turns off the lints in `names`, which come from `allow(..)` in the given attribute.
     pub(crate) fn allow<'a>(&mut self, attribute: &'static str, names: impl IntoIterator<Item = &'a Ident>) {
         self.attribute = attribute;
         for name in names {
@@ -53,7 +53,6 @@ impl Errors {
         self.all.push(syn::Error::new_spanned(tokens, message));
     }
 
-    /// Warns unconditionally.
     pub(crate) fn warn(&mut self, at: Span, warning: impl Borrow<Warning>) {
         self.warn_if(at, &quote_spanned!(at=> true), warning);
     }

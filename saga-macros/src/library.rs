@@ -9,7 +9,7 @@ use std::ffi::OsStr;
 use std::path::Path;
 use std::sync::OnceLock;
 
-/// The crate through which the user imported the macro, and which is therefore a dependency.
+/// The crate through which the user imported the macro. It must be one of the user's dependencies.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) enum Library {
     /// `saga-core`, the library without stores.

@@ -71,7 +71,6 @@ pub(crate) enum Takes {
     Names,
 }
 
-/// A row of the table.
 #[derive(Debug)]
 pub(crate) struct Property {
     pub(crate) place: Place,

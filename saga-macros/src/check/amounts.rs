@@ -48,7 +48,7 @@ fn link_error(link: &str) -> Option<&'static str> {
     if host.is_empty() || link.contains(|character: char| character.is_whitespace() || character.is_control()) {
         Some(messages::BAD_LINK)
     } else if host.contains(['{', '}']) {
-        // A response of the remote service must not be able to choose the host.
+        // `{reference}` comes from the remote service, which must not be able to choose the host.
         Some(messages::LINK_WITH_VARIABLE_HOST)
     } else {
         let known = ["{key}", "{short_key}", "{uuid_key}", "{reference}"];

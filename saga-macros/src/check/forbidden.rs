@@ -1,9 +1,9 @@
 //! Rejects nondeterminism in a body: clocks, randomness, the process environment and unordered collections. Each error
 //! names a replacement.
 //!
-//! The check matches paths, whether called or passed as values, also in macro arguments, and resolves
-//! [imports](crate::source). It does not look into other functions. It allows methods such as `clock.now()`, whose
-//! receiver may be any type.
+//! The check matches paths, including those in macro arguments and those passed as values, and resolves
+//! [imports](crate::source). It does not look into other functions. Method calls such as `clock.now()` are allowed,
+//! because the receiver's type is unknown.
 
 use crate::errors::Errors;
 use crate::messages::{self, ENVIRONMENT, ORDER, TIME};
@@ -89,7 +89,7 @@ impl Visit<'_> for Finder<'_> {
     fn visit_item(&mut self, _: &syn::Item) {}
 }
 
-/// Matches `COUNTER.fetch_add(1, ..)` and similar calls, which return another number on every replay.
+/// Matches `COUNTER.fetch_add(1, ..)` and similar calls, which return a different number on every replay.
 fn is_counter_update(call: &syn::ExprMethodCall) -> bool {
     is_one_of(&call.method, &["fetch_add", "fetch_sub", "fetch_update"])
 }
@@ -111,7 +111,7 @@ fn check_tokens(tokens: TokenStream, errors: &mut Errors) {
                         path.after_dot = after_dot;
                         path.push(name.to_string(), tree);
                     }
-                    // Two dots are a range.
+                    // A second dot makes this a range, not a field access.
                     TokenTree::Punct(dot) => path.after_dot = dot.as_char() == '.' && !after_dot,
                     TokenTree::Group(group) => check_tokens(group.stream(), errors),
                     TokenTree::Literal(_) => {}
@@ -122,7 +122,6 @@ fn check_tokens(tokens: TokenStream, errors: &mut Errors) {
     path.report(errors);
 }
 
-/// A path that is being assembled from tokens.
 #[derive(Default)]
 struct PathBuilder {
     after_dot: bool,

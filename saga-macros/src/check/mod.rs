@@ -33,7 +33,7 @@ pub(crate) fn is(krate: &impl ToTokens, ty: &impl ToTokens, property: &TokenStre
     })
 }
 
-/// Warns about map keys that JSON cannot represent. At run time, that fails only once the map has an entry.
+/// Warns about map keys that JSON cannot represent. At run time, serialization would fail only for a non-empty map.
 fn map_keys(ty: &Type, errors: &mut Errors) {
     for ty in Nodes::in_type(ty).types {
         if let Some([key @ (Type::Tuple(_) | Type::Array(_)), ..]) = crate::model::arguments(ty, "BTreeMap").as_deref()
@@ -43,8 +43,7 @@ fn map_keys(ty: &Type, errors: &mut Errors) {
     }
 }
 
-/// Checks that the names of a function and its inputs fit the length limit of the stores, and checks the inputs' map
-/// keys.
+/// Checks that the names of a function and its inputs fit the stores' length limit. Also checks the inputs' map keys.
 fn names(function: &Ident, inputs: &[Parameter], errors: &mut Errors) {
     inputs.iter().for_each(|input| map_keys(&input.ty, errors));
     for name in std::iter::once(function).chain(inputs.iter().map(|input| &input.name)) {

@@ -1,8 +1,8 @@
 //! Checks that every request is answered: each path after `request::<M>(cx)` must use the reply before it exits. The
 //! borrow checker rejects a second use.
 //!
-//! Moving a reply into another value or a part counts as a use. It is tracked again when a pattern or a parameter binds
-//! it.
+//! Moving a reply into another value or passing it to a part counts as a use. Tracking resumes when a pattern or a
+//! parameter binds the reply again.
 
 use crate::errors::Errors;
 use crate::messages;
@@ -61,8 +61,8 @@ impl Requests<'_> {
         }
     }
 
-    /// Checks the variables of a pattern that its scope passes to `answer_request`, such as a reply that has left
-    /// `first!` in an enum.
+    /// Checks each variable of a pattern that is later passed to `answer_request`. An example is a reply that `first!`
+    /// returns inside an enum.
     fn check_unpacked(&mut self, pat: &Pat, scope: &[Stmt]) {
         for &name in &Nodes::in_pat(pat).bindings {
             let mut later = Names::default();
@@ -172,7 +172,7 @@ fn starts_the_next_turn(wait: &syn::ExprAwait) -> bool {
 struct Paths<'a> {
     handle: &'a Ident,
     reply: &'a Ident,
-    /// The number of enclosing loops inside that scope.
+    /// The number of enclosing loops inside the reply's scope.
     loops: usize,
     /// Whether a subexpression of the current expression has used the reply.
     used: bool,

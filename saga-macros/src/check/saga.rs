@@ -40,7 +40,7 @@ pub(crate) fn check(saga: &SagaModel, errors: &mut Errors) {
     }
 }
 
-/// Reports all errors and warnings of a part. Returns the facts that the lints of its callers need.
+/// Reports all errors and warnings of a part. Returns the facts needed to lint its callers.
 pub(crate) fn check_part(part: &SagaModel, errors: &mut Errors) -> PartFacts {
     for input in typed_inputs(&part.item.signature) {
         forbidden::check_input(&input.ty, errors);
@@ -79,7 +79,8 @@ fn requests_as_signals(saga: &SagaModel, errors: &mut Errors) {
         if requests.contains(&signal) {
             errors.at(&node.at, messages::REQUEST_AS_A_SIGNAL);
         } else if saga.is_part || !saga.parts().is_empty() {
-            // Without parts, `ask` does not compile for such a saga.
+            // Only needed with parts. Without them, calling `ask` on a saga that never answers the request fails to
+            // compile.
             let is_request = is(&saga.krate, &signal.args, &quote!(REQUEST));
             errors.warn_if(node.at.span(), &is_request, messages::request_as_a_signal(&signal.args));
         }

@@ -1,4 +1,4 @@
-//! Checks of `since`: its number must be in range, and must make a difference for some run.
+//! Checks of `since`: its version must be in range, and the condition must be false for at least some runs.
 
 use crate::errors::Errors;
 use crate::messages;

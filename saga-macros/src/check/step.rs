@@ -221,7 +221,7 @@ fn idempotency(step: &StepModel, errors: &mut Errors) {
         return;
     };
     if !step.callable {
-        // The key cannot be traced until the signature is fixed.
+        // The key's use cannot be analysed while the signature is invalid.
         return;
     }
     match step.context.as_ref().map_or(Key::NotSent, |context| key_usage::analyse(&step.item.body, context)) {

@@ -118,7 +118,7 @@ fn string_value(meta: &Meta, name: &str) -> Option<String> {
     }
 }
 
-/// Rejects the serde attributes whose shape cannot be traced, because no form can be built for them.
+/// Rejects `untagged`, `tag` and `flatten`. They hide the type's structure, so no form can be built for it.
 struct RejectUntraceable<'a>(&'a mut Errors);
 
 impl Visit<'_> for RejectUntraceable<'_> {

@@ -10,7 +10,7 @@ use proc_macro2::TokenStream;
 use quote::quote;
 use syn::FnArg;
 
-/// Expands an invalid step. One of its errors is emitted inside the output type, which makes that the error type.
+/// Expands an invalid step. One of its errors is emitted inside `Output`, so that `Output` resolves to the error type.
 pub(super) fn step(step: &StepModel, errors: &mut Errors) -> TokenStream {
     let (krate, item) = (&step.krate, &step.item);
     if let Some(FnArg::Receiver(_)) = item.signature.inputs.first() {

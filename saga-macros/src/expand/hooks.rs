@@ -40,7 +40,7 @@ pub(super) fn extras(step: &StepModel) -> Option<TokenStream> {
     });
     let above =
         settings.inside("approval").and_then(|approval| approval.amount("above")).map(ToTokens::to_token_stream);
-    // The type annotation keeps the generated `Some` out of the compiler's message for a wrong type.
+    // Without the annotated constant, rustc's message for a wrong type would mention the generated `Some`.
     let limit = settings.path("limit").map(|limit| {
         let krate = krate_span(krate, limit.span());
         quote_spanned!(limit.span()=> { const __LIMIT: #krate::Limit = #limit; __LIMIT })
@@ -107,7 +107,7 @@ fn after_undo(saga: &SagaModel) -> Option<TokenStream> {
 fn read_inputs(krate: &Path, parameters: &[Parameter]) -> TokenStream {
     let read = parameters.iter().map(|input| {
         let (name, form) = (&input.name, inputs::form(krate, input));
-        // The form of evidence does not name its step, so the type needs an annotation.
+        // The form of an evidence input does not name its step, so the variable needs a type annotation.
         let ty = matches!(input.passed, Passed::Evidence(_)).then_some(&input.ty).map(|ty| quote!(: #ty));
         quote!(#[allow(unused_variables)] let #name #ty = #krate::__private::Input::read(#form, __inputs)?;)
     });

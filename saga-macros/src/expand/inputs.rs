@@ -6,8 +6,8 @@ use quote::{quote, quote_spanned};
 use syn::spanned::Spanned;
 use syn::{Ident, Path, Type};
 
-/// Returns the name of a generated variable. It has a prefix because hygiene separates it from the user's variables,
-/// but not from the user's function, which may have any name.
+/// Returns the name of a generated variable. Hygiene separates it from the user's variables, but not from the user's
+/// function. The prefix avoids a clash with that function's name.
 pub(super) fn local(name: &str) -> Ident {
     Ident::new(&format!("__{name}"), Span::mixed_site())
 }
@@ -17,8 +17,8 @@ pub(super) fn journal_name(name: &Ident) -> String {
     syn::ext::IdentExt::unraw(name).to_string()
 }
 
-/// Generates the *form* of an input: a value that describes how it is passed, and checks its trait bounds at the user's
-/// type.
+/// Generates the *form* of an input: a value that describes how the input is passed. The form also checks the input's
+/// trait bounds, and reports a failure at the user's type.
 ///
 /// The tokens are identical at each use, so that the compiler deduplicates the error.
 pub(super) fn form(krate: &Path, input: &Parameter) -> TokenStream {

@@ -81,8 +81,8 @@ fn facts(part: &SagaModel) -> TokenStream {
     quote!(#evidence #whole #answer #rejection #wait)
 }
 
-/// Generates the condition under which the output is an answer: it is a `bool`, an `Option` or a signal, or the part
-/// only waits.
+/// Generates the condition under which the output is an answer. That is true for a `bool`, an `Option` or a signal, and
+/// for any output of a part that waits for a signal and has no effect.
 fn is_answer(krate: &syn::Path, output: &Type) -> Option<TokenStream> {
     let tokens = output.to_token_stream();
     match output {

@@ -1,5 +1,5 @@
-//! Expands `#[saga]` to a marker type, the function that users call, the graph as a constant, the user's body, and an
-//! assertion wherever an order rule may be violated.
+//! Expands `#[saga]`. The result has a marker type, the function that users call, the graph as a constant, and the
+//! user's body. It also has an assertion wherever an order rule may be violated.
 
 use super::{continues, hooks, inputs, notes, outline, text};
 use crate::errors::Errors;
@@ -76,8 +76,8 @@ fn implementation(saga: &SagaModel, forms: &TokenStream, output: &Type, error: &
         .then(|| reading(saga, checked, "__Reading", "PRECISE", &quote!(<#name as #krate::SagaType>::STEPS)));
     let remainder =
         text::code(&saga.settings, &[registration(graph), site(name), placeholder_macros(graph), order].concat());
-    // An invalid saga accepts every signal, to avoid follow-up errors. The signals of parts are checked when they are
-    // sent.
+    // An invalid saga accepts every signal, to avoid follow-up errors. So does a saga with parts, whose signals are
+    // checked at run time, when they are sent.
     let awaits = match sound && parts.is_none() {
         true => awaits(krate, name, graph),
         false => quote!(impl<M> #krate::Awaits<M> for #name {} impl<M> #krate::Answers<M> for #name {}),
@@ -170,8 +170,8 @@ pub(super) fn site(name: &Ident) -> String {
 
 /// Returns the source of the constant `__ORDER`, which the assertions evaluate.
 ///
-/// The `match` tests whether every awaited name resolves. A function's name binds a new variable and matches. An
-/// unresolved name refers to its fallback constant, which does not.
+/// The `match` tests whether every awaited name resolves. If the name is a function, its alias in the pattern binds a
+/// new variable and matches. If it is unresolved, the alias refers to a fallback constant, which does not match.
 pub(super) fn order(saga: &SagaModel, of: &str) -> String {
     let names = saga.graph.paths.iter().enumerate().filter(|(_, path)| path.get_ident().is_some());
     let (numbers, names): (String, String) = names.map(|(index, _)| ("1u8, ", format!("__s{index}, "))).unzip();
@@ -182,7 +182,8 @@ pub(super) fn order(saga: &SagaModel, of: &str) -> String {
     )
 }
 
-/// Generates a type called `name` that holds one reading of the body. `of_parts` selects the reading of its parts.
+/// Generates a type called `name` that holds one reading of the body. `of_parts` is `RECORDED` or `PRECISE`, and
+/// selects which reading of the parts it inlines.
 pub(super) fn reading(saga: &SagaModel, graph: &Graph, name: &str, of_parts: &str, steps: &TokenStream) -> TokenStream {
     let (krate, name) = (&saga.krate, format_ident!("{name}"));
     let outline = outline::encode(saga, graph);
@@ -211,12 +212,12 @@ fn machine(graph: &Graph) -> String {
 
 /// Imports every awaited path under its alias.
 ///
-/// A plain function imports no type, so the fallback type of the same name is used. This turns "not a step" into a
-/// fault of the graph, with our own message.
+/// A plain function has no marker type, so its alias resolves to the fallback type instead. The library can then report
+/// "not a step" with its own message.
 pub(super) fn imports(graph: &Graph) -> Option<TokenStream> {
     let named = |(index, path): (usize, &Path)| {
         let alias = alias(index, path.span());
-        // Unlike types, imports also resolve to crates. Our glob-imported `uuid` would be ambiguous with that crate.
+        // Use a type alias for `uuid`. An import could also resolve to the `uuid` crate, and so would be ambiguous.
         let is_type = path.is_ident("uuid");
         (
             is_type.then(|| quote!(#[allow(non_camel_case_types)] type #alias = #path;)),
@@ -235,7 +236,7 @@ pub(super) fn placeholder_macros(graph: &Graph) -> String {
     names.map(|name| format!("#[allow(unused_macros)] macro_rules! {name} {{ () => {{}} }} ")).collect()
 }
 
-/// Returns the awaited steps as one type: a tuple, chained with `More` beyond the largest that the library supports.
+/// Returns the awaited steps as one tuple type. Steps beyond the largest supported tuple are chained with `More`.
 pub(super) fn steps(steps: &[usize]) -> String {
     const TUPLE: usize = 12;
     let names: String = steps.iter().take(TUPLE).map(|path| format!("__s{path}, ")).collect();
@@ -290,8 +291,8 @@ fn awaits(krate: &Path, name: &Ident, graph: &Graph) -> TokenStream {
     quote!(#(impl #krate::Awaits<#arguments> for #name {})* #(impl #krate::Answers<#requests> for #name {})*)
 }
 
-/// Generates an assertion for each node that can violate a rule, spanned at the user's tokens so that each is reported
-/// separately.
+/// Generates an assertion for each node that can violate a rule. Each has the span of the user's tokens, so that rustc
+/// reports it separately.
 pub(super) fn assertions(saga: &SagaModel, graph: &Graph, method: &str) -> Vec<TokenStream> {
     let places = graph.nodes.iter().enumerate();
     let checked_nodes = places
@@ -323,8 +324,8 @@ pub(super) fn assertions(saga: &SagaModel, graph: &Graph, method: &str) -> Vec<T
     node_assertions.chain(distinct_signal_names(graph)).chain(labels).collect()
 }
 
-/// Asserts for each signal type that no earlier one has the same name. Types that are spelled differently are distinct,
-/// because `Awaits` is implemented for each.
+/// Asserts that no two signal types have the same name. Types that are spelled differently must be distinct, because
+/// the macro implements `Awaits` for each spelling.
 fn distinct_signal_names(graph: &Graph) -> Vec<TokenStream> {
     let nodes: Vec<usize> = signals(graph).into_iter().map(|(node, _)| node).collect();
     let is_distinct = |position: usize| {

@@ -113,8 +113,8 @@ fn needs_output(settings: &Settings) -> bool {
     settings.get_inside("compensable", "needs").is_some()
 }
 
-/// Returns whether an undo in the same file takes `Made<'_, T>` or an `Option`. It receives that type even with
-/// `needs = output`.
+/// Returns whether an undo in the same file takes `Made<'_, T>` or an `Option`. Such an undo is passed that type even
+/// if the step declares `needs = output`.
 fn takes_made(undo: &Path) -> bool {
     let function = undo.get_ident().and_then(|name| source::around(name)?.function(name, "Cx"));
     let last = function.and_then(|function| function.sig.inputs.last().cloned());
@@ -129,11 +129,11 @@ fn check(step: &StepModel, forms: &TokenStream) -> Option<TokenStream> {
     Some(quote!(.#method(#function, #forms)))
 }
 
-/// Refers to the user's undo or check function. For an undo, `made` holds the output type if that is passed by
-/// reference.
+/// Generates an expression for the user's undo or check function. `made` is `None` for a check. For an undo, it holds
+/// the output type if the output is passed by reference.
 ///
-/// If deref coercion may be needed, as when clippy asks for `&str` instead of `&String`, the function is wrapped in a
-/// closure. Otherwise it is not, because closures cost compile time.
+/// The function is wrapped in a closure only if deref coercion may be needed, because closures cost compile time. An
+/// example is a function that takes `&str` where the step takes `&String`.
 fn function(step: &StepModel, path: &Path, made: Option<Option<&Type>>) -> TokenStream {
     let borrowed = step.inputs.iter().filter_map(|input| match &input.passed {
         Passed::Borrowed(Borrowed::Whole(ty)) => Some(ty),
@@ -334,8 +334,8 @@ fn name_hash(name: &str) -> [char; 2] {
     [digest, digest / 26].map(|part| char::from(b'a' + (part % 26) as u8))
 }
 
-/// Encodes the reversibility class. If an error left none, uses the least demanding one, to avoid follow-up errors in
-/// sagas.
+/// Encodes the reversibility class. If an invalid step has none, falls back to `read_only`, which causes no follow-up
+/// errors in sagas.
 fn reversibility(settings: &Settings) -> char {
     match settings.inside("compensable") {
         Some(inside) if inside.has("needs") => 'o',

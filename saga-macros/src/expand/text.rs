@@ -24,18 +24,16 @@ pub(super) fn marker(item: &FunctionItem) -> TokenStream {
     quote!(#(#everywhere)* #(#shown)* #names #visibility enum #name {})
 }
 
-/// Generates an `Option` expression.
 pub(crate) fn option(value: Option<impl ToTokens>) -> TokenStream {
     value.map_or_else(|| quote!(::core::option::Option::None), |value| quote!(::core::option::Option::Some(#value)))
 }
 
-/// Generates a `Duration` expression.
 pub(crate) fn micros(micros: u64) -> TokenStream {
     quote!(::core::time::Duration::from_micros(#micros))
 }
 
 fn lex(text: &str) -> TokenStream {
-    // Bypass proc_macro2, which would lex the text twice. It is needed only in unit tests, where there is no compiler.
+    // Bypass proc_macro2, which would lex the text twice. Only unit tests need it, as they run outside rustc.
     let code = match proc_macro::is_available() {
         true => text.parse().map(|code: proc_macro::TokenStream| code.into()).map_err(|error| error.to_string()),
         false => text.parse().map_err(|error: proc_macro2::LexError| error.to_string()),

@@ -143,7 +143,7 @@ pub(crate) const AGAIN_IN_A_BRANCH: &str =
     "a turn cannot end inside a branch or block: return a value from it, and call `again` afterwards";
 pub(crate) const RETURN_IN_A_RACE: &str = "this `return` ends the branch, not the saga: end the branch with a value that says what happened, and `match` on it after `first!`";
 
-/// How a macro with branches is written.
+/// Returns the message that shows the correct syntax of a branching macro.
 pub(crate) fn branches(path: &syn::Path, handle: &str) -> String {
     let form = match last_name(path).as_str() {
         "all" => format!(

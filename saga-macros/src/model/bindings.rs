@@ -1,7 +1,7 @@
 //! Finds the names that a body binds, and rejects bindings that could shadow a step.
 //!
-//! The generated definition resolves step names outside the body. A function bound inside the body would therefore run
-//! unchecked, under the name of a checked step.
+//! The generated definition resolves step names outside the body. If the body bound a function to a step's name, the
+//! step would be checked, but the function would run.
 
 use super::branches::Branches;
 use super::calls::is_handle;
@@ -21,7 +21,8 @@ pub(super) fn bound_by_macros(body: &Block) -> Vec<String> {
     Nodes::in_block(body).macros.into_iter().flat_map(bound_by).collect()
 }
 
-/// Like [`bound_by_macros`], but looks inside the blocks of branching macros, because the walk reads those.
+/// Like [`bound_by_macros`], but looks inside the blocks of branching macros, because the walk can analyze those
+/// blocks.
 pub(super) fn bound_by_opaque_macros(body: &Block, handle: &str) -> Vec<String> {
     let bound_by_macro = |mac| {
         let Some(Ok(branches)) = Branches::of(mac, handle) else { return bound_by(mac) };
@@ -42,7 +43,6 @@ pub(super) fn bound_twice(body: &Block) -> Vec<String> {
         bound: HashMap<String, Option<usize>>,
         twice: Vec<String>,
         blocks: usize,
-        /// The innermost enclosing block.
         current_block: Option<usize>,
     }
     impl Finder {

@@ -1,7 +1,7 @@
 //! Parses the branching macros: `join!`, `all!`, `first!` and `undo_on_error!`.
 //!
-//! Each branch behaves like a function body: `?` and `return` leave the branch, and no other jump can. Other macros
-//! with these names, which do not take the saga handle, are ignored.
+//! Each branch behaves like a function body: `?` and `return` leave the branch, but `break` and `continue` cannot.
+//! Macros with the same names that do not take the saga handle are ignored.
 
 use crate::syntax::{as_int, ends_in};
 use proc_macro2::{Delimiter, TokenTree};
@@ -61,7 +61,7 @@ impl Branches {
         let mut tokens = mac.tokens.clone().into_iter();
         let is_ours = match (tokens.next()?, tokens.next()) {
             (TokenTree::Ident(name), _) if name == handle => true,
-            // The handle was forgotten.
+            // Treat it as ours with the handle missing, so that the user gets a helpful error.
             (TokenTree::Group(block), _) if block.delimiter() == Delimiter::Brace => true,
             (_, Some(TokenTree::Ident(word))) => word == "in",
             _ => false,

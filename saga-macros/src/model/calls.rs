@@ -3,8 +3,8 @@
 use crate::syntax::{as_ident, as_int, as_path, ends_in, is_capitalized, is_one_of, last_ident, mentions};
 use syn::{Expr, ExprAwait, ExprCall};
 
-/// The built-in calls that do not return a `Result`. A user's step with one of these names is only checked more
-/// conservatively.
+/// The built-in calls that do not return a `Result`. If a user's step has one of these names, the only consequence is
+/// that it is checked more conservatively.
 pub(super) const WAITS: &[&str] =
     &["signal", "sleep", "sleep_until", "now", "new_uuid", "since", "show_state", "answer_request"];
 

@@ -3,7 +3,8 @@
 //! - A branch that ends in a bare `step(cx, ..).await` returns the step's evidence, or the saga's error.
 //! - An unused result is bound to `_`, because the macro has its own warning for it.
 //! - The branches of `first!` get the span at which a type mismatch is reported.
-//! - If the body handles the error of a part or branching macro, its calls are recorded for the simulator.
+//! - If the body handles the error of a part or branching macro, the calls inside that part or macro are recorded for
+//!   the simulator.
 
 use super::branches::{Branches, is_block, is_first};
 use super::calls::{answers_with_a_result, called};
@@ -17,7 +18,7 @@ pub(super) struct Desugarer<'a> {
     pub(super) krate: &'a Path,
     pub(super) handle: &'a Ident,
     pub(super) parts: &'a [Path],
-    /// Whether failed compounds are recorded.
+    /// Whether to record the calls of failed parts and branching macros.
     pub(super) records_failures: bool,
     pub(super) changed: bool,
 }

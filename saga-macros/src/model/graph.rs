@@ -21,15 +21,16 @@ pub(crate) struct Graph {
     pub(crate) loop_ends: Vec<(usize, Exit)>,
     /// The heads of the `for` loops over a list that use no `mut` variable, and so accumulate nothing.
     pub(crate) stateless_loops: Vec<usize>,
-    /// The places that may report a failure without an error, and the calls of parts whose result is returned.
+    /// The places that may report a failure without an error. Includes calls of parts whose result is returned
+    /// unchanged.
     pub(crate) giving_up: Vec<GivingUp>,
     /// The calls whose evidence a part returns.
     pub(crate) returned: Vec<usize>,
-    /// Each `undo` of a parameter of the part, and the step in that parameter's type.
+    /// The node of each `undo` of one of the part's parameters, with the `S` of that parameter's `Done<S>`.
     pub(crate) undone_parameters: Vec<(usize, syn::Type)>,
     /// The version and span of each call of `since`.
     pub(crate) since: Vec<(u32, Span)>,
-    /// The version of each `if !since(..)` without an `else`, which removes code.
+    /// The version in each `if !since(..)` without an `else`. Such an `if` marks code that the version removes.
     pub(crate) removing: Vec<u32>,
     /// The node and inputs of each call that may duplicate another.
     pub(crate) inputs: Vec<(usize, CallInputs)>,
@@ -59,11 +60,11 @@ pub(crate) struct GivingUp {
 /// How a body reports that it gives up.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Report {
-    /// With a failure in `Ok`.
+    /// By returning `Ok` with a value that describes a failure, such as `Ok(None)`.
     Returned,
-    /// With a constant in `Ok` that carries no information, such as `()`.
+    /// By returning `Ok` with a constant that carries no information, such as `Ok(())`.
     Neutral,
-    /// With a failure in the answer to a request.
+    /// By answering a request with a value that describes a failure.
     Answered,
 }
 
@@ -83,13 +84,12 @@ pub(crate) struct Settle {
 }
 
 impl Settle {
-    /// Extends this to all items of a list, unless it concerns only the current item.
+    /// Extends this to all items of a list, unless it is `Extent::Item`.
     pub(crate) fn of_all(self) -> Settle {
         Settle { extent: if self.extent == Extent::Item { Extent::Item } else { Extent::All }, ..self }
     }
 }
 
-/// The origin of evidence.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Source {
     Node(usize),
@@ -173,7 +173,7 @@ pub(crate) struct Site {
 }
 
 impl Site {
-    /// Returns whether the call looks like a step. Built-in calls without a type argument do too.
+    /// Returns whether the call looks like a step. This is also true for built-in calls without a type argument.
     pub(crate) fn is_step(&self) -> bool {
         self.generics.is_none() && self.child.is_none() && !self.is_part
     }
@@ -345,7 +345,7 @@ impl Graph {
         (0..self.paths.len()).filter(is_called).collect()
     }
 
-    /// Adds the start of the `after_undo` saga. It is attached to the start node, because an undo can begin anywhere.
+    /// Adds the node that starts the `after_undo` saga. It follows node 0, because an unwind can begin anywhere.
     pub(crate) fn add_after_undo(&mut self, start_detached: &Path, saga: &Path) {
         let (path, child) = (self.path(start_detached), Some(self.path(saga)));
         let site = Site { path, child, bounded: true, ..Site::default() };
@@ -364,12 +364,10 @@ impl Graph {
         matches!((self.site(one), self.site(other)), (Some(one), Some(other)) if (one.path, one.child) == (other.path, other.child))
     }
 
-    /// Returns the awaited call at this node, if it is one.
     pub(crate) fn site(&self, node: usize) -> Option<&Site> {
         if let Kind::Site(site) = &self.nodes[node].kind { Some(site) } else { None }
     }
 
-    /// Returns all awaited calls, each with its node.
     pub(crate) fn sites(&self) -> impl Iterator<Item = (usize, &Site)> {
         (0..self.nodes.len()).filter_map(|node| Some((node, self.site(node)?)))
     }
@@ -387,7 +385,6 @@ impl Graph {
         alias(path, syn::spanned::Spanned::span(&self.paths[path]))
     }
 
-    /// Interns a path and returns its index.
     pub(crate) fn path(&mut self, path: &Path) -> usize {
         self.paths.iter().position(|known| known == path).unwrap_or_else(|| {
             self.paths.push(path.clone());

@@ -1,6 +1,7 @@
 //! The hashes of a call's inputs, which `inputs` computes. Mirrors `saga_core::__private::notes::Inputs`.
 
-/// A constant, a weight for the local variables, and one for each of the first six parameters.
+/// The coefficients of a linear hash: a constant, one weight for all local variables, and one weight for each of the
+/// first six parameters.
 pub(crate) type Terms = [u32; 8];
 pub(super) const LOCALS: usize = 1;
 pub(super) const FIRST_PARAMETER: usize = 2;
@@ -21,14 +22,14 @@ pub(crate) struct CallInputs {
     pub(crate) inputs: Vec<Inputs>,
     /// The hash of each argument.
     pub(crate) arguments: Vec<Terms>,
-    /// Whether the call is a statement of its own, followed by `?` unless it starts a detached saga.
+    /// Whether the call's value is unused: the statement is `step(..).await?;` or `start_detached(..).await;`.
     pub(crate) is_unused: bool,
-    /// Whether it is in a loop over items that skips none of them.
+    /// Whether the call is in a loop that runs it for every item.
     pub(crate) is_per_item: bool,
 }
 
 impl CallInputs {
-    /// Returns whether this call uses a variable, and `other` also receives each of its arguments.
+    /// Returns whether `other` receives all arguments of this call. At least one argument must depend on a variable.
     pub(crate) fn is_passed_to(&self, other: &CallInputs) -> bool {
         self.arguments.iter().any(|terms| terms[LOCALS..].iter().any(|weight| *weight != 0))
             && self.arguments.iter().all(|terms| other.arguments.contains(terms))

@@ -42,7 +42,8 @@ impl InlineErrors {
         let any = !self.0.is_empty();
         let all: Vec<(usize, syn::Error)> = self.0.iter().map(|entry| (entry.address, entry.error.clone())).collect();
         self.visit_block_mut(body);
-        // The remaining errors are in macro branches, which are parsed separately and are not nodes of the body.
+        // Errors that are still left belong to macro branches. Those are parsed separately, so the visitor did not
+        // reach them.
         for (address, error) in all {
             match self.0.iter().any(|remaining| remaining.address == address) {
                 true => errors.push(error),

@@ -160,8 +160,8 @@ impl Finder<'_> {
         self.loops.pop();
     }
 
-    /// Visits a loop over items. It does not count as per-item if it iterates over a range or ignores its item, which
-    /// repeats a call on purpose, or if a jump may end it early.
+    /// Visits a loop over items. The loop does not count as per-item if a jump may skip items. Nor does it if it
+    /// iterates over a range or ignores its item, because such a loop repeats a call on purpose.
     fn for_each(&mut self, item: &Pat, items: &Expr, body: &Block) {
         self.visit_expr(items);
         let has_a_jump = mentions_any(body, &["break", "continue", "return"]);

@@ -134,8 +134,8 @@ pub(crate) fn evidence_in(ty: &Type) -> Vec<syn::Path> {
     Nodes::in_type(ty).types.into_iter().filter_map(step).collect()
 }
 
-/// Reports `Done<T>` where `T` is a type or saga instead of a step, and replaces it with the output type to avoid
-/// follow-up errors.
+/// Reports `Done<T>` if `T` is an ordinary type or a saga instead of a step. To avoid follow-up errors, replaces
+/// `Done<T>` with that type or with the saga's output type.
 pub(super) fn reject_evidence_of_non_steps(ty: &mut Type, errors: &mut Errors) {
     if let Type::Reference(reference) = ty {
         reject_evidence_of_non_steps(&mut reference.elem, errors);
@@ -181,8 +181,8 @@ fn is_type_erased(error: &Type) -> bool {
     boxed || matches!(names.as_slice(), ["anyhow", "Error"] | ["eyre" | "color_eyre", "Report" | "Result"])
 }
 
-/// Returns whether the type is the `Error` or `Result` of anyhow or eyre, judging by its path or the imports around
-/// `function`.
+/// Returns whether the type is the `Error` or `Result` of anyhow or eyre. It is recognized by its path, or by the
+/// imports of the module that contains `function`.
 fn is_from_anyhow(ty: &Type, name: &str, function: &Ident) -> bool {
     const CRATES: [&str; 3] = ["anyhow", "eyre", "color_eyre"];
     let Type::Path(syn::TypePath { path, .. }) = ty else { return false };

@@ -1,6 +1,6 @@
 //! Computes which side of a value a pattern matches: `Ok`, `Some` and `true`, or `Err`, `None` and `false`.
 //!
-//! An unrecognized pattern may match both.
+//! An unrecognized pattern is assumed to match either side.
 
 use crate::syntax::is_capitalized;
 use syn::{Lit, Pat};

@@ -18,18 +18,15 @@ use syn::spanned::Spanned;
 use syn::visit_mut::VisitMut;
 use syn::{Block, FnArg, Ident, Pat, Path, ReturnType, Token, Type, parse_quote, parse_quote_spanned};
 
-/// A saga, or a part, as declared.
 pub(crate) struct SagaModel {
     pub(crate) item: FunctionItem,
     pub(crate) settings: Settings,
-    /// The path of the library.
     pub(crate) krate: Path,
     /// The name of `cx: &mut Saga`.
     pub(crate) handle: Option<Ident>,
     pub(crate) inputs: Vec<Parameter>,
     /// `(T, E)` of the result.
     pub(crate) result: Option<(Type, Type)>,
-    /// The body, if it could be parsed.
     pub(crate) body: Option<Block>,
     pub(crate) graph: Graph,
     /// A more precise graph for the order rules, if one could be built and it differs from `graph`.
@@ -72,7 +69,8 @@ impl SagaModel {
                 None => errors.at(&item.signature.ident, messages::SAGA_WITHOUT_HANDLE),
             }
         }
-        // A method has already been reported. Its handle comes second, and must not be parsed as an input.
+        // The `self` parameter has already been reported. Skip the other parameters, or the handle would be parsed as
+        // an input.
         let is_method = matches!(first, Some(FnArg::Receiver(_)));
         let inputs = parameters::read(arguments.filter(|_| !is_method), errors);
         for input in &inputs {

@@ -11,11 +11,9 @@ use quote::quote;
 use syn::visit_mut::{self, VisitMut};
 use syn::{FnArg, Ident, Pat, Path, Type, parse_quote};
 
-/// A step as declared.
 pub(crate) struct StepModel {
     pub(crate) item: FunctionItem,
     pub(crate) settings: Settings,
-    /// The path of the library.
     pub(crate) krate: Path,
     /// The name of the context parameter, if it has one.
     pub(crate) context: Option<Ident>,

@@ -8,7 +8,6 @@ use syn::parse::{ParseStream, Parser};
 use syn::visit_mut::{self, VisitMut};
 use syn::{Attribute, Ident, Meta, Signature, Type, Visibility};
 
-/// A function with a parsed signature and an unparsed body.
 pub(crate) struct FunctionItem {
     pub(crate) attributes: Attributes,
     pub(crate) visibility: Visibility,
@@ -46,7 +45,7 @@ impl Attributes {
 }
 
 impl FunctionItem {
-    /// Parses everything but the body, which is split off first because syn copies every token that it is given.
+    /// Parses everything but the body. The body is split off first, to save syn from copying its tokens.
     pub(crate) fn read(tokens: TokenStream) -> syn::Result<FunctionItem> {
         let mut trees: Vec<TokenTree> = tokens.into_iter().collect();
         let is_body =

@@ -21,13 +21,12 @@ pub(crate) struct Settings {
 }
 
 struct Setting {
-    /// The name from the table. Comparing it is cheaper than converting the `Ident` to a string.
+    /// The name from the table. Comparing this string is cheaper than converting the `Ident`.
     property: &'static str,
     name: Ident,
     value: Value,
 }
 
-/// The parsed value of a property.
 pub(crate) enum Value {
     Nothing,
     Micros(u64),
@@ -101,7 +100,6 @@ impl Default for Settings {
 }
 
 impl Settings {
-    /// Sets the library's name in the user's crate.
     pub(crate) fn with_library(self, library: &'static str) -> Settings {
         Settings { library, ..self }
     }
@@ -177,7 +175,8 @@ pub(crate) fn read(place: Place, tokens: TokenStream, errors: &mut Errors) -> Se
     settings
 }
 
-/// Splits at top-level commas, except in closure parameters, so that an error in one entry does not affect the others.
+/// Splits the properties at top-level commas, so that an error in one does not affect the others. Commas between
+/// closure parameters are skipped.
 fn split(tokens: TokenStream) -> Vec<Vec<TokenTree>> {
     let mut entries = vec![Vec::new()];
     let mut between_bars = false;

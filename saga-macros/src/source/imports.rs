@@ -49,7 +49,7 @@ pub(crate) fn imported_from(function: &Ident, name: &str, crates: &[&str]) -> bo
     modules.is_some_and(|modules| !modules.is_empty() && modules.iter().all(imports_it))
 }
 
-/// Returns the imports of each module of a file that contains a function with this name.
+/// Finds the modules of a file that define `function`, and returns the imports of each.
 fn module_imports(text: &str, function: &Ident) -> Vec<Names> {
     let Ok(file) = syn::parse_file(text) else { return Vec::new() };
     let nested = Nodes::in_file(&file).modules.into_iter().flat_map(|module| &module.content).map(|(_, items)| items);
@@ -66,7 +66,7 @@ fn module_imports(text: &str, function: &Ident) -> Vec<Names> {
     std::iter::once(&file.items).chain(nested).filter(|items| items.iter().any(is_the_function)).map(imports).collect()
 }
 
-/// Returns whether an import renames its item or is forbidden, so that the path in a body would not reveal it.
+/// Returns whether an import could hide a forbidden path: it either renames its item or imports a forbidden item.
 fn is_relevant(name: &str, path: &[String]) -> bool {
     let renamed = path.last().is_some_and(|last| last != name);
     renamed && path.len() > 1 || substitute(path).is_some()

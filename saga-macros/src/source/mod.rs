@@ -49,8 +49,8 @@ fn read(path: PathBuf) -> Option<Rc<File>> {
 }
 
 impl File {
-    /// Finds an `async fn` by text search, and parses only that function. Returns `None` unless it is the only one with
-    /// this name, and its first parameter contains `context`.
+    /// Finds an `async fn` by text search, and parses only that function. Returns `None` if several functions have this
+    /// name, or if the first parameter does not contain the text `context`.
     pub(crate) fn function(&self, name: &Ident, context: &str) -> Option<ItemFn> {
         let prefix = format!("async fn {name}(");
         let start = self.text.find(&prefix)?;

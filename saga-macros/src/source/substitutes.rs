@@ -3,7 +3,7 @@
 use crate::messages::{ENVIRONMENT, EXIT, LIMIT, ORDER, PAUSE, RANDOM, Replayed, TIME, WORK};
 use syn::{Expr, ExprCall, ExprPath, Type};
 
-/// Forbidden last segments, whatever precedes them.
+/// Names that are forbidden as the last segment of any path.
 static FORBIDDEN_NAMES: &[(&str, &Replayed)] = &[
     ("getrandom", &RANDOM),
     ("thread_rng", &RANDOM),

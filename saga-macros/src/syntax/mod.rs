@@ -26,7 +26,6 @@ pub(crate) fn last_name(path: &Path) -> String {
     last_ident(path).map(Ident::to_string).unwrap_or_default()
 }
 
-/// Returns whether the last segment of the path is one of `names`.
 pub(crate) fn ends_in(path: &Path, names: &[&str]) -> bool {
     last_ident(path).is_some_and(|last| is_one_of(last, names))
 }
@@ -59,7 +58,6 @@ pub(crate) fn as_tried_await(expr: &Expr) -> Option<&ExprAwait> {
     if let Expr::Await(wait) = &*try_expr.expr { Some(wait) } else { None }
 }
 
-/// Returns the last expression of a block, unless a semicolon follows it.
 pub(crate) fn tail_expr(block: &Block) -> Option<&Expr> {
     if let Some(Stmt::Expr(tail, None)) = block.stmts.last() { Some(tail) } else { None }
 }

@@ -18,8 +18,7 @@ use syn::spanned::Spanned;
 use syn::visit::{self, Visit};
 use syn::{Block, Expr, ExprAwait, ExprCall, ExprMatch, ExprMethodCall, Ident, Macro, Pat, Path, Stmt};
 
-/// Runs the lints on a body. `deadline` is in microseconds. Returns the facts that the callers of a part need for the
-/// same lints.
+/// Runs the lints on a body. `deadline` is in microseconds. Returns the facts needed to lint a part's callers.
 pub(super) fn check(
     callees: Callees<'_>,
     handle: &Ident,
@@ -41,7 +40,7 @@ pub(super) fn check(
     finder.facts
 }
 
-/// Step timeouts rarely exceed one hour, so they are not compared with a longer deadline. This saves compile time.
+/// To save compile time, step timeouts are only compared with deadlines up to this length. Longer timeouts are rare.
 const LONGEST_ATTEMPT_MICROS: u64 = 3_600_000_000;
 
 struct Finder<'a> {
@@ -50,9 +49,9 @@ struct Finder<'a> {
     deadline: Option<u64>,
     /// The steps whose `timeout` has been compared with the deadline.
     compared: Vec<Path>,
-    /// The `.await` that produced each variable that holds a result.
+    /// For each variable that holds a result, the `.await` that produced it.
     results: HashMap<String, ExprAwait>,
-    /// The variables that hold the value of a part, each with the condition under which that is an answer.
+    /// For each variable that holds a part's return value, the condition under which that value is an answer.
     answers: HashMap<String, TokenStream>,
     facts: PartFacts,
     errors: &'a mut Errors,
@@ -109,7 +108,7 @@ impl Finder<'_> {
         }
     }
 
-    /// Warns if the error path `failed` calls the same step again, although the first effect may exist.
+    /// Warns if the error path `failed` calls the same step again, although the failed call may have taken effect.
     fn check_retry(&mut self, result: &Expr, failed: &TokenStream) {
         let Some(wait) = self.awaited(result) else { return };
         if let Some((step, _)) = step_called(&wait, self.handle)
@@ -142,8 +141,8 @@ impl Finder<'_> {
         matches!(Branches::of(&all.mac, &self.handle.to_string()), Some(Ok(Branches::All { branch, .. })) if gives_an_answer(&branch))
     }
 
-    /// Warns if `value` is a wait for a signal that may be a rejection. Called where the body only tests for its
-    /// arrival.
+    /// Warns if `value` is a wait for a signal that may be a rejection. Called where the body checks only whether the
+    /// signal arrived.
     fn check_unread_signal(&mut self, value: &Expr, at: Span) {
         if let Expr::Await(wait) = value
             && let Some(limit) = signal_limit(wait)
@@ -152,7 +151,7 @@ impl Finder<'_> {
         }
     }
 
-    /// Warns about a pattern for a specific error of a `retriable` step, which never returns one.
+    /// Warns about a pattern that matches a specific error of a `retriable` step. Such a step never returns `Err`.
     fn check_unreachable_error(&mut self, wait: &Expr, pat: &Pat) {
         if let Expr::Await(wait) = wait
             && let Some((step, _)) = step_called(wait, self.handle)

@@ -1,5 +1,5 @@
-//! Constant expressions for the properties of a called step or part, which only rustc can evaluate. Lints use them to
-//! treat steps and parts alike.
+//! Constant expressions for the properties of a called step or part. The macro cannot see those properties, so rustc
+//! evaluates them. Lints use the expressions to treat steps and parts alike.
 
 use crate::check::is;
 use crate::model::alias;
@@ -22,8 +22,8 @@ impl Callees<'_> {
         self.parts.contains(callee)
     }
 
-    /// Selects by the kind of callee. `of_part` names a constant of `Part`, and `of_step` may use the variable
-    /// `contract`.
+    /// Returns `of_part` for a part and `of_step` for a step. `of_part` names a constant of `Part`, and `of_step` may
+    /// use the variable `contract`.
     fn either(self, callee: &Path, of_part: TokenStream, of_step: TokenStream) -> TokenStream {
         let krate = self.krate;
         match self.is_part(callee) {
@@ -32,7 +32,7 @@ impl Callees<'_> {
         }
     }
 
-    /// Whether it matters if the call is skipped or repeated.
+    /// Whether the callee has a compensable or irreversible effect, so that skipping or repeating it matters.
     pub(super) fn has_an_effect(self, callee: &Path) -> TokenStream {
         let of_step = quote!(contract.is_compensable() || contract.is_irreversible());
         self.either(callee, quote!(SUMMARY.has_an_effect), of_step)
@@ -46,7 +46,6 @@ impl Callees<'_> {
         self.either(callee, quote!(SUMMARY.can_fail), quote!(!contract.retriable))
     }
 
-    /// Whether it matters if the body continues after the call is refused.
     pub(super) fn has_an_effect_and_can_fail(self, callee: &Path) -> TokenStream {
         let (has_an_effect, can_fail) = (self.has_an_effect(callee), self.can_fail(callee));
         quote!(#has_an_effect && #can_fail)
@@ -78,8 +77,8 @@ impl Callees<'_> {
         self.either(callee, quote!(SUMMARY.may_be_there_twice), of_step)
     }
 
-    /// Whether a child returns a `bool` or a signal. Uses the alias of its path, so that a missing saga causes no
-    /// second error; pass the result to `Errors::warn_of_flow`.
+    /// Whether a child returns a `bool` or a signal. The expression uses the alias of the child's path, so that a
+    /// missing saga causes no second error. It must therefore be passed to `Errors::warn_of_flow`.
     pub(super) fn child_gives_an_answer(self, saga: &Path) -> Option<TokenStream> {
         let saga = alias(self.paths.iter().position(|known| known == saga)?, saga.span());
         let [is_bool, is_signal] =

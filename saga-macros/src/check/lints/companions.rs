@@ -45,7 +45,6 @@ struct Companion {
     /// Whether it takes a `StepCx`, whose `key()` is the key of the companion and not of the step.
     takes_step_cx: bool,
     sent: Sent,
-    /// Its body, without spaces.
     text: String,
 }
 
@@ -114,7 +113,7 @@ impl Companion {
         };
         let uses_whole_key = key_usage::is_sent_unchanged(&self.function.block, &self.context);
         match key_usage::analyse(&step.item.body, context) {
-            // The step already gets a warning.
+            // The step already gets a warning for its shortened key.
             _ if shortened_keys::find(sent, step.sends_its_key()).is_some() => None,
             Key::Sent if uses_whole_key && !key_usage::is_sent_unchanged(body, context) => {
                 Some(messages::KEY_IN_ANOTHER_FORM)
@@ -126,8 +125,8 @@ impl Companion {
         }
     }
 
-    /// Returns whether it uses an input or the step's output. Those can identify the effect, so the key may serve only
-    /// to deduplicate its own request.
+    /// Returns whether the companion uses an input or the step's output. If so, those values may identify the effect,
+    /// and the key may serve only to deduplicate the companion's own request.
     fn uses_other_parameters(&self) -> bool {
         let body = self.function.block.to_token_stream();
         let mut parameters = typed_inputs(&self.function.sig).skip(1).flat_map(|input| names(&input.pat));
@@ -140,8 +139,8 @@ impl Companion {
         ["idempotency-key\",", "idempotency_key("].iter().any(|name| text.contains(&format!("{name}{key}")))
     }
 
-    /// Returns the key forms by which it identifies the effect. A key in a description counts only if nothing else
-    /// identifies it.
+    /// Returns the key forms by which the companion identifies the effect. A key that is sent in a description counts
+    /// only if no other parameter identifies the effect.
     fn forms(&self) -> Vec<&Form> {
         let keys = self.sent.whole().map(|sent| &sent.key).filter(|key| key.origin != Origin::Own);
         keys.filter(|key| key.role >= Role::Unknown || !self.uses_other_parameters()).map(|key| &key.form).collect()
@@ -157,7 +156,8 @@ enum Forms {
 }
 
 impl Forms {
-    /// Every form that the step sends counts, because the remote service may also find an effect by its metadata.
+    /// Compares `expected` with every form that the step sends, even as metadata, because the remote service may also
+    /// look up an effect by its metadata.
     fn compare(step: &StepModel, sent: &Sent, expected: &[&Form]) -> Forms {
         let variants = expected.iter().map(|form| match form {
             Form::Long => Some(quote!(Long)),
@@ -191,11 +191,10 @@ fn is_visible_outside(step: &StepModel, path: &Path) -> bool {
     !declares && !step.inputs.iter().any(|input| path.is_ident(&input.name))
 }
 
-/// A call of a function or a method.
 struct Call {
     name: Ident,
     args: Vec<Expr>,
-    /// The context, if the receiver is its environment: `cx` in `cx.env().delete(id)`.
+    /// The `cx` in `cx.env().delete(id)`. `None` if the receiver is not an environment.
     env_of: Option<Expr>,
     text: String,
 }
@@ -227,13 +226,11 @@ impl Call {
     }
 }
 
-/// The calls of a function.
 #[derive(Default)]
 struct Calls {
     awaited: Vec<Call>,
     /// Calls such as `let _ = cx.env().delete(id);`.
     dropped: Vec<Call>,
-    /// The variables that the function binds.
     bound: Vec<String>,
 }
 
@@ -244,15 +241,15 @@ impl Calls {
         calls
     }
 
-    /// Finds a call on the environment that is dropped without `.await`. It counts only if another such call is
-    /// awaited, here or `elsewhere`.
+    /// Finds a call on the environment that is dropped without `.await`. Such a call is assumed to be async only if
+    /// some call on the environment is awaited, in this function or in `elsewhere`.
     fn unawaited(&self, context: &Ident, elsewhere: &[Call]) -> Option<&Call> {
         let is_async = self.awaited.iter().chain(elsewhere).any(|call| call.env_of.is_some());
         let is_here = |call: &&Call| call.env_of.as_ref().and_then(as_ident) == Some(context);
         self.dropped.iter().find(is_here).filter(|_| is_async)
     }
 
-    /// Returns whether every call that the step awaits is a write that is repeated here verbatim.
+    /// Returns whether the step awaits only writes, and this function repeats each of them verbatim.
     fn repeats(&self, step: &Calls) -> bool {
         let is_repeated = |call: &Call| {
             let uses_a_local = step.bound.iter().any(|name| call.args.iter().any(|part| mentions(part, name)));

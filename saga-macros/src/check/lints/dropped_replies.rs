@@ -1,5 +1,5 @@
-//! Lint for a `Reply` that is dropped inside a tuple, a variable or an enum. `check::replies` handles those that are
-//! bound to a name of their own.
+//! Lint for a `Reply` that is dropped inside a tuple, a variable or an enum. `check::replies` handles replies that are
+//! bound directly to a name.
 
 use crate::check::replies::{gives_a_request, is_reply};
 use crate::errors::Errors;
@@ -219,8 +219,8 @@ impl Finder<'_> {
         }
     }
 
-    /// Returns the fields that hold a reply. Empty unless the value is known to be moved: a pattern on a reference
-    /// drops nothing.
+    /// Returns the fields of `variant` that hold a reply. Returns none unless the value is known to be moved, because a
+    /// pattern on a reference drops nothing.
     fn fields_of(&self, variant: &str, carrier: Option<&Carrier>) -> Vec<(Member, Carrier)> {
         carrier.and(self.fields.get(variant)).cloned().unwrap_or_default()
     }

@@ -58,7 +58,6 @@ const WRAPPING_MACROS: &[&str] = &["dbg", "format", "format_args", "json", "vec"
 /// Methods of the context whose result differs between attempts.
 const PER_ATTEMPT: &[&str] = &["attempt", "fence", "time_left"];
 
-/// The verdict on how a body uses its key.
 #[derive(Debug, Clone, Copy)]
 pub(in crate::check) enum Key {
     /// The body may send the key.
@@ -73,7 +72,6 @@ pub(in crate::check) enum Key {
     MissingOnAPath(Span),
 }
 
-/// Analyses how `body` uses the key of `context`.
 pub(in crate::check) fn analyse(body: &TokenStream, context: &Ident) -> Key {
     let uses_the_environment = mentions(body.clone(), "env");
     let Ok(body) = syn::parse2::<Block>(body.clone()) else { return Key::Sent };
@@ -109,8 +107,7 @@ fn awaits_a_call(body: &Block) -> bool {
     Nodes::in_block(body).exprs.iter().any(|expr| matches!(expr, Expr::Await(wait) if !is_call_of(&wait.base, "sleep")))
 }
 
-/// Returns whether a body calls anything that could send a request. A body that does not, and returns its key, is a
-/// stub.
+/// Returns whether a body calls anything that could send a request. A body that only returns its key is a stub.
 fn calls_something(body: &Block) -> bool {
     let is_constructor = |name: &Ident| is_one_of(name, WRAPPERS) || is_capitalized(name);
     let is_local =
@@ -126,14 +123,14 @@ fn calls_something(body: &Block) -> bool {
 struct Finder {
     context: String,
     varying: Varying,
-    /// Local values that the body has built. A key that is added to one is sent only when that value is.
+    /// Local values that the body has built. A key that is added to such a value counts as sent only when the value is
+    /// sent.
     locals: HashSet<String>,
     /// Variables that are the unchanged key.
     whole: HashSet<String>,
     /// Variables that hold the key, or the context as a whole.
     holders: HashSet<String>,
-    /// Printing counts as the effect of a step that does nothing else, as in a tutorial. Otherwise it counts as
-    /// logging.
+    /// Whether `println!` counts as logging. If the step does nothing else, as in a tutorial, printing is its effect.
     prints_are_logs: bool,
     sent: bool,
     sent_unchanged: bool,
@@ -143,7 +140,7 @@ struct Finder {
 }
 
 impl Finder {
-    /// Compares alternative paths: if one sends the key, then each path that awaits something should.
+    /// Compares alternative paths. If one sends the key, every other path that awaits something should send it too.
     fn paths<'a>(&mut self, paths: impl Iterator<Item = &'a Expr>) {
         let paths: Vec<TokenStream> = paths.map(ToTokens::to_token_stream).collect();
         let (with, without): (Vec<&TokenStream>, Vec<&TokenStream>) = paths
@@ -185,7 +182,7 @@ impl Finder {
             Expr::Reference(inner) => self.holds(&inner.expr),
             Expr::Try(inner) => self.holds(&inner.expr),
             Expr::Unary(inner) => self.holds(&inner.expr),
-            // Any mention of the key inside a block, a branch or a closure may be its value.
+            // A block, a branch or a closure may evaluate to any key that it mentions.
             Expr::Async(_) | Expr::Block(_) | Expr::Closure(_) | Expr::If(_) | Expr::Match(_) | Expr::Unsafe(_) => {
                 self.names(ToTokens::to_token_stream(expr))
             }
@@ -241,7 +238,6 @@ impl Finder {
         }
     }
 
-    /// Marks the variables of a pattern as holding the key.
     fn bind(&mut self, pat: &Pat) {
         self.holders.extend(names(pat));
     }
@@ -256,8 +252,8 @@ fn is_own_key(method: &Ident) -> bool {
     method == "key" || method == "key_in"
 }
 
-/// Finds an effect of a `transactional` function that bypasses its transaction: an awaited call without it, or file,
-/// network or process I/O.
+/// Finds an effect that bypasses the transaction of a `transactional` function. That is either an awaited call that
+/// does not use the transaction, or file, network or process I/O.
 pub(in crate::check) fn effect_outside_transaction(body: &Block, transaction: &str) -> Option<Span> {
     let bypasses = |call: &Expr| {
         matches!(call, Expr::Call(_) | Expr::MethodCall(_))

@@ -66,8 +66,8 @@ impl Finder<'_> {
         }
     }
 
-    /// Warns about a loop that can end in success or failure, such as
-    /// `while charge(cx, 900).await.is_err() && tries < 3`, if the statements `after` it do not check which.
+    /// Warns about a loop that can end in success or failure, if the statements `after` it do not check which one
+    /// happened. An example is `while charge(cx, 900).await.is_err() && tries < 3`.
     fn check_exit(&mut self, loop_expr: &Expr, after: &[Stmt]) {
         let (body, cond) = match loop_expr {
             Expr::While(loop_expr) => (&loop_expr.body, Some(&*loop_expr.cond)),
@@ -103,8 +103,9 @@ impl Finder<'_> {
         }
     }
 
-    /// Warns about a loop that breaks on approval, but also continues after its last iteration:
-    /// `if *is_paid(cx).await? { break; }`, or a `match` on a signal with `Some(Answer::Yes) => break, None => {}`.
+    /// Warns about a loop that breaks on approval, if the same code follows when no iteration was approved. Examples
+    /// are `if *is_paid(cx).await? { break; }`, and a `match` on a signal with
+    /// `Some(Answer::Yes) => break, None => {}`.
     fn check_break_on_approval(&mut self, statement: &Stmt) {
         match statement {
             Stmt::Expr(Expr::If(branch), _) if only_breaks(&branch.then_branch) && continues_otherwise(branch) => {
@@ -152,8 +153,8 @@ impl Finder<'_> {
         }
     }
 
-    /// Warns about a loop that repeats a call after it has succeeded: `for _ in 0..3 { if let Ok(slot) = reserve(cx,
-    /// 1).await { found = Some(slot); } }`.
+    /// Warns about a loop that repeats a call after it has succeeded, as in `for _ in 0..3 { if let Ok(slot) =
+    /// reserve(cx, 1).await { found = Some(slot); } }`.
     fn check_repeat_after_success(&mut self, loop_expr: &syn::ExprForLoop, statement: &Stmt) {
         let Some(TestedCall { wait, .. }) = tested_call(statement) else { return };
         let Some((path, call)) = step_called(wait, self.handle) else { return };
@@ -169,7 +170,7 @@ impl Finder<'_> {
     }
 
     /// Warns about a retry such as `if text(cx, phone).await.is_ok() { return Ok(()); }`, if the failed call may have
-    /// had its effect.
+    /// taken effect.
     fn check_retry(&mut self, loop_expr: &TokenStream, statement: &Stmt) {
         let Some(TestedCall { wait, on_success }) = tested_call(statement) else { return };
         if mentions_any(on_success.clone(), &["break", "return"]) {
@@ -237,7 +238,6 @@ impl Visit<'_> for Finder<'_> {
     fn visit_item(&mut self, _: &syn::Item) {}
 }
 
-/// Returns the variables that a loop body assigns to.
 fn assigned_variables(body: &Block) -> Vec<String> {
     let assigned = Nodes::in_block(body).exprs.into_iter().filter_map(|expr| match expr {
         Expr::Assign(assign) => Some(&assign.left),

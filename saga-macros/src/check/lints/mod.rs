@@ -27,7 +27,7 @@ use crate::syntax::mentions_any;
 use callees::Callees;
 use syn::{Block, Ident};
 
-/// Runs all lints for the body of a saga or a part. Returns the facts that the lints of a part's callers need.
+/// Runs all lints on the body of a saga or a part. Returns the facts needed to lint a part's callers.
 pub(super) fn check_body(saga: &SagaModel, handle: &Ident, body: &Block, errors: &mut Errors) -> PartFacts {
     let signature = &saga.item.signature;
     let callees = Callees { krate: &saga.krate, parts: saga.parts(), paths: &saga.graph.paths };

@@ -12,18 +12,18 @@ use quote::quote;
 use syn::spanned::Spanned;
 use syn::{Expr, ExprIf, Ident, Pat, Path, Stmt, parse_quote};
 
-/// Checks one statement. The methods return the condition under which a rejection gets past it, for the callers of a
-/// part.
+/// Checks one statement. Each method returns the condition under which the body continues after a rejection. In a part,
+/// that condition is used to lint the callers.
 pub(super) struct Rejections<'a> {
     pub(super) callees: Callees<'a>,
     pub(super) handle: &'a Ident,
-    /// The statements after it.
+    /// The statements after the checked one.
     pub(super) rest: &'a [Stmt],
     pub(super) errors: &'a mut Errors,
 }
 
 impl Rejections<'_> {
-    /// Checks an `if let` or a `match` on a value that is an answer if `is_answer` is true.
+    /// Checks an `if let` or a `match`. `is_answer` is the condition under which the matched value is an answer.
     pub(super) fn answer(&mut self, statement: &Stmt, is_answer: &TokenStream) -> Option<TokenStream> {
         match statement {
             Stmt::Expr(Expr::If(choice), _) if let Expr::Let(binding) = &*choice.cond => {
@@ -54,7 +54,8 @@ impl Rejections<'_> {
     /// as approval.
     fn check_timeout(&mut self, choice: &ExprIf, pat: &Pat, is_answer: &TokenStream) {
         let Some(Stmt::Expr(Expr::Return(end), _)) = choice.then_branch.stmts.last() else { return };
-        // If the matched answer is the approval, a timeout is correctly treated as a rejection.
+        // If the arm returns `Ok` and no call follows, the matched answer is the approval, and a timeout correctly
+        // skips it.
         let is_wanted = callees_of(self.handle, self.rest).is_empty()
             && end.expr.as_deref().is_some_and(|value| is_call_of(value, "Ok"));
         if choice.else_branch.is_none() && is_one_answer_of_several(pat) && !is_wanted {
@@ -76,7 +77,7 @@ impl Rejections<'_> {
         if has_a_rejection {
             return self.warn_before_effect(pat.span(), &passes, messages::REJECTION_IGNORED);
         }
-        // A reminder after a timeout is ordinary, unless something irreversible follows.
+        // It is normal to send a reminder after a timeout and continue, so warn only if something irreversible follows.
         let later = callees_of(self.handle, self.rest);
         let pivots = later.iter().map(|callee| self.callees.is_irreversible(callee));
         if !later.is_empty() {

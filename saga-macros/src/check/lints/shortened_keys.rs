@@ -8,7 +8,8 @@ use proc_macro2::Span;
 /// Returns the warning for a function that shortens its key. A hash is accepted if the whole key is sent too, because
 /// it may be a signature.
 ///
-/// `needs_key` means that nothing else identifies the request, so that a truncated key counts even in a description.
+/// `needs_key` means that nothing else identifies the request. A truncated key is then reported even if it is only sent
+/// in a description.
 pub(in crate::check) fn find(sent: &Sent, needs_key: bool) -> Option<(Span, Warning)> {
     let truncated = sent.uses.iter().find_map(|used| {
         let cut = used.key.cut?;
@@ -24,8 +25,8 @@ pub(in crate::check) fn find(sent: &Sent, needs_key: bool) -> Option<(Span, Warn
 
 /// Returns whether `whole`, rather than `cut`, identifies the request.
 ///
-/// If their roles are equal, the earlier argument of a call wins. A part between separators, such as the run ID, has
-/// uses of its own, so then the whole key may be in any call.
+/// The key with the greater role wins. On a tie, `whole` wins if it is an earlier argument of the same call. If `cut`
+/// is a part between separators, such as the run ID, it has legitimate uses, so `whole` may also be in another call.
 fn is_the_key(whole: &Use, cut: &Use, is_part: bool) -> bool {
     let is_earlier = whole.call == cut.call && whole.argument < cut.argument;
 

@@ -16,10 +16,8 @@ const VARYING_SOURCES: &[&str] =
 /// Calls whose result depends on the process, and so differs on another worker or after a restart.
 const PROCESS_DEPENDENT: &[&str] = &[".next_", "env::var(", "process::id(", "thread::current("];
 
-/// UUID constructors.
 const UUID_CONSTRUCTORS: &[&str] = &["new_v4", "now_v7"];
 
-/// The variables that hold a varying value.
 #[derive(Debug, Default)]
 pub(super) struct Varying(HashSet<String>);
 

@@ -103,7 +103,8 @@ impl Walk<'_> {
                     bindings::names(item).iter().for_each(|name| _ = walk.known.holding.remove(name));
                     walk.bind_evidence(item, list.item());
                     let outer = walk.loop_names.len();
-                    // If an enclosing loop passes the same items each time, its iterations repeat the same work.
+                    // If an enclosing loop passes the same list each time, it repeats the same work, so the item does
+                    // not count as varying.
                     if walk.scopes.is_empty() || !walk.repeats(items) || walk.uses_mutable(items) {
                         walk.loop_names.extend(bindings::names(item));
                     }
@@ -123,7 +124,7 @@ impl Walk<'_> {
         (Outcome { ok, err: failed, other: Frontier::new() }, holds)
     }
 
-    /// Walks a branch of `join!`. If the branch returns a step's `Result`, each side gets its own end node.
+    /// Walks a branch of `join!`. If the branch returns a step's `Result`, `Ok` and `Err` get separate end nodes.
     fn branch_by_side(
         &mut self,
         block: &Block,

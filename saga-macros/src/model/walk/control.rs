@@ -52,7 +52,8 @@ impl Walk<'_> {
         outcome
     }
 
-    /// Returns whether the exit leaves a call at node `first_new` or later. The call's own edge can then carry a label.
+    /// Returns whether the exit comes from a call at node `first_new` or later. Its edge can then be labelled directly,
+    /// without a branch node.
     fn leaves_a_new_call(&self, exit: &Exit, first_new: usize) -> bool {
         exit.from >= first_new && self.graph.is_site(exit.from)
     }
@@ -156,8 +157,8 @@ impl Walk<'_> {
         outcome
     }
 
-    /// Walks the arm at `index`. If its guard awaits, also returns the frontier on which the guard fails, because those
-    /// calls have still happened when a later arm is taken.
+    /// Walks the arm at `index`. If its guard awaits, also returns the frontier on which the guard fails, because a
+    /// later arm then runs after the guard's calls.
     fn arm(
         &mut self,
         expr: &ExprMatch,
@@ -231,7 +232,7 @@ impl Walk<'_> {
             walk.bind_to(&loop_expr.pat, &loop_expr.expr, list.item());
             walk.iteration(&loop_expr.body, names(&loop_expr.pat), vec![exit(head)])
         });
-        // A `continue` leads back to the head, which cannot tell whether an iteration has run.
+        // A `continue` jumps back to the head, where the graph cannot tell whether an iteration has already run.
         let runs_at_least_once = self.is_non_empty(&loop_expr.expr) && !mentions(&loop_expr.body, "continue");
         self.needs_precise |= runs_at_least_once;
         let mut ends =
@@ -256,7 +257,8 @@ impl Walk<'_> {
         end
     }
 
-    /// Walks a loop that neither awaits nor jumps out. It gets no node, but may still misuse the handle.
+    /// Walks a loop that neither awaits nor jumps out. The loop gets no node, but its body is checked for misuse of the
+    /// handle.
     fn opaque_loop(&mut self, label: Option<&syn::Label>, body: &syn::Block, from: Frontier) -> Outcome {
         self.enter_scope(label, Some(0));
         let _ = self.block(body, Vec::new());
@@ -317,7 +319,7 @@ impl Walk<'_> {
     }
 }
 
-/// Returns the exit of `node`, with the effects that every exit of its incoming `frontier` settles.
+/// Returns the exit of `node`. It settles only the effects that all incoming exits in `frontier` settle.
 fn exit_through(frontier: &Frontier, node: usize) -> Exit {
     let mut settles = frontier.first().map(|first| first.settles.clone()).unwrap_or_default();
     settles.retain(|settle| frontier.iter().all(|exit| exit.settles.contains(settle)));

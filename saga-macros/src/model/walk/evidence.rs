@@ -18,7 +18,8 @@ use syn::{Block, Expr, ExprMethodCall, Pat, Type};
 pub(in crate::model) enum Holds {
     #[default]
     Nothing,
-    /// A `Done<..>` from one of the sources. A list item counts as settled only together with all other items.
+    /// A `Done<..>` from one of the sources. If it is a list item, it counts as settled only once all items are
+    /// settled.
     Evidence {
         sources: Vec<Source>,
         is_item: bool,
@@ -36,7 +37,7 @@ pub(in crate::model) enum Holds {
     Tuple(Vec<Holds>),
 }
 
-/// A variable that holds evidence, or may later.
+/// A variable that holds evidence, or may be assigned evidence later.
 pub(in crate::model) struct Slot {
     /// `None` after a mutation that cannot be tracked.
     holds: Option<Holds>,
@@ -143,8 +144,8 @@ impl Holds {
         }
     }
 
-    /// Drops evidence from calls before node `first`. When one of several values is chosen, older evidence may remain
-    /// in the others.
+    /// Keeps only the evidence of calls at node `first` or later. If an `if` or `match` picks between existing values,
+    /// the values that it did not pick still hold evidence, so only evidence created inside the expression is tracked.
     pub(super) fn made_from(&self, first: usize) -> Holds {
         let keep = |mut sources: Vec<Source>, is_item| {
             sources.retain(|source| matches!(source, Source::Node(node) if *node >= first));
@@ -175,7 +176,7 @@ impl Holds {
     pub(super) fn absent(&self, earlier: &[&Pat], pat: Option<&Pat>) -> Vec<Settle> {
         let is_empty = pat.is_some_and(|pat| !cover(pat).ok) || earlier.iter().any(|pat| cover(pat).all_ok);
         match self {
-            // A part that drops evidence and returns `None` gets its own warning.
+            // A part's `None` may hide dropped evidence, but a separate warning covers that.
             Holds::Attempt(_) | Holds::OfPart { .. } if is_empty => self.settles(),
             Holds::Attempt(inner) | Holds::Wrapped(inner) => match pat.and_then(inside_ok) {
                 Some(pat) => {
@@ -240,8 +241,8 @@ impl Walk<'_> {
         ways.fold(Holds::Nothing, |all, (_, holds)| all.or(holds.clone()))
     }
 
-    /// Records the evidence in an expression. Its operands start at `first_value` in `values`, and its nodes at
-    /// `first`.
+    /// Records the evidence in an expression. `first_value` is the index in `self.values` of its first operand, and
+    /// `first` is the index of its first graph node.
     pub(super) fn record_evidence(&mut self, expr: &Expr, first_value: usize, first: usize) {
         let holds = match expr {
             Expr::Await(_) => std::mem::take(&mut self.awaited),
@@ -318,14 +319,15 @@ impl Walk<'_> {
                 } else if let (true, Some(added)) = (method == "push" || method == "push_back", call.args.first())
                     && self.is_certain(added)
                 {
-                    // A loop that runs to its end moves all items of its list.
+                    // If the body has no `break`, a loop pushes every item, so the target list holds all of the
+                    // evidence.
                     let whole = |sources, is_item| Holds::Evidence { sources, is_item: is_item && self.has_a_break };
                     let added = Holds::List(Box::new(self.held(added).map(&whole, false)));
                     self.slots[slot].holds = self.slots[slot].holds.take().map(|list| list.or(added));
                 }
             }
             Expr::Assign(assign) if let Some(slot) = self.slot(&assign.left) => {
-                // `let mut seat = None;` and then one `seat = Some(..)`.
+                // Track only a first assignment, as in `let mut seat = None; seat = Some(..);`.
                 self.slots[slot].holds = match (&self.slots[slot].holds, self.held(&assign.right)) {
                     (Some(Holds::Nothing), Holds::Wrapped(inner) | Holds::Attempt(inner))
                         if self.is_certain(&assign.right) =>
@@ -345,7 +347,8 @@ impl Walk<'_> {
         }
     }
 
-    /// Returns whether the evidence in the expression's variables reaches this point on every path from its binding.
+    /// Returns whether every variable in `expr` that holds evidence reaches this point unconditionally from where it
+    /// was bound.
     fn is_certain(&self, expr: &Expr) -> bool {
         let is_stale = |slot: &Slot| slot.bound_at != self.conditions && slot.holds != Some(Holds::Nothing);
         !self.known.holding.iter().any(|(name, slot)| is_stale(&self.slots[*slot]) && mentions(expr, name))

@@ -1,7 +1,8 @@
 //! Marks the places where a body, a part or a branch may report a failure without an error: in `Ok(None)`,
 //! `Ok(Declined)`, or the answer to a request.
 //!
-//! Each becomes a node of the second graph, so that the flow analysis can tell which effects remain there.
+//! Each such place becomes a node in the precise graph (`Walked::precise`), so that the flow analysis can tell which
+//! effects still exist at that point.
 
 use super::evidence::address;
 use super::sides::literal_side;
@@ -15,7 +16,8 @@ use quote::{ToTokens, quote};
 use syn::{Expr, FieldValue, Lit};
 
 impl Walk<'_> {
-    /// Walks `Ok(value)` if the value may report a failure, or the failure expression within such a value.
+    /// Handles two cases: an `Ok(value)` whose value may report a failure, and a subexpression of that value that is
+    /// listed in `self.failures`.
     pub(super) fn giving_up(&mut self, expr: &Expr, from: &Frontier) -> Option<Outcome> {
         if self.failures.contains(&address(expr)) && !jumps::in_expr(expr) {
             return Some(Outcome::on(false, from.clone()));
@@ -42,7 +44,7 @@ impl Walk<'_> {
         let may_fail = is_named || is_neutral || is_a_flag || tails(value).into_iter().any(is_status);
         let is_a_result = as_ident(plain(value)).is_some_and(|name| self.known.results.contains_key(&name.to_string()));
         self.may_give_up |= may_fail || how == Report::Answered && is_a_result;
-        // The ordinary walk skips such a value. Walking it here would turn its `unwrap` into an exit from the body.
+        // The ordinary walk ignores an `unwrap` in such a value. Walking it here would add a new exit from the body.
         let unwraps = !jumps::in_expr(value) && mentions_any(value, &["unwrap", "expect"]);
         if !self.marks_giving_up || unwraps && !self.reports_a_failure(value) {
             return None;
@@ -69,7 +71,8 @@ impl Walk<'_> {
             failed.extend(other.iter().filter(|exit| self.is_wait(exit.from) || is_skipped(exit)).cloned());
         }
         let mut ends = [ok, other, handled].concat();
-        // The rules use only facts that hold on every path to a node, so an answer gets one node per refusal.
+        // Merging paths loses facts, because the rules use only those that hold on every path. When answering a
+        // request, give each failing path its own node, if there are at most four.
         let size = if how == Report::Answered && failed.len() <= 4 { 1 } else { failed.len().max(1) };
         for from in failed.chunks(size) {
             let node = self.graph.place(Kind::Branch("gives up".to_owned()), quote!(), from.to_vec());
@@ -80,7 +83,7 @@ impl Walk<'_> {
         Some(ends)
     }
 
-    /// Returns whether the value, or a verdict field in it, is a variable that guards an `if` without an `else`.
+    /// Returns whether the value is one of `self.flags`, or is a struct with such a flag in a field like `approved`.
     fn is_a_flag(&self, value: &Expr) -> bool {
         let is_tested = |value: &Expr| as_ident(plain(value)).is_some_and(|name| self.flags.contains(name));
         let is_verdict = |field: &FieldValue| names_a_verdict(&field.member.to_token_stream().to_string());
@@ -129,8 +132,8 @@ fn tails(value: &Expr) -> Vec<&Expr> {
     }
 }
 
-/// Returns whether the value is `None`, `false`, `Err(..)`, a variant or string that names a failure, or a struct with
-/// such a field.
+/// Returns whether the value describes a failure. That includes `None`, `false` and `Err(..)`, a variant or string such
+/// as `Declined`, and a struct with a field that [`is_failed_field`] accepts.
 fn is_failure(value: &Expr) -> bool {
     let variant = |path| last_ident(path).filter(|name| is_capitalized(name)).map(ToString::to_string);
     let name = match plain(value) {

@@ -14,7 +14,8 @@ impl Walk<'_> {
             match Branches::of(mac, self.handle) {
                 Some(Ok(_)) => self.inline_errors.instead_of(mac, &mac.path, messages::branches_not_awaited(&mac.path)),
                 Some(Err(_)) if has_syntax_error(mac) => self.has_syntax_error = true,
-                // `first!` already expands with one branch. Keeping it lets an editor infer the types in that branch.
+                // `first!` can expand even with one branch. Keep the invocation, so that an editor can infer the types
+                // in that branch.
                 Some(Err(_)) if is_first(mac) && mac.tokens.clone().into_iter().count() == 3 => {
                     self.errors.at(&mac.path, messages::branches(&mac.path, self.handle));
                 }

@@ -3,9 +3,9 @@
 //! The walk follows evaluation order. It carries a frontier of unconnected edges, split by what is known about the
 //! current value. It is conservative: code that it cannot analyze may take any path.
 //!
-//! A body may be read twice. Fingerprints cover the first, *recorded* reading, so its graph must never change, or open
-//! runs would no longer match their code. If more can be inferred about a value, the order rules are checked on a
-//! second, [precise](sides) reading.
+//! A body may be walked twice, and each walk is called a *reading*. The fingerprint is computed from the first,
+//! *recorded* reading. Its graph must therefore never change, or open runs would no longer match their code. If more
+//! can be inferred about a value, the order rules are checked on a second, [precise](sides) reading.
 
 mod branches;
 mod control;
@@ -32,13 +32,12 @@ use std::collections::{HashMap, HashSet};
 use syn::{Block, FnArg, Ident, Signature};
 use values::Bindings;
 
-/// Equals `saga_core::definition::LONGEST_BODY`. A larger second graph could not be checked, and is discarded.
+/// A copy of `saga_core::definition::LONGEST_BODY`. A larger precise graph cannot be checked, and is discarded.
 const MAX_NODES: usize = 256;
 
-/// The level of detail of a walk.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Reading {
-    /// The stable graph that the fingerprint covers.
+    /// The stable graph from which the fingerprint is computed.
     Recorded,
     /// A graph that uses everything that can be inferred about values.
     Precise,
@@ -58,7 +57,7 @@ pub(super) struct Context<'a> {
 
 pub(super) struct Walked {
     pub(super) graph: Graph,
-    /// The second graph, if it differs from the first.
+    /// The graph of the second reading, if it differs from `graph`.
     pub(super) precise: Option<Graph>,
     pub(super) inline_errors: InlineErrors,
     /// Whether the body may use a shorthand that `desugar` rewrites.
@@ -67,10 +66,8 @@ pub(super) struct Walked {
     pub(super) has_syntax_error: bool,
 }
 
-/// The state of one walk over a body.
 pub(super) struct Walk<'a> {
     context: Context<'a>,
-    /// A shorthand for `context.handle`.
     handle: &'a str,
     graph: Graph,
     reading: Reading,
@@ -82,7 +79,7 @@ pub(super) struct Walk<'a> {
     may_give_up: bool,
     errors: &'a mut Errors,
     scopes: Vec<Scope>,
-    /// The exits by `?` and `return` of each enclosing branch, innermost last.
+    /// For each enclosing branch, the exits that leave it through `?` or `return`. The innermost branch is last.
     branch_ends: Vec<Outcome>,
     /// The first node of the innermost branch, or else of the body.
     scope_start: usize,
@@ -99,7 +96,7 @@ pub(super) struct Walk<'a> {
     rebound: Vec<String>,
     /// The names that a macro may bind in a way that the walk does not see.
     opaque: Vec<String>,
-    /// The variables that are declared `mut`. Empty if the body has no `for` loop and no `all!`, which alone need them.
+    /// The variables that are declared `mut`. Only `for` loops and `all!` need them, so this is empty in other bodies.
     mutable_names: Vec<String>,
     has_a_break: bool,
     /// The parameters of a part that are evidence, each with its step.
@@ -115,7 +112,7 @@ pub(super) struct Walk<'a> {
     /// The shared return node for propagated refusals.
     refused: Option<usize>,
     has_syntax_error: bool,
-    /// Whether the most recent `.await` was that of the last compound.
+    /// Whether the most recent `.await` awaited the last entry of `graph.compounds`.
     awaited_a_compound: bool,
     /// The parameters after the handle; `None` for one that the body may change.
     parameters: Vec<Option<Ident>>,
@@ -158,7 +155,8 @@ impl<'a> Walk<'a> {
         let read_again = |marks_giving_up: bool| {
             // The first walk has already reported any errors.
             let mut errors = Errors::default();
-            // Marking where the body gives up must not, by itself, make the hard rules stricter.
+            // If this walk only marks where the body gives up, keep the recorded reading, so that the order rules get
+            // no stricter.
             let reading = if needs_precise { Reading::Precise } else { Reading::Recorded };
             let mut walk = Walk { marks_giving_up, ..Walk::new(reading, context, body, &mut errors) };
             walk.graph.paths.clone_from(&graph.paths);

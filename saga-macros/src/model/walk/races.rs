@@ -44,17 +44,16 @@ impl Walk<'_> {
             if let Some(name) = written.iter().find(is_outer) {
                 self.errors.at(name, messages::written_in_a_branch(name, is_race));
             } else if let Some(name) = updated.iter().find(is_outer) {
-                // Only a warning: released versions accept this, and it is correct for a counter of attempts.
+                // This is only a warning, because released versions accept such code, and it is correct for counting
+                // attempts.
                 self.errors.warn(name.span(), messages::updated_in_a_branch(name, is_race));
             }
         }
     }
 }
 
-/// The variables that one branch binds and uses.
 struct BranchVariables {
     handle: Ident,
-    /// Bound inside the branch.
     local: Vec<Ident>,
     /// Passed to a step by value.
     moved: Vec<Ident>,

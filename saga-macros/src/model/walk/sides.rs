@@ -14,7 +14,7 @@ use crate::syntax::{ends_in, parse_matches_arguments, tail_expr};
 use quote::ToTokens;
 use syn::{Expr, ExprMacro, ExprMethodCall, ExprTuple, Ident, Lit, Pat, PatTuple, Stmt};
 
-/// The maximum number of paths on which one block is walked. Beyond it, sides become unknown.
+/// The maximum number of paths on which one block is walked. Beyond this limit, sides are treated as unknown.
 pub(super) const MAX_PATHS: usize = 16;
 
 /// The side of each element of a tuple, and the frontier for that combination.

@@ -27,8 +27,8 @@ fn is_call_or_wait(expr: &Expr, handle: &str) -> bool {
     }
 }
 
-/// Returns whether each use of the variable is followed by `.await`, a wait method, or a name that is still being
-/// typed.
+/// Returns whether each use of the variable is followed by `.await`, a wait method, or any name without arguments. Such
+/// a name may be one that the user is still typing.
 fn is_only_used_as_wait(tokens: TokenStream, variable: &syn::Ident) -> bool {
     use proc_macro2::TokenTree::{Group, Ident, Punct};
     let trees: Vec<_> = tokens.into_iter().collect();
@@ -206,7 +206,8 @@ impl Walk<'_> {
         let mut node = self.graph.place(Kind::Site(site(undone[0])), at, from);
         *result_node = (!value_is_plain).then_some(node);
         self.graph.undone_parameters.extend(parameter.map(|step| (node, step)));
-        // The effects that the step took over are undone after it. Only the first node gets an assertion.
+        // Undoing a step also undoes the steps whose evidence it consumed, so add a node for each of them. Only the
+        // first node gets an assertion.
         for taken in &undone[1..] {
             let before = vec![Exit::new(node, On::Done)];
             node = self.graph.place(Kind::Site(site(*taken)), TokenStream::new(), before);
@@ -215,7 +216,8 @@ impl Walk<'_> {
         if value_is_plain {
             return Outcome::unknown(end(On::Any));
         }
-        // A step that takes evidence by value consumes it, and so does `undo`. A part has notes of its own.
+        // A step that takes evidence by value consumes it, and so does `undo`. A part's own graph records what it
+        // consumes.
         let mut ok = end(On::Done);
         for argument in call.args.iter().skip(1).filter(|_| !is_part && child.is_none()) {
             if let holds @ (Holds::Evidence { .. } | Holds::OfPart { .. }) = self.held(argument) {
@@ -240,10 +242,10 @@ impl Walk<'_> {
     /// Reports an awaited expression that is not a call with the handle.
     fn not_journaled(&mut self, wait: &ExprAwait, from: Frontier) -> Outcome {
         match plain(&wait.base) {
-            // Already reported, with its substitute.
+            // `check::forbidden` reports this call, and suggests a replacement.
             Expr::Call(call) if source::called(call).is_some() => {}
             Expr::Async(block) => self.errors.at(block.async_token, messages::ASYNC_BLOCK),
-            // A follow-up error of a misuse that has been reported.
+            // This would only be a follow-up error of the misuse that was already reported.
             _ if self.handle_misused => {}
             base => match self.specific_await_error(base) {
                 Some(message) => self.inline_errors.instead_of(base, base, message),
@@ -311,8 +313,8 @@ impl Walk<'_> {
         is_unawaited
     }
 
-    /// Like [`Self::report_unawaited`], for `let wait = signal::<M>(cx);`, unless `rest` uses the variable as if it had
-    /// been awaited.
+    /// Like [`Self::report_unawaited`], for `let wait = signal::<M>(cx);`. Reports nothing if `rest` uses the variable
+    /// as if the call had been awaited.
     pub(super) fn report_bound_unawaited(&mut self, statement: &syn::Stmt, rest: &[syn::Stmt]) -> bool {
         let Some((name, call)) = super::sides::named(statement) else { return false };
         is_call_or_wait(call, self.handle)
@@ -323,7 +325,7 @@ impl Walk<'_> {
     pub(super) fn method(&mut self, call: &ExprMethodCall, from: Frontier) -> Outcome {
         if takes_handle(chain_root(&call.receiver), self.handle) {
             let (base, message) = (chain_root(&call.receiver), messages::not_awaited(self.handle));
-            // Wait methods keep their types.
+            // For a wait method, wrap the whole chain in the error, so that the calls inside it keep their types.
             match is_one_of(&call.method, WAIT_METHODS) && is_call_or_wait(&call.receiver, self.handle) {
                 true => self.inline_errors.at(call, base, message),
                 false => self.inline_errors.at(base, base, message),

@@ -19,14 +19,15 @@ pub(super) struct Bindings {
     pub(super) results: HashMap<String, Vec<usize>>,
     /// Precise reading only: the side of each variable on the current path.
     pub(super) sides: HashMap<String, bool>,
-    /// Variables that hold evidence, with the steps that undoing it would undo: the step itself, and those whose
-    /// effects it took over. `None` is an unknown step.
+    /// For each variable that holds evidence, the steps that an `undo` of it would undo: its own step, and the steps
+    /// whose evidence that step consumed. `None` stands for an unknown step.
     pub(super) evidence: HashMap<String, Vec<Option<syn::Path>>>,
     /// Lists that the body has checked to be non-empty.
     pub(super) non_empty: HashSet<String>,
     /// Variables that were bound to the evidence of a step, including untracked ones.
     pub(super) done: HashSet<String>,
-    /// Results of parts and parameters of this part, each with the const condition under which it is evidence.
+    /// Variables that hold a part's result or are a parameter of this part. Each has the constant expression that tells
+    /// whether it is evidence.
     pub(super) maybe_done: HashMap<String, proc_macro2::TokenStream>,
     /// The index of each variable in [`Walk::slots`].
     pub(super) holding: HashMap<String, usize>,
@@ -101,7 +102,8 @@ impl Walk<'_> {
         }
     }
 
-    /// Returns the steps that undoing this call undoes: its own, and those whose effects it took over.
+    /// Returns the steps that an `undo` of this call would undo: `step`, and the steps whose evidence the call
+    /// consumed.
     fn undone_with(&self, step: &syn::Path, call: &ExprCall) -> Vec<Option<syn::Path>> {
         let mut effects = vec![Some(step.clone())];
         for taken in call.args.iter().filter_map(|argument| self.known.evidence.get(&as_ident(argument)?.to_string())) {
@@ -133,7 +135,8 @@ impl Walk<'_> {
                 On::Done if known => outcome.ok.push(exit),
                 On::Refused if known => outcome.err.push(exit),
                 _ => {
-                    // The variable was bound by an earlier call.
+                    // The exit is not from the call that bound the variable, so only the precise reading can know the
+                    // variable's side.
                     self.needs_precise |= calls.is_some();
                     outcome.other.push(exit);
                 }

@@ -70,8 +70,8 @@ impl Walk<'_> {
         }
     }
 
-    /// Records the branch results that this arm matches with `_`, and that may be `Ok` while another one is `Err`.
-    /// Called only for a `match` that contains an `undo`, and so wants all effects or none.
+    /// Records each branch result that this arm discards with `_`, if it may be `Ok` while another result is `Err`.
+    /// Called only for a `match` that contains an `undo`, which suggests that the author wants all effects or none.
     pub(super) fn record_wildcards(&mut self, pat: &Pat, results: &Value, outcomes: &Outcomes) {
         for (index, result) in results.parts.iter().enumerate().filter(|(index, _)| outcomes.may_be_ok_alone(*index)) {
             let part = if let Pat::Tuple(parts) = pat { parts.elems.get(index) } else { Some(pat) };
@@ -95,8 +95,8 @@ impl Walk<'_> {
         step(one) == step(other)
     }
 
-    /// Warns about a variable that shadows one from the same step and is dropped unconsumed: `let car = ..` where
-    /// `car = ..` was meant.
+    /// Warns about `let car = ..` where `car = ..` was meant: the inner variable shadows evidence from the same step,
+    /// and is dropped unconsumed.
     pub(super) fn check_shadowed(&mut self, block: &Block, outer: &BTreeMap<String, Value>) {
         for statement in &block.stmts {
             let Stmt::Local(syn::Local { pat: Pat::Ident(name), .. }) = statement else { continue };

@@ -116,7 +116,7 @@ impl Walk<'_> {
         Value { results: BTreeSet::from([self.call(call, record)]), ..Value::default() }
     }
 
-    /// Warns about an argument that comes from an undone step: `let number = *booking; undo(cx, booking).await?;
+    /// Warns about an argument that comes from an undone step, as in `let number = *booking; undo(cx, booking).await?;
     /// confirm(cx, number).await?;`.
     fn check_stale(&mut self, step: &syn::Path, argument: &Expr, value: &Value) {
         if self.pass == Pass::First
@@ -262,7 +262,7 @@ impl Walk<'_> {
         {
             self.errors.warn_if(name.span(), &is_answer, messages::answer_unread(&name, &call.method));
         }
-        // Without a type, `collect` may also give a `Vec` of the results.
+        // Without a `Result` in the turbofish, `collect` may produce a `Vec` of results instead.
         if receiver.is_mixed() && is_any_of(&["collect"]) && is_a_result(&call.turbofish) {
             return Value { collected: Some(call.method.span()), ..receiver };
         }
@@ -335,7 +335,8 @@ impl Walk<'_> {
     }
 
     pub(super) fn assign(&mut self, assign: &ExprAssign) {
-        // In a loop, the right side may be the same call whose earlier effect has been undone.
+        // In a loop, the right side may be the very call that produced the old value. Snapshot the live effects first,
+        // so that an old effect that was undone is not confused with the new one.
         let earlier = self.state.live.clone();
         let value = self.value(&assign.right);
         let right = assign.right.to_token_stream();

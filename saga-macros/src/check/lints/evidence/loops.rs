@@ -16,7 +16,7 @@ pub(super) struct JumpTarget {
     broken: Option<(State, Value)>,
     /// The merged state of all `continue`s.
     continued: Option<State>,
-    /// The effects that a `for` loop iterates over. The remaining ones stay if it exits early.
+    /// The effects that a `for` loop iterates over. If it exits early, the unvisited effects are left behind.
     pub(super) items: BTreeSet<CallId>,
     /// The effects in the list that a `while let Some(slot) = slots.pop()` drains.
     pub(super) rest: BTreeSet<CallId>,
@@ -57,7 +57,7 @@ impl Walk<'_> {
             walk.state.bind(&mut walk.calls, &loop_expr.pat, items.clone());
             walk.iteration(&loop_expr.body);
             crate::model::names(&loop_expr.pat).iter().for_each(|name| _ = walk.state.names.remove(name));
-            // Without an iteration the list was empty, so it held no effect.
+            // If the loop never ran, the list was empty, so the effects that an iteration would settle do not exist.
             let settled = |call: &CallId| !walk.state.unreachable && !walk.state.live.contains_key(call);
             for call in items.all().iter().filter(|call| settled(call)) {
                 otherwise.live.remove(call);
@@ -142,7 +142,8 @@ impl Walk<'_> {
         value.and(other)
     }
 
-    /// Walks two iterations of a loop. `iterate` returns the state in which the loop condition ends it, if it has one.
+    /// Walks two iterations of a loop. `iterate` returns the state in which the loop condition is false, or `None` if
+    /// the loop has no condition.
     fn iterate_twice(&mut self, label: Option<&Lifetime>, iterate: impl Fn(&mut Self) -> Option<State>) {
         let pass = std::mem::replace(&mut self.pass, Pass::Silent);
         self.enter(label);

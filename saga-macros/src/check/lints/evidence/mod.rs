@@ -1,7 +1,7 @@
-//! Lint for effects that a body leaves behind: those that stay on one path, although a step consumes them on another.
+//! Lint for effects that a body leaves behind: a step consumes their evidence on one path, but not on another.
 //!
-//! The walk interprets the body abstractly, in two passes. Any use of evidence that it does not understand is assumed
-//! to handle the effect.
+//! The walk interprets the body abstractly, in two passes. If it does not understand a use of evidence, it assumes that
+//! this use handles the effect.
 
 mod discarded;
 mod expressions;
@@ -53,7 +53,7 @@ pub(super) fn check(
         returns_evidence: false,
     };
     walk.body(part, body);
-    // The first pass has found out which effects are consumed on some path.
+    // The second pass needs to know which effects are consumed on some path, which the first pass has collected.
     if !walk.consumed_somewhere.is_empty() {
         (walk.state, walk.pass) = (State::default(), Pass::Second);
         walk.body(part, body);
@@ -65,7 +65,7 @@ pub(super) fn check(
 enum Pass {
     /// Warns about mistakes that are visible locally.
     First,
-    /// Warns about effects that stay.
+    /// Warns about effects that are left behind.
     Second,
     /// Emits nothing. The first iteration of a loop only computes the initial state of the second.
     Silent,
@@ -78,11 +78,11 @@ struct Walk<'a> {
     calls: Vec<Call>,
     /// The ID of each call, by the address of its syntax node.
     call_ids: HashMap<usize, CallId>,
-    /// The parsed branches of each macro, by its address. Caching keeps the addresses of their nodes stable.
+    /// The parsed branches of each macro, by its address. Parsing only once keeps the keys of `call_ids` stable.
     parsed_branches: HashMap<usize, Rc<Option<Branches>>>,
     /// The effects that a step consumes on some path.
     consumed_somewhere: BTreeSet<CallId>,
-    /// The effects that a loop consumes in every iteration. The borrow checker already rejects that.
+    /// The effects that a loop consumes in every iteration. They get no warning, as rustc already rejects the loop.
     consumed_in_each_iteration: BTreeSet<CallId>,
     state: State,
     jumps: Vec<JumpTarget>,
@@ -309,7 +309,8 @@ impl Walk<'_> {
         if self.pass == Pass::Second && !is_error(expr, self.in_return) {
             self.state.refused(&self.calls, &value.hides);
             let tokens = without_calls(expr).to_token_stream();
-            // A return value that mentions an effect reports it to the caller, unless its consumer was refused.
+            // If the return value mentions an effect, the caller learns of it, so do not warn. The exception is an
+            // effect whose consuming step was refused.
             let names = self.state.names.iter().filter(|(name, _)| mentions(tokens.clone(), name));
             let reported: BTreeSet<CallId> = names.flat_map(|(_, value)| value.all()).chain(value.all()).collect();
             self.check_left_behind(expr.span(), |state, call| state.live[&call].is_some() || !reported.contains(&call));

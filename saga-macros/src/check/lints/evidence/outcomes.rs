@@ -18,7 +18,8 @@ impl Outcomes {
         Outcomes((0..1 << parts).map(outcome).collect())
     }
 
-    /// Returns the combinations that may match `pat`, and removes those that must, because they reach no later arm.
+    /// Returns the combinations that may match `pat`. Removes the ones that certainly match, because they reach no
+    /// later arm.
     pub(super) fn take(&mut self, pat: &Pat) -> Outcomes {
         let matched = Outcomes(self.0.iter().filter(|outcome| fit(pat, outcome).may).cloned().collect());
         self.0.retain(|outcome| !fit(pat, outcome).must);

@@ -9,7 +9,6 @@ use proc_macro2::{Span, TokenStream};
 use std::collections::{BTreeMap, BTreeSet};
 use syn::{Expr, Ident, Pat, PatTuple, Path};
 
-/// An index into the list of calls.
 pub(super) type CallId = usize;
 
 /// A call of a step or a part, a wait, or a macro with branches.
@@ -19,7 +18,7 @@ pub(super) struct Call {
     pub(super) step: Option<Path>,
     /// The last variable that was bound to its evidence.
     pub(super) name: Option<String>,
-    /// The effects that it consumes. They remain if it is refused.
+    /// The effects that this call consumes. They are left behind if the call is refused.
     pub(super) left: BTreeSet<CallId>,
     /// The effects whose evidence it borrows.
     pub(super) borrows: BTreeSet<CallId>,
@@ -62,12 +61,11 @@ pub(super) struct Value {
     pub(super) is_list: bool,
     /// Whether it is only a part of a list, so that consuming it leaves the other effects.
     pub(super) is_partial: bool,
-    /// Whether an item was removed from this list. Code that removes a second one is assumed to handle them all.
+    /// Whether an item was removed from this list. Code that removes a second item is assumed to handle all items.
     pub(super) picked: bool,
 }
 
 impl Value {
-    /// Returns the union of both values.
     pub(super) fn and(mut self, other: Value) -> Value {
         self.evidence.extend(other.evidence);
         self.results.extend(other.results);
@@ -106,21 +104,22 @@ impl Value {
 /// The state at one point of the body.
 #[derive(Debug, Clone, Default)]
 pub(super) struct State {
-    /// Whether the point is unreachable.
     pub(super) unreachable: bool,
-    /// The effects that exist and are not consumed, each with the refused call that would have consumed it, if any.
+    /// The effects that exist and are not consumed. The value is the call that would have consumed the effect but was
+    /// refused, if any.
     pub(super) live: BTreeMap<CallId, Option<CallId>>,
-    /// The existing effects that were created with borrowed evidence, whether or not a variable holds them.
+    /// The existing effects of calls that borrowed other evidence. They are listed even if no variable holds them.
     pub(super) dependent: BTreeSet<CallId>,
     /// Effects that were not chosen, as in `let best = if .. { ritz } else { savoy };`. No variable holds them.
     pub(super) unchosen: BTreeSet<CallId>,
-    /// Effects whose evidence was dropped because another branch was refused, each with its warning for a path that
-    /// returns `Ok`.
+    /// Effects whose evidence was dropped because another branch was refused. Each has the warning to emit if the path
+    /// goes on to return `Ok`.
     pub(super) abandoned: BTreeMap<CallId, (Span, Warning)>,
     pub(super) names: BTreeMap<String, Value>,
-    /// Variables that still hold an effect on one path, while another path has moved it to another variable.
+    /// Variables that still hold an effect's evidence on one path, although another path has moved it to a different
+    /// variable.
     pub(super) left_in: BTreeMap<String, CallId>,
-    /// The effects from `left_in` whose variable has gone out of scope, with its name.
+    /// The effects from `left_in` whose variable has gone out of scope, each with the name of that variable.
     pub(super) ended_in: BTreeMap<CallId, String>,
 }
 
@@ -178,8 +177,8 @@ impl State {
         (state, value)
     }
 
-    /// Finds variables that only some paths move. After `if *next < *best { undo(cx, best).await?; best = next;
-    /// }`, the other path still has `next`.
+    /// Finds variables that are moved on only some paths. For example, after `if *next < *best { undo(cx, best).await?;
+    /// best = next; }`, the implicit `else` path still holds `next`.
     fn left_on_one_path(paths: &[(State, Value)]) -> Vec<(String, CallId)> {
         let paths: Vec<&State> = paths.iter().map(|(path, _)| path).filter(|path| !path.unreachable).collect();
         let is_moved = |name: &String, effect: &CallId| {
@@ -204,7 +203,7 @@ impl State {
             None => Value { evidence: BTreeSet::from([*call]), ..Value::default() },
         };
         let new = results.iter().map(of).fold(Value::default(), Value::and);
-        // An earlier test of the same result may have followed its refusal.
+        // An earlier test of this result may have assumed a refusal, and marked the effects that it consumes as live.
         self.live.retain(|_, refused| refused.is_none_or(|call| !results.contains(&call)));
         self.live.extend(new.all().into_iter().map(|call| (call, None)));
         self.dependent.extend(new.all().into_iter().filter(|call| !calls[*call].borrows.is_empty()));
@@ -264,7 +263,7 @@ impl State {
                 let of: BTreeSet<CallId> = value.all().into_iter().chain(value.results.iter().copied()).collect();
                 for call in &of {
                     let known = &mut calls[*call].name;
-                    // A variable that may hold one of several calls does not rename them.
+                    // If the variable may hold one of several calls, keep the names that those calls already have.
                     if of.len() == 1 || known.is_none() {
                         *known = Some(name.ident.to_string());
                     }

@@ -20,8 +20,8 @@ pub(super) fn without_calls(expr: &Expr) -> Expr {
     expr
 }
 
-/// Guesses whether a returned value is an error: `Err(..)`, a macro, or a function with a name such as `reject`. In an
-/// `early` return, every call other than `Ok(..)` counts.
+/// Guesses whether a returned value is an error: `Err(..)`, a macro, or a call of a function with a name such as
+/// `reject`. In an `early` return, every function call other than `Ok(..)` counts as an error.
 pub(super) fn is_error(expr: &Expr, early: bool) -> bool {
     let name = match expr {
         Expr::Call(call) if early => return !is_named(&call.func, &["Ok"]),

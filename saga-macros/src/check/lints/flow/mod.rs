@@ -1,5 +1,5 @@
-//! Warnings whose conditions are `const fn`s of the flow analysis in `saga-model`, evaluated on the definition with its
-//! parts inlined.
+//! Warnings that depend on the flow analysis in `saga-model`. Each condition calls `const fn`s of that analysis, which
+//! rustc evaluates on the definition with its parts inlined.
 //!
 //! Each condition adds to the user's compile time, so this module emits one only where it may be true.
 
@@ -25,7 +25,7 @@ type Emit<'a> = &'a mut dyn FnMut(&TokenStream, TokenStream, &Warning);
 
 /// Emits the warnings. `checks_replies` is false if a dropped reply has already been reported.
 pub(super) fn check(saga: &SagaModel, handle: &Ident, checks_replies: bool, errors: &mut Errors) {
-    // One call may have several nodes, and gets one warning.
+    // One call may have several nodes. Combine their conditions, so that the call gets only one warning.
     let mut places: Vec<(String, Span, Warning, Vec<TokenStream>)> = Vec::new();
     conditions(saga, handle, checks_replies, &mut |at, condition, warning| {
         let place = place_of(at) + &warning.text;
@@ -62,14 +62,14 @@ fn conditions(saga: &SagaModel, handle: &Ident, checks_replies: bool, emit: Emit
         }
     }
     repeated::conditions(saga, handle, emit);
-    // Only a saga knows whether a deadline or a race ends the wait.
+    // Skip parts, because a part cannot know whether its caller's deadline or race ends the wait.
     let has_no_end = !saga.is_part && !saga.settings.has("deadline");
     for compound in graph.compounds.iter().filter(|compound| has_no_end && may_wait_forever(graph, compound.node)) {
         let node = compound.node;
         emit(&compound.at, quote!(waits_after_a_failure(#node)), &messages::WAITS_AFTER_A_FAILURE);
         emit(&compound.at, quote!(waits_after_a_rejection(#node)), &messages::WAITS_AFTER_A_REJECTION);
     }
-    // A part does not know what follows it.
+    // Skip parts, because a part cannot know whether its caller may fail later.
     let returns_an_error = graph.nodes.iter().any(|node| matches!(node.kind, Kind::Return(Returned::Err)));
     let can_fail = !saga.is_part && (returns_an_error || saga.settings.has("deadline"));
     let answers = graph.sites().any(|(_, site)| graph.is_call_of(site, "answer_request"));
@@ -158,14 +158,14 @@ fn retried(graph: &Graph, retries: &[Loop], index: usize, site: &Site, handle: &
     }
     emit(at, quote!(can_be_undone(#index) && __ORDER.#is_retried), &messages::completed_and_retried(at, handle));
     emit(at, quote!(stays(#index) && __ORDER.#is_retried), &messages::irreversible_retried(at));
-    // A search should leave one effect, whichever item it finds.
+    // A loop that tries items until one succeeds should leave only that item's effect.
     if !site.repeats && failing.any(|head| graph.stateless_loops.contains(head)) {
         emit(at, quote!(is_kept_by_a_search(#index)), &messages::kept_by_a_search(at, handle));
     }
 }
 
-/// Returns the other `again` nodes that advance a counter which `inputs` passes on unchanged. Empty if `inputs`
-/// advances a counter itself.
+/// If this `again` passes a counter on unchanged, returns the other `again` nodes that advance that counter. Returns
+/// none if `inputs` advances any counter.
 fn ends_that_advance<'a>(graph: &'a Graph, inputs: &'a [NextInput]) -> impl Iterator<Item = usize> + 'a {
     let is_left_out = |pair: (&NextInput, &NextInput)| pair == (&NextInput::Same, &NextInput::Advanced);
     let advances = move |node: &usize| matches!(&graph.nodes[*node].kind, Kind::Again { inputs: other } if inputs.iter().zip(other).any(is_left_out));
@@ -179,7 +179,7 @@ fn may_fall_back(graph: &Graph, index: usize) -> bool {
         && (index + 1..graph.nodes.len()).any(|later| graph.is_site(later))
 }
 
-/// Returns the nodes of each loop that has an exit other than its head or an error. Only such a loop can be a retry.
+/// Returns the nodes of each loop that can exit early without an error. Only such a loop can be a retry loop.
 fn loops_with_an_early_exit(graph: &Graph) -> Vec<Loop> {
     let edges =
         graph.nodes.iter().enumerate().flat_map(|(from, node)| node.next.iter().map(move |edge| (from, edge.to)));

@@ -1,5 +1,5 @@
-//! Finds the calls in a loop whose value only overwrites that of an earlier iteration. The flow analysis then decides
-//! whether the earlier effect still exists.
+//! Finds calls in a loop whose value just overwrites the value from an earlier iteration. The flow analysis then
+//! decides whether the earlier effect still exists.
 
 use crate::model::{all_names, branch_blocks, child_called, names, step_called};
 use crate::syntax::{mentions, place_of};
@@ -29,7 +29,7 @@ struct Finder<'a> {
     body: &'a Block,
     /// The variables in scope, each with the callee that produced its value. The last binding of a name counts.
     sources: Vec<(String, Option<Path>)>,
-    /// The enclosing loops that the current block does not exit, each as text and with the names that it binds.
+    /// The source text and the bound names of each enclosing loop, except loops that the current block exits.
     loops: Vec<(String, Vec<String>)>,
     found: Vec<Overwrite>,
 }

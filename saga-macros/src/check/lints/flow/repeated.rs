@@ -19,7 +19,7 @@ pub(super) fn conditions(saga: &SagaModel, handle: &Ident, emit: Emit<'_>) {
 
 fn same_inputs(saga: &SagaModel, handle: &Ident, emit: Emit<'_>) {
     let graph = saga.checked();
-    // Each condition adds compile time, most of all for identical inputs, so their number is limited.
+    // Limit the number of conditions, because each adds compile time. Those for calls with identical inputs cost most.
     let (mut twin_budget, mut other_budget) = (8, 64);
     for (position, (index, call)) in graph.inputs.iter().enumerate() {
         let node = &graph.nodes[*index];
@@ -33,12 +33,13 @@ fn same_inputs(saga: &SagaModel, handle: &Ident, emit: Emit<'_>) {
             .filter(|(other, _)| is_part && part_at(*other) == part_at(*index) && is_another_call(*other))
             .peekable();
         let is_the_first = of_this_part.peek().is_none();
-        // With other arguments, a part is meant to do all of its work again.
+        // A second call of a part counts as a copy only with the same arguments. With different ones, repeating it is
+        // intended.
         let is_a_copy = call.is_unused && of_this_part.any(|(_, earlier)| terms(earlier) == terms(call));
         let has_a_twin = earlier
             .iter()
             .any(|(other, earlier)| graph.calls_the_same(*other, *index) && terms(earlier) == terms(call));
-        // Calls that a version removes have their own warning.
+        // If `!since(..)` removes code, a separate warning covers the repeated calls.
         let is_candidate = (has_a_twin || position > 0 && !saga.parts().is_empty())
             && graph.removing.is_empty()
             && if is_part { is_the_first || is_a_copy } else { call.is_unused };
@@ -68,7 +69,7 @@ fn shared_with_a_child(graph: &Graph, emit: Emit<'_>) {
                 _ => None,
             }
         });
-        // Each pair adds compile time.
+        // Limit the pairs, because each adds compile time.
         for (other, step, child) in pairs.take(4) {
             let warning = messages::also_in_a_child(&graph.nodes[*step].at, &graph.nodes[*child].at);
             emit(&graph.nodes[*index].at, quote!(repeats_in_a_child(#index, #other)), &warning);
@@ -81,7 +82,7 @@ fn overwritten_values(saga: &SagaModel, handle: &Ident, emit: Emit<'_>) {
     let has_a_loop = graph.nodes.iter().enumerate().any(|(from, node)| node.next.iter().any(|edge| edge.to < from));
     for found in saga.body.iter().filter(|_| has_a_loop).flat_map(|body| overwritten::find(handle, body)) {
         for (index, node) in graph.nodes.iter().enumerate().filter(|(_, node)| place_of(&node.at) == found.place) {
-            // A loop that neither waits nor handles a refusal is meant to make all of its effects.
+            // If a loop neither waits nor handles a refusal, the effect of every iteration is intended.
             if !found.waits && !graph.handles_a_refusal(index) {
                 continue;
             }

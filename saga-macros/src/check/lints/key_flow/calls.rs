@@ -56,7 +56,7 @@ const PRESERVING: &[&str] = &[
     "unwrap_or_default",
 ];
 
-/// Methods that keep their receiver, and whose arguments go into an error or a log.
+/// Methods that pass their receiver through, and use their arguments only for an error or a log.
 const REPORTING: &[&str] =
     &["context", "expect", "inspect_err", "instrument", "map_err", "ok_or", "ok_or_else", "with_context"];
 
@@ -168,7 +168,7 @@ impl Reader {
                 self.store(&call.receiver, Value::any(arguments), |old, new| Value::any([old, new]).unbounded())
             }
             "push" | "extend" | "extend_from_slice" if self.variable(&call.receiver).is_some() => {
-                // Only a `String` has a known length. Another collection may be an outbox.
+                // Only a `String` has a known length. Other collections may be outboxes, so the item counts as sent.
                 let item = Value::concat(arguments).placed(Role::named_by(&call.receiver).min(Role::Unknown));
                 if receiver.len.is_some() {
                     self.append(&call.receiver, item);
@@ -243,7 +243,7 @@ impl Reader {
                 (text.cut(at, first.and_then(|range| self.kept_by(range))), kept)
             }
             ("pop" | "remove", _) if is_split => (self.part(text, at), None),
-            // Outside a loop, this only removes a trailing separator.
+            // Outside a loop, assume that this only removes a trailing separator.
             ("pop" | "remove", _) => {
                 match self.shortens_to.filter(|_| self.variable(&call.receiver) < Some(self.outside_the_loop)) {
                     Some(kept) => (Value::default(), kept),
@@ -277,14 +277,15 @@ impl Reader {
         let parameters = file.and_then(|file| file::parameters(file, function, receiver.is_some()));
         let parameters = parameters.filter(|parameters| parameters.len() == arguments.len()).unwrap_or_default();
         let role = receiver.map_or(Role::Unknown, Role::named_by).around(Role::of(&function.to_string()));
-        // `description(text)` names its argument, but `post_comment(key, text)` names none.
+        // The function's name describes the argument of `description(text)`, but not those of
+        // `post_comment(key, text)`.
         let role = if arguments.len() == 1 { role } else { role.around(Role::Unknown) };
         let of_parameter = |index: usize| parameters.get(index).map_or(Role::Unknown, |name| Role::of(name));
         arguments.into_iter().enumerate().map(|(index, value)| value.placed(of_parameter(index)).placed(role)).collect()
     }
 
-    /// Records a hash. Hashing a truncated key is as bad as sending it, while the hash of a whole request is a
-    /// signature.
+    /// Records that the arguments are hashed. A truncated key still counts as sent, because hashing does not repair it.
+    /// So does a key inside a request, because that hash is a signature.
     fn hash(&mut self, arguments: Vec<Value>, at: impl FnOnce() -> Span) {
         let mut input = Value::any(arguments);
         let all = input.keys.len();

@@ -29,7 +29,7 @@ impl Reader {
         {
             let text = self.format(template, arguments);
             let [target] = target else { return text };
-            // Only a `String` has a known length. Another target may be a socket.
+            // Only a `String` has a known length. Any other target may be a socket.
             if self.value(target).len.is_none() && self.variable(target).is_some() {
                 self.send(vec![text.clone()]);
             }

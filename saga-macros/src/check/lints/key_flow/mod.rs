@@ -38,7 +38,7 @@ pub(in crate::check) struct Sent {
 /// A key that is sent.
 pub(super) struct Use {
     pub(super) key: Key,
-    /// Identifies the call, and so is the same for all of its arguments.
+    /// The ID of the call that sends the key. All arguments of a call share it.
     pub(super) call: usize,
     pub(super) argument: usize,
 }
@@ -62,7 +62,7 @@ impl Sent {
             reader.block(&body);
             reader.sent
         };
-        // Each signature costs a search of the file, and matters only if a key is truncated.
+        // Looking up a callee's parameter names searches the file, so do that only if a key is truncated.
         let sent = read(false);
         if sent.uses.iter().any(|sent| sent.key.cut.is_some()) { read(true) } else { sent }
     }
@@ -73,7 +73,6 @@ impl Sent {
     }
 }
 
-/// A value that is fixed at compile time.
 #[derive(Clone)]
 enum Constant {
     Number(usize),
@@ -89,14 +88,13 @@ struct Variable {
 #[derive(Default)]
 struct Reader {
     file: Option<Rc<File>>,
-    /// The maximum length of a long key.
     long_key: usize,
     reads_signatures: bool,
     /// The variables in scope, the innermost last.
     variables: Vec<Variable>,
     /// `Some` inside a loop that may shorten a string, with the final length if it is known.
     shortens_to: Option<Option<usize>>,
-    /// The number of variables declared before that loop. Later ones are initialized in each iteration.
+    /// The number of variables declared before that loop. Later variables are reinitialized in each iteration.
     outside_the_loop: usize,
     /// The source of IDs for calls, and for the parts of split keys.
     counter: usize,
@@ -205,7 +203,8 @@ impl Reader {
         match binary.op {
             BinOp::Add(_) => return Value::concat(vec![left, right]),
             BinOp::AddAssign(_) => self.append(&binary.left, right),
-            // A check may look for the key in a reply: `payment.reference == cx.effect_key()`.
+            // Comparing counts as sending, because a check may look for the key in a reply:
+            // `payment.reference == cx.effect_key()`.
             BinOp::Eq(_) | BinOp::Ne(_) if left.literal.is_none() && right.literal.is_none() => {
                 self.send(vec![left, right]);
             }
@@ -310,8 +309,8 @@ impl Reader {
         self.variables.iter().rposition(|variable| variable.name == name)
     }
 
-    /// Combines `value` with the content of a variable. Any other place may be a field of a request, and counts as
-    /// sent.
+    /// Combines `value` with the content of the variable `place`. If `place` is not a variable, it may be a field of a
+    /// request, so `value` counts as sent.
     fn store(&mut self, place: &Expr, value: Value, combine: impl FnOnce(Value, Value) -> Value) {
         match self.variable(place) {
             Some(at) => {
@@ -343,7 +342,7 @@ impl Reader {
         }
     }
 
-    /// Evaluates a list. A literal or a constant names the value after it: `("Idempotency-Key", key)`.
+    /// Evaluates a list. A literal or a constant sets the role of the next value, as in `("Idempotency-Key", key)`.
     fn arguments<'a>(&mut self, list: impl IntoIterator<Item = &'a Expr>) -> Vec<Value> {
         let mut name = None;
         let mut values = Vec::new();
@@ -380,7 +379,7 @@ impl Reader {
             Constant::Path(path) => self.constant(&file::constant(self.file.as_ref()?, path.get_ident()?)?),
             Constant::Number(_) => None,
         };
-        // The limit ends a cycle of constants.
+        // Limit the depth, in case the constants form a cycle.
         std::iter::successors(self.constant(expr), definition).take(8).last()
     }
 

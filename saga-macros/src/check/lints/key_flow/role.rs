@@ -43,8 +43,8 @@ const DESCRIPTIONS: &[&str] = &[
 ];
 
 impl Role {
-    /// Returns the role of a name in any case convention. Of several known words the last counts, as it is usually the
-    /// noun.
+    /// Returns the role of a name in any case convention. If the name has several known words, the last one counts,
+    /// because it is usually the noun.
     pub(super) fn of(name: &str) -> Role {
         let mut spaced = String::new();
         let mut is_in_word = false;
@@ -89,7 +89,7 @@ impl Role {
         }
     }
 
-    /// Returns the role of a value with the role `inner` that is nested in this one.
+    /// Returns the role of a value that has the role `inner` and is nested in a value of this role.
     pub(super) fn around(self, inner: Role) -> Role {
         if self == Role::Metadata { self } else { inner }
     }

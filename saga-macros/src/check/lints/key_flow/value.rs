@@ -4,7 +4,6 @@ use super::role::Role;
 use proc_macro2::Span;
 use syn::Path;
 
-/// The source of a key.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(in crate::check) enum Origin {
     /// `key` or `undo_key`.
@@ -38,11 +37,10 @@ impl Form {
     }
 }
 
-/// The truncation of a key.
 #[derive(Clone, Copy)]
 pub(in crate::check) struct Cut {
     pub(in crate::check) at: Span,
-    /// The ID of a part between separators, such as the run ID. `None` for other truncations.
+    /// If the key was split at separators, a unique number for the selected part. `None` for other truncations.
     pub(in crate::check) part: Option<usize>,
 }
 
@@ -77,7 +75,8 @@ impl Key {
         Key { origin, form, cut: None, role: Role::Unknown, is_placed: false, shape, end }
     }
 
-    /// Marks the key as truncated. A description keeps its role, but a part of a `reference` is not that reference.
+    /// Marks the key as truncated. It loses the role `Key` or `Identity`, because part of a reference is not that
+    /// reference.
     pub(super) fn truncate(&mut self, cut: Cut) {
         self.cut.get_or_insert(cut);
         self.role = self.role.min(Role::Unknown);
@@ -105,7 +104,7 @@ impl Value {
         Value { keys: values.into_iter().flat_map(|value| value.keys).collect(), ..Value::default() }
     }
 
-    /// Merges alternatives. A key that is whole in only some of them counts as truncated.
+    /// Merges alternative values. A key that is truncated in any of them counts as truncated.
     pub(super) fn either(values: impl IntoIterator<Item = Value>) -> Value {
         let mut value = Value::any(values);
         if value.keys.iter().any(|key| key.shape == Shape::Text && key.cut.is_some()) {
@@ -174,9 +173,9 @@ impl Value {
         self
     }
 
-    /// Applies the role of the variable that holds this value. The name `key` adds no information about a whole key.
+    /// Applies the role that the variable's name suggests. A name such as `key` is ignored unless a key is truncated.
     pub(super) fn stored(mut self, variable: &str) -> Value {
-        // Keeps `text = text + &text` from doubling the work with each statement.
+        // Cap the number of keys, which would otherwise double with each `text = text + &text`.
         self.keys.truncate(64);
         if !self.keys.is_empty() {
             let role = Role::of(variable);
