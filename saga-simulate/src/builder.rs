@@ -95,8 +95,9 @@ impl<S: SagaType, P> Explore<S, P> {
         self
     }
 
-    /// Also simulates operators, providers and other runs: reports, disputes, pauses, rewinds, review decisions,
-    /// answers, competing runs, adoption and archiving. Enables limits, and checks the related invariants.
+    /// Also simulates the actions of operators, providers and other runs. These *events* are reports, disputes, pauses,
+    /// rewinds, review decisions, answers, competing runs, adoption and archiving. Enables the steps' limits, and
+    /// checks the related invariants.
     ///
     /// Each schedule has up to one such event in addition to its faults; see [`Explore::events`]. To simulate deploys,
     /// use [`Explore::deploy_from`].
@@ -107,7 +108,7 @@ impl<S: SagaType, P> Explore<S, P> {
 
     /// Like [`Explore::everything`], with up to this many events per schedule.
     ///
-    /// Responses that a run asks for, such as review decisions, do not count. Random schedules have no bound.
+    /// Responses that a run asks for, such as review decisions, do not count. Random schedules ignore this bound.
     pub fn events(mut self, events: usize) -> Self {
         self.setup.events = Some(events);
         self
@@ -132,8 +133,8 @@ impl<S: SagaType, P> Explore<S, P> {
         self.old_child::<Old>()
     }
 
-    /// Adds the version of a child that the workers have before a deploy, in place of the one from [`Explore::child`].
-    /// Implies [`Explore::everything`].
+    /// Registers the version of a child that old workers run, instead of the version from [`Explore::child`]. Implies
+    /// [`Explore::everything`].
     pub fn old_child<Old: RunsOn<P>>(mut self) -> Self
     where
         P: Send + Sync + 'static,
@@ -165,8 +166,8 @@ impl<S: SagaType, P> Explore<S, P> {
         self
     }
 
-    /// Starts the run as `StartRun::inside` does: alone, or in one commit with a signal or a cancel. The caller may die
-    /// before its commit or miss the response, and then retries its transaction.
+    /// Starts the run as `StartRun::inside` does, either by itself or in one commit with a signal or a cancel. The
+    /// caller may die before its commit or miss the response, and then retries its transaction.
     pub fn in_a_transaction(mut self) -> Self {
         if !matches!(self.setup.starter, Starter::Caller(_)) {
             self.setup.starter = Starter::Caller(None);
@@ -181,10 +182,10 @@ impl<S: SagaType, P> Explore<S, P> {
         self
     }
 
-    /// Starts the saga from a cron schedule, at two times a minute apart.
+    /// Starts the saga from a cron schedule that fires twice, one minute apart.
     ///
-    /// Workers may die or stall while they start the runs. The simulator checks that each time gets a run as `overlap`
-    /// requires. The second run is in [`End::children`].
+    /// Workers may die or stall while they start the runs. The simulator checks that runs are started or skipped as
+    /// `overlap` requires. The second run is in [`End::children`].
     #[cfg(feature = "schedules")]
     pub fn on_a_schedule(mut self, overlap: saga_model::schedule::Overlap) -> Self {
         self.setup.starter = Starter::Schedule(overlap);
@@ -253,7 +254,8 @@ impl<S: SagaType, P> Explore<S, P> {
 
     /// Sets the duration of a worker's lease. The default is one hour.
     ///
-    /// When a worker dies, any shorter time limit of a step expires before another worker takes over.
+    /// When a worker dies, the next one takes over only after the lease expires. Any shorter time limit of a step has
+    /// expired by then.
     pub fn lease(mut self, lease: Duration) -> Self {
         self.setup.lease = lease;
         self
@@ -304,8 +306,8 @@ impl<S: SagaType, P: Send + Sync + 'static> Explore<S, P> {
     /// Runs a single schedule, such as [`Counterexample::schedule`].
     ///
     /// # Errors
-    /// Fails like [`Explore::run`], and also if a choice in the schedule is impossible at its point or is never
-    /// reached.
+    /// Fails like [`Explore::run`]. Also fails if the schedule lists a choice that is impossible at its choice point,
+    /// or a choice point that is never reached.
     pub fn replay(self, schedule: &str) -> Result<Summary, Box<Counterexample>>
     where
         S: RunsOn<P>,

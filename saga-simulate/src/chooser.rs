@@ -19,7 +19,7 @@ pub(crate) enum Strategy {
     HappyPath,
     /// A random option, with faults made rare. Holds the generator's state.
     Random(u64),
-    /// The message with this index whenever it can arrive, and otherwise the first option.
+    /// Delivers the message with this index whenever it can arrive, and otherwise picks the first option.
     Always(usize),
 }
 
@@ -42,22 +42,19 @@ struct ChooserState {
     disturbed: HashSet<(RunId, CallNumber, Phase)>,
     /// Attempt outcomes that may not be in the journal yet, each with its worker, in order of completion.
     ended: Vec<(u32, RunId, CallNumber, Outcome)>,
-    /// The steps that were attempted.
     tried: BTreeSet<&'static str>,
 }
 
-/// A shared handle to the choices of one execution.
 #[derive(Debug, Clone)]
 pub(crate) struct Chooser {
     inner: Arc<Mutex<ChooserState>>,
-    /// Wakes the driver.
     pub(crate) wake_driver: Arc<Notify>,
     known: Option<(ExploredStates, Budget)>,
     first_new: usize,
 }
 
 impl Chooser {
-    /// `known` holds the explored states and the budget left after the schedule. It enables pruning.
+    /// `known` enables pruning. It holds the explored states, and the budget that is left after the schedule.
     pub(crate) fn new(schedule: &Schedule, strategy: Strategy, known: Option<(ExploredStates, Budget)>) -> Chooser {
         let inner = ChooserState { schedule: schedule.0.iter().copied().collect(), strategy, ..Default::default() };
         let first_new = schedule.first_new();
@@ -68,7 +65,8 @@ impl Chooser {
         self.inner.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Whether the schedule is exhausted. An earlier execution has already checked everything before that point.
+    /// Whether the execution has passed the schedule's last choice. An earlier execution has already checked everything
+    /// before that point.
     pub(crate) fn is_past_schedule(&self) -> bool {
         self.inner().visited.len() >= self.first_new
     }
@@ -77,7 +75,7 @@ impl Chooser {
         self.known.is_some() && self.is_past_schedule()
     }
 
-    /// Whether a counted event can be chosen at the next choice point. Listing the possible events is expensive.
+    /// Whether a non-free event can be chosen next. Callers check this first, because listing the events is slow.
     pub(crate) fn allows_event(&self) -> bool {
         let inner = self.inner();
         let number = inner.visited.len();
@@ -185,7 +183,7 @@ impl Chooser {
         known.map(|(_, _, call, outcome)| (*call, outcome.clone())).collect()
     }
 
-    /// Whether no fault and no counted event has occurred.
+    /// Whether every choice so far was free, that is, neither a fault nor an event that counts against the bound.
     pub(crate) fn is_happy_path(&self) -> bool {
         !self.has_taken(|choice| !choice.is_free())
     }

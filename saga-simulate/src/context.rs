@@ -55,7 +55,6 @@ pub(crate) struct Context {
     pub(crate) encoding: Encoding,
     /// Whether events and their invariants are enabled.
     pub(crate) has_events: bool,
-    /// Whether a cron schedule starts the runs.
     pub(crate) is_scheduled: bool,
     /// The delay with which a program starts the run.
     pub(crate) delay: Option<Duration>,
@@ -103,7 +102,7 @@ impl Context {
     pub(crate) async fn disconnect(&self, worker: u32) {
         self.excuse_lost_worker();
         self.chooser.disconnect(worker, self.lease * 2);
-        // Drop the leases immediately. A simulated lease is so long that every step would time out first.
+        // Drop the leases now. Simulated leases are so long that every step would time out before they expire.
         self.workers().get(worker as usize - 1).into_iter().for_each(|engine| engine.lose_leases());
         self.chooser.gate(worker).await;
     }
@@ -144,14 +143,14 @@ impl Context {
             let is_endless =
                 self.definitions.get(&*row.definition.saga).is_some_and(|definition| definition.is_endless());
             let turn = if is_endless { self.with_run(row.run, |run| run.turn).await.unwrap_or(1) } else { 1 };
-            // Two runs can start at the same virtual time.
+            // Two runs can start at the same virtual time, so the turn and the key break ties.
             rows.push(((!row.key.starts_with(KEY), row.created, turn), row));
         }
         rows.sort_by(|(left, one), (right, other)| (left, &one.key).cmp(&(right, &other.key)));
         rows.into_iter().map(|(_, row)| row).collect()
     }
 
-    /// Returns all runs with their journals, in the same order.
+    /// Returns all runs with their journals, in the order of [`Context::run_rows`].
     pub(crate) async fn runs(&self) -> Runs {
         let mut runs = Vec::new();
         for row in self.run_rows().await {
@@ -224,7 +223,6 @@ impl Context {
         self.declarations(run)?.limits.get(step).copied()
     }
 
-    /// Returns the contract of the step with this name in a run's saga.
     pub(crate) fn contract_named(&self, run: &Run, step: &str) -> Option<&'static StepContract> {
         self.definitions.get(&*run.saga)?.step(step)
     }

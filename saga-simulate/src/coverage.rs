@@ -1,4 +1,4 @@
-//! The features that a saga uses and an exploration left out, so that a passing test does not overstate its coverage.
+//! The features that a saga uses but the simulation skipped, so that a passing test does not overstate its coverage.
 
 use super::declarations::Declarations;
 use super::events::competitors;
@@ -20,7 +20,7 @@ pub(crate) fn skipped(sagas: &SagaSet, setup: &Setup, occurred: &BTreeMap<&str, 
     let is_off = setup.events.is_none();
     let searches_events = setup.events.is_some_and(|events| events > 0);
     let never = |event: &str| !occurred.keys().any(|name| name.starts_with(event));
-    // With a bound of 0, counted events happen only in random walks.
+    // With `.events(0)`, only random schedules have events, so check whether this event actually occurred.
     let lacks = |event: &str| !searches_events && never(event);
     let has_answers = any(&|saga| !saga.asked.is_empty());
     let is_scheduled = !setup.starter.is_program();

@@ -36,7 +36,7 @@ pub(crate) const MAX_CHOICE_POINTS: usize = 1_000;
 /// How long to wait for late requests after all runs are idle.
 const DRAIN_TIME: Duration = Duration::from_secs(3_600);
 
-/// The workers count as idle after this long without a commit. It is longer than an undisturbed attempt.
+/// The workers count as idle after this long without a commit. An attempt without a fault takes less time.
 const IDLE: Duration = Duration::from_millis(5);
 
 /// Returns the definitions of a saga and all its descendants, by name.
@@ -134,7 +134,7 @@ impl<'a> Driver<'a> {
         let Simulation { sagas, setup, .. } = simulation;
         let mut definitions = definitions_of(sagas.definition());
         if setup.events.is_some() {
-            // A child runs the version that is registered, which may be a later one than its parent names.
+            // A child runs its registered version, which may be later than the version that its parent refers to.
             definitions.extend(sagas.declarations.iter().rev().map(|saga| (saga.definition.name, saga.definition)));
         }
         let blobs = |above| Encoding::default().with_blobs(Blobs::new(MemoryBlobs::default()).above(above));
@@ -166,11 +166,11 @@ impl<'a> Driver<'a> {
         Driver { simulation, fleet: Fleet::new(context.clone(), setup), context, decided: BTreeSet::new(), seen: 0 }
     }
 
-    /// Runs the schedule to its end. An error is a violation.
+    /// Runs the schedule to its end. Returns an error if an invariant is violated.
     async fn drive(mut self) -> Result<ScheduleEnd, String> {
         self.prepare().await?;
         let chooser = self.context.chooser.clone();
-        // A violation that was reported earlier may be the cause.
+        // Prefer a violation that was reported earlier, because it may have caused this one.
         let first_violation = |violation| chooser.violation().unwrap_or(violation);
         loop {
             chooser.violation().map_or(Ok(()), Err)?;
@@ -221,7 +221,7 @@ impl<'a> Driver<'a> {
     /// Returns when a worker must claim the run, or `None` if only an external input can advance it.
     async fn due(&self, row: &RunRow) -> Option<Timestamp> {
         let context = &self.context;
-        // A healthy worker renews its leases.
+        // A run that a healthy worker holds never needs a claim, because that worker renews its leases.
         let due = row.due.filter(|_| !context.has_healthy_worker(row) && context.record().can_be_claimed(row))?;
         if !context.pace().is_polling(row.run) {
             return Some(due);
@@ -317,14 +317,16 @@ impl<'a> Driver<'a> {
                 return false;
             }
             if self.context.pace().is_polling(row.run) {
-                // It waits for an `alone` key, whose holder may be waiting for a message.
+                // The run is waiting for an `alone` key. It may be idle, because the key's holder may be waiting for a
+                // message.
                 all &= self.due(row).await.is_none();
             } else if row.state == State::Waiting {
                 let Some(waits_forever) = self.respond_to_wait(row).await else { return false };
                 // Keep going, because other runs may need a response too.
                 all &= waits_forever;
             } else if row.due.is_some() {
-                // An unwind that waits for a child has no due time. A quarantined run has one.
+                // The run will be claimed again, for example after a quarantine. An unwind that waits for a child has
+                // no due time.
                 return false;
             }
         }

@@ -106,7 +106,7 @@ impl Simulation {
         let points = execution.visited.len();
         count_schedule(&mut summary, &schedule, &execution)?;
         summary.skipped = coverage::skipped(&self.sagas, &self.setup, &summary.events);
-        // An unreached choice tests nothing: the saga has changed, or the index is wrong.
+        // A choice that is never reached tests nothing. Either the saga has changed, or the choice's index is wrong.
         match schedule.0.iter().find(|(point, _)| *point >= points) {
             Some((point, choice)) => Err(Counterexample::without_schedule(format!(
                 "`{point}={choice}` never happens: this schedule comes to only {points} places, numbered from 0"
@@ -132,7 +132,8 @@ impl Simulation {
         Execution { end: ScheduleEnd::Violation(violation), ..execution }
     }
 
-    /// Fails if the saga waits again after every delivery of an unbounded message, because the search would never end.
+    /// Fails if a message has no `.times(..)` and the saga waits for it again after every delivery. The search would
+    /// never end.
     fn check_messages_are_bounded(&self) -> Result<(), Box<Counterexample>> {
         for (number, message) in self.setup.messages.iter().enumerate().filter(|(_, message)| message.times.is_none()) {
             let execution = self.execute(&Schedule::default(), Strategy::Always(number), None);

@@ -186,13 +186,13 @@ impl FaultInjector {
         }
     }
 
-    /// Whether a check may miss an existing effect: within the settle window, or at any time for a non-idempotent step
-    /// that declares no window.
+    /// Whether a check may miss an existing effect. It may within the `settle` window, and at any time if the step is
+    /// `not_idempotent` and declares no window.
     async fn may_lag(&self, phase: Phase, cx: &AttemptCx) -> bool {
         let (contract, context) = (self.contract(), &self.context);
         let (Phase::Check, Some(verification)) = (phase, contract.verification) else { return false };
         let since = context.with_run(cx.run, |run| run.step(cx.call).and_then(|step| step.doubt)).await.ok().flatten();
-        // A commit after a clock jump has the new time, although its request was sent long before.
+        // Ignore a doubt recorded at a clock jump: it has the new time, but its request was sent long before.
         let since = since.filter(|since| Some(*since) > context.record().jumped_to);
         let in_time = || since.is_some_and(|since| context.now() < since.plus(verification.settle));
         let is_unbounded = !verification.declares_settle() && contract.idempotency == Idempotency::NotIdempotent;
@@ -286,7 +286,7 @@ impl FaultInjector {
         }
         let uses_world = world.is_used_by(contract.name);
         match (&outcome, phase) {
-            // The engine replaces the step's error.
+            // The blob store failed, so the engine reports that error instead of the step's.
             (Outcome::Failed(..), _) if blobs.is_some_and(|blobs| blobs.failure().is_some()) => {}
             (Outcome::Failed(report, None), Phase::Forward) if report.code.as_deref() != Some(UNRECORDABLE) => {
                 self.report_bug(format!(
@@ -387,7 +387,7 @@ fn apply_modelled_effect(world: &super::World, contract: &StepContract, key: &st
 
 fn options(contract: &StepContract, phase: Phase) -> Vec<Choice> {
     if contract.is_transactional() {
-        // Later faults are injected at its commit.
+        // The remaining faults are injected when the transaction commits.
         let mut options = vec![Choice::Go, Choice::Transient, Choice::DieBefore];
         options.extend((phase == Phase::Undo || !contract.retriable).then_some(Choice::Refused));
         return options;

@@ -1,4 +1,4 @@
-//! The workers of one execution. A worker that dies, stalls or stops is replaced, and the newest one starts the run.
+//! The workers of one execution. A worker that dies, stalls or stops is replaced. The newest worker starts the run.
 
 use super::context::Context;
 use super::fault_injector::FaultInjector;
@@ -19,7 +19,7 @@ pub(crate) struct Fleet<'a> {
     /// Worker `n` is at index `n - 1`.
     workers: Vec<(Arc<Engine<()>>, Generation)>,
     starting: Option<JoinHandle<bool>>,
-    /// Whether the run has ever been in the store. It may have been archived.
+    /// Whether the run was ever created. Stays `true` after the run is archived.
     pub(crate) has_started: bool,
 }
 
@@ -91,7 +91,7 @@ impl<'a> Fleet<'a> {
         settings.lease = self.setup.lease;
         settings.renew = self.setup.lease / 2;
         settings.poll = Duration::from_secs(3_600);
-        // With events, a run that waits for a slot would count as late.
+        // Allow enough slots, because with events the invariants would report a run that waits for a slot as late.
         settings.concurrency = if context.has_events { 256 } else { 4 };
         settings.missing_after = Duration::from_secs(86_400);
         let injector = |step: Arc<dyn AnyStep>| -> Arc<dyn AnyStep> {

@@ -8,9 +8,9 @@
 //! (a "place" in messages) with several options. The first option is the happy path. A *schedule* lists the choice
 //! points at which an execution takes another option, so it reproduces that execution exactly.
 //!
-//! `exploration` searches the schedules, cheapest first, and prunes those that reach an explored state (`state_hash`).
-//! `driver` executes one schedule. `store` and `fault_injector` intercept commits and attempts, and ask the `chooser`
-//! which option to take. `invariants` compares the journals with the effects in the [`World`].
+//! `exploration` searches the schedules, starting with the fewest faults, and prunes those that reach an explored state
+//! (`state_hash`). `driver` executes one schedule. `store` and `fault_injector` intercept commits and attempts, and ask
+//! the `chooser` which option to take. `invariants` compares the journals with the effects in the [`World`].
 
 mod builder;
 mod choice;

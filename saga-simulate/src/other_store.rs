@@ -1,7 +1,7 @@
 //! Runs the simulator on a real database.
 //!
 //! Virtual time advances whenever the simulator's runtime is idle, and choice points are numbered in the order in which
-//! they occur. So the database must appear to respond instantly, like the memory store. Each request sets the
+//! they occur. The database must therefore appear to respond instantly, like the memory store. Each request sets the
 //! database's clock, runs on another runtime, and blocks the simulator's thread until it completes.
 
 use saga_model::decide::State;
@@ -24,7 +24,6 @@ use uuid::Uuid;
 
 type Open = Box<dyn Fn(ManualClock) -> StoreFuture<'static, Arc<dyn OperatorStore>> + Send + Sync>;
 
-/// A factory for stores, supplied by the test.
 pub(crate) struct OtherStore {
     pub(crate) runtime: Handle,
     pub(crate) open: Open,
@@ -110,8 +109,8 @@ macro_rules! blocking {
     )*};
 }
 
-/// Forwards everything except `changed` and `news`, which would fire in real time and make schedules nondeterministic,
-/// and `has_one_writer`, because simulated steps open no transaction.
+/// Forwards all methods but three. `changed` and `news` would fire in real time and make schedules nondeterministic.
+/// `has_one_writer` is irrelevant, because simulated steps open no transaction.
 impl Store for Blocking {
     blocking! {
         now() -> Timestamp;

@@ -8,7 +8,7 @@ use saga_store::{Append, Due, LeaseAction};
 use std::collections::HashMap;
 use std::time::Duration;
 
-/// Longer than the period of any rate. A run that has polled this long without progress is blocked by another run.
+/// Longer than any rate limit's period. A run that has polled this long without progress is blocked by another run.
 pub(crate) const HORIZON: Duration = Duration::from_secs(2 * 86_400);
 
 /// Register reads are not throttled for this long after a change.
@@ -16,7 +16,7 @@ const UNTHROTTLED: Duration = Duration::from_millis(50);
 
 #[derive(Debug)]
 pub(crate) struct Pace {
-    /// The number of events and of commits with entries.
+    /// The number of changes so far. Each event and each commit with entries is a change.
     pub(crate) changes: u64,
     changed: Timestamp,
     claimed: Timestamp,
@@ -24,7 +24,7 @@ pub(crate) struct Pace {
     released: HashMap<RunId, Timestamp>,
     /// When each run last polled without progress. Cleared on every change.
     polled: HashMap<RunId, Timestamp>,
-    /// When attempts stop counting against a rate.
+    /// The times at which attempts stop counting against a rate limit.
     rates: Vec<Timestamp>,
 }
 
@@ -79,7 +79,7 @@ impl Pace {
         self.quiet_for(now).min(now.since(self.claimed))
     }
 
-    /// Returns when to claim a run with this stored due time and these timers, or `None` if it would poll forever.
+    /// Returns when to claim a run, given its stored due time and its timers, or `None` if it would poll forever.
     pub(crate) fn due(&self, run: RunId, due: Timestamp, timers: impl Iterator<Item = Timestamp>) -> Option<Timestamp> {
         let Some(&polled) = self.polled.get(&run).filter(|_| self.released.get(&run) == Some(&due)) else {
             return Some(due);

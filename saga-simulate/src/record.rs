@@ -22,7 +22,7 @@ pub(crate) struct Record {
     pub(crate) only_disputed: BTreeSet<Call>,
     /// Calls that must get a review, each with the reason.
     pub(crate) needs_review: Vec<(Call, &'static str)>,
-    /// Calls with a report that the engine cannot distinguish from a contradiction.
+    /// Calls with a report that the engine may legitimately treat as a discrepancy.
     pub(crate) ambiguous: BTreeSet<Call>,
     /// The inbox items of accepted actions, each with the name of its event.
     pub(crate) accepted: Vec<(RunId, u64, &'static str)>,
@@ -32,12 +32,12 @@ pub(crate) struct Record {
     pub(crate) messages: Vec<Sent>,
     /// Runs whose timer expired before a person answered, each with its journal length at that time.
     pub(crate) late_answers: Vec<(RunId, u64)>,
-    /// The waits and reviews for which a response, or no response, has been chosen.
+    /// The waits and reviews that the simulated operator or sender has already responded to or chosen to ignore.
     pub(crate) handled: BTreeSet<(RunId, Topic)>,
     /// The competing runs, and all runs that they have started.
     pub(crate) competitors: BTreeSet<RunId>,
     pub(crate) limited: Vec<LimitedAttempt>,
-    /// The runs that have made calls, and the generation of the worker that wrote their last one.
+    /// The runs that have made calls, each with the generation of the worker that committed its last call.
     pub(crate) active: HashMap<RunId, Generation>,
     pub(crate) rollout: Rollout,
     pub(crate) has_rolled_back: bool,
@@ -48,7 +48,7 @@ pub(crate) struct Record {
     pub(crate) archived: Vec<RunSnapshot>,
     /// Delays until this time are explained by a lost worker, a pause or an outage.
     pub(crate) excused_until: Option<Timestamp>,
-    /// The time after the clock's last jump past a deadline.
+    /// The time to which the clock last jumped, to simulate an expired deadline.
     pub(crate) jumped_to: Option<Timestamp>,
 }
 
@@ -59,7 +59,7 @@ pub(crate) struct Requests {
     pub(crate) applied: Option<(Timestamp, Payload)>,
     /// The times of attempts that definitely failed while no other attempt could take effect.
     pub(crate) failed: Vec<Timestamp>,
-    /// The reports that were sent: the index of the failed attempt, or `None` for the effect.
+    /// The reports that were sent. Each is the index of a failed attempt, or `None` for a report of success.
     pub(crate) reported: BTreeSet<Option<usize>>,
     /// Whether any report reached the run's inbox.
     pub(crate) has_settled: bool,
@@ -95,10 +95,8 @@ pub(crate) struct SagaPause {
 #[derive(Debug, Clone)]
 pub(crate) struct Sent {
     pub(crate) run: RunId,
-    /// Its number in the inbox.
     pub(crate) item: u64,
     pub(crate) message: usize,
-    /// Its deduplication ID.
     pub(crate) id: String,
     /// Whether a rewind has dropped it, so that it must be resent.
     pub(crate) is_dropped: bool,
@@ -181,7 +179,7 @@ impl Record {
         for ((run, call), requests) in &self.provider {
             let failures = (position(run), call, requests.failed.len());
             parts.extend((!requests.failed.is_empty()).then(|| hash(("failed", failures))));
-            // The deduplication IDs of a turn's reports carry over to later turns.
+            // Reports matter in an endless saga, because their deduplication IDs carry over to later turns.
             parts.extend((has_turns && requests.has_settled).then(|| hash(("settled", failures))));
         }
         for missing @ (run, call) in &self.missing {

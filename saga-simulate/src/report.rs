@@ -16,13 +16,13 @@ pub struct Summary {
     pub played: usize,
     /// The number of schedules that were skipped because they lead to an explored state.
     pub pruned: usize,
-    /// The number of distinct states. A state counts once for each remaining fault budget that it is reached with.
+    /// The number of distinct states. A state counts once for each remaining fault budget with which it is reached.
     pub states: usize,
     /// A description of each distinct end, and the number of schedules that reach it.
     pub ends: BTreeMap<String, usize>,
     /// The steps that no schedule reached. They are unreachable, or the test lacks an input, a message or an output.
     pub never_ran: Vec<&'static str>,
-    /// The features that the saga uses or can meet in production, and that the simulation left out.
+    /// The features that the simulation left out, although they can affect the saga in production.
     /// [`Explore::everything`](super::Explore::everything) covers most of them.
     pub skipped: Vec<&'static str>,
     /// The number of executed schedules with each kind of event, by the event's name.
@@ -69,7 +69,6 @@ impl Counterexample {
         Counterexample { fault, schedule: schedule.to_string(), trace }
     }
 
-    /// Creates an error that has no schedule.
     pub(crate) fn without_schedule(fault: String) -> Box<Counterexample> {
         Box::new(Counterexample::new(fault, &Schedule::default(), Vec::new()))
     }

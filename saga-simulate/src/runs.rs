@@ -8,10 +8,8 @@ use saga_store::RunRow;
 use std::ops::Deref;
 use std::sync::Arc;
 
-/// A run's row and its folded journal.
 #[derive(Debug, Clone)]
 pub(crate) struct RunSnapshot {
-    /// The run's index in [`Runs`].
     pub(crate) position: usize,
     pub(crate) row: RunRow,
     pub(crate) run: Arc<Run>,
@@ -64,7 +62,7 @@ impl Runs {
         std::iter::successors(self.by_id(id), |turn| self.by_id(turn.previous_turn?))
     }
 
-    /// Whether the run is `ancestor` or one of its descendants. Detached runs and later turns are not.
+    /// Whether the run is `ancestor` or one of its descendants. Detached runs and later turns are not descendants.
     pub(crate) fn is_within(&self, id: RunId, ancestor: RunId) -> bool {
         self.lineage(id).any(|run| run.id == ancestor)
     }
@@ -78,7 +76,7 @@ impl Runs {
         self.turns_back_from(self.root(id)).last().map_or(id, |first| first.id)
     }
 
-    /// Whether the family still relies on this call: neither it nor a call above it is being undone.
+    /// Whether the family still relies on this call: neither the call nor an enclosing child run is being undone.
     pub(crate) fn relies_on(&self, id: RunId, call: CallNumber) -> bool {
         let mut calls = std::iter::successors(Some((id, call)), |(id, _)| {
             self.by_id(*id)?.parent.map(|parent| (parent.run, parent.call))
@@ -116,14 +114,12 @@ pub(crate) fn effect_key(run: &Run, call: CallNumber) -> String {
     run.step(call).map(key).unwrap_or_default()
 }
 
-/// Returns the saga and the ID of the detached run that a call has started.
 pub(crate) fn detached_by(run: &Run, call: CallNumber) -> Option<(&str, RunId)> {
     let CallState::Value(start) = run.calls.get(call.0 as usize)? else { return None };
     let ValueKind::DetachedStart(saga) = start.kind() else { return None };
     Some((saga, start.value.read().ok()?))
 }
 
-/// Returns the open waits for signals, each with its name.
 pub(crate) fn signal_waits(run: &Run) -> impl Iterator<Item = (CallNumber, &str)> {
     run.open_waits().filter_map(|(call, wait)| match &wait.kind {
         WaitKind::Signal { name, .. } => Some((call, name.as_str())),

@@ -19,7 +19,6 @@ use saga_store::{MemoryStore, Store};
 use std::sync::Arc;
 use std::time::Duration;
 
-/// Wraps a step, for example in a fault injector.
 pub(crate) type Wrap<'a> = &'a dyn Fn(Arc<dyn AnyStep>) -> Arc<dyn AnyStep>;
 
 /// A step that another system has executed: its name, its key, and its output if known.
@@ -27,7 +26,7 @@ pub(crate) type Evidence = (&'static str, String, Option<Payload>);
 
 pub(crate) type Environment<P> = Box<dyn Fn(&World) -> P + Send + Sync>;
 
-/// Builds the worker with this number, which registers all sagas of its generation.
+/// Builds the worker with the given number, and registers all sagas of the given generation on it.
 type BuildWorker = Box<dyn Fn(u32, Generation, Arc<dyn Store>, &World, Wrap<'_>) -> EngineBuilder<()> + Send + Sync>;
 
 /// Decodes the outcome of a run, as the saga's handle does.
@@ -110,7 +109,6 @@ impl SagaSet {
         SagaSet { declarations, old_declarations, build_worker, make_start, old_start, read_outcome }
     }
 
-    /// Returns the definition of the explored saga.
     pub(crate) fn definition(&self) -> &'static Definition {
         self.declarations[0].definition
     }
@@ -158,7 +156,7 @@ impl SagaSet {
 
     /// Adopts the run with this evidence. Returns whether that was accepted.
     pub(crate) async fn adopt(&self, world: &World, evidence: Vec<Evidence>, by: &Operator) -> bool {
-        // The engine only supplies the sagas. The adopted run is written to the operator's store.
+        // This engine only supplies the saga definitions. The adopted run is written to the operator's store.
         let builder = (self.build_worker)(0, Generation::New, Arc::new(MemoryStore::new()), world, &|step| step);
         let Ok(engine) = builder.start().await else { return false };
         let mut adoption = UntypedAdoption::new((self.make_start)(), options(KEY, None));

@@ -19,7 +19,7 @@ pub(crate) async fn declare(context: &Context, overlap: Overlap) -> Result<(), S
     declared.map(drop).map_err(|error| error.to_string())
 }
 
-/// Checks that the two scheduled times got the runs that `overlap` requires.
+/// Checks that the cron schedule, which fired twice, started the runs that `overlap` requires.
 pub(crate) fn check(first: &End, overlap: Overlap) -> Option<String> {
     let later: Vec<&End> =
         first.children.iter().filter(|end| end.run.saga == first.run.saga && end.run.turn == 1).collect();

@@ -1,14 +1,13 @@
 //! The queue of the exhaustive search, and the set of explored states.
 //!
-//! Schedules with the fewest faults come first. The set changes only between batches, in schedule order, so the result
-//! does not depend on the number of processors.
+//! Schedules with the fewest faults come first. The set is updated only between batches, in schedule order, so the
+//! result does not depend on the number of processors.
 
 use super::choice::{Budget, Choice, Schedule};
 use super::state_graph::{Next, StateGraph};
 use std::collections::{BTreeMap, HashMap, VecDeque};
 use std::sync::{Arc, PoisonError, RwLock};
 
-/// A choice point that an execution has passed.
 #[derive(Debug, Clone)]
 pub(crate) struct ChoicePoint {
     /// A description for the counterexample's table.
@@ -21,7 +20,6 @@ pub(crate) struct ChoicePoint {
 }
 
 impl ChoicePoint {
-    /// Whether the execution left the happy path here.
     pub(crate) fn deviates(&self) -> bool {
         self.options.first() != Some(&self.taken)
     }
@@ -82,7 +80,7 @@ impl Search {
         self.budget.minus(candidate.schedule.cost())
     }
 
-    /// Records an execution up to its first explored state, and queues the alternatives at each new choice point.
+    /// Records an execution up to the first already explored state. Queues the alternatives at each new choice point.
     ///
     /// `pruned_at` is the state at which the execution was pruned. `describe_end` is called only if the execution has
     /// met no explored state.

@@ -30,7 +30,6 @@ pub(crate) struct Setup {
     pub(crate) walks: u64,
     pub(crate) seed: u64,
     pub(crate) max_schedules: usize,
-    /// Whether to skip the exhaustive search.
     pub(crate) only_walks: bool,
     pub(crate) other_store: Option<OtherStore>,
     /// The serialized definitions of old and new workers. Cached, because serializing takes as long as a short
@@ -40,12 +39,12 @@ pub(crate) struct Setup {
 
 #[derive(Clone, Copy, Default)]
 pub(crate) enum Starter {
-    /// By a worker, which keeps the lease.
+    /// A worker starts the run, and keeps its lease.
     #[default]
     Worker,
-    /// By a program inside its transaction, with an optional delay.
+    /// A program starts the run inside its own transaction, with an optional delay.
     Caller(Option<Duration>),
-    /// By a cron schedule with two times.
+    /// A cron schedule fires twice.
     #[cfg(feature = "schedules")]
     Schedule(saga_model::schedule::Overlap),
 }

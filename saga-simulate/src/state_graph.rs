@@ -7,11 +7,9 @@ use std::collections::{BTreeMap, HashMap, HashSet};
 pub(crate) enum Next {
     /// A choice point with this state hash.
     State(u64),
-    /// The description of an end.
     End(String),
 }
 
-/// The outgoing edges of each state.
 #[derive(Debug, Default)]
 pub(crate) struct StateGraph(HashMap<u64, Vec<(Choice, Next)>>);
 
@@ -26,7 +24,7 @@ impl StateGraph {
         }
     }
 
-    /// Counts the schedules from `state` that fit the budget, by end, and the states that they pass.
+    /// Returns how many schedules from `state` reach each end within the budget, and how many states they pass.
     pub(crate) fn ends(&self, state: u64, budget: Budget) -> (Ends, usize) {
         let mut counted: HashMap<(u64, Budget), Ends> = HashMap::new();
         let mut entered = HashSet::new();

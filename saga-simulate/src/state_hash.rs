@@ -50,7 +50,7 @@ impl Context {
         }
         for row in &rows {
             let uncommitted = if row.run == run { pending } else { &[] };
-            // Only repeated crashes matter, so nearby claim counts hash the same.
+            // The claim count matters only for detecting a crash loop, so hash it coarsely.
             state.add((row.quarantined.is_some(), row.claims / 3));
             if row.run != run {
                 state.until(row.due);
@@ -110,7 +110,7 @@ impl StateHasher<'_> {
         for entry in pending {
             match serde_json::from_slice::<Entry>(&entry.body) {
                 Ok(entry) if run.apply(&entry, self.now).is_ok() => {}
-                // The entry does not apply, so hash its raw bytes.
+                // The entry cannot be applied to the run, so hash its raw bytes.
                 _ => self.text(&entry.body),
             }
         }
@@ -148,7 +148,7 @@ impl StateHasher<'_> {
                 self.outcome(&outcome);
             }
         }
-        // The order of the undos depends on this order.
+        // The order of the unsettled steps determines the order of their undos.
         run.unsettled_steps().for_each(|(call, _)| self.add(call));
     }
 
@@ -226,7 +226,7 @@ impl StateHasher<'_> {
                 self.add(self.context.chooser.has_disturbed((run.id, call, Phase::Forward)));
             }
         }
-        // The undo history of a fully settled step no longer matters.
+        // The undo attempts of a settled or failed step do not affect the future.
         if !is_settled && !matches!(step.status, StepStatus::Failed { .. }) {
             self.attempts(&step.undo);
             self.add(self.context.chooser.has_disturbed((run.id, call, Phase::Undo)));
@@ -246,7 +246,7 @@ impl StateHasher<'_> {
                 self.failure(report, error.as_ref());
             }
             Outcome::Undone | Outcome::Interrupted => {}
-            // Hashing all of an unknown variant can only keep two states apart, never merge them.
+            // Hash an unknown variant in full. At worst, that keeps two equivalent states apart.
             other => self.add(format!("{other:?}")),
         }
     }

@@ -48,7 +48,7 @@ impl SimulatedStore {
         Ok(results)
     }
 
-    /// Commits an append, together with the start of the next turn if there is one. Applies `effect` if it is accepted.
+    /// Commits an append, together with the start of the next turn if there is one. Calls `effect` on success.
     pub(crate) async fn commit_append(
         &self,
         append: Append,
@@ -114,7 +114,8 @@ impl SimulatedStore {
             Choice::Disconnect => context.disconnect(self.worker).await,
             Choice::Cancel | Choice::Post(_) => context.send(run, choice).await,
             Choice::Deadline if let Some(deadline) = definition.and_then(|definition| definition.deadline) => {
-                // A healthy worker would have renewed its leases during the skipped time.
+                // Jump past the deadline. The leases are renewed below, as a healthy worker would have done in the
+                // skipped time.
                 context.clock.skip(deadline + Duration::from_secs(1));
                 context.record().jumped_to = Some(context.now());
                 // The worker's timers do not see the jump, so excuse their delay.
@@ -157,7 +158,7 @@ impl SimulatedStore {
         Ok(results)
     }
 
-    /// Summarises a write for the invariants. Also records the runs that a competitor starts with it.
+    /// Summarises a write for the invariants. Runs that a competitor starts in this write become competitors too.
     async fn describe_commit(&self, writes: &[Write], next_turn: Option<&NewRun>) -> Option<Commit> {
         let context = &self.context;
         let (run, entries, previous) = match writes.first()? {
@@ -190,7 +191,7 @@ impl SimulatedStore {
             if !self.context.chooser.was_cancelled() {
                 options.push(Choice::Cancel);
             }
-            // A jump of the clock would skip a settle window while a late request is still in flight.
+            // Do not jump the clock while a late request is in flight, because that would skip its `settle` window.
             let is_congested = {
                 let record = self.context.record();
                 !record.competitors.is_empty() && record.limited.iter().any(|attempt| attempt.ended.is_none())
@@ -275,8 +276,8 @@ impl Store for SimulatedStore {
             if !claimed.is_empty() {
                 context.pace().claim(context.now());
                 deploys::claimed(context, self.generation);
-                // Idle simulated workers do not renew, so others would consider this one lost and take its share of a
-                // limit.
+                // Renew now, because idle simulated workers do not. Other workers would otherwise consider this one
+                // lost, and take its share of a limit.
                 if context.has_events && context.sagas.limits().next().is_some() {
                     context.store.renew(&worker, lease).await?;
                     context.changed.notify_waiters();

@@ -1,10 +1,10 @@
 //! The simulated remote services: a ledger of effects by idempotency key.
 //!
-//! Like a well-behaved service, the world deduplicates by key on request, and refuses a request that arrives after its
-//! undo. It treats two forms of a key as different keys.
+//! Like a well-behaved service, the world can deduplicate by key, and refuses a request that arrives after its undo. It
+//! treats two forms of a key (`KeyForm`) as different keys.
 //!
-//! The public methods take the key as a step sends it. The crate's own methods take the request's name, from
-//! [`World::sent_as`], and cover all forms of its key.
+//! The public methods take the key as a step sends it. The crate-private methods take a request's *name*, which is
+//! [`World::sent_as`] applied to its long key, and cover all forms of that key.
 
 use super::record::hash;
 use saga_model::key::{KeyForm, KeyTarget};
@@ -15,7 +15,6 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 /// The start key of the explored run, which makes a retried start idempotent.
 pub(crate) const KEY: &str = "simulated";
 
-/// The transformation that steps apply to their keys.
 pub(crate) type Form = Arc<dyn Fn(&str) -> String + Send + Sync>;
 
 /// The effects that exist in the simulated services, by idempotency key.
@@ -46,12 +45,12 @@ impl fmt::Debug for Shared {
 struct Ledger {
     effects: BTreeMap<String, Effect>,
     accesses: u64,
-    /// The key of each request for an effect.
+    /// The keys passed to `apply` and `add`, in call order.
     sent: Vec<String>,
     users: BTreeSet<&'static str>,
     /// The number of attempts in flight under each key, and whether any of them overlapped.
     attempts: BTreeMap<String, (u32, bool)>,
-    /// The long key and target of each request whose step has run, by request name.
+    /// For each request whose step has run, its long key and target, by the request's name.
     requests: BTreeMap<String, (Arc<str>, KeyTarget)>,
     /// The short keys and UUIDs that steps have used, with the name of their request.
     aliases: BTreeMap<String, (String, KeyForm)>,
@@ -138,12 +137,12 @@ impl World {
         self.0.locked().requests.entry(name).or_insert_with(|| (key.clone(), target));
     }
 
-    /// Returns the ledger, and the entry for a key that a step uses. The other forms are computed only for an unknown
-    /// key.
+    /// Locks the ledger, and returns it with the map key under which the effects of `text` are stored. If `text` is
+    /// unknown, first checks whether it is the short form or the UUID of a known key.
     fn entry_for(&self, text: &str) -> (MutexGuard<'_, Ledger>, String) {
         let mut ledger = self.ledger();
         if !ledger.requests.contains_key(text) && !ledger.aliases.contains_key(text) {
-            // The function passed to `.keys(..)` may only handle long keys.
+            // The function passed to `.keys(..)` may expect a long key, so call it only if `text` contains this form.
             let is_sent_as = |key: &str| {
                 key == text || text.to_lowercase().contains(&key.to_lowercase()) && self.sent_as(key) == text
             };
@@ -231,7 +230,7 @@ impl World {
         self.0.locked().key_forms(name).count() > 1
     }
 
-    /// Lets every form of the key match the request, because no step has chosen a form.
+    /// Lets every form of the key match the request. Needed for a modelled effect, because no step has chosen a form.
     pub(crate) fn accept_any_form(&self, name: &str) {
         self.0.locked().in_any_form.insert(name.to_owned());
     }
@@ -250,7 +249,6 @@ impl World {
         self.0.locked().effects.values().any(|effect| effect.in_flight > 0)
     }
 
-    /// Makes the service lose a confirmed effect.
     pub(crate) fn lose(&self, key: &str) {
         self.0.locked().change_all(key, |effect| effect.count = 0);
     }

@@ -6,8 +6,8 @@ use std::str::FromStr;
 
 /// An action by an operator, a provider, another run or a deploy.
 ///
-/// A schedule writes it as its name and up to three numbers, such as `rewind-0.2`: the run, the call, and the attempt
-/// or message.
+/// In a schedule, an event appears as its name followed by up to three numbers, such as `rewind-0.2`. The numbers
+/// identify the run, the call, and the attempt or message.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub struct Event {
     pub(crate) kind: Kind,

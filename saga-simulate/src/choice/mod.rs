@@ -56,7 +56,7 @@ pub enum Choice {
     BlobStoreFails,
 }
 
-/// A number of faults and events: the cost of a choice or schedule, or the remaining allowance.
+/// A number of faults and events. It is either the cost of a choice or schedule, or the budget that remains.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash)]
 pub(crate) struct Budget {
     pub(crate) faults: usize,
@@ -146,7 +146,7 @@ impl Schedule {
         Budget { faults: costs().map(|cost| cost.faults).sum(), events: costs().map(|cost| cost.events).sum() }
     }
 
-    /// Returns the index after the last deviation.
+    /// Returns the index of the first choice point after the last deviation.
     pub(crate) fn first_new(&self) -> usize {
         self.0.last().map_or(0, |(point, _)| point + 1)
     }

@@ -1,4 +1,5 @@
-//! Adoption of a run that another system started, after any of its first steps or while the last one is in doubt.
+//! Adoption of a run that another system started. That system has completed some of the saga's first steps, and the
+//! last of them may be in doubt.
 
 use crate::choice::event::{Event, Kind};
 use crate::context::Context;

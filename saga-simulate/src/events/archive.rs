@@ -23,7 +23,7 @@ pub(super) async fn perform(context: &Context, runs: &Runs) -> Result<(), Client
     if let Some(blobs) = context.encoding.blobs() {
         blobs.clean_unchecked(&*context.store, Duration::ZERO).await?;
     }
-    // The explored run, in its latest turn.
+    // Find the latest turn of the explored run.
     let latest = std::iter::successors(runs.first(), |turn| runs.by_id(turn.next_turn?)).last();
     if latest.is_some_and(RunSnapshot::is_open) {
         let violation = match context.sagas.read(client).await {

@@ -50,7 +50,7 @@ fn advance(record: &mut Record, kind: Kind) {
     }
 }
 
-/// Checks that a caller who retries its start with the new code gets the existing run.
+/// Checks that a caller with the new code gets the existing run when it retries starting the saga.
 async fn retry_start(context: &Context, runs: &Runs) -> Result<(), ClientError> {
     let Some(first) = runs.first().filter(|first| !context.is_archived(first.id)) else { return Ok(()) };
     let inputs = context.sagas.prepare_run(Generation::New, context.now(), None)?.run.inputs;

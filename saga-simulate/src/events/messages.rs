@@ -45,7 +45,7 @@ pub(super) fn options(context: &Context, runs: &Runs, run: &RunSnapshot, reviews
     if run.is_open() && context.record().messages.iter().any(|sent| sent.run == run.id && !sent.is_dropped) {
         events.push(run.event(Kind::Resend));
     }
-    // A late answer needs all workers to be down until the timer expires, so none may hold a run.
+    // To answer late, all workers must be down until the timer expires, which requires that no worker holds a run.
     let can_be_down = !context.is_scheduled && runs.iter().all(|run| run.row.worker.is_none());
     if can_be_down && first_timer(run).is_some() && !context.record().may_delay_runs() {
         for (call, name) in awaited(run).filter(|(call, _)| answer_review(reviews, run.id, *call).is_some()) {
@@ -68,7 +68,7 @@ async fn deliver(context: &Context, run: RunId, message: usize, id: &str) -> Res
         Err(ClientError::Refused(_)) => return Ok(None),
         Err(error) => return Err(error),
     }
-    // Related runs may have written to the inbox in the meantime.
+    // Look up the item by its ID, because related runs may have written to the inbox in the meantime.
     let stored = match context.store.deduplication() {
         Some(ids) => ids.sent_once(run, id).await?.map(|(_, stored)| stored.number),
         None => None,
@@ -80,7 +80,7 @@ async fn deliver(context: &Context, run: RunId, message: usize, id: &str) -> Res
     Ok(Some(item > before))
 }
 
-/// Sends the message that a run waits for. If a rewind has dropped it, it is resent with the same ID.
+/// Sends the message that a run waits for. If a rewind has dropped an earlier copy, tries that copy's ID first.
 pub(super) async fn send(context: &Context, run: RunId, message: usize) -> Result<(), ClientError> {
     let (fresh, repeated) = {
         let record = context.record();

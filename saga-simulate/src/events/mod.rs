@@ -1,4 +1,4 @@
-//! When each event of [`Explore::everything`](super::Explore::everything) can occur, and how it is performed.
+//! The events of [`Explore::everything`](super::Explore::everything): their preconditions and their execution.
 //!
 //! Events use the same functions as real operators and programs. A refused event changes nothing, so its schedule is
 //! pruned.
@@ -23,7 +23,7 @@ use saga_engine::ClientError;
 use saga_model::run::RunId;
 use saga_store::Append;
 
-/// Whether faults and events apply to the run. Competing runs are exempt, because their schedules would multiply.
+/// Whether faults and events apply to the run. Competing runs are exempt, to limit the number of schedules.
 pub(super) fn is_explored(context: &Context, run: RunId) -> bool {
     !context.record().competitors.contains(&run)
 }
@@ -145,7 +145,7 @@ async fn dispatch(context: &Context, runs: &Runs, event: Event) -> Result<(), Cl
     }
 }
 
-/// Reports an error as a violation. No store fault is injected into events, so the engine cannot read its own data.
+/// Reports an error as a violation. Events get no store faults, so an error means the engine cannot read its own data.
 fn report_failure<T>(context: &Context, action: &str, result: Result<T, ClientError>) -> Option<T> {
     result.map_err(|error| context.chooser.report_violation(format!("`{action}` fails: {error}"))).ok()
 }

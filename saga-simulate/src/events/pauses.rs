@@ -1,4 +1,5 @@
-//! Pauses of a run, which a resume, a cancel or the deadline ends, and pauses of a saga, which last a fixed time.
+//! Pauses of a run or of a whole saga. A run's pause ends with a resume, a cancel or the deadline. A saga's pause lasts
+//! a fixed time.
 
 use crate::choice::Choice;
 use crate::choice::event::{Event, Kind};
@@ -19,7 +20,7 @@ pub(super) fn options(context: &Context, runs: &Runs, run: &RunSnapshot) -> Vec<
         events.push(run.event(Kind::Pause));
     }
     let first_of_its_saga = runs.iter().find(|other| other.is_open() && other.row.definition == run.row.definition);
-    // A cron schedule skips the times that it misses, which its invariant would report as lost runs.
+    // A paused saga's cron schedule starts no runs, and `scheduled_start::check` would report them as lost.
     if record.saga_pause.is_none() && !context.is_scheduled && first_of_its_saga.is_some_and(|first| first.id == run.id)
     {
         events.push(run.event(Kind::PauseSaga));
@@ -91,7 +92,7 @@ pub(crate) async fn resume_saga_when_due(context: &Context) {
     let Some(SagaPause { definition, .. }) = context.record().saga_pause.take_if(|pause| pause.until <= now) else {
         return;
     };
-    // A worker may claim a run as soon as the store has the change.
+    // Excuse the delay first, because a worker may claim a run as soon as the resume is stored.
     context.record().excuse_until(now);
     let answer = context.person().resume(&definition.saga, definition.version, "simulated").await;
     if !answer.as_ref().is_ok_and(|answer| answer.is_accepted()) {
@@ -101,7 +102,7 @@ pub(crate) async fn resume_saga_when_due(context: &Context) {
     context.change();
 }
 
-/// Makes the workers reload the paused sagas. They would do so at their next renewal, but that is 30 minutes away here.
+/// Makes the workers reload the list of paused sagas, instead of waiting 30 simulated minutes for their next renewal.
 async fn notify_workers(context: &Context) {
     // The call would hang for a dead or frozen worker.
     for (_, worker) in (1..).zip(context.workers()).filter(|(number, _)| context.chooser.is_healthy(*number)) {

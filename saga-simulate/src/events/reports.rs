@@ -38,7 +38,7 @@ pub(crate) fn note_request(context: &Context, call: Call, key: &str, outcome: Op
     }
 }
 
-/// Returns the calls that a provider can report on. This excludes adopted calls, whose keys the engine did not make.
+/// Returns the calls that a provider can report on. Excludes adopted calls, because another system chose their keys.
 fn calls<'a>(context: &'a Context, run: &'a RunSnapshot) -> impl Iterator<Item = (CallNumber, &'a StepState)> {
     let is_remote = |contract: &StepContract| !contract.is_read_only() && !contract.is_transactional();
     run.steps().filter(move |(call, step)| {
@@ -125,7 +125,7 @@ pub(super) async fn perform(context: &Context, run: &RunSnapshot, event: Event) 
         Kind::ReportApplied | Kind::SettleApplied => {
             let applied = context.record().provider.get(&call).and_then(|requests| requests.applied.clone());
             let Some((at, output)) = applied else { return Ok(()) };
-            // The step's code may return a different output each time, whereas a provider repeats the first.
+            // The step's code may return a different output each time, but a real provider reports the confirmed one.
             let output = confirmed.cloned().unwrap_or(output);
             report_and_check(context, run, call.1, None, Some(output), at).await
         }
@@ -185,7 +185,8 @@ async fn lose(context: &Context, run: &RunSnapshot, call: CallNumber, kind: Kind
     Ok(())
 }
 
-/// Sends a truthful report. Checks that it reaches the inbox if it is new and the engine says that it settles the call.
+/// Sends a truthful report. If the report is new and the engine says that it settles the call, checks that it reaches
+/// the run's inbox.
 async fn report_and_check(
     context: &Context,
     run: &RunSnapshot,

@@ -1,4 +1,4 @@
-//! Review decisions. Marks always match the world, and every other offered decision is tried.
+//! Review decisions. The simulated operator only makes marks that match the world, but tries all other decisions.
 
 use super::{pauses, reports};
 use crate::choice::Choice;
@@ -56,7 +56,7 @@ fn decision(context: &Context, run: &RunSnapshot, review: &ReviewRow, kind: Kind
         Kind::Compensate => Decision::Compensate,
         Kind::Abandon => Decision::Abandon,
         _ => {
-            // No single mark is true for an abandoned child.
+            // Marks are tried only for steps, because no single mark describes an abandoned child correctly.
             let call = review.call.filter(|call| context.contract(run, *call).is_some())?;
             if review.actions.contains(&Action::MarkUndone) {
                 Decision::MarkUndone

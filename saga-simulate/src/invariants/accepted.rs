@@ -9,7 +9,7 @@ use saga_model::journal::Entry;
 use saga_model::run::CallNumber;
 use std::time::Duration;
 
-/// Returns the inbox items that the run has received, each with its wait.
+/// Returns the inbox number of each signal that the run has received, with the call that waited for it.
 async fn received(context: &Context, run: &RunSnapshot) -> Vec<(u64, CallNumber)> {
     let received = |entry| match entry {
         Entry::SignalReceived { call, signal, .. } => Some((signal, call)),
@@ -52,7 +52,7 @@ pub(super) async fn check_inboxes(context: &Context, runs: &Runs) -> Option<Stri
     for (id, item, event) in accepted {
         let run = runs.by_id(id)?;
         let may_wait = run.open_review().is_some() || run.row.state == State::Abandoned;
-        // A message that arrived during the action is not part of it, and may never be consumed.
+        // Skip signals and children's reports. They may have arrived during the action, and need not be consumed.
         let is_action = |stored| {
             codec::decode_item(stored, &context.encoding)
                 .is_ok_and(|item| item.signal().is_none() && !matches!(item.command, Command::ChildReported { .. }))

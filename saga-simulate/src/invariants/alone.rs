@@ -13,7 +13,7 @@ fn key_of(context: &Context, run: &RunSnapshot) -> Option<(&'static str, String)
     Some((name, catch_panic(|| value(&InputReader::new(run.id, &run.inputs, &[])?))?.ok()?))
 }
 
-/// Returns the other open runs with the same key. Ancestors and descendants share the key, or they would deadlock.
+/// Returns the other open runs with the same key, except ancestors and descendants. Those share it to avoid deadlock.
 fn rivals<'a>(context: &'a Context, runs: &'a Runs, run: &'a RunSnapshot) -> impl Iterator<Item = &'a RunSnapshot> {
     let own = key_of(context, run);
     runs.iter().filter(move |other| {
@@ -23,7 +23,7 @@ fn rivals<'a>(context: &'a Context, runs: &'a Runs, run: &'a RunSnapshot) -> imp
     })
 }
 
-/// Whether `holder` blocks `run` from taking the key, given which runs have made calls.
+/// Whether `holder` blocks `run` from taking the key. `has_calls` tells whether a run has made a call.
 fn excludes(
     context: &Context,
     runs: &Runs,
@@ -61,10 +61,10 @@ pub(super) fn check(context: &Context, runs: &Runs, run: &RunSnapshot, commit: &
     let knew_the_key = |run: &RunSnapshot| {
         context.sagas.old_declarations.iter().all(|old| old.definition.name != run.saga || old.alone.is_some())
     };
-    // Runs that were already concurrent when the key was introduced must be allowed to continue. So must a run that may
-    // have taken the key before the other's saga had one.
+    // Exempt runs that were already concurrent when a deploy introduced the key. Also exempt a run that may have taken
+    // the key while the other run's saga did not declare one yet.
     let is_older_than_key = |other: &RunSnapshot| {
-        // A turn without calls inherits the status of the previous turn.
+        // If the other run's current turn has made no calls, judge it by its latest turn that has.
         let last_active = runs.turns_back_from(other.id).find(|turn| is_active(turn));
         (began_on_old(run) || knew_the_key(run) && !knew_the_key(other)) && last_active.is_some_and(began_on_old)
     };

@@ -1,4 +1,4 @@
-//! One person cannot undo or abandon an effect that needs two, anywhere in the family.
+//! A single person cannot undo or abandon an effect that requires two people, anywhere in the family.
 
 use crate::context::Context;
 use crate::runs::{RunSnapshot, Runs};

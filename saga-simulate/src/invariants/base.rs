@@ -178,7 +178,7 @@ fn check_children(end: &End, children: &[End], is_held: &dyn Fn(&End) -> bool) -
         let undone = matches!(child.state, State::Refused | State::Cancelled);
         let agrees = match (&step.status, end.state) {
             _ if child.state == State::Abandoned || end.state == State::Abandoned => true,
-            // A recalled child must respond, unless it or a descendant is blocked.
+            // A child that was asked to undo its effects must do so, unless it or one of its descendants is blocked.
             _ if link.recalled && !link.gone => {
                 let is_below = |other: &&End| is_descendant(other, child, children);
                 children.iter().filter(is_below).any(|other| other.state == State::Review || is_held(other))
@@ -240,7 +240,7 @@ fn check_effects(context: &Context, end: &End, definition: &Definition) -> Optio
 fn check_final_state(context: &Context, end: &End, is_held: bool) -> Option<String> {
     let run = &end.run;
     let mut taken = run.inbox_taken.clone();
-    // Several entries of one commit may refer to an operator's or provider's item. A signal has only one entry.
+    // Several entries of one commit may refer to the same operator action or report. A signal has only one entry.
     let is_a_signal = |item: u64| context.record().messages.iter().any(|sent| (sent.run, sent.item) == (run.id, item));
     taken.dedup_by(|item, before| context.has_events && item == before && !is_a_signal(*item));
     taken.sort_unstable();
@@ -304,14 +304,14 @@ fn check_call(end: &End, contract: &StepContract, call: CallNumber, count: u32) 
     match &step.status {
         // After an undo with an unknown outcome, the effect may or may not exist.
         StepStatus::Done { .. } if is_blocked && step.undo.started > 0 => None,
-        // Undoing the step that consumed it may have removed this effect too.
+        // Undoing the step that consumed this evidence may have removed this effect too.
         StepStatus::Done { .. } if count == 0 && is_consumer_undone => None,
         StepStatus::Done { .. } if count == 0 && step.consumed_by.is_none() => {
             Some("the journal says that it is done, and it is not there".to_owned())
         }
         StepStatus::Done { .. } => {
             let undone = matches!(end.state, State::Refused | State::Cancelled);
-            // The consuming step takes over the obligation, unless that step was undone.
+            // A step that consumes the evidence becomes responsible for the effect, unless that step was itself undone.
             let is_in_effect = |by: CallNumber| end.run.step(by).is_some_and(|by| by.undone.is_none());
             let owed = contract.is_compensable() && !step.consumed_by.is_some_and(is_in_effect) && !step.kept;
             (undone && owed).then(|| "the run was unwound, but this effect was not undone".to_owned())

@@ -19,7 +19,7 @@ const CALLS: &[&str] = &[
     "request_answered",
 ];
 
-/// The other kinds of entries that give the body no new result.
+/// The other kinds of entries that are not outcomes, that is, give the body no new result.
 const NEUTRAL: &[&str] = &["valued", "labelled", "traced", "step_queued", "attempt_started"];
 
 #[derive(Debug)]
@@ -56,7 +56,8 @@ impl Commit {
             .filter(|(_, step)| step.running() == Some(Phase::Forward))
     }
 
-    /// Whether the step is sent with no outcome before it in the commit, so that something else must have delayed it.
+    /// Whether the commit sends the step with no outcome before it. If so, the step has been ready since the previous
+    /// commit, and something else has delayed it.
     pub(super) fn was_ready_to_send(&self, call: CallNumber) -> bool {
         self.was_ready_for("step_intended", call) || self.was_ready_for("attempt_started", call)
     }

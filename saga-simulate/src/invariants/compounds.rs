@@ -33,7 +33,7 @@ pub(crate) fn check(context: &Context, runs: &Runs) -> Option<String> {
     })
 }
 
-/// Replays the body to find the calls of failed parts and branches, because the journal does not delimit them.
+/// Replays the body to find the calls of failed parts and branches. The journal does not record their boundaries.
 fn take_failed_calls(context: &Context, run: &Run) -> Vec<CallNumber> {
     let Some(build) = context.declarations(run).and_then(|saga| saga.body_with_compounds) else { return Vec::new() };
     let mut body = build(run.id, run.inputs.clone());

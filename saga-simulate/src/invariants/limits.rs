@@ -46,7 +46,7 @@ pub(super) fn check_delay(context: &Context, run: &RunSnapshot, commit: &Commit)
     let (call, step) =
         commit.sends(run).find(|(call, step)| step.forward.started == 1 && commit.was_ready_to_send(*call))?;
     let (limit, record, now) = (context.limit_of(run, &step.step)?, context.record(), context.now());
-    // Attempts of old workers use capacity too, but are not recorded.
+    // Skip the check in a deploy, because attempts of old workers use capacity too, but are not recorded.
     if record.rollout != Rollout::None {
         return None;
     }

@@ -1,4 +1,4 @@
-//! Every open run can make progress: it has a due time, an awaited signal or a review, or waits for a run that does.
+//! Every open run can make progress: it has a due time, an awaited signal or a review, or it waits for such a run.
 
 use super::alone::waits_for_key;
 use crate::context::Context;

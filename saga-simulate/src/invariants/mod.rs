@@ -27,7 +27,7 @@ use super::runs::Runs;
 
 /// Checks a commit that the store has accepted, and updates the record.
 pub(super) async fn after_commit(context: &Context, commit: &Commit) -> Option<String> {
-    // An earlier schedule has checked the commits up to the last choice.
+    // An earlier execution has already checked the commits up to the schedule's last choice.
     let violation =
         if context.chooser.is_past_schedule() { check_commit(context, &context.runs().await, commit) } else { None };
     if commit.makes_a_call() {
@@ -55,7 +55,7 @@ fn check_commit(context: &Context, runs: &Runs, commit: &Commit) -> Option<Strin
 pub(super) async fn when_settled(context: &Context, runs: &Runs) -> Option<String> {
     pauses::note_settled(context, runs);
     if !context.chooser.is_past_schedule() {
-        // An earlier schedule has checked all this.
+        // An earlier execution has already checked this state.
         let mut record = context.record();
         record.needs_review.clear();
         record.late_answers.clear();

@@ -1,5 +1,5 @@
-//! A paused run and its descendants send no step, a paused saga resumes no waiting run, and a cancel or the deadline
-//! ends a pause.
+//! Invariants of pauses. A paused run and its descendants send no step. No waiting run of a paused saga is resumed. A
+//! cancel or the deadline ends a run's pause.
 
 use super::commit::{Commit, TOLERANCE};
 use crate::context::Context;
@@ -49,9 +49,9 @@ pub(super) fn note_settled(context: &Context, runs: &Runs) {
 /// ends the remaining pauses.
 pub(crate) fn check_ends(context: &Context, runs: &Runs) -> Option<String> {
     context.record().pauses.iter().find_map(|pause| {
-        // A run that is still due is waiting for a worker with its version.
+        // Skip a run that is still due, because it is only waiting for a worker that has its version.
         let run = runs.by_id(pause.run).filter(|run| run.open_review().is_none() && run.row.due.is_none())?;
-        // This pause may have ended while a later pause of a related run still applies.
+        // Check only this pause. It may have ended, while a later pause of a related run still blocks the run.
         let is_own = |cause| matches!(cause, PauseCause::Operator { run, .. } if run == pause.run);
         run.active_pauses().find(|active| is_own(active.cause))?;
         let has_a_deadline = !run.past_pivot() && run.held.is_none() && run.deadline.is_some_and(|at| at > pause.since);

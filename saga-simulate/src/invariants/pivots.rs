@@ -1,4 +1,5 @@
-//! No step is sent on undone evidence, and no pivot while its family relies on an effect that is reported missing.
+//! No step is sent with the evidence of an undone step. No pivot is sent while its family relies on an effect that a
+//! provider has reported as missing.
 
 use super::commit::Commit;
 use crate::context::Context;

@@ -36,7 +36,8 @@ pub(super) async fn check(context: &Context, runs: &Runs) -> Option<String> {
             let announces = |preview: &RewindPreview| preview.plan.iter().any(|planned| planned.step == contract.name);
             let is_announced = context.record().rewinds.iter().any(announces);
             let is_consumed = owner.step(call).is_some_and(|step| step.consumed_by.is_some());
-            // The preview cannot list an effect that was sent after it, or whose outcome is unknown.
+            // The preview cannot list an effect whose outcome is unknown, or whose request was sent after the preview
+            // was made.
             let is_confirmed = owner.step(call).is_some_and(|step| step.output().is_some());
             let is_abandoned = runs.lineage(owner.id).any(|run| run.row.state == State::Abandoned);
             if is_confirmed && !is_announced && !is_consumed && !is_abandoned {
@@ -50,7 +51,7 @@ pub(super) async fn check(context: &Context, runs: &Runs) -> Option<String> {
             Entry::StateShown { call, state } if !run.is_rewound(call) => Some(state),
             _ => None,
         });
-        // A turn that has shown no state inherits that of the previous turn.
+        // A turn that has not called `show_state` inherits the previous turn's state.
         let is_inherited = shown.is_none() && run.turn > 1;
         if !is_inherited && run.shown.as_deref().map(|state| state.bytes()) != shown.as_ref().map(|state| state.bytes())
         {

@@ -1,5 +1,5 @@
-//! Timers start and fire on time, and steps without a limit are sent on time, regardless of other branches. A late
-//! answer never overtakes an expired timer.
+//! Timers start and fire on time, and steps without a limit are sent on time, regardless of other branches. An answer
+//! that arrives after a timer has expired never wins against that timer.
 
 use super::commit::{Commit, TOLERANCE};
 use crate::context::Context;

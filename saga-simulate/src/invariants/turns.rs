@@ -5,7 +5,7 @@ use crate::runs::{RunSnapshot, Runs};
 
 pub(super) fn check(runs: &Runs, run: &RunSnapshot, commit: &Commit) -> Option<String> {
     let had_labels = !runs.by_id(run.previous_turn?)?.labels.is_empty();
-    // A new version may add labels to a run that an old worker has stored.
+    // Fail only if this commit adds all of the labels, because a new version may add more labels to an existing run.
     let has_only_these = run.labels.len() == commit.entries.iter().filter(|(kind, _)| *kind == "labelled").count();
     (had_labels && commit.has("labelled") && has_only_these).then(|| {
         format!("turn {} of `{}` was stored without its labels, and could not be found by them", run.turn, run.saga)

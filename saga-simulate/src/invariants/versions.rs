@@ -1,5 +1,5 @@
-//! Across a deploy, a body that returns has made every call in its journal, and open runs get the deadline of the
-//! version that continues them.
+//! Invariants of deploys. An old worker never completes a run whose journal has calls that only the new version makes.
+//! Open runs get the deadline of the version that continues them.
 
 use super::commit::Commit;
 use crate::context::Context;
@@ -28,7 +28,7 @@ pub(super) fn check_deadlines(context: &Context, runs: &Runs) -> Option<String> 
     };
     let has_a_deadline =
         |run: &&RunSnapshot| context.declarations(run).is_some_and(|new| new.definition.deadline.is_some());
-    // A run that has a deadline may still be waiting for the undo of a child.
+    // Check only runs without a deadline. One that has a deadline may legitimately be waiting for a child's undo.
     let without_deadline = runs.iter().filter(|run| run.deadline.is_none());
     let run = without_deadline.filter(can_be_undone).filter(is_continued).find(has_a_deadline)?;
     Some(format!("`{}` waits forever, although the version that continues it has a deadline", run.saga))
