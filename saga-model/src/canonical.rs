@@ -24,7 +24,6 @@ impl<'a> Reader<'a> {
         self.rest.first().copied()
     }
 
-    /// Consumes the next byte if it is the expected one.
     fn expect_byte(&mut self, expected: u8) -> Option<()> {
         (self.peek()? == expected).then(|| self.rest = &self.rest[1..])
     }

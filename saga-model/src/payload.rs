@@ -18,7 +18,7 @@ pub const LARGEST_PAYLOAD: usize = 1 << 20;
 /// A journaled value: JSON text exactly as it was serialized. `Debug` shows only the size, to keep it out of logs.
 ///
 /// With a codec, it also holds the encoded bytes, which are stored instead of the JSON. A payload that was loaded but
-/// not yet decoded holds only those bytes, and one that was left in a blob store holds neither.
+/// not yet decoded has only the encoded bytes. A payload that was not fetched from the blob store has neither form.
 #[derive(Clone)]
 pub struct Payload {
     plain: Option<Arc<[u8]>>,
@@ -175,7 +175,7 @@ impl Payload {
     }
 }
 
-/// Appends the JSON of a value to `text`.
+/// Appends the JSON of `value` to `text`.
 pub fn encoded<T: Serialize + ?Sized>(text: &mut Vec<u8>, value: &T) -> Result<(), PayloadError> {
     let unwritable = |error| PayloadError::Encode { what: std::any::type_name::<T>(), why: unwritable(&error) };
     serde_json::to_writer(text, value).map_err(unwritable)

@@ -12,8 +12,8 @@ pub enum Reversibility {
         /// The data that the undo needs.
         needs: Needs,
     },
-    /// The effect may stay, because it is a valid partial result or only a message. When a run is undone, the engine
-    /// runs the step's check, if it has one, and records the effect as kept.
+    /// The effect may stay, because it is a valid partial result or only a message. During an unwind, the engine runs
+    /// the step's check, if the step has one, and records the effect as kept.
     Kept,
     /// The effect cannot be undone. The step is the pivot: after it, the run can only go forward.
     Irreversible,
@@ -50,8 +50,8 @@ pub enum Idempotency {
 /// The timing of a step's check, which looks up whether the effect exists.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct Verification {
-    /// The settle time. For this long after the last attempt, "not found" proves nothing: the request may still arrive,
-    /// or the lookup may lag.
+    /// How long after the last attempt a "not found" result is inconclusive, because the request may still arrive or
+    /// the lookup may lag.
     pub settle: Duration,
     /// The number of lookups for one unknown outcome, and the delays between them.
     pub retry: super::Retry,

@@ -21,7 +21,7 @@ impl KeyMemory {
 
     /// Returns how long after the start of the step a retry may still start, or `None` if there is no limit.
     ///
-    /// With `unlimited_by_default`, a step that declares no retention has no limit, instead of [`DEFAULT_MEMORY`].
+    /// A step that declares no retention gets [`DEFAULT_MEMORY`], or no limit if `unlimited_by_default` is set.
     pub(crate) fn lasts(self, unlimited_by_default: bool) -> Option<Duration> {
         let memory = self.remembered.or((!unlimited_by_default).then_some(DEFAULT_MEMORY))?;
         Some(memory.saturating_sub(self.timeout))

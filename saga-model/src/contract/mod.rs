@@ -22,7 +22,7 @@ use core::time::Duration;
 /// Every attempt has a timeout. Without one, it could block its run forever.
 pub const DEFAULT_TIMEOUT: Duration = Duration::from_secs(30);
 
-/// The default retry policy of a check that fails or returns "pending". A review opens when it is exhausted.
+/// The default retry policy for a check that fails or returns "pending". A review opens after the last retry.
 pub const DEFAULT_CHECKS: Retry =
     Retry { times: 20, base: Duration::from_millis(500), factor: 2.0, cap: Duration::from_secs(60), jitter: true };
 

@@ -1,7 +1,7 @@
 //! The outline of a step: a compact string that `#[step]` generates instead of a contract literal.
 //!
 //! The outline exists to save compile time. A nested struct literal costs `cargo check` more than the step's own body,
-//! and most checks need only two characters of the contract. Only generated code uses this format.
+//! and most compile-time checks need only two of its flags. Only generated code uses this format.
 //!
 //! An example is `ok-ab 003 0010 pay card total shop::bank`. Spaces separate the fields: the flags (5 characters), the
 //! length of the name (3 digits), the length of the inputs (4 digits), the name, the inputs and the module. The lengths
@@ -51,8 +51,8 @@ impl StepContract {
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub struct Names(pub(super) PrivateFields);
 
-/// The private part of a [`StepContract`]. Programs construct contracts with struct literals, so the struct cannot get
-/// new fields, and [`Names`] is its only opaque one.
+/// The private fields of a [`StepContract`]. Users construct contracts with struct literals, so adding a field would
+/// break them. New data is therefore stored inside [`Names`], the only opaque type among the contract's fields.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) struct PrivateFields {
     /// Separated by spaces.

@@ -9,7 +9,7 @@ use crate::run::CallNumber;
 pub fn actions_aside(reason: Reason) -> Vec<Action> {
     match reason {
         Reason::CrashLoop => vec![Action::Retry, Action::Escalate, Action::Abandon],
-        // The engine already retries these runs, and a manual retry would not fix the cause.
+        // The engine already retries runs that are quarantined for other reasons, so a manual retry would not help.
         _ => vec![Action::Escalate, Action::Abandon],
     }
 }
@@ -36,7 +36,7 @@ pub(super) fn available_actions(
     let forward = call.map_or(run.phase == RunPhase::Forward, |call| run.goes_forward(call));
     let step = call.and_then(|call| run.step(call));
     let (Some(step), Some(contract)) = (step, contract) else {
-        // An unwind that could not acquire its `alone` key has no step to refer to.
+        // An unwind that could not acquire its `alone` key can be retried, although its review names no step.
         if forward || call.is_none() && reason == Reason::UndoFailed {
             actions.push(Action::Retry);
         }

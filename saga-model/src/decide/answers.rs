@@ -1,4 +1,4 @@
-//! Operators' answers to waits that ask for one. An answer is treated like a signal with the same arrival time.
+//! Answers that operators give in place of a signal. An answer is treated like a signal with the same arrival time.
 
 use super::{Command, Item, Situation};
 use crate::journal::{Decision, Entry, ReviewKind, RunPhase};
@@ -12,7 +12,8 @@ pub(super) fn wait_of(item: &Item) -> Option<CallNumber> {
     }
 }
 
-/// Returns whether `item` is an answer that its wait consumes, in order with the signals and timers of all branches.
+/// Returns whether `item` is an answer that stays in the inbox until its wait consumes it. In a saga with races, this
+/// orders the answer relative to the signals and timers of all branches.
 pub(super) fn is_left_to_its_wait(at: &Situation<'_>, item: &Item) -> bool {
     let is_advancing = || at.run.paused().is_none() && at.stop_cause().is_none();
     wait_of(item).is_some_and(|call| at.definition.has_races() && is_advancing() && refusal(at, call, item).is_none())

@@ -6,15 +6,15 @@ use crate::exchange::{BLOB_STORE_FAILED, FailureReport};
 use crate::journal::{Phase, StepState};
 use std::time::Duration;
 
-/// Blob store failures in this many first attempts (about 35 minutes) do not count against the retry policy. This is a
-/// count because a time limit would also run out while no worker is running.
+/// The number of initial attempts (about 35 minutes) in which a blob store failure does not count against the retry
+/// policy. A time limit would not work here, because it would also run out while no worker is running.
 const UNCOUNTED_ATTEMPTS: u32 = 100;
 
 pub(super) fn is_cause_of(report: &FailureReport) -> bool {
     report.code.as_deref() == Some(BLOB_STORE_FAILED)
 }
 
-/// Returns the class of a failed attempt. The step may have applied its effect before it used the blob store.
+/// Classifies a failed attempt. A blob store failure counts as unknown, because the effect may have been applied first.
 pub(super) fn class(report: &FailureReport, contract: &StepContract, phase: Phase) -> Class {
     let may_have_an_effect = is_cause_of(report) && phase != Phase::Check && !contract.is_read_only();
     if may_have_an_effect { Class::Unknown } else { report.class }

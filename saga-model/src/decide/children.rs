@@ -21,7 +21,7 @@ pub(super) fn forward(at: &Situation<'_>, call: CallNumber, step: &StepState) ->
     }
 }
 
-/// Decides the next action for a child during an unwind. It has no pivot, because that would be the parent's too.
+/// Decides the next action for a child during an unwind. A child with a pivot would have prevented the unwind.
 pub(super) fn unwind(at: &Situation<'_>, call: CallNumber, step: &StepState, child: ChildState) -> Option<Next> {
     if matches!(step.status, StepStatus::Failed { .. }) || !step.is_unsettled() {
         return None;
@@ -104,7 +104,7 @@ fn starts_and_ends(run: &Run, entry: &Entry) -> Vec<ChildEffect> {
     }
 }
 
-/// Returns the releases for the children of a run that ends: those that are held, or would be on completion.
+/// Returns the messages that release an ending run's children: those that are held, or will be once they complete.
 fn release_children(run: &Run) -> Vec<ChildEffect> {
     let needed = |step: &&StepState| !step.pivot && step.undone.is_none();
     let children = run.steps().map(|(_, step)| step).filter(needed).filter_map(|step| step.child);

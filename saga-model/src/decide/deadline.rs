@@ -1,8 +1,9 @@
 //! Shortens the deadline of an open run if the current code declares an earlier one.
 //!
-//! This applies to a version that continues the run's own, and to any code with a step that can be undone only for a
-//! time (`until`), whose safety depends on the deadline. The new deadline counts from now, so that a deploy does not
-//! cancel all old runs at once. It is earlier if an existing effect could otherwise no longer be undone.
+//! This applies if the code is a later version that `continues` the run's version. It also applies if a step has an
+//! undo window (`until`), because the deadline must start the unwind before that window closes. The new deadline counts
+//! from now, so that a deploy does not cancel all old runs at once. It is capped at the last moment at which the
+//! existing effects can be undone.
 
 use super::{Next, Situation};
 use crate::journal::{Entry, RunPhase};

@@ -21,7 +21,7 @@ pub enum Directive {
         /// The operator who resumes the run.
         by: String,
     },
-    /// Applies a pause that a related run already has.
+    /// Applies a pause that this run shares with other runs of its family.
     PauseWithFamily {
         /// Identifies the pause in every run of the family.
         cause: PauseCause,
@@ -41,7 +41,7 @@ pub enum Directive {
         /// The parent or child that forwarded the request.
         from: Option<RunId>,
     },
-    /// A cancel of a paused run that is unwinding. Stores refuse an ordinary cancel then.
+    /// Cancels a run that is paused during an unwind. Stores reject an ordinary cancel of an unwinding run.
     CancelPaused {
         /// The caller who cancels.
         by: String,
@@ -53,7 +53,7 @@ pub enum Directive {
     Rewind {
         /// The first call to undo and repeat.
         to: CallNumber,
-        /// The number of calls in the preview. The rewind is dismissed if the run has made more.
+        /// The run's number of calls at the time of the preview. If it has changed, the rewind is dismissed.
         calls: u32,
         /// The operator who requests the rewind.
         by: String,
@@ -62,12 +62,12 @@ pub enum Directive {
     },
     /// Delivers a remote service's report about an effect.
     Report(EffectReport),
-    /// A version that continues the run's own was deployed. Its worker has to load the run once.
+    /// A newer version that continues the run's version was deployed. One of its workers has to load the run once.
     Continued {
         /// The version that continues the run.
         version: u32,
     },
-    /// The key of `alone` may be free.
+    /// The `alone` key that the run is waiting for may be free.
     Wake,
     /// A worker has obtained a permit for the limit that the run is waiting on.
     PermitGranted,
@@ -82,7 +82,7 @@ pub struct EffectReport {
     pub applied: Option<[Payload; 1]>,
     /// The earliest time at which the service can have applied the effect, or failed.
     pub at: Option<Timestamp>,
-    /// The latest such time, if the service's timestamps are coarser than ours.
+    /// The latest time at which that can have happened. Set if the service's timestamps are coarser than ours.
     #[serde(default)]
     pub at_latest: Option<Timestamp>,
     /// Identifies the report at the service, for example by an event ID. May be empty.
@@ -93,7 +93,7 @@ pub struct EffectReport {
 }
 
 impl Directive {
-    /// Returns whether the directive only wakes the run, so that no work has to wait until it is consumed.
+    /// Returns whether the directive only wakes the run. New attempts may start while such a directive is pending.
     pub(super) fn only_wakes(&self) -> bool {
         matches!(self, Directive::Wake | Directive::PermitGranted)
     }

@@ -45,7 +45,7 @@ enum Scope {
 
 fn scope(run: &Run, step: &StepState, report: &EffectReport) -> Scope {
     let Some(retried) = run.last_retry(report.call) else { return Scope::Latest };
-    // Recognise a duplicate report without comparing two clocks.
+    // A failure report that was already consumed is about an earlier attempt, whatever the two clocks show.
     if report.applied.is_none() && run.has_taken_failure(report.call, report.at, &report.evidence) {
         return Scope::Earlier;
     }
@@ -76,9 +76,10 @@ pub fn judge(run: &Run, step: &StepState, report: &EffectReport, is_idempotent: 
     }
     let is_only_there = match run.undo_began(report.call).and_then(|undo| report.is_after(undo)) {
         Some(is_after_undo) if is_undone => is_after_undo,
-        // The undo may have succeeded without replying. If the effect is in doubt too, wait for the running attempt.
+        // The undo may have succeeded although its reply was lost. If the effect is unconfirmed too, a running undo
+        // attempt has to finish first.
         Some(true) if is_confirmed || !step.undo.running => true,
-        // Reports can be late. One that confirms an effect known before its undo adds nothing.
+        // The report may just be late. It is only a discrepancy if the effect was not confirmed before its undo.
         None if is_undone => !is_confirmed,
         // Every attempt failed, and an operator abandoned the run.
         _ if step.status == StepStatus::Open => {
@@ -106,8 +107,9 @@ pub fn is_abandoned_in_doubt(run: &Run, call: CallNumber) -> bool {
         && run.step(call).is_some_and(|step| step.status == StepStatus::Open)
 }
 
-/// Judges a report about a call that was abandoned in doubt. The run cannot consume it, so it needs a review unless it
-/// confirms an operator's decision. `in_parent` is the parent's call that started the run.
+/// Judges a report about a call that was in doubt when its run was abandoned. The run cannot consume the report, so it
+/// needs a review unless it confirms the outcome that an operator marked. `in_parent` is the parent's call that started
+/// the run, which records that outcome.
 pub fn judge_abandoned(report: &EffectReport, in_parent: Option<&StepState>) -> Verdict {
     let marked_applied = in_parent.and_then(|step| match step.status {
         _ if step.undone.is_some() => Some(false),
@@ -153,8 +155,8 @@ pub fn missing_effect(run: &Run, call: CallNumber, review: u32) -> String {
     )
 }
 
-/// Returns the entries that consume a report just before the run is abandoned. It can no longer settle an open step, so
-/// a reported effect of such a step becomes a discrepancy.
+/// Returns the entries that consume a report just before the run is abandoned. The report can no longer settle an open
+/// step. If it confirms the effect of an open step, it is recorded as a discrepancy.
 pub(super) fn take_before_abandoning(at: &Situation<'_>, item: u64, report: EffectReport) -> Option<Vec<Entry>> {
     let is_open = |step: &StepState| step.status == StepStatus::Open && step.child.is_none() && step.undone.is_none();
     if !at.run.step(report.call).is_some_and(is_open) {

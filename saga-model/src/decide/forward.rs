@@ -39,12 +39,12 @@ pub(super) fn next(at: &Situation<'_>) -> Next {
     }
     let has_races = at.definition.has_races();
     let defer_review = |next: Next| if attempting && opens_review(&next) { SUSPEND } else { next };
-    // The branches in the journal may come from a later version. Replay first, to find out before deciding anything.
+    // The journal's branches may have been written by a later version. Replay first, to detect a divergence early.
     let replays_first = has_races || at.run.has_branched() && !at.definition.has_branches();
     if replays_first && let Some(next) = races::before_steps(at) {
         return defer_review(next);
     }
-    // Otherwise older code could complete or park a run that newer code has taken further.
+    // Report a divergence, so that older code cannot complete or park a run that newer code has advanced further.
     if let BodyState::Returned(_, next) = at.body
         && (next.0 as usize) < at.run.calls.len()
         && !attempting
@@ -123,7 +123,6 @@ struct Branches {
     review: Option<Next>,
     suspended: usize,
     soonest: Option<Timestamp>,
-    /// The attempts that wait for permits.
     blocked: Vec<LimitedCall>,
 }
 

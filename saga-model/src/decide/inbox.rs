@@ -11,7 +11,7 @@ use crate::run::CallNumber;
 
 const NOT_OFFERED: &str = "this review does not allow that action";
 
-/// Consumes the first pending cancel, decision, directive or release. Calls consume signals and child reports.
+/// Consumes the first pending cancel, decision, directive or release. Skips signals and child reports.
 pub(super) fn take(at: &Situation<'_>) -> Option<Next> {
     at.inbox.iter().find_map(|item| match &item.command {
         _ if item.is_directive() => take_directive(at, item.number, item.directive()).map(Next::Write),
@@ -28,7 +28,7 @@ pub(super) fn take(at: &Situation<'_>) -> Option<Next> {
     })
 }
 
-/// Returns the entries that consume a directive, or `None` while it has to wait. `directive` is `None` if unknown.
+/// Returns the entries that consume a directive, or `None` if it has to wait. An undecodable `directive` is `None`.
 fn take_directive(at: &Situation<'_>, item: u64, directive: Option<Directive>) -> Option<Vec<Entry>> {
     let dismissed = |why: String| Entry::Dismissed { item, why };
     let moved = |calls: u32| (at.run.calls.len() != calls as usize).then(|| "it has moved on since the preview".into());
@@ -118,8 +118,8 @@ fn decide(at: &Situation<'_>, request: u64, review: u32, decision: &Decision, by
     entries
 }
 
-/// Consumes the next item that must not be stranded in an abandoned run's inbox: a report that would never be judged, a
-/// pause that has reached the descendants and would never end, or the end of a pause that must be forwarded.
+/// Consumes the next item that must be handled before the run is abandoned. A report would otherwise never be judged. A
+/// pause may already hold the descendants and would never end. The end of a pause would never be forwarded.
 fn take_before_abandoning(at: &Situation<'_>) -> Option<Vec<Entry>> {
     at.inbox.iter().find_map(|item| match item.directive()? {
         Directive::Report(report) => effect_reports::take_before_abandoning(at, item.number, report),

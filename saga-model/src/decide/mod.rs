@@ -171,7 +171,7 @@ fn next_with_key(at: &Situation<'_>) -> Next {
     }
 }
 
-/// Writes the start of an attempt, unless it needs a permit. The writer performs it: see [`to_perform`].
+/// Writes the start of an attempt, unless it lacks a permit. The same worker then performs it: see [`to_perform`].
 fn start(at: &Situation<'_>, call: CallNumber, phase: Phase, step: &StepState) -> Next {
     if let Some(attempt) = at.permits.missing(call, &step.step, phase) {
         return permits::blocked(at, Blocker::Limits(vec![attempt]), None);
@@ -206,7 +206,7 @@ pub fn to_perform(entry: &Entry) -> Option<AttemptStart> {
 }
 
 impl Situation<'_> {
-    /// Returns the worker's name, unless it also made the previous attempt, as is usual.
+    /// Returns the worker's name, or `None` in the usual case that the same worker made the previous attempt.
     fn worker_if_changed(&self) -> Option<String> {
         (self.run.worker.as_deref() != Some(self.worker)).then(|| self.worker.to_owned())
     }

@@ -1,4 +1,4 @@
-//! Turns the result of an attempt into entries, including the backoff and whether to trust a check's "not found".
+//! Turns the result of an attempt into entries. Computes the backoff, and decides whether "not found" is conclusive.
 
 use super::blob_store;
 use crate::contract::{Class, Retry, StepContract};

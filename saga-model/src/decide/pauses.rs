@@ -22,7 +22,7 @@ pub(super) fn next(at: &Situation<'_>) -> Option<Next> {
         let only_ends = run.held.is_some() && run.released;
         return (!only_ends && at.stop_cause().is_none()).then_some(Next::Suspend { until: deadline });
     }
-    // An operator may still pause an unwind that the deadline has caused.
+    // The deadline ends only the pauses that began before it, so an operator can still pause the resulting unwind.
     let limited = run.active_pauses().filter(|pause| deadline.is_some_and(|deadline| pause.since < deadline));
     let ends: Vec<Entry> = limited.map(|pause| ended(None, pause.cause, DEADLINE)).collect();
     Some(match deadline.filter(|_| !ends.is_empty()) {
@@ -43,7 +43,8 @@ pub(super) fn begin(at: &Situation<'_>, item: u64, cause: PauseCause, paused: En
     std::iter::once(paused).chain(is_overdue.then(|| ended(None, cause, DEADLINE))).collect()
 }
 
-/// Returns the entries that consume a cancel. The start of an unwind ends all pauses; during one, the cancel does.
+/// Returns the entries that consume a cancel. If the run is already unwinding, they also end its pauses. Otherwise the
+/// start of the unwind ends them.
 pub(super) fn cancel(run: &Run, request: u64, by: &str, reason: &str) -> Vec<Entry> {
     let taken = Entry::CancelTaken { request, by: by.to_owned(), reason: reason.to_owned() };
     let pauses = run.active_pauses().filter(|_| run.phase != RunPhase::Forward);
@@ -56,7 +57,7 @@ fn ended(item: Option<u64>, cause: PauseCause, by: &str) -> Entry {
 
 /// Returns the entry that applies a pause from the run's family, or `None` if it would change nothing.
 pub(super) fn join(run: &Run, item: u64, cause: PauseCause, by: &str, why: &str, from: Option<RunId>) -> Option<Entry> {
-    // An unwind does not rely on any effect.
+    // A missing effect only endangers forward work, so it does not pause an unwind.
     let is_moot = matches!(cause, PauseCause::MissingEffect { .. }) && run.phase != RunPhase::Forward;
     (!is_moot && run.pause(cause).is_none()).then(|| Entry::PausedWithFamily {
         item,
@@ -67,7 +68,7 @@ pub(super) fn join(run: &Run, item: u64, cause: PauseCause, by: &str, why: &str,
     })
 }
 
-/// Returns the entries that end these pauses. An end that arrives before its start is recorded too.
+/// Returns the entries that end these pauses. This includes pauses whose start has not reached the run yet.
 pub(super) fn end(run: &Run, item: u64, causes: &[PauseCause], by: &str, from: Option<RunId>) -> Vec<Entry> {
     let open = causes.iter().filter(|cause| run.pause(**cause).is_none_or(|pause| pause.ended.is_none()));
     open.map(|&cause| Entry::PauseEnded { item: Some(item), cause, by: by.to_owned(), from }).collect()
@@ -92,7 +93,7 @@ pub(super) fn spread(run: &Run, entry: &Entry) -> Vec<ChildEffect> {
         Entry::PauseEnded { cause, by, from, .. } => (end(vec![*cause], by), Some(*cause), *from),
         Entry::Resumed { by, .. } => (end(just_ended().collect(), by), None, None),
         Entry::UnwindStarted { .. } => (end(just_ended().collect(), "the unwind of its parent"), None, None),
-        // The children of an abandoned run continue on their own, and could no longer be resumed through it.
+        // End operator pauses in the children, which outlive an abandoned run and cannot be resumed through it.
         Entry::Ended { end: End::Abandoned { by, .. } } => {
             let causes = run.pauses().iter().map(|pause| pause.cause);
             (end(causes.filter(|cause| matches!(cause, PauseCause::Operator { .. })).collect(), by), None, None)
@@ -103,7 +104,7 @@ pub(super) fn spread(run: &Run, entry: &Entry) -> Vec<ChildEffect> {
     let Some(command) = directive.to_command().ok().filter(|_| !is_empty) else { return Vec::new() };
     let goes_up = matches!(cause, Some(PauseCause::MissingEffect { .. }));
     let parent = run.parent.map(|parent| parent.run).filter(|parent| goes_up && Some(*parent) != from);
-    // During an unwind, recalling a child ends its pause. A child that was recalled earlier is not recalled again.
+    // The unwind will recall each child, which ends its pause. Only children that are already recalled need a message.
     let is_recalled = |call| run.step(call).and_then(|step| step.child).is_some_and(|child| child.recalled);
     let needs_message = |(call, _): &(_, _)| !matches!(entry, Entry::UnwindStarted { .. }) || is_recalled(*call);
     let children =

@@ -18,7 +18,7 @@ pub struct Permits<'a> {
     pub granted: &'a [LimitedCall],
     /// Whether the saga has `alone` and the run does not hold its key.
     pub lacks_key: bool,
-    /// The run that holds the key, if that is an endless saga and this run has made calls. It may never free the key.
+    /// The endless saga that holds the key and may never release it. Set only if this run has already made calls.
     pub endless_holder: Option<RunId>,
 }
 
@@ -83,7 +83,7 @@ pub(super) fn require_key(at: &Situation<'_>, next: Next) -> Next {
     let needs_key = at.permits.lacks_key
         && match &next {
             Next::Write(entries) => entries.iter().any(|entry| begins_work(at, entry)),
-            // A run in the queue does not need its body in memory.
+            // Do not build the body of a run that is still queued for its key.
             Next::Poll => at.run.calls.is_empty(),
             // A run must not hold a permit while it waits for its key.
             Next::Blocked { .. } => true,
@@ -110,7 +110,7 @@ fn begins_work(at: &Situation<'_>, entry: &Entry) -> bool {
     match entry {
         // The undo of a child is part of the work that the parent's key protects.
         Entry::AttemptStarted { .. } | Entry::ChildRecalled { .. } | Entry::BeganAgain { .. } => true,
-        // A rewind takes a call number, but only its undos act.
+        // The rewind entry itself has no effect. Only the undos that follow it need the key.
         Entry::WentBack { .. } => false,
         _ => entry.call().is_some_and(|call| call.0 as usize == at.run.calls.len()),
     }

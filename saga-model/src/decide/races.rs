@@ -1,4 +1,4 @@
-//! The order of decisions in a saga whose branches can lose.
+//! The order of decisions in a saga with races.
 //!
 //! The body receives each outcome before the next one is recorded, so a losing branch consumes no further signal and
 //! starts no further attempt. Waits end in timestamp order, however late a worker processes them.
@@ -51,7 +51,8 @@ fn first_wait_to_end(at: &Situation<'_>) -> Option<Next> {
     ends.min_by_key(|(when, _)| *when).map(|(_, next)| next)
 }
 
-/// Returns the write that ends a wait now, with its sort key: the time of its cause and the number of its signal.
+/// Returns the write that ends a wait, if one is due. Its sort key is the time of the signal's arrival or of the
+/// timeout, and then the signal's inbox number.
 fn end_of(at: &Situation<'_>, call: CallNumber, wait: &WaitState) -> Option<((Timestamp, u64), Next)> {
     let next = waits::open(at, call, wait);
     let Next::Write(entries) = &next else { return None };

@@ -32,8 +32,8 @@ pub fn check_open_call(request: &Request, known: &CallState) -> Result<(), Strin
     }
 }
 
-/// Starts the first request that is not in the journal, unless all new requests wait for permits. Call numbers have no
-/// gaps, so a waiting step is journaled as queued if a later request can start.
+/// Starts the first request that is not in the journal, unless all new requests are waiting for permits. Call numbers
+/// must not have gaps. If the first request lacks a permit but a later one can start, the first is journaled as queued.
 pub(super) fn start_new(at: &Situation<'_>, requests: &[Request]) -> Option<Next> {
     let mut new = requests.iter().filter(|request| is_new(at, request));
     let first = new.clone().next()?;

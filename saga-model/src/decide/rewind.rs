@@ -1,8 +1,8 @@
 //! Decides whether a run may be rewound to a step.
 //!
-//! The rewind is simulated on a copy of the run, which must then meet two conditions. Every earlier effect is as it was
-//! when that step started, because the body will use it again. Only harmless later effects remain, because the body
-//! will repeat them under new keys.
+//! The rewind is simulated on a copy of the run, and the result must meet two conditions. Earlier effects must be
+//! unchanged since that step started, because the body will use them again. Later effects must be undone or harmless,
+//! because the body will repeat them under new keys.
 
 use crate::contract::Reversibility;
 use crate::definition::{Definition, Lasting, StoredDefinition, Values};
@@ -73,7 +73,7 @@ fn duplicated_effect(after: &Run, from: CallNumber, rules: &UndoRules) -> Option
     after.steps().filter(|(call, _)| *call >= from && !after.is_rewound(*call)).find_map(|(_, step)| {
         let name = &step.step;
         match rules.lasting.get(name) {
-            // A failed child may have left such an effect too, and a running one may still cause it.
+            // Ignore a child's status: a failed child may have left the effect, and a running one may cause it.
             Some(lasting) if step.child.is_some() => {
                 Some(format!("its child `{name}` {lasting}, which nothing undoes and which would happen twice"))
             }

@@ -153,7 +153,7 @@ impl RunSummary {
         summary
     }
 
-    /// Returns the summary of an abandoned run. It needs no journal, because that may be unreadable.
+    /// Returns the summary of an abandoned run without reading its journal, which may be unreadable.
     pub fn abandoned(by: &str, left: usize, past_pivot: bool) -> RunSummary {
         let error = Some(format!("abandoned by {by}; effects left: {left}"));
         RunSummary { state: State::Abandoned, step: None, why: None, error, past_pivot, until: None }

@@ -34,7 +34,7 @@ pub(super) fn undo(at: &Situation<'_>, call: CallNumber, step: &StepState, contr
     }
 }
 
-/// Returns whether the step has an undo, and its output if the undo needs it.
+/// Returns whether the step has an undo that can be called. An undo that needs the output requires a known output.
 pub(super) fn can_undo(step: &StepState, contract: &StepContract) -> bool {
     contract.undo_is_safe_when_absent() || contract.is_compensable() && step.output().is_some()
 }

@@ -7,8 +7,8 @@ use crate::contract::{Class, KeyMemory, OnUnknown, StepContract};
 use crate::journal::{Entry, Look, Phase, Reason, RetryCause, RulesVersion, Run, RunPhase, StepState};
 use crate::run::{CallNumber, Timestamp};
 
-/// Decides the next action for a step in doubt. Runs its check if it has one. Otherwise undoes it, if that is safe
-/// without an effect, or opens a review.
+/// Decides the next action for a step in doubt. Runs the step's check, if it has one. Otherwise runs its undo, if that
+/// is safe when the effect does not exist. Otherwise opens a review.
 pub(super) fn resolve_doubt(at: &Situation<'_>, call: CallNumber, step: &StepState, contract: &StepContract) -> Next {
     let check_requested = step.check.urge == RetryCause::Asked || step.check.started > 0 && step.check.failed > 0;
     if contract.unknown == OnUnknown::Review && !check_requested {

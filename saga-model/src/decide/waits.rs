@@ -27,7 +27,7 @@ pub(super) fn open(at: &Situation<'_>, call: CallNumber, wait: &WaitState) -> Ne
     }
 }
 
-/// Decides the next action for the signals among the first `items` inbox items, unless none can match the wait.
+/// Looks for the wait's signal among the first `items` inbox items. Returns `None` if none of them can match.
 fn received(at: &Situation<'_>, call: CallNumber, wait: &WaitState, name: &str, items: usize) -> Option<Next> {
     let in_time = |index| match (at.arrived.get(index), wait.until) {
         (Some(arrived), Some(until)) => *arrived < until,

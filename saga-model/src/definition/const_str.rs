@@ -6,7 +6,7 @@ pub(crate) const fn same_text(left: &str, right: &str) -> bool {
 
 pub(super) const fn starts_with(text: &str, prefix: &str) -> bool {
     let (mut text, mut prefix) = (text.as_bytes(), prefix.as_bytes());
-    // Slice patterns need no calls, which are what constant evaluation spends its time on.
+    // Slice patterns avoid function calls, which dominate the cost of constant evaluation.
     loop {
         match (text, prefix) {
             (_, []) => return true,

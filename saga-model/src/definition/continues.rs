@@ -9,11 +9,9 @@ use super::markers::{AGAIN, BLOCK, SINCE};
 use super::node_set::{Follow, NodeSet, nodes_where};
 use super::{Definition, LONGEST_BODY, NodeKind, Returned};
 
-/// The maximum number of node pairs to visit.
 const MAX_PAIRS: usize = 4 * LONGEST_BODY;
 const NONE: usize = usize::MAX;
 
-/// One way to leave a node.
 #[derive(Clone, Copy)]
 enum Exit {
     Outcome(Follow),
@@ -24,14 +22,14 @@ enum Exit {
 /// The compatibility of a definition with the open runs of an earlier version.
 enum Comparison<'a> {
     Compatible,
-    /// Compatible, but where those runs could have ended, they now make an effect or wait for a signal.
+    /// Compatible, but the new version adds an effect or a signal wait at a point where the old one could end.
     Appends,
-    /// Two consecutive nodes of the earlier version, of which the new one has only the first.
+    /// Two consecutive nodes of the earlier version. In the new version, the second cannot follow the first.
     Incompatible(&'a NodeKind, &'a NodeKind),
 }
 
 impl Definition {
-    /// Returns whether the open runs of `old` get a new effect or wait at their end. Used by generated code.
+    /// Returns whether this version adds an effect or a signal wait where `old` could end. Used by generated code.
     #[doc(hidden)]
     pub const fn appends_to(&self, old: &Definition) -> bool {
         matches!(self.compare(old), Comparison::Appends)
@@ -134,7 +132,7 @@ impl Definition {
                 if !is_fork {
                     followed[side] = (nodes, next);
                 }
-                // If both versions have a loop, only a replay can show whether both skip it for the same values.
+                // If both versions have a loop, assume that it iterates. Only a replay shows whether both skip it.
                 let traces = if next.meets(ours.loops) { &theirs_with_items } else { &theirs };
                 let mut targets = traces.after(old, NodeSet::one(from), exit);
                 if targets.meets(theirs.ends) && !next.meets(ours.ends) {
@@ -225,7 +223,7 @@ struct Traces {
 }
 
 impl Traces {
-    /// Unless `may_skip_loops`, a loop that is entered has at least one iteration.
+    /// Computes the traces. Unless `may_skip_loops` is set, assumes that each loop has at least one iteration.
     const fn of(definition: &Definition, may_skip_loops: bool) -> Traces {
         let none = [NodeSet::NONE; LONGEST_BODY];
         let mut traces =

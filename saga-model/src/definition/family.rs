@@ -40,8 +40,8 @@ pub struct Family {
     pub has_approval: bool,
     /// Whether a step is compensable.
     pub(crate) has_undo: bool,
-    /// Whether it starts a detached saga with an irreversible or a compensable step, or one that starts such a saga.
-    /// The starter cannot undo either.
+    /// Whether it starts a detached saga that has an irreversible or compensable step, directly or through further
+    /// detached sagas. The starting run cannot undo even the compensable steps.
     pub(crate) starts_a_final_effect: bool,
 }
 

@@ -6,7 +6,6 @@ use crate::contract::{Idempotency, Needs, Reversibility, StepContract};
 use core::fmt;
 
 impl fmt::Display for Definition {
-    /// Writes the source of a Mermaid flowchart.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         writeln!(f, "flowchart TD")?;
         for (index, node) in self.nodes.iter().enumerate() {

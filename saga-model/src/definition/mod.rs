@@ -107,8 +107,8 @@ pub enum NodeKind {
 }
 
 impl NodeKind {
-    /// Returns how soon the undo of this node must start, if it can be undone only for a limited time. The result
-    /// leaves time for one attempt.
+    /// Returns the time within which the undo of this node must start, or `None` if there is no limit. This is the
+    /// step's undo window, minus the timeout of one attempt.
     pub const fn undone_within(&self) -> Option<Duration> {
         match self {
             NodeKind::Step(contract) => match contract.undone_within() {
@@ -128,7 +128,6 @@ impl NodeKind {
         }
     }
 
-    /// Returns whether the node starts a detached run.
     const fn is_detached(&self) -> bool {
         matches!(self, NodeKind::Child { contract: StepContract { reversibility: Reversibility::Kept, .. }, .. })
     }
@@ -276,7 +275,7 @@ impl Definition {
         steps
     }
 
-    /// Returns how soon after the start of a run its undo must start, if one of its steps has a limited undo window.
+    /// Returns the shortest [`NodeKind::undone_within`] of any node: the time within which an unwind must start.
     pub const fn undone_within(&self) -> Option<Duration> {
         let (mut shortest, mut node): (Option<Duration>, usize) = (None, 0);
         while node < self.nodes.len() {

@@ -4,8 +4,8 @@
 /// One fact about a body.
 #[derive(Debug, Clone, Copy)]
 pub enum Note {
-    /// On the edge between these nodes, the effect of `calls` is gone, or was never made. Unless `all` is set, this
-    /// applies to only one of several effects.
+    /// On the edge from `from` to `to`, the effects of `calls` are known not to exist. If `all` is false and the calls
+    /// have several effects, the note applies to only one of them.
     #[allow(missing_docs)]
     Settles { from: u16, to: u16, calls: Calls, all: bool },
     /// The part returns the evidence of this node.
@@ -23,7 +23,7 @@ pub enum Note {
     GivesUp(u16),
     /// The `undo` at this node gets evidence that has entered or left a part.
     Undoes(u16, Evidence),
-    /// The race at this fork is `fail fast`, and not `first!`.
+    /// The race at this fork comes from `fail fast`, not from `first!`.
     FailsFast(u16),
     /// The inputs of the step or child at this node. `is_unused` is whether its result is discarded.
     #[allow(missing_docs)]
@@ -52,10 +52,10 @@ macro_rules! noted {
 }
 pub(super) use noted;
 
-/// A hash of values. It is linear in the parameters of the body, so the caller of a part can substitute its arguments.
+/// A hash of a call's inputs. It is linear in the body's parameters, so a part's caller can substitute its arguments.
 #[derive(Debug, Clone, Copy)]
 pub struct Inputs {
-    /// A constant, a weight for the local variables, and one for each of the first six parameters.
+    /// The coefficients: a constant, one weight for all local variables, and one for each of the first six parameters.
     pub terms: [u32; 8],
     /// Whether the values are the same for each item of the innermost loop. Outside a loop, whether they depend only on
     /// the parameters.
@@ -111,7 +111,7 @@ impl Inputs {
 pub struct Evidence {
     /// The name of its step; empty if unknown.
     pub step: &'static str,
-    /// Whether the step consumes other evidence. Then its undo also undoes those steps.
+    /// Whether the step consumes the evidence of other steps. If so, undoing it also undoes those steps.
     pub consumes_others: bool,
 }
 
@@ -162,8 +162,8 @@ impl SinceCalls {
         removes
     }
 
-    /// Returns whether one of these calls was added since the continued version, but is already true for that version's
-    /// runs. `all` and `old` are the calls of the whole new saga and of the continued version.
+    /// Returns whether one of these `since` calls is new, yet would return `true` for runs of the continued version.
+    /// `all` holds the calls of the whole new saga, and `old` holds those of the continued version.
     pub const fn has_a_stale_one(&self, all: &SinceCalls, old: &SinceCalls, old_version: u32) -> bool {
         let (mut own, mut parts) = (self.own, self.parts);
         while let [number, others @ ..] = own {

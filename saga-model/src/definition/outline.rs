@@ -54,7 +54,6 @@ impl<T: Copy> Chain<T> {
 /// The ASCII unit separator.
 const SEPARATOR: u8 = 0x1f;
 
-/// Splits an outline into its fields.
 const fn fields(mut outline: &'static str) -> [&'static str; 8] {
     let mut fields = [""; 8];
     let mut index = 0;

@@ -1,5 +1,5 @@
 //! Inlines each part's definition at its call, so that the ordering rules, the fingerprint and the diagram see a single
-//! graph. The definition before inlining is called the written one.
+//! graph. The definition before inlining is called the written definition.
 //!
 //! The nodes stay in source order, which the rules about branches rely on.
 
@@ -117,7 +117,7 @@ impl Spliced {
         }
     }
 
-    /// Adds the outgoing edges of a written node. At the end of a part, adds only those that match `returned`.
+    /// Adds the outgoing edges of a written node. For a part's return node, adds only the edges that match `returned`.
     const fn add_edges(&mut self, written: &Definition, index: usize, returned: Option<Returned>) {
         let (next, mut edge) = (written.next(index), 0);
         while edge < next.len() {
@@ -275,8 +275,8 @@ impl SplicedNotes {
         }
     }
 
-    /// Adds a note if it fits. Dropping a [`Note::Settles`] only keeps an effect open for longer, so those may fill at
-    /// most half of the capacity.
+    /// Adds a note if it fits. A [`Note::Settles`] is dropped once half of the capacity is used. Dropping one is safe,
+    /// because the analysis then only treats an effect as open for longer.
     const fn add(&mut self, note: Note) {
         let capacity = if matches!(note, Note::Settles { .. }) { MAX_NOTES / 2 } else { MAX_NOTES };
         if self.count - self.calls < capacity {

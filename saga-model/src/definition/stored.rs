@@ -93,7 +93,7 @@ pub struct Promise {
     pub owner: Option<String>,
     /// The names of the masked values. `output` means the step's result.
     pub redacted: Vec<String>,
-    /// Whether all values are masked. This applies to a child with a redacting step, because it may pass them on.
+    /// Whether all values are masked. Set for a child that has a redacting step, whose values the child may pass on.
     pub masked: bool,
 }
 

@@ -23,7 +23,7 @@ pub struct Values {
     /// The retention of idempotency keys, by step name.
     #[serde(default)]
     pub keys: BTreeMap<String, KeyMemory>,
-    /// The fields of a run's first entry that follow from the definition, for a start in SQL.
+    /// The template of a run's first entry, used to start a run from SQL.
     #[serde(default)]
     pub started: serde_json::Value,
     /// The names of the parameters, in order.
@@ -47,7 +47,7 @@ pub struct Values {
     /// The descendants' steps whose effects may stay.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub staying_in_children: BTreeSet<String>,
-    /// The steps that declare `approval`, and the children in whose family one does.
+    /// The steps that declare `approval`, and the children that have such a step themselves or in a descendant.
     #[serde(default)]
     pub approvals: BTreeSet<String>,
     /// The highest version that continues this one and has written this metadata, if any.
@@ -95,8 +95,8 @@ impl Values {
         serde_json::to_string(&Described { definition, values: self }).ok()
     }
 
-    /// Returns the JSON that replaces `stored`, or `None` if no later version wrote `stored`. Runs may have reached the
-    /// steps and waits of that later version, so the entries that only it has are kept.
+    /// Merges `own` into metadata that a later version has stored. Returns `None` if no later version wrote `stored`.
+    /// Keeps the entries that only the later version has, because runs may have reached its steps and waits.
     pub fn merge(own: &str, stored: &str) -> Option<String> {
         fn fill<T>(own: &mut BTreeMap<String, T>, mut later: BTreeMap<String, T>) {
             later.append(own);

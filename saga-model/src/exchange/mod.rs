@@ -98,7 +98,7 @@ pub enum RequestKind {
         /// The calls to end and undo, in ascending order.
         calls: Vec<CallNumber>,
     },
-    /// A placeholder for an unanswered request of such a branch. It gets no answer, but its number needs an entry.
+    /// A placeholder for an unanswered request of a losing branch. It gets no answer, but its number must be journaled.
     Withdrawn,
     /// Reads the store's clock.
     Now,
@@ -184,7 +184,7 @@ pub enum BodyFault {
     Panicked(String),
 }
 
-/// The version under which a run started, and the call numbers that it has withdrawn.
+/// The version under which a run started, and the call numbers that its rewinds have withdrawn.
 #[derive(Debug)]
 pub struct RunHistory {
     /// The version of the saga that started the run.
@@ -196,7 +196,7 @@ pub struct RunHistory {
 #[derive(Debug, Default)]
 struct State {
     next: u32,
-    /// The history that a replay needs; `None` for a run that has none.
+    /// The run's version and withdrawn calls; `None` until [`Exchange::set_history`] stores them.
     history: Option<Box<RunHistory>>,
     requests: Vec<Request>,
     answers: BTreeMap<CallNumber, Answer>,

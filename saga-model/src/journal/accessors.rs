@@ -1,4 +1,4 @@
-//! Accessors and constructors of [`Entry`]. Matches over all variants belong here: other crates need a wildcard.
+//! Accessors and constructors of [`Entry`]. Exhaustive matches belong here, because other crates must use a wildcard.
 
 use super::entry::Entry;
 use super::entry_fields::PauseCause;

@@ -22,7 +22,7 @@ impl Run {
 
     /// Rejects entries that are invalid for a child call or a held run.
     ///
-    /// A child is never attempted or checked, and only an operator can settle one that has ended without a result. A
+    /// A child is never attempted or checked. If it has ended without a result, only an operator can settle its call. A
     /// held run starts no calls, and completes only after its release.
     pub(super) fn validate_for_child(&self, entry: &Entry) -> Result<(), &'static str> {
         let begins = matches!(entry, Entry::StepIntended { .. } | Entry::WaitStarted { .. } | Entry::ValueDrawn { .. });

@@ -8,7 +8,7 @@ use crate::run::CallNumber;
 impl Run {
     pub(super) fn settle_review(&mut self, number: u32, request: u64, decision: &Decision) -> Result<(), &'static str> {
         if ReviewKind::of(number) != ReviewKind::Blocking {
-            // Only the store has this review. The journal just records the decision and its evidence.
+            // The fold does not track non-blocking or quarantine reviews. The entry only records the decision.
             self.inbox_taken.push(request);
             return Ok(());
         }
@@ -55,7 +55,7 @@ impl Run {
         Ok(())
     }
 
-    /// Validates the actions of a new review. Marking an outcome needs a step, and must not restate a known one.
+    /// Validates the actions of a new review. Actions that mark an outcome need a step whose outcome is not yet known.
     pub(super) fn validate_actions(&self, call: Option<CallNumber>, actions: &[Action]) -> Result<(), &'static str> {
         let offers = |wanted: &[Action]| actions.iter().any(|action| wanted.contains(action));
         let offers_outcome = offers(&[Action::MarkApplied, Action::MarkNotApplied, Action::Verify]);

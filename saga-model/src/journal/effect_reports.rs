@@ -6,7 +6,7 @@ use crate::contract::Class;
 use crate::run::{CallNumber, Timestamp};
 
 impl Run {
-    /// Returns when the call's latest forward attempt started, unless that was its first.
+    /// Returns when the call's latest forward attempt started, or `None` if the call was never retried.
     pub(crate) fn last_retry(&self, call: CallNumber) -> Option<Timestamp> {
         self.rare.as_ref()?.retries.get(&call).copied()
     }
@@ -39,7 +39,8 @@ impl Run {
         taken.any(|known| (known.0, known.1, known.2.as_str()) == (call, at, evidence))
     }
 
-    /// A report ends a doubt only if no review is open. Otherwise the other entries of its commit settle the step.
+    /// Clears the step's doubt if the report is a failure and no review is open. In other cases, any change to the step
+    /// comes from the other entries of the same commit.
     pub(super) fn take_report(&mut self, call: CallNumber, applied: bool) -> Result<(), &'static str> {
         let is_in_review = self.open_review().is_some();
         let step = self.step_mut(call)?;

@@ -71,8 +71,8 @@ pub enum Entry {
         #[serde(default, skip_serializing_if = "Option::is_none")]
         worker: Option<String>,
     },
-    /// The step that was just intended, in the same commit, is not sent yet: it waits at its limit while later calls
-    /// begin. `attempt_started` records its first attempt. Since journal format 4.
+    /// The step whose intent precedes this entry in the same commit is not sent yet. It waits for a permit while later
+    /// calls start. `attempt_started` records its first attempt. Since journal format 4.
     StepQueued {
         /// The call number of the step.
         call: CallNumber,
@@ -292,13 +292,13 @@ pub enum Entry {
         /// The length or the end of the delay.
         delay: Delay,
     },
-    /// The run is a later turn of an endless saga. Only as the second entry. Since journal format 2.
+    /// The run is a later turn of an endless saga. Only valid as the second entry. Since journal format 2.
     TurnBegan {
         /// The number of the turn: 2 for the second.
         turn: u64,
         /// The run of the previous turn.
         previous: RunId,
-        /// The digest of the first turn's input. A payload, so that a codec encodes it.
+        /// The digest of the first turn's input. It is stored as a payload, so that a codec encodes it.
         first_input: Payload,
     },
     /// The run has completed, and the next turn starts in the same commit. Since journal format 2.
@@ -353,13 +353,13 @@ pub enum Entry {
         /// The serialized answer.
         answer: Payload,
     },
-    /// Identifies the endless saga that this later turn belongs to. Only as the third entry. Since journal format 4.
+    /// Names the first turn of this endless saga. Only valid as the third entry. Since journal format 4.
     #[non_exhaustive]
     FirstTurn {
         /// The run of its first turn.
         run: RunId,
     },
-    /// A later turn shows the previous turn's state until it publishes its own. Since journal format 4.
+    /// The previous turn's state, which this turn shows until it publishes its own. Since journal format 4.
     StateCarriedOver {
         /// The serialized state.
         state: Payload,
@@ -479,7 +479,7 @@ pub enum Entry {
         /// The evidence in the report, such as the ID of an event.
         evidence: String,
     },
-    /// Newer code gives the run a deadline, or an earlier one. Since journal format 4.
+    /// Newer code gives the run a deadline, or shortens its deadline. Since journal format 4.
     #[non_exhaustive]
     DeadlineSet {
         /// The new deadline.

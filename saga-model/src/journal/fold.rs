@@ -78,7 +78,7 @@ impl Run {
         Ok(())
     }
 
-    /// Corrects an applied entry's time to its commit time `at`, so that a wait ends when it would after a restart.
+    /// Updates the times from an already applied entry to its commit time `at`, so that they match a later replay.
     pub fn written(&mut self, entry: &Entry, at: Timestamp) {
         self.updated = at;
         if let Entry::WaitStarted { call, wait } = entry
@@ -93,7 +93,7 @@ impl Run {
 
     pub(super) fn push_call(&mut self, call: CallState) {
         if self.calls.is_empty() {
-            // Many runs stay at their first call for a long time.
+            // Many runs stay at their first call for a long time, so do not over-allocate.
             self.calls.reserve_exact(1);
         }
         self.index.has_branched |= self.open_steps().next().is_some() || self.open_waits().next().is_some();
@@ -277,7 +277,7 @@ impl Run {
                 self.inbox_taken.push(*item);
             }
             Entry::PauseEnded { item, cause, by, .. } => {
-                // The end of a pause can arrive before its start.
+                // The end of a pause can arrive before its start. Record the pause, so that the late start is ignored.
                 self.begin_pause(*cause, by, "", at);
                 self.end_pauses(|known| known == *cause);
                 self.inbox_taken.extend(item);
@@ -425,7 +425,6 @@ impl Run {
         Ok(())
     }
 
-    /// Records a failed or deferred attempt.
     fn attempt_ended(
         &mut self,
         call: CallNumber,

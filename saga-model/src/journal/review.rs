@@ -11,7 +11,7 @@ pub const QUARANTINE_REVIEW: u32 = 0;
 /// The kind of a review, which [`ReviewKind::of`] derives from its number.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum ReviewKind {
-    /// The review of a quarantined run. Only the store has it.
+    /// The review of a quarantined run. It exists only in the store, not in the journal.
     Quarantine,
     /// A review that an entry opened. The run stops until it is settled.
     Blocking,

@@ -1,7 +1,7 @@
 //! Folds a rewind, and simulates one on a copy of the run.
 //!
-//! The fold only refuses a rewind that it could not represent, because it has to accept the journals of earlier
-//! releases. Whether a rewind is safe is decided in `decide::rewind`, from the result of [`Run::simulate_undo`].
+//! The fold must accept the journals of earlier releases, so it rejects only a rewind that it cannot represent.
+//! `decide::rewind` decides whether a rewind is safe, from the result of [`Run::simulate_undo`].
 
 use super::entry_fields::By;
 use super::state::{CallState, Run, RunPhase, ValueKind};
@@ -64,8 +64,8 @@ impl Run {
         })
     }
 
-    /// Returns the run as it would be after an undo of all calls from `from` on. It assumes that each effect that is
-    /// possible exists, and that each undo succeeds.
+    /// Returns a copy of the run in which call `from` and all later calls are undone. Assumes that every effect in
+    /// doubt exists, and that every undo succeeds.
     pub(crate) fn simulate_undo(&self, from: CallNumber, has_undo: impl Fn(&str) -> bool) -> Result<Run, &'static str> {
         let mut copy = self.clone();
         for (call, _) in self.open_steps().filter(|(call, step)| *call >= from && step.may_have_an_effect()) {

@@ -96,7 +96,6 @@ pub struct Run {
 /// Indexes of the calls that decisions need, so that the cost of a step does not grow with the length of the run.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub(super) struct Index {
-    /// Steps that are not settled.
     pub(super) open: Sorted<CallNumber>,
     /// Steps that an unwind may still have to handle, in order of completion.
     pub(super) unsettled: Sorted<(u64, CallNumber)>,
@@ -104,7 +103,6 @@ pub(super) struct Index {
     pub(super) running: Sorted<CallNumber>,
     /// Irreversible steps with a confirmed or possible effect.
     pub(super) pivots: Sorted<CallNumber>,
-    /// Waits that have not ended.
     pub(super) waits: Sorted<CallNumber>,
     /// Unfinished undos that the body requested.
     pub(super) undos: Sorted<CallNumber>,
@@ -133,12 +131,11 @@ impl<T: Ord + Copy> Sorted<T> {
         self.0.binary_search(&item).is_ok()
     }
 
-    /// Inserts or removes `item`.
     pub(super) fn set(&mut self, item: T, present: bool) {
         match self.0.binary_search(&item) {
             Ok(position) if !present => drop(self.0.remove(position)),
             Err(position) if present => {
-                // Most runs have one at a time.
+                // Most of these sets hold one item at a time, so do not over-allocate.
                 if self.0.is_empty() {
                     self.0.reserve_exact(1);
                 }
@@ -202,7 +199,7 @@ pub struct WaitState {
     pub kind: WaitKind,
     /// The time at which the wait elapses, if it has a limit.
     pub until: Option<Timestamp>,
-    /// `None` while the wait is open. Then the signal, or `Some(None)` if it ended without one.
+    /// `None` while the wait is open, `Some(Some(signal))` after a signal, and `Some(None)` if it ended without one.
     pub ended: Option<Option<Payload>>,
     /// The sequence number of the entry that ended the wait.
     pub settled: Option<u64>,
@@ -279,7 +276,7 @@ pub struct StepState {
     pub first_unknown: Option<Box<FailureReport>>,
     /// Whether the step is undone despite an unknown outcome: on an operator's request, or because that is safe.
     pub neutralise: bool,
-    /// The call that consumed its obligation.
+    /// The call that consumed this step's evidence, and with it the obligation to undo the effect.
     pub consumed_by: Option<CallNumber>,
     /// The source that confirmed the undo, if the step was undone.
     pub undone: Option<By>,
@@ -444,7 +441,7 @@ pub(super) struct Rare {
     /// The start time of the latest forward attempt, for the calls that have had more than one.
     pub(super) retries: BTreeMap<CallNumber, Timestamp>,
     pub(super) reported_failures: Vec<ReportId>,
-    /// The steps that were undone before an unwind, each with the number that the next call had at that time.
+    /// The steps that were undone while the run went forward, each with the run's next call number at that time.
     pub(super) undone: Vec<(CallNumber, CallNumber)>,
     /// The shown states that a rewind can restore, each with the call that replaced it.
     pub(super) replaced_states: Vec<(CallNumber, Option<Box<Payload>>)>,
@@ -452,7 +449,7 @@ pub(super) struct Rare {
     pub(super) withdrawn: Vec<Range<u32>>,
     /// For each decided race: the first call that lost, and the call that recorded the loss.
     pub(super) races: Vec<(CallNumber, CallNumber)>,
-    /// The start of each attempt to undo a step that may have taken effect, by call.
+    /// The start time of each undo attempt that may have taken effect, with the call that it undoes.
     pub(super) undos: Vec<(CallNumber, Timestamp)>,
     /// The first turn of the endless saga that this later turn belongs to.
     pub(super) first_turn: Option<RunId>,

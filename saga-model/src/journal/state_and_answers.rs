@@ -8,7 +8,7 @@ impl Run {
     pub(super) fn show(&mut self, call: CallNumber, state: &Payload) -> Result<(), &'static str> {
         self.record_notice(call, ValueKind::ShowState)?;
         let replaced = self.shown.replace(Box::new(state.clone()));
-        // A rewind goes to a step, so it can only restore a state that was shown while a step started.
+        // A rewind always targets a step, so keep the replaced state only if a step started while it was shown.
         let since = self.rare.iter().flat_map(|rare| rare.replaced_states.last()).next().map_or(0, |(call, _)| call.0);
         if (since..call.0).rev().any(|earlier| self.step(CallNumber(earlier)).is_some()) {
             self.rare().replaced_states.push((call, replaced));

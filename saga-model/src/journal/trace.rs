@@ -13,7 +13,6 @@ const LARGE_ENTRY: usize = 128;
 /// The maximum length of an entry's key, and of its value.
 const MAX_PART_LEN: usize = 256;
 
-/// HTTP's optional white space.
 const WHITE_SPACE: [char; 2] = [' ', '\t'];
 
 /// The values of the headers `traceparent` and `tracestate`.
@@ -25,7 +24,7 @@ pub struct TraceContext {
 }
 
 impl TraceContext {
-    /// Parses the two headers. Returns `None` if `traceparent` is invalid; a higher version of it becomes version 00.
+    /// Parses the two headers. Returns `None` if `traceparent` is invalid. Later versions are downgraded to 00.
     ///
     /// Invalid and repeated entries of `tracestate` are dropped, and so are whole entries beyond its limits of 32
     /// entries and 512 characters.

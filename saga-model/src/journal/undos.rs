@@ -67,7 +67,7 @@ impl Run {
         }
     }
 
-    /// Returns the step itself or, once it is undone, the steps that it consumed, last first.
+    /// Returns the next step to undo for `call`: the step itself, then the steps that it consumed, last first.
     fn left_to_undo(&self, call: CallNumber) -> Option<CallNumber> {
         let step = self.step(call)?;
         if step.is_unsettled() {

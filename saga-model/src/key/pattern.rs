@@ -6,8 +6,8 @@
 //! | 43 | a prefix of the run ID, by which an index finds the candidates |
 //! | 59 | the call and the undo flag, XORed with a hash of the whole run ID |
 //!
-//! The keys of one run always differ. Two runs can only share a key if they have the same prefix, which is the
-//! millisecond of their creation or 42 random bits, and if their hashes agree in all bits above those of their calls.
+//! The keys of one run always differ. Keys of two runs collide only if the runs have the same prefix (their millisecond
+//! of creation, or 42 random bits), and their hashes also agree in all the high bits that the call numbers do not use.
 
 use super::{KeyTarget, hash, ones};
 use crate::run::RunId;
@@ -18,8 +18,8 @@ const CHECK_BITS: u32 = 20;
 const PREFIX_BITS: u32 = 43;
 const MASKED_BITS: u32 = 59;
 
-/// Set in a prefix that holds the first 42 bits of the ID. Otherwise the ID begins with 6 zero bits, as version 7 UUIDs
-/// do until the year 2109, and the prefix holds the next 42.
+/// The flag for a prefix that holds the first 42 bits of the run ID. If the ID begins with 6 zero bits, as version 7
+/// UUIDs do until the year 2109, the flag is clear and the prefix holds the next 42 bits instead.
 const FROM_FIRST_BIT: u64 = 1 << (PREFIX_BITS - 1);
 
 /// The part of a run's ID that a key in the [UUID form](super::KeyForm::Uuid) contains. See `Store::runs_matching`.
@@ -44,8 +44,8 @@ impl RunIdPattern {
         self.target_in(run).is_some()
     }
 
-    /// Returns the request that the key identifies among these runs. One in 2²⁶ other runs in the range is a false
-    /// match, with a random 32-bit call number, so the match with the lowest call number is chosen.
+    /// Returns the request that the key identifies among these runs. An unrelated run in the range matches with a
+    /// probability of 2⁻²⁶, and then yields a random 32-bit call number. The lowest call number therefore wins.
     #[doc(hidden)]
     pub fn target_among(&self, runs: impl IntoIterator<Item = RunId>) -> Option<KeyTarget> {
         runs.into_iter().filter_map(|run| self.target_in(run)).min_by_key(|target| target.call)

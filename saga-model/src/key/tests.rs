@@ -13,7 +13,6 @@ fn key(target: KeyTarget, form: KeyForm) -> String {
     target.key_in(&format!("{}pay_out{suffix}", target.prefix()), form)
 }
 
-/// Returns reproducible random bits.
 fn random(seed: u64) -> u128 {
     (u128::from(hash("test", 0, seed, 64)) << 64) | u128::from(hash("test", 1, seed, 64))
 }

@@ -1,6 +1,6 @@
 //! The stored JSON of an entry. It differs from the serialized [`Entry`] in two cases:
 //!
-//! - `started` has the field `rules`, which the released variant cannot get.
+//! - `started` has the extra field `rules`, because adding it to the released variant would be a breaking change.
 //! - A deferred attempt is stored as `attempt_failed` with `"deferred":true`, so that older workers can read it.
 
 use crate::definition::{Definition, Fingerprint};

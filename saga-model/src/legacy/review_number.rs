@@ -18,7 +18,7 @@ const FIRST_NON_BLOCKING: u32 = 1_000_000;
 
 const NUMBERS_PER_CALL: u32 = 10;
 
-/// Higher than the numbers of any call, and in the position of a discrepancy.
+/// The base for recurrences: above the review numbers of any call, and ending in 1 so that it parses as a discrepancy.
 const RECURRENCE_BASE: u32 = 1_000 * FIRST_NON_BLOCKING + 1;
 
 impl ReviewKind {

@@ -1,7 +1,7 @@
 //! An explicit `settle = "0s"`, as opposed to no `settle` at all.
 //!
-//! [`Verification::settle`] is not an `Option`. Zero means that the step declares nothing, so an explicit zero is 1 ns,
-//! which is below the resolution of a timestamp.
+//! [`Verification::settle`] is not an `Option`, and zero means that the step declares no settle time. An explicit zero
+//! is therefore encoded as 1 ns, which is below the resolution of a timestamp.
 
 use crate::contract::Verification;
 use std::time::Duration;

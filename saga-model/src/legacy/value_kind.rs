@@ -25,7 +25,6 @@ impl<'a> ValueKind<'a> {
     }
 }
 
-/// Writes the stored string.
 impl fmt::Display for ValueKind<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {

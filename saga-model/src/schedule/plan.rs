@@ -130,7 +130,7 @@ impl Declaration {
     }
 }
 
-/// A range of consecutive scheduled times. It keeps its cron expression if the schedule's expression changes.
+/// A range of consecutive scheduled times. It has its own cron expression, in case the schedule's is changed.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 struct Period {
     cron: Cron,
@@ -200,8 +200,9 @@ impl Plan {
         }
     }
 
-    /// Returns whether the stored declaration takes precedence over one of `version`. `running` is the highest version
-    /// of a live worker. If the stored version's workers have come and gone, it was rolled back and loses precedence.
+    /// Returns whether the stored declaration takes precedence over a declaration of `version`. `running` is the
+    /// highest version among the live workers. A newer stored version takes precedence unless it was rolled back, which
+    /// means that its workers were seen earlier and are gone.
     pub fn outranks(&self, version: u32, running: Option<u32>) -> bool {
         version < self.declared.version && (self.awaits_rollout || running >= Some(self.declared.version))
     }
@@ -236,7 +237,7 @@ impl Plan {
     pub fn advance(&mut self, now: Timestamp, is_busy: bool) -> Result<(), CronError> {
         let calendar = self.declared.cron.calendar()?;
         let (after, until) = (self.cursor(), now.min(self.declared.until));
-        // Never move back, so that no time is repeated if the clock does.
+        // Never decrease `seen_until`, so that no time is repeated if the clock goes back.
         self.seen_until = self.seen_until.max(now);
         if self.paused.is_some() {
             return Ok(());

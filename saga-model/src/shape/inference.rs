@@ -24,7 +24,7 @@ const SAMPLE_STRINGS: [&str; 8] = [
 /// Crates whose types are trusted to reject an invalid string without panicking or other side effects.
 const TRUSTED_CRATES: [&str; 7] = ["uuid::", "chrono::", "time::", "jiff::", "url::", "rust_decimal::", "bigdecimal::"];
 
-/// Returns the type's request at a path or, given a JSON text, whether the type accepts it there.
+/// A function that probes a path. It returns what the type requests there, or whether the type accepts a JSON text.
 type Probe<'a> = &'a dyn Fn(&[Segment], Option<&str>) -> Outcome;
 
 struct Explorer<'a> {
@@ -191,7 +191,7 @@ impl Explorer<'_> {
             }
         }
         let all = object(&sampled);
-        // Among the fields without a sample, serde reports only the first missing one, and aliases cannot be detected.
+        // Of the fields without a sample, serde reports only the first as missing. Any of the others may be its alias.
         if let Some(name) = missing(&all)
             && unsampled.contains(&name.as_str())
         {
@@ -217,7 +217,6 @@ fn quoted(name: &str) -> String {
     serde_json::Value::from(name).to_string()
 }
 
-/// Returns `name`, followed by the other names in `all`.
 fn with_aliases(name: String, all: &[&str]) -> Vec<String> {
     let aliases = all.iter().filter(|other| **other != name).map(|other| (*other).to_owned()).collect::<Vec<_>>();
     [vec![name], aliases].concat()

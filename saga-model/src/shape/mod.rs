@@ -49,7 +49,6 @@ pub enum JsonShape {
 /// The fields of an object. Unknown fields are ignored.
 #[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
 pub struct Fields {
-    /// The shapes of the known fields, by name.
     known: BTreeMap<String, JsonShape>,
     /// The required fields. Each is a name followed by its aliases.
     required: Vec<Vec<String>>,

@@ -60,9 +60,9 @@ pub(super) struct Request {
     pub(super) expects: String,
     /// The name of the type that the visitor produces.
     pub(super) output_type: &'static str,
-    /// Whether that is the field's own type, so that no conversion runs afterwards.
+    /// Whether `output_type` is the field's own type, so that no conversion runs afterwards.
     pub(super) direct: bool,
-    /// `Some` if `null` is accepted too, with whether the `Option` is `direct`.
+    /// `Some` if the value is wrapped in an `Option`. The flag is `direct` for that `Option`.
     pub(super) maybe: Option<bool>,
 }
 
@@ -75,8 +75,8 @@ pub(super) enum Outcome {
     Tried(Result<(), String>),
 }
 
-/// Follows a path into `T`, and returns the request there or, given a JSON text, whether the type accepts it. The value
-/// is discarded and the enclosing code gets an error, so no conversion ever runs on it.
+/// Follows a path into `T`, and returns what the type requests there. Given `text`, returns whether the type accepts
+/// that JSON instead. The value is discarded and the enclosing code gets an error, so no conversion ever runs on it.
 pub(super) fn probe<T: DeserializeOwned>(path: &[Segment], text: Option<&str>) -> Outcome {
     let outcome = RefCell::new(Outcome::Unreachable);
     let text = text.map(str::as_bytes);
@@ -94,7 +94,7 @@ type Json<'de> = serde_json::Deserializer<serde_json::de::SliceRead<'de>>;
 struct Prober<'de> {
     path: &'de [Segment],
     text: Option<&'de [u8]>,
-    /// The type name of the field: empty if it is unknown, and `None` if a conversion is already in between.
+    /// The type name of the field. Empty if it is unknown, and `None` if the value passes through a conversion first.
     field: Option<&'static str>,
     maybe: Option<bool>,
     outcome: &'de RefCell<Outcome>,

@@ -329,7 +329,7 @@ fn errors_name_the_field_and_the_expected_value() {
     let text = JsonShape::of::<String>();
     assert_eq!(error(&text, "17"), "the value has to be a text in quotes, such as `\"...\"`");
     assert_eq!(error(&JsonShape::of::<Option<Cents>>(), "\"17\"").matches("or `null`").count(), 1);
-    // Required fields are also found after a custom type, without passing that type a value that it does not expect.
+    // A required field that follows a custom type is detected too, without passing that type an unexpected value.
     let custom = JsonShape::of::<Standard>();
     assert_eq!(error(&custom, r#"{"id":"67e55044-10b1-426f-9247-bb680e5fe0c8"}"#), "`address` is missing");
     assert_eq!(error(&JsonShape::of::<Custom>(), "{}"), "`code` is missing");

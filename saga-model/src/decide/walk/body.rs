@@ -56,7 +56,6 @@ impl Body {
         Body { stages, next_call: 0, failed: false, refuses: script.refuses }
     }
 
-    /// Returns all pending requests, or the body's result.
     pub(super) fn poll(&mut self) -> BodyState {
         let returned = || Payload::from_bytes(*b"null");
         while let Some(stage) = self.stages.front_mut() {

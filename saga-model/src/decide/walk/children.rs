@@ -7,14 +7,12 @@ use crate::payload::Payload;
 use crate::run::CallNumber;
 use std::collections::BTreeMap;
 
-/// The messages between the run and its family.
 #[derive(Default)]
 pub(super) struct Messages {
     to_parent: Vec<ChildReport>,
-    /// How often each child was released, and recalled.
+    /// The number of releases that were sent to each child.
     released: BTreeMap<CallNumber, u32>,
     recalled: BTreeMap<CallNumber, u32>,
-    /// The number of messages that the run has received.
     received: u64,
 }
 
@@ -131,7 +129,6 @@ impl Walk {
     }
 }
 
-/// Returns the run ID of the child that `call` starts.
 pub(super) fn run_of(call: CallNumber) -> uuid::Uuid {
     uuid::Uuid::from_u128(1 + u128::from(call.0))
 }

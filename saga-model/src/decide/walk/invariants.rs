@@ -27,7 +27,7 @@ pub fn ask(at: &Situation<'_>) -> Next {
     decided
 }
 
-/// Asserts that each entry is allowed at its position, and folds.
+/// Asserts that each entry is allowed at its position, and that the fold accepts it.
 fn check_write(at: &Situation<'_>, entries: &[Entry]) {
     assert!(!entries.is_empty(), "an empty write is a busy loop");
     let mut run = at.run.clone();

@@ -32,9 +32,9 @@ pub(in crate::definition) struct Layout {
     next_same_name: [u16; LONGEST_BODY],
     /// A hash table from a name to its first step.
     by_name: [u16; SLOTS],
-    /// For an `undo` whose node does not name its step, the step that a note names.
+    /// For an `undo` node that does not name its step, the step according to a [`Note::Undoes`].
     undone: [u16; LONGEST_BODY],
-    /// The undos in `undone` that undo no further step.
+    /// The undos in `undone` whose step consumes no evidence, so that they undo exactly one step.
     pub(super) undo_one_step: NodeSet,
     /// The calls that come after a call of another step with the same name.
     pub(super) name_clashes: NodeSet,
@@ -45,7 +45,6 @@ pub(in crate::definition) struct Layout {
     pub(super) per_item: NodeSet,
     pub(super) branch_ends: NodeSet,
     pub(super) pivots: NodeSet,
-    /// Whether some step has `requires`.
     pub(super) has_requirements: bool,
 }
 
@@ -124,7 +123,7 @@ impl Layout {
         }
     }
 
-    /// Returns the step that a note names for this `undo`.
+    /// Returns the step that this `undo` undoes, if a note identifies it.
     pub(super) const fn noted_step(&self, undo: usize) -> Option<usize> {
         node(self.undone[undo])
     }
@@ -145,7 +144,6 @@ impl Layout {
         self.branch[index] = if starts_branch { index as u16 } else { self.branch[previous] };
     }
 
-    /// Ends a scope, and returns the enclosing one.
     const fn close(&mut self, scope: usize, last: usize) -> u16 {
         self.last[scope] = last as u16;
         let ends = self.ends_of(scope);

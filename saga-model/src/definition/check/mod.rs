@@ -110,8 +110,8 @@ impl Checked {
         }
     }
 
-    /// Returns whether no rule is violated and no two waits have the same signal name. Two waits for one signal type
-    /// also make it return `false`.
+    /// Returns whether no rule is violated and all signal waits have distinct names. This is conservative: it also
+    /// returns `false` for two waits on the same signal type, which are legal.
     pub const fn is_sound(&self) -> bool {
         let mut signals = nodes_where!(self.definition, NodeKind::Signal { name, .. } if !name.is_empty());
         while let Some(signal) = signals.pop() {
@@ -179,8 +179,8 @@ impl Checked {
         }
     }
 
-    /// Fails compilation if the signal at node `index` has the same name as one at `others`, which have different
-    /// types. A run's inbox identifies signals only by name.
+    /// Fails compilation if the signal at node `index` has the same name as a signal at one of the nodes `others`.
+    /// Those signals have other types, and a run's inbox identifies signals only by name.
     #[track_caller]
     pub const fn signal_apart_from(&self, index: usize, mut others: &[usize]) {
         let name = self.signal(self.node_range(index).0);
@@ -194,7 +194,7 @@ impl Checked {
         }
     }
 
-    /// Returns the signal's name. It is empty if the type is not a signal, which the body itself reports.
+    /// Returns the signal's name, or `""` if the type is not a signal. The body already fails to compile in that case.
     const fn signal(&self, node: usize) -> &'static str {
         match self.definition.nodes[node].kind {
             NodeKind::Signal { name, .. } => name,
@@ -224,8 +224,8 @@ impl Violation {
     }
 }
 
-/// Returns the step that `requires(..)` names. The name is empty if it is not a step, which [`can_be_required`]
-/// reports. Used by generated code.
+/// Returns the step that `requires(..)` names. If the argument is not a step, the name is empty and [`can_be_required`]
+/// reports the error. Used by generated code.
 pub const fn required(node: NodeKind) -> StepName {
     match node {
         NodeKind::Step(contract) | NodeKind::Child { contract, .. } => contract.id(),

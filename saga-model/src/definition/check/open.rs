@@ -1,7 +1,7 @@
-//! Open effects: those that may be neither undone nor consumed at the end of a turn, or after a compound has failed.
+//! Finds open effects: those that may be neither undone nor consumed at the end of a turn, or after a compound fails.
 //!
-//! A compound is a part, `join!`, `all!` or `first!`. Unlike a step or a child, it can return `Err` and leave effects:
-//! those of its completed steps, both in the failing branch and in the branches that run to their end.
+//! A compound is a part, `join!`, `all!` or `first!`. Unlike a step or a child, it can return `Err` and leave the
+//! effects of its completed steps, whether they are in the failing branch or in a branch that ran to its end.
 
 use super::Checked;
 use super::layout::Layout;
@@ -35,7 +35,7 @@ impl Open {
         Open { any: self.any.without(calls), several: self.several.without(calls) }
     }
 
-    /// Removes one effect of these calls, if it is unambiguous which one.
+    /// Removes one effect of these calls. Does nothing if several are open, because any of them could be meant.
     const fn without_one_of(self, calls: NodeSet) -> Open {
         if self.any.and(calls).len() == 1 && !self.several.meets(calls) { self.without(calls) } else { self }
     }
@@ -53,11 +53,11 @@ pub(super) struct Compound {
 
 #[derive(Debug, Clone, Copy)]
 enum Mode {
-    /// From the start of the body. A path ends at a pivot, after which no undo is owed.
+    /// Searches from the start of the body. A path ends at a pivot, because nothing is undone after it.
     Turn,
-    /// From the start of a compound to its exits.
+    /// Searches from the start of a compound to its exits.
     Inside,
-    /// From the error exits of the compound that begins at this node. No effects are added.
+    /// Searches from the error exits of the compound that begins at this node. Later calls add no effects.
     AfterFailure(usize),
 }
 
@@ -192,7 +192,7 @@ impl<'a> Search<'a> {
                         && let Some(open) = self.on_edge(index, edge)
                         && self.add(to, open)
                     {
-                        // The error exits of a fork, which come earlier, read the ends of its branches.
+                        // A fork's error exits depend on its branch ends but precede them, so they need another pass.
                         let to_node = &self.definition.nodes[to];
                         changed |= to <= index && to_node.edges > 0 || matches!(to_node.kind, NodeKind::BranchEnd);
                     }
@@ -234,7 +234,8 @@ impl<'a> Search<'a> {
         if self.noted.has(from) {
             open = self.settled(from, to, open);
         }
-        // In a compound, a note that matches nothing refers to an effect from outside the compound.
+        // Fall back to matching the undo by step name. In a compound, skip that if a note matched no effect: the note
+        // then refers to an effect from outside the compound.
         if let Some(name) = kind.undoes()
             && open.any.is(before.any)
             && (!self.noted.has(from) || matches!(self.mode, Mode::Turn))
@@ -263,7 +264,7 @@ impl<'a> Search<'a> {
             Mode::AfterFailure(_) => false,
         };
         if is_counted {
-            // This also applies to a refusal, which proves nothing about the effect of the earlier call.
+            // Do this even if the call is refused: the effect of its earlier execution may still exist.
             if open.any.has(call) {
                 open.several = open.several.with(call);
             }
@@ -274,7 +275,7 @@ impl<'a> Search<'a> {
         Some(open)
     }
 
-    /// Returns the open effects after a join: those that any branch made, and the earlier ones that none has undone.
+    /// Returns the open effects after a join: those made by any branch, and earlier effects that no branch has undone.
     const fn joined(&self, end: usize, joined: usize) -> Option<Open> {
         let Some(fork) = self.layout.scope_of(end) else { return Some(self.open[end]) };
         let (inside, mut ends) = (self.layout.inside(fork), self.layout.ends_of(fork));
@@ -293,7 +294,7 @@ impl<'a> Search<'a> {
         Some(made.or(earlier))
     }
 
-    /// Adds the effects of the other branches to an edge on which a branch fails. Races are exempt: losers are undone.
+    /// If a branch fails on this edge, adds the effects of its sibling branches. Skips races, whose losers are undone.
     const fn with_other_branches(&self, from: usize, to: usize, mut open: Open) -> Open {
         let mut enclosing = if self.layout.forks.has(from) { Some(from) } else { self.layout.scope_of(from) };
         while let Some(fork) = enclosing

@@ -7,7 +7,6 @@ use super::layout::Layout;
 use crate::definition::node_set::{Follow, NodeSet, nodes_where};
 use crate::definition::{Definition, LONGEST_BODY, NodeKind, On, Returned};
 
-/// The node is not reached.
 const UNREACHED: u16 = u16::MAX;
 /// The node is reached, and no pivot may have completed.
 const NO_PIVOT: u16 = u16::MAX - 1;
@@ -32,7 +31,7 @@ impl Pivots {
             refused_too_late: NodeSet::NONE,
         };
         let mut refusals = Refusals { failing: None, evaluated: NodeSet::NONE, too_late: NodeSet::NONE };
-        // For each node, the fork whose error exits carry the concurrent pivot.
+        // For each node, the fork whose error exits count as coming after the concurrent pivot.
         let exits_of = pivots.mark_branches(definition, layout, &mut refusals);
         pivots.before[0] = NO_PIVOT;
         let mut changed = true;
@@ -54,7 +53,7 @@ impl Pivots {
                         },
                         if before == NO_PIVOT && contract.is_irreversible() { index as u16 } else { before },
                     ],
-                    // An undo after a pivot is reported, so suppress the error that follows from it.
+                    // An undo after a pivot is an error itself, so suppress follow-up errors on its `Err` path.
                     NodeKind::Value(_) if node.kind.undoes().is_some() => [NO_PIVOT, before],
                     _ => [before, before],
                 };
@@ -68,7 +67,7 @@ impl Pivots {
                     {
                         after = pivots.concurrent[index];
                     }
-                    // The sentinels exceed any node, so a pivot replaces `NO_PIVOT`, which replaces `UNREACHED`.
+                    // Lower values win: a pivot's index replaces `NO_PIVOT`, and `NO_PIVOT` replaces `UNREACHED`.
                     if pivots.before[to] >= NO_PIVOT && after < pivots.before[to] {
                         pivots.before[to] = after;
                         changed |= to <= index && nodes[to].edges > 0;
@@ -82,8 +81,8 @@ impl Pivots {
         pivots
     }
 
-    /// Fills `concurrent`. Returns, for each node, the fork that it shares with that pivot, unless a call in that fork
-    /// is already reported.
+    /// Fills `concurrent`. Returns, for each node, the fork that contains both the node and its concurrent pivot. Omits
+    /// a fork that already has a call with an error, to avoid follow-up errors.
     const fn mark_branches(
         &mut self,
         definition: &Definition,
@@ -131,14 +130,14 @@ impl Pivots {
 
 /// A memoized test of whether the refusal of a call makes the body return an error.
 struct Refusals {
-    /// The nodes that return an error, and those that lead there without a refusal. Lazy, because few sagas need them.
+    /// The nodes that return an error, and the nodes that reach one without a refusal. Computed only if needed.
     failing: Option<(NodeSet, NodeSet)>,
     evaluated: NodeSet,
     too_late: NodeSet,
 }
 
 impl Refusals {
-    /// Call this only where a pivot may have completed. A refusal is harmless if the body continues without the call.
+    /// Returns whether a refusal of the call makes the body fail. Call this only where a pivot may have completed.
     const fn is_too_late(&mut self, definition: &Definition, call: usize) -> bool {
         if !self.evaluated.has(call) {
             self.evaluated = self.evaluated.with(call);
@@ -165,7 +164,7 @@ impl Refusals {
         if !refused.meets(failing) {
             return false;
         }
-        // An error that the body also returns if the call completes is reported where it is returned.
+        // If the body returns the same error when the call completes, the `return` is reported instead of the call.
         let stop = NodeSet::ALL.without(failing).with(call);
         let anyway = definition.reach(done, stop, Follow::Done);
         !anyway.covers(definition.reach(refused, stop, Follow::Done).and(errors))

@@ -10,11 +10,10 @@ use crate::definition::{Definition, LONGEST_BODY, NodeKind, On};
 /// For each node, the steps that some path to it has not completed. A step is identified by the node of its first call.
 pub(super) struct Missing([NodeSet; LONGEST_BODY]);
 
-/// The reason that a required step may not have completed.
 #[derive(Debug, Clone, Copy)]
 pub(super) enum Cause {
     NeverCalled,
-    /// Only this child calls it.
+    /// The step is called only inside this child.
     InChild(&'static str),
     CalledLater,
     InAnotherBranch,
@@ -24,12 +23,12 @@ pub(super) enum Cause {
     PerhapsUndone,
     BlockFailed,
     Refused,
-    /// The loop with this head may end without it.
+    /// The loop with this label may end without calling the step.
     Loop(&'static str),
     NoItems,
     RaceLost,
     BranchFailed,
-    /// The outcome of this node determines whether it is called.
+    /// The outcome of this node determines whether the step is called.
     Condition(usize),
 }
 
@@ -41,7 +40,7 @@ impl Missing {
         let mut undos = nodes_where!(definition, kind @ NodeKind::Value(_) if kind.undoes().is_some());
         while let Some(undo) = undos.pop() {
             if pivots.is_reached(undo) {
-                // After its undo, a step has to complete again. The undo is unordered relative to the other branches.
+                // An undone step counts as missing again, also in sibling branches, which may run after the undo.
                 let (undone, mut scope, mut nodes) = (undone_at(definition, layout, undo), undo, NodeSet::one(undo));
                 while let Some(outer) = layout.scope_of(scope) {
                     if layout.forks.has(outer) && !layout.per_item.has(outer) {
@@ -172,7 +171,7 @@ impl Missing {
                 _ => return Cause::Condition(node),
             }
         }
-        // No path from the start lacks it, so an undo in another branch or in an earlier iteration has removed it.
+        // Every path from the start completes the step, so it was undone in another branch or an earlier iteration.
         let mut undos = nodes_where!(definition, kind @ NodeKind::Value(_) if kind.undoes().is_some());
         while let Some(undo) = undos.pop() {
             if undone_at(definition, layout, undo).has(step) {

@@ -15,7 +15,7 @@ pub(in crate::definition) enum Violation {
     NotJournaled,
     /// An endless saga runs as a child, so its earlier turns could not be undone.
     EndlessChild,
-    /// An `undo` of a step that is not compensable. A part cannot detect this for evidence that its caller passes in.
+    /// An `undo` of a step that is not compensable. `is_local` is false if the evidence entered or left a part.
     NothingToUndo { step: usize, is_local: bool },
     /// A wait has neither `within` nor `forever`.
     EndlessWait,

@@ -56,8 +56,8 @@ impl Checked {
         Some(Compound { first, last, failing: NodeSet::range(first, end), handlers })
     }
 
-    /// Returns whether the `undo_on_error!` block at `index` never fails after a step has completed, although a later
-    /// step in it can be refused.
+    /// Returns whether the `undo_on_error!` block at `index` never undoes anything: no path fails the block after one
+    /// of its steps has completed, although a later step in the block can be refused.
     pub const fn never_undoes(&self, index: usize) -> bool {
         self.hides_a_refusal(self.node_range(index).0)
     }
@@ -97,7 +97,8 @@ impl Checked {
         false
     }
 
-    /// Returns whether `index` starts a detached saga with a final effect while this saga may still fail or time out.
+    /// Returns whether `index` starts a detached saga with effects that this saga cannot undo, at a point where this
+    /// saga may still fail or time out.
     pub const fn detaches_too_early(&self, index: usize) -> bool {
         let (definition, layout) = (self.definition, &self.analysis.layout);
         let errors = nodes_where!(definition, NodeKind::Return(Returned::Err));

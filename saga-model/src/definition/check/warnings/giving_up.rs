@@ -14,7 +14,7 @@ use crate::definition::{NodeKind, Returned};
 #[doc(hidden)]
 impl Checked {
     /// Returns whether the body or a branch gives up at `index`, and keeps an effect that it made for the abandoned
-    /// work. For a part, this checks whether it gives up with the effects of its caller.
+    /// work. If `index` calls a part, checks whether the part gives up and leaves its caller's effects in place.
     pub const fn gives_up(&self, index: usize, names_a_failure: bool) -> bool {
         let (definition, layout, nodes) = (self.definition, &self.analysis.layout, self.nodes(index));
         let mut targets = noted!(self.notes, Note::GivesUp).and(nodes);
@@ -24,7 +24,7 @@ impl Checked {
         let search = Search::of_turn(self);
         while let Some(target) = targets.pop() {
             let scope = layout.scope_of(target);
-            // A block has a warning of its own, and a part reports its own branches.
+            // Skip a block that gets the `never_undoes` warning, and a scope in a part, which the part reports.
             if matches!(scope, Some(scope) if nodes.has(scope) || layout.blocks.has(scope) && self.hides_a_refusal(scope))
             {
                 continue;
@@ -75,7 +75,7 @@ impl Checked {
         false
     }
 
-    /// Returns whether a call at `index` always leads to a fallback if it is refused, and sometimes if it completes.
+    /// Returns whether the fallback for a refused call at `index` can also run after that call has completed.
     pub const fn falls_back_after_completion(&self, index: usize) -> bool {
         let (definition, layout, nodes) = (self.definition, &self.analysis.layout, self.nodes(index));
         let effects = nodes_where!(definition, kind if kind.has_an_undo());
@@ -162,7 +162,7 @@ impl Checked {
         definition.leading_to(ends, within, Follow::Done)
     }
 
-    /// Returns the subset of `calls` whose completion has no forward edge to one of `nodes`.
+    /// Returns the `calls` that, when they complete, have no forward edge to any of `nodes`.
     const fn without_edge_into(&self, mut calls: NodeSet, nodes: NodeSet) -> NodeSet {
         let mut kept = NodeSet::NONE;
         while let Some(call) = calls.pop() {
@@ -173,8 +173,8 @@ impl Checked {
         kept
     }
 
-    /// Returns the nodes in `leading` that can make the body give up at `target`: signal waits, and calls that lead
-    /// there only if they are refused. Steps that may stay, such as an email, do not count.
+    /// Returns the nodes in `leading` that can make the body give up at `target`: signal waits, and calls that reach
+    /// `target` only if they are refused. Steps whose effect may stay, such as an email, do not count.
     const fn setbacks(&self, target: usize, leading: NodeSet) -> NodeSet {
         let (definition, without_refusals) = (self.definition, self.leading_to(target, Follow::Done));
         let harmless =

@@ -46,7 +46,7 @@ impl Checked {
     }
 }
 
-/// Returns the last 8 of these calls. Each costs a pass over the definition, and one is enough for a warning.
+/// Returns the last 8 of these calls. Checking a call costs a pass over the definition, and a warning needs only one.
 const fn latest(mut calls: NodeSet) -> NodeSet {
     while calls.len() > 8 {
         calls.pop();

@@ -34,12 +34,12 @@ impl Checked {
                 certain = certain.with(step);
             }
         }
-        // Such a retry has a warning of its own.
+        // A retry loop gets the `is_retried_after_completion` warning instead.
         self.outlasts_an_iteration(certain, index, true) && !self.is_retried_after_completion(index, false)
     }
 
-    /// Returns whether a loop repeats an `all!` at `index` whose branches handle their own refusals. Without a signal,
-    /// only their results can end the loop early, so it is a retry loop.
+    /// Returns whether a loop repeats an `all!` at `index` whose branches handle their own refusals. If the loop awaits
+    /// no signal, only the results of the branches can end it early, so it counts as a retry loop.
     pub const fn retries_all_items(&self, index: usize) -> bool {
         let (definition, layout) = (self.definition, &self.analysis.layout);
         let signals = nodes_where!(definition, NodeKind::Signal { .. });
@@ -61,7 +61,7 @@ impl Checked {
     const fn outlasts_an_iteration(&self, effects: NodeSet, index: usize, is_a_retry: bool) -> bool {
         let (definition, happy_path) = (self.definition, self.without_refusals());
         let heads = nodes_where!(definition, NodeKind::Branch(label) if is_loop(label));
-        // A part reports its own loops, and its own failure has another warning.
+        // A part reports the loops inside it. A part that fails halfway gets the `is_half_done` warning instead.
         let heads = if self.is_half_done(index, true) { NodeSet::NONE } else { heads.without(self.nodes(index)) };
         let mut calls = effects.and(happy_path).and(self.nodes(index));
         while let Some(call) = calls.pop() {
@@ -78,8 +78,8 @@ impl Checked {
         false
     }
 
-    /// Returns whether the turn ends at `index` only because of a refusal after an irreversible or kept step, and the
-    /// next turn repeats that step: it has the same input, or no input avoids the step.
+    /// Returns whether a refusal after an irreversible or kept step ends the turn at `index`, and the next turn repeats
+    /// that step. The step is repeated if the next turn has the same input, or if every path to `index` calls it.
     pub const fn retries_a_pivot(&self, index: usize, has_same_input: bool) -> bool {
         let (definition, happy_path, nodes) = (self.definition, self.without_refusals(), self.nodes(index));
         let ends = nodes_where!(definition, kind if kind.is_mark(AGAIN));
@@ -101,8 +101,8 @@ impl Checked {
         false
     }
 
-    /// Returns whether a pivot is called for each item, and the body then either completes or ends its turn at `index`,
-    /// whichever items have succeeded.
+    /// Returns whether a pivot is called for each item, and a refusal for one item can end the turn at `index`. The
+    /// macro calls this if the next turn gets the same input, which repeats the pivot for the items that succeeded.
     pub const fn repeats_all_items(&self, index: usize) -> bool {
         let (definition, layout) = (self.definition, &self.analysis.layout);
         let turn_ends = nodes_where!(definition, kind if kind.is_mark(AGAIN));
@@ -134,8 +134,8 @@ impl Checked {
             && definition.reach(self.analysis.layout.pivots, turn_ends, Follow::Done).meets(self.nodes(index))
     }
 
-    /// Returns whether every path to the turn's end at `index` has completed a lasting effect that also precedes the
-    /// turn's end at `other`. The macro calls this if only `other` advances a counter.
+    /// Returns whether the turn ends at `index` after a lasting effect that also precedes the end at `other`. The macro
+    /// calls this if a counter is advanced at `other` but not at `index`, so that the next turn repeats the effect.
     pub const fn repeats_the_turn(&self, index: usize, other: usize) -> bool {
         let (definition, end) = (self.definition, self.node_range(index).0);
         let kept = Search::of_turn(self).open_effects(end);

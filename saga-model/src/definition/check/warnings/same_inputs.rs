@@ -14,8 +14,8 @@ use crate::definition::{NodeKind, Returned};
 impl Checked {
     /// Returns whether a call at `index` has the same step and inputs as an earlier call whose effect still exists.
     ///
-    /// A call whose result is used may be intentional. It counts only with `is_a_copy`, which means that the whole part
-    /// is called again with the same arguments.
+    /// A repeated call whose result is used may be intentional, so it counts only if `is_a_copy` is set. That flag
+    /// means that a whole part is called again with the same arguments.
     pub const fn repeats_a_call(&self, index: usize, is_a_copy: bool) -> bool {
         let (layout, start) = (&self.analysis.layout, self.node_range(index).0);
         let mut calls = latest(self.effects_with_inputs(index, is_a_copy, false));
@@ -41,8 +41,8 @@ impl Checked {
         false
     }
 
-    /// Returns whether a call at `index` is made for every item of a loop or an `all!`, with variables that do not
-    /// depend on the item. A loop that waits is exempt, because instalments do have the same amount.
+    /// Returns whether a call at `index` is made for every item of a loop or an `all!`, with inputs that do not depend
+    /// on the item. A loop that waits is exempt, because it may be paying equal instalments.
     pub const fn repeats_for_each_item(&self, index: usize) -> bool {
         let definition = self.definition;
         let breaks = nodes_where!(definition, NodeKind::Signal { .. } | NodeKind::Sleep)
@@ -59,8 +59,8 @@ impl Checked {
         false
     }
 
-    /// Returns whether both calls are made, one being a step with an effect and the other a saga that also calls that
-    /// step. The macro calls this if the saga gets all inputs of the step.
+    /// Returns whether the body calls both a step with an effect and a saga that calls the same step. `index` and
+    /// `earlier` are those two calls, in either order. The macro calls this if the saga gets all inputs of the step.
     pub const fn repeats_in_a_child(&self, index: usize, earlier: usize) -> bool {
         let (first, second, nodes) = (self.node_range(earlier).0, self.node_range(index).0, self.definition.nodes);
         let ((NodeKind::Step(step), NodeKind::Child { definition: child, .. })
@@ -168,9 +168,10 @@ impl Checked {
 
     /// Returns whether both calls are made, one after the other.
     ///
-    /// The analysis does not know which conditions are mutually exclusive, so one call has to imply the other. After a
-    /// wait, a conditional call may be a renewal, unless the condition is a version, or the first call is a detached
-    /// saga that may still be running.
+    /// The analysis does not know which conditions are mutually exclusive, so at least one call must imply the other.
+    /// If a wait separates them, the second call may be an intended renewal, so each call must imply the other. That
+    /// stricter test is skipped if the body calls `since`, or if the first call starts a detached saga, which may still
+    /// be running after the wait.
     const fn run_in_sequence(&self, first: usize, second: usize) -> bool {
         let definition = self.definition;
         let (next, earlier) = (definition.successors(first, Follow::Done), NodeSet::range(0, first));

@@ -70,7 +70,7 @@ impl Checked {
         let (waits, choosing) = (nodes_where!(definition, NodeKind::Signal { .. }), noted!(self.notes, Note::Chooses));
         let mut own = waits.and(nodes);
         while let Some(wait) = own.pop() {
-            // A part reports its own branches. Of two waits, the later one is reported.
+            // A part reports the forks inside it. If two waits compete, only the later one is reported.
             let forks = layout.forks.without(nodes);
             let mut others = waits.and(layout.concurrent_with(wait, forks)).and(NodeSet::range(0, wait));
             while let Some(other) = others.pop() {
@@ -86,7 +86,7 @@ impl Checked {
         false
     }
 
-    /// Returns whether a wait at `index` matches a value that can only come from its arguments, or those of its part.
+    /// Returns whether a wait at `index` matches on a value that depends only on the arguments at that call site.
     pub const fn matches_a_value(&self, index: usize) -> bool {
         let (definition, nodes) = (self.definition, self.nodes(index));
         let sources = nodes_where!(
@@ -107,7 +107,7 @@ impl Checked {
             let mut scope = wait;
             while let Some(race) = layout.scope_of(scope) {
                 scope = race;
-                // A part reports a race that it repeats itself.
+                // If a part contains both the race and the loop that repeats it, the part reports the warning.
                 let end = NodeSet::one(layout.last_of(race));
                 let is_reported =
                     nodes.has(race) && definition.reach(end, NodeSet::ALL.without(nodes), Follow::Possible).has(race);
