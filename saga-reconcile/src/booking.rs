@@ -58,7 +58,7 @@ pub(crate) enum Signs {
     Present,
     /// No amount has a sign.
     Absent,
-    /// Only lines without a key have one.
+    /// Only the lines without a key have a sign.
     Unclear,
 }
 
@@ -70,7 +70,7 @@ pub(crate) enum Fallback {
     Report,
     /// Pass over it for this reason.
     PassOver(PassedOverAs, String),
-    /// Pass over it as a fee. Such a line matches an effect only if it also has the effect's amount.
+    /// Pass over it as a fee. To match an effect, such a line needs the effect's amount as well as its reference.
     ProbableFee(String),
 }
 
@@ -85,11 +85,11 @@ pub(crate) struct Booking {
     pub(crate) key: Option<Key>,
     /// The cells that may identify an effect in another way. Empty if the line has a key.
     pub(crate) references: Vec<String>,
-    /// Positive if it has the sign of an effect.
+    /// The amount, normalized so that effects are positive and refunds are negative.
     pub(crate) amount: Option<Money>,
     /// The amount before a currency conversion, with the same sign.
     pub(crate) original: Option<Money>,
-    /// The amount without a fee that it may include.
+    /// The amount excluding the line's fee, in case the amount includes that fee.
     pub(crate) without_fee: Option<Money>,
     /// The part of the amount that the line lists as refunded.
     pub(crate) refunded: Option<Money>,
@@ -113,7 +113,7 @@ impl Booking {
         self.key.as_ref().is_some_and(Key::is_undo)
     }
 
-    /// Returns the amounts that an effect may have, the line's own first.
+    /// Returns the amounts that the line's effect could have, starting with the booked amount.
     pub(crate) fn amounts(&self) -> impl Iterator<Item = &Money> {
         [&self.amount, &self.original, &self.without_fee].into_iter().flatten()
     }

@@ -36,7 +36,7 @@ pub struct Reconciliation {
     statement: Statement,
     /// The number of effects that have a line.
     matched: u64,
-    /// Whether any effect has the expected amount, in a currency with a minor unit.
+    /// Whether any effect was booked with the expected amount. Currencies without a minor unit do not count.
     matches_in_unit: bool,
     /// Whether any amount would be as expected if it were read in the other unit (cents or euros).
     matches_in_other_unit: bool,

@@ -7,7 +7,7 @@ use saga_core::ClientError;
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Question {
-    /// The setting that takes the answer.
+    /// The setting that resolves the ambiguity.
     pub setting: Setting,
     /// A description of the ambiguity.
     pub text: String,

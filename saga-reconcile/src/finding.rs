@@ -82,7 +82,7 @@ pub enum Kind {
     OfNoRun,
     /// The effect was undone within the period, but the statement has no refund for it, or the refund was returned.
     RefundMissing,
-    /// The line was booked so long after its effect or undo that an earlier statement may have it too.
+    /// The line was booked so long after its effect or undo that it may duplicate a line of an earlier statement.
     BookedLate,
 }
 
@@ -105,7 +105,7 @@ impl Kind {
 
     /// Returns the discrepancy to open a review for, or `None` if this kind gets no review.
     ///
-    /// For example, an effect in doubt is verified or reviewed by its own run, and a later undo may well be correct.
+    /// For example, the engine already resolves an effect in doubt, and an undo after the period may well be correct.
     pub fn discrepancy(self) -> Option<Discrepancy> {
         match self {
             Kind::OnlyThere | Kind::RefundMissing => Some(Discrepancy::OnlyThere),

@@ -16,7 +16,6 @@ use saga_core::{ClientError, KeyForm, Timestamp};
 use serde_json::Value;
 use std::collections::BTreeSet;
 
-/// The number of concurrent store lookups.
 const CONCURRENT_LOOKUPS: usize = 25;
 
 /// Shorter words in free text are too likely to equal a reference by accident.
@@ -74,8 +73,8 @@ impl Matcher<'_> {
     pub(crate) async fn load_effects(&mut self, progress: &mut impl FnMut(Progress)) -> Result<(), Error> {
         let Statement { options, scope, spill, contents, .. } = &*self.statement;
         let by = options.match_by.clone().unwrap_or_default();
-        // An earlier effect can be looked up in the store by its key, but other references resolve only in the
-        // temporary file.
+        // Load earlier effects too if lines have references. Unlike a key, a reference cannot be looked up in the
+        // store: it only matches effects in the temporary file.
         let start = Timestamp(scope.covered.start.0 - if contents.has_references { scope.delay } else { 0 });
         let effects = self.operator.effects(&options.step, start..scope.covered.end, self.summary.tenant.as_deref());
         let mut effects = effects.await?.map_err(Error::Setting)?.with_earlier();
@@ -119,7 +118,7 @@ impl Matcher<'_> {
                 let (mut lookups, operator) = (Vec::new(), self.operator);
                 for (_, booking) in lines {
                     let stored = self.candidates(booking)?;
-                    // The provider may book an effect days after it was sent, and refund it months later.
+                    // Fall back to the store: the provider may book an effect days later, and refund it months later.
                     let key = booking.key.as_ref().filter(|_| stored.is_empty());
                     lookups.push(async move { (stored, look_up(operator, key).await) });
                 }
@@ -181,7 +180,7 @@ impl Matcher<'_> {
             }
             Ok(Some((effect, _))) if effect.step != self.summary.step => Lookup::Other(PassedOverAs::OtherStep),
             Ok(Some((effect, by_undo_key))) => {
-                // An earlier line may have added it.
+                // The lookup for an earlier line may already have added this effect.
                 if let Some(stored) = spill.effects_with_key(&effect.key)?.pop() {
                     return Ok(Lookup::Effects(vec![StoredEffect { by_undo_key, ..stored }]));
                 }
@@ -233,7 +232,7 @@ impl Matcher<'_> {
             }
         };
         let Place { source, line, .. } = self.statement.place(booking);
-        // Such lines are listed from the account's point of view.
+        // Restore the original sign: in lines that are passed over, credits to the account are positive.
         let amount = booking.amount.as_ref().map(|amount| amount.times(options.sign()));
         self.statement.spill.add_passed_over(id, &PassedOver { line, source, amount, why: reason, text })
     }
@@ -252,7 +251,8 @@ impl Matcher<'_> {
         self.statement.spill.add_finding(Some(id), &finding)
     }
 
-    /// Assigns a line to the best candidate effect, preferring one that has the same amount and no such line yet.
+    /// Assigns a line to the best candidate effect. Candidates are ranked by: an equal amount, a state that fits the
+    /// line, being in the period, having no line of this kind yet, and age.
     fn add_match(&mut self, id: i64, booking: &Booking, effects: &[StoredEffect]) -> Result<(), Error> {
         let (statement, place) = (&*self.statement, self.statement.place(booking));
         if let Some(ambiguity) = booking.ambiguity.and_then(|index| statement.contents.ambiguities.get(index)) {

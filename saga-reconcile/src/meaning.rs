@@ -21,11 +21,11 @@ pub(crate) enum Meaning {
     Reversed,
     /// The line is a refund or a chargeback.
     Refund,
-    /// The line reverses a payment or a refund. Only its sign shows which.
+    /// The line reverses a payment or a refund, depending on its sign.
     Reversal,
     /// The line reverses a refund.
     RefundReturned,
-    /// A failed attempt. With the sign of a refund, the line reverses a payment that failed after it was booked.
+    /// A failed attempt. If its amount is negative, the line reverses a payment that failed after it was booked.
     Failure,
     /// The line cancels the preceding payment or authorization.
     Void,

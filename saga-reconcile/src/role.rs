@@ -11,16 +11,16 @@ pub enum Role {
     Key,
     /// The amount of the booking.
     Amount,
-    /// The amount of a refund. This is either the opposite column of a credit and debit pair, or the refunded part of
-    /// the line.
+    /// The amount of a refund. The column is either the other half of a credit and debit pair, or holds the part of
+    /// each payment that was refunded.
     Refund,
     /// The currency of the amount.
     Currency,
-    /// The amount before a conversion. It is compared if the effect has its currency.
+    /// The amount before a currency conversion. It is compared if the effect is in the original currency.
     OriginalAmount,
     /// The currency of the original amount.
     OriginalCurrency,
-    /// A fee that the amount may include. An effect may have the amount with or without it.
+    /// A fee that the amount may include. The effect's amount is compared both with and without the fee.
     Fee,
     /// Whether the amount is a debit or a credit.
     Direction,

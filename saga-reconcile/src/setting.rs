@@ -8,14 +8,14 @@ pub enum Setting {
     KeyColumn,
     /// The column with the amounts, or `none`.
     AmountColumn,
-    /// The column with the refund amounts, if they have their own; or `none`.
+    /// The column with the refund amounts, if they are in a separate column; or `none`.
     RefundColumn,
     /// The column with the dates, or `none`.
     DateColumn,
     /// The column with the currencies, or `none`.
     CurrencyColumn,
-    /// The default currency, for lines that name none. If it is set, effects in a currency that no line has are not
-    /// expected in the statement.
+    /// The default currency, for lines that name none. If it is set, an effect needs a line only if it is in this
+    /// currency or in one that occurs in the statement.
     Currency,
     /// The decimal separator: `point` or `comma`.
     Decimal,
@@ -47,8 +47,8 @@ pub enum Setting {
     Column,
     /// `VALUE=MEANING` for a value of a status, type or direction column. It can be set several times.
     Meaning,
-    /// `signed` if a refund line with the sign of an effect is a returned refund, `unsigned` if it is an ordinary
-    /// refund.
+    /// How to read a refund line whose amount has the same sign as a payment: as a returned refund (`signed`), or as an
+    /// ordinary refund (`unsigned`).
     RefundAmounts,
     /// The time zone of the times in the file, such as `America/Chicago` or `+02:00`.
     DateZone,

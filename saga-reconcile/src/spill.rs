@@ -12,7 +12,6 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use std::collections::BTreeMap;
 
-/// The number of rows that are held in memory at once.
 const PAGE_SIZE: i64 = 1_000;
 
 /// The maximum number of effects that one reference may match.
@@ -49,7 +48,6 @@ pub(crate) struct Spill {
     connection: Connection,
     /// The number of findings without a line.
     findings_without_line: i64,
-    /// The number of lines that were passed over.
     pub(crate) passed_over: u64,
     pub(crate) passed_over_totals: BTreeMap<PassedOverAs, BTreeMap<String, i128>>,
 }

@@ -43,8 +43,8 @@ pub struct Summary {
     pub totals: BTreeMap<String, Total>,
     /// The sums of the lines that were passed over, by reason and currency. Credits to the account are positive.
     pub passed_over_totals: BTreeMap<PassedOverAs, BTreeMap<String, i128>>,
-    /// The number of agreeing effects that were sent before the statement's first day and booked in it. To rule out
-    /// that the previous statement has them too, compare both statements together.
+    /// The number of agreeing effects that this statement books, although they were sent before its first day. To check
+    /// that the previous statement does not book them too, reconcile both statements together.
     pub sent_earlier: u64,
     /// The number of effects in the period that were skipped because they are not in the statement's currency.
     pub in_other_currencies: u64,

@@ -19,7 +19,7 @@ pub(crate) enum Movement {
     PaymentAttempt,
     /// A refund that has failed or is pending.
     RefundAttempt,
-    /// A void without the sign of a refund. It takes money back only if the statement has the payment.
+    /// A void whose amount is not negative. It counts as a refund only if the statement includes the payment.
     Void,
 }
 
@@ -83,9 +83,9 @@ impl Sum {
 /// The void lines of an effect. They count as refunds, unless they cancel only an authorization.
 #[derive(Debug, Default)]
 struct Voids {
-    /// Negative, whatever the signs of the lines.
+    /// The total, which is negative regardless of the signs of the lines.
     sum: Sum,
-    /// Whether any void has the sign of a refund.
+    /// Whether any void has a negative amount.
     has_negative: bool,
     /// Whether any void has an amount of zero, which cancels the whole payment.
     has_zero: bool,
@@ -112,7 +112,7 @@ pub(crate) struct Tally {
     pub(crate) places: Vec<Place>,
     /// One sum for each currency; none if the statement has no amounts.
     pub(crate) net: Vec<Money>,
-    /// The last entry of a line that moves no money.
+    /// The kind (`Failed` or `Pending`) of the last payment attempt.
     unbooked: Option<Entry>,
     last_failure: Option<Timestamp>,
     has_refund_attempt: bool,
@@ -124,9 +124,9 @@ pub(crate) struct Tally {
     captures: Sum,
     settlements: Sum,
     voids: Voids,
-    /// The day of the previous line, if that is an authorization.
+    /// `Some` if the previous line was an authorization, with its day if it has one.
     authorized: Option<Option<Timestamp>>,
-    /// The parts that payments list as refunded, less the refunds that have lines.
+    /// The refunded amounts shown on payment lines, minus the refunds that appear as separate lines.
     unlisted_refunds: Vec<Money>,
 }
 
@@ -216,7 +216,7 @@ impl Tally {
         } else if self.first_payment.is_some() && self.last_failure > self.first_payment {
             self.unclear = Some("a payment, and a failure on a later day");
         }
-        // If the refund has a line of its own, that line counts.
+        // Use the payment's later status only if no refund has been counted yet.
         match self.later_status.filter(|_| self.refunds == 0) {
             None => {}
             Some(LaterStatus::PartlyRefunded) => self.unclear = Some("a payment that is partly refunded"),
@@ -242,8 +242,8 @@ impl Tally {
         if self.net.is_empty() { self.balance() == 0 } else { self.net.iter().all(|sum| sum.units == 0) }
     }
 
-    /// Whether the lines add up to `times` the amount. If the statement or the journal has no amounts, lines are
-    /// counted instead.
+    /// Whether the lines add up to `amount` multiplied by `times`. If the statement or the journal has no amounts,
+    /// compares the net number of lines with `times` instead.
     pub(crate) fn nets_to(&self, times: i64, amount: Option<&Money>) -> bool {
         match amount.filter(|_| !self.net.is_empty()) {
             Some(amount) => {

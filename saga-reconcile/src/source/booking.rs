@@ -112,7 +112,7 @@ impl Amount {
 }
 
 impl fmt::Display for Amount {
-    /// Writes no trailing zeros, so that the amount fits every currency that it is valid in.
+    /// Omits trailing zeros, so that a currency with fewer decimal places does not reject the amount.
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
         let (sign, size) = (if self.0 < 0 { "-" } else { "" }, self.0.unsigned_abs());
         let text = format!("{sign}{}.{:09}", size / 1_000_000_000, size % 1_000_000_000);

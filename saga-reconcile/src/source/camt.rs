@@ -140,8 +140,8 @@ impl Entry {
         Ok(())
     }
 
-    /// Returns the amount, the currency and whether it is a debit. A reversal has the direction in which it affects the
-    /// account.
+    /// Returns the amount, the currency and whether the entry is a debit. A reversal needs no special case: its
+    /// direction already states how it affects the account.
     fn total(&self) -> Result<(Amount, String, bool), Stop> {
         let missing = |name: &str| invalid(self.item.line, format!("the entry has no `{name}`"));
         let (amount, currency) = self.item.amounts[0].clone().ok_or_else(|| missing("Amt"))?;

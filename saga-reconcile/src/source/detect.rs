@@ -59,7 +59,7 @@ pub(super) fn bank_format(start: &str) -> Result<Option<BankFormat>, Error> {
         return Ok(Some(BankFormat::Ofx));
     }
     let first = start.lines().next().unwrap_or_default();
-    // `<Date>;<Amount>` is the header of a CSV file.
+    // A CSV header such as `<Date>;<Amount>` also starts with `<`.
     if start.starts_with('<') && ![">;<", ">,<"].iter().any(|cells| first.contains(cells)) {
         return markup(start).map(Some);
     }

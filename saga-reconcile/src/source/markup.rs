@@ -8,7 +8,6 @@ use quick_xml::escape::resolve_xml_entity;
 use quick_xml::events::Event;
 use std::io::{self, BufRead, BufReader, Read};
 
-/// The maximum nesting depth of elements.
 pub(super) const MAX_DEPTH: usize = 64;
 
 /// A reader that counts lines, and fails if more than [`MAX_ROW_BYTES`] bytes are read between two calls of `reset`.

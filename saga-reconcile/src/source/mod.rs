@@ -132,7 +132,6 @@ impl Source {
         if let Reader::Delimited(file) = &self.0 { Some(delimited::separator_name(file.separator)) } else { None }
     }
 
-    /// Returns the name of the worksheet.
     pub(crate) fn sheet(&self) -> Option<String> {
         if let Reader::Workbook(file) = &self.0 { Some(file.sheet.clone()) } else { None }
     }

@@ -214,7 +214,7 @@ pub(super) fn read(text: impl Read, visit: Visit<'_>, period: &mut Period) -> Re
         let start = start.strip_prefix('-').filter(|rest| rest.starts_with(":20:")).unwrap_or(start);
         let tagged = start.strip_prefix(':').and_then(|rest| rest.split_once(':'));
         let tagged = tagged.and_then(|(tag, rest)| Some((*TAGS.iter().find(|known| **known == tag)?, rest)));
-        // A time such as `10:20:30` that is wrapped before its minutes looks like a tag.
+        // A time such as `10:20:30` looks like the tag `:20:` if the line is wrapped after the hour.
         let is_in_details = statement.is_open && field.as_ref().is_some_and(|field| field.tag == "86");
         if let Some((tag, rest)) = tagged.filter(|(tag, _)| !(is_in_details && ["20", "21", "25", "28"].contains(tag)))
         {

@@ -31,7 +31,7 @@ pub(super) fn check(path: &Path) -> Result<(), Error> {
     if names.len() > 10_000 {
         return Err(exceeds("10,000 parts"));
     }
-    // The zip crate fails when a part is larger than it declares.
+    // The declared sizes can be trusted, because the zip crate fails if a part exceeds its declared size.
     let sizes = (0..names.len()).map(|index| zip.by_index_raw(index).map(|part| part.size()));
     let sizes = sizes.collect::<Result<Vec<u64>, _>>().map_err(damaged)?;
     let unpacked = sizes.iter().fold(0, |sum: u64, size| sum.saturating_add(*size));

@@ -38,7 +38,7 @@ impl Text {
 
 /// Returns the legacy encoding that an XML declaration or an OFX header names.
 ///
-/// It applies only to a file that is not valid UTF-8, because editors convert a file and leave its declaration.
+/// Use it only for a file that is not valid UTF-8: editors convert files without updating the declaration.
 fn declared(start: &[u8]) -> Option<&'static Encoding> {
     let start = String::from_utf8_lossy(start);
     let (_, rest) = start.split_once("encoding=").or_else(|| start.split_once("CHARSET:"))?;

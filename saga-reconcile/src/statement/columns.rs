@@ -19,7 +19,6 @@ pub(super) struct Columns {
     /// The header row. An empty row at line 0 if the table has none.
     pub(super) header: Row,
     pub(super) profile: &'static Profile,
-    /// The role of each column.
     pub(super) roles: Vec<Option<Role>>,
     /// The columns that the user or the profile has ruled out.
     pub(super) ignored: Vec<usize>,
@@ -27,11 +26,10 @@ pub(super) struct Columns {
     pub(super) empty: Vec<usize>,
     /// Whether the first rows have effect keys.
     pub(super) has_keys: bool,
-    /// Whether the amount and the refund column were found by their names as credits and debits.
+    /// Whether the amount and refund columns are a credit and debit pair that was detected by name.
     pub(super) has_sides: bool,
 }
 
-/// The state of column detection.
 struct Finder<'a> {
     columns: Columns,
     names: Vec<Option<(Name, usize)>>,
@@ -96,7 +94,7 @@ impl Columns {
         self.get(role).map_or("", |column| row.cell(column))
     }
 
-    /// Whether an empty cell in this status column is suspicious. It is normal in the exports of known providers.
+    /// Whether an empty cell in this status column is suspicious. Exports of known providers often have empty cells.
     pub(super) fn needs_status(&self, column: usize) -> bool {
         self.profile.name.is_empty()
             && !self.empty.contains(&column)
@@ -318,7 +316,7 @@ impl Finder<'_> {
         }
     }
 
-    /// Finds the direction column. One with an unknown name must contain both directions, or only unambiguous words.
+    /// Finds the direction column. If its name is unknown, it must have both directions, or no short abbreviations.
     fn direction(&self) -> Vec<usize> {
         let by_values = |column: usize| {
             let has = |meaning| self.cells(column).any(|cell| values::direction(cell) == Some(meaning));
@@ -335,7 +333,7 @@ impl Finder<'_> {
         let named = self.named(Name::Status);
         self.unassigned(|column| {
             let (name, is_status) = (self.header(column), |cell: &str| values::status(cell).is_some());
-            // `State` is also a part of an address.
+            // A `State` column may hold part of a postal address.
             let is_region = normalize(name) == "state" && !self.cells(column).any(is_status);
             let is_other = names::is_unrelated(name) || names::is_adverse(name) || normalize(name).contains("payout");
             named.contains(&column) && !is_region

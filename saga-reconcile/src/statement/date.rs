@@ -25,13 +25,11 @@ const MONTHS: [&str; 12] = [
 /// The dates that a cell can mean.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Day {
-    /// An unambiguous date.
     Certain(Date),
     /// The date under each order of [`DateOrder::ALL`], where that is valid.
     ByOrder([Option<Date>; 3]),
 }
 
-/// A parsed date cell.
 pub(super) struct ParsedDate<'a> {
     pub(super) day: Day,
     /// The time of day, and the zone or offset after it.
@@ -121,7 +119,7 @@ fn day(text: &str) -> Option<Day> {
             return None;
         }
     }
-    // With a comma, it is an amount, unless the other separators show that it is a date.
+    // Text with a comma is an amount, unless a slash or two dots show that it is a date.
     let is_amount =
         text.trim_end_matches([',', ' ']).contains(',') && !text.contains('/') && text.matches('.').count() != 2;
     match (numbers.as_slice(), months.as_slice()) {

@@ -6,7 +6,7 @@ use crate::options::Options;
 use crate::source::Row;
 
 pub(super) fn is_amount(cell: &str) -> bool {
-    // A name such as `VWZ1` has the shape of a code and a number.
+    // Do not read a column name such as `VWZ1` as a currency code and a number.
     let is_name =
         |code: &str| code.len() == 3 && code.is_ascii() && !code.contains('$') && !currency::is_iso_code(code);
     let is_number =
@@ -14,8 +14,8 @@ pub(super) fn is_amount(cell: &str) -> bool {
     number::parse(cell).is_some_and(is_number) && !date::is_date(cell)
 }
 
-/// Returns the row above the first key with the most known column names, and then the most cells. Returns an empty row
-/// at line 0 if there is none.
+/// Returns the header: of the rows above the first key, the one with the most known column names. Ties go to the row
+/// with more cells. Returns an empty row at line 0 if there is no header.
 pub(super) fn find(sample: &[Row], options: &Options) -> Result<Row, Error> {
     if let Some(line) = options.header_line {
         let row = sample.iter().find(|row| row.line == line).cloned().or((line == 0).then(Row::default));

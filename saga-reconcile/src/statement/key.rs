@@ -33,7 +33,7 @@ fn fits(byte: u8, shape: u8) -> bool {
     if shape == b'x' { byte.is_ascii_hexdigit() } else { byte == shape }
 }
 
-/// Whether a name ends at the start of this text. A SEPA tag such as `ABWA+` may follow without a space.
+/// Whether `rest` can follow a complete name. A SEPA tag such as `ABWA+` may follow without a space.
 fn is_boundary(rest: &str) -> bool {
     let is_tag = matches!(rest.as_bytes(), [a, b, c, d, b'+' | b':', ..] if [a, b, c, d].iter().all(|byte| byte.is_ascii_uppercase()));
     is_tag || !rest.starts_with(is_name_character)

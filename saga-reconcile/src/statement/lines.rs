@@ -124,7 +124,7 @@ impl<'a> Lines<'a> {
         self.amounts.cells(row).next().is_none()
     }
 
-    /// Whether the line has neither a key, nor a reference together with an amount.
+    /// Whether the line cannot identify an effect: it has no key, and it lacks a reference or an amount.
     fn is_anonymous(&self, row: &Row, booking: &Booking) -> bool {
         booking.key.is_none() && (booking.references.is_empty() || self.has_no_amount(row))
     }
@@ -148,8 +148,8 @@ impl<'a> Lines<'a> {
         }
     }
 
-    /// Parses the date and the amounts of a row that looks like a booking. They may still reveal it as a total, a note
-    /// or a zero line.
+    /// Parses the date and the amounts of a row that looks like a booking. The row may still turn out to be a total, a
+    /// note or a line with a zero amount.
     fn read_booking(&mut self, row: &Row, mut booking: Booking, meanings: Meanings) -> Result<Line, Error> {
         let (columns, has_reference) = (self.columns, self.has_reference(&booking));
         let is_unbooked = meanings.is_unbooked() || self.has_no_amount(row) && meanings.has(Meaning::Failure);
@@ -220,7 +220,7 @@ impl<'a> Lines<'a> {
         let amount = amounts.map(|read| directed(&read.amount, meanings)).or_else(|| self.amounts.net(row));
         self.sum += amount.as_ref().map_or(0, |amount| amount.units);
         let (amount, day) = (amount.filter(|_| !meanings.is_unbooked()), self.days.read(row).ok().flatten());
-        // The effects may be fees themselves, such as those of a membership.
+        // Keep a guessed fee as a booking, because the effects may be fees themselves, such as membership fees.
         let (Some(column), Some(booking), Some(money)) = (meanings.guessed_fee, booking, &amount) else {
             return Line::PassedOver { reason, amount, day };
         };
@@ -371,7 +371,7 @@ impl<'a> Lines<'a> {
         let has_amount = self.amounts.cells(row).any(|(_, cell)| number::parse(cell).is_some());
         let has_text = !references.is_empty();
         let is_total = match (has_date, columns.get(Role::Date)) {
-            // A booking may well be for the customer `Total`, so the label counts only in place of the key.
+            // A customer may be called `Total`, so in a dated row the label counts only where the key would be.
             (true, _) => {
                 references.iter().any(|text| names::is_total(text)) || !has_text && row.filled().any(names::is_total)
             }

@@ -75,7 +75,7 @@ impl<'a> MeaningReader<'a> {
                     meanings.all.push(Meaning::Fee);
                     meanings.guessed_fee = Some(*column);
                 }
-                // A line of this type may be the effect or its refund.
+                // A detected payout may be the effect or its refund, so treat the type as unknown too.
                 (Some(Meaning::Payout), Role::Type) if self.options.meaning(cell).is_none() => {
                     meanings.all.push(Meaning::Payout);
                     meanings.unknown_type = ask();
@@ -105,7 +105,7 @@ fn configured_meaning(cell: &str, columns: &Columns, options: &Options) -> Optio
 }
 
 fn meaning_of(cell: &str, column: usize, role: Role, columns: &Columns, options: &Options) -> Option<Meaning> {
-    // A date in a column such as `Refunded at`.
+    // A date in a column such as `Refunded at` means that the line has that status.
     let from_event_date =
         || values::status(normalize(columns.header.cell(column)).split(' ').next()?).filter(|_| date::is_date(cell));
     match role {

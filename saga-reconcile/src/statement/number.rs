@@ -95,7 +95,6 @@ impl ParsedNumber<'_> {
         ParsedNumber { exponent: self.exponent + exponent, ..self }
     }
 
-    /// Whether the number contains a point or a comma.
     pub(super) fn has_separator(&self) -> bool {
         self.digits.contains(['.', ','])
     }

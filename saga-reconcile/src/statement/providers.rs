@@ -35,8 +35,8 @@ pub(super) struct Profile {
     pub(super) infers_sign: bool,
     /// The column with the amount of a chargeback, if the amount column is empty for those.
     chargeback_amount: &'static str,
-    /// The ID in the first column starts with the kind of the line, and the text of a fee ends with an ID in any
-    /// language.
+    /// Whether the ID in the first column starts with the kind of the line. In such exports, the description of a fee
+    /// ends with an ID, whatever its language.
     has_typed_ids: bool,
 }
 

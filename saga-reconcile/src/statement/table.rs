@@ -105,7 +105,7 @@ impl StatementBuilder<'_> {
             }
             Ok(ControlFlow::Continue(()))
         })?;
-        // A statement that covers less than a day declares no whole day.
+        // If a statement covers less than a whole day, its first day is after its last. Ignore both.
         self.add_day(declared.first.filter(|first| Some(*first) <= declared.last));
         self.add_day(declared.last.filter(|last| declared.first.is_none_or(|first| first <= *last)));
         let signs = match (state.has_signed_effects, state.has_debits && !columns.profile.is_unsigned) {
@@ -200,7 +200,7 @@ impl StatementBuilder<'_> {
             && !is_debit
             && matches!(booking.fallback, Fallback::PassOver(PassedOverAs::Payout, _))
         {
-            // Some banks call every incoming payment a top-up.
+            // Count it as a likely effect, because some banks label every incoming payment as a top-up.
             self.signs[usize::from(booking.is_negative())] += 1;
         }
         self.contents.currencies.extend(booking.amount.as_ref().map(|amount| amount.currency.clone()));

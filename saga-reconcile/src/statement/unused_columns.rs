@@ -128,14 +128,14 @@ impl<'a> UnusedColumns<'a> {
         Error::ask(Setting::Column, text, choices)
     }
 
-    /// Returns the role in which the cell would contradict the line, if there is one.
+    /// Returns the role that the column seems to have, if its cell would contradict the line in that role.
     fn conflicting_role(&self, unused: &UnusedColumn, row: &Row, booking: &Booking, is_debit: bool) -> Option<Role> {
         let cell = row.cell(unused.column);
         let is_refund = booking.is_negative()
             || booking.has_undo_key()
             || matches!(booking.entry, Entry::Refund | Entry::Reversal | Entry::RefundReturned);
         let is_refunded = is_refund || booking.refunded.is_some() || booking.later_status.is_some();
-        // A user who has chosen the column for a role has already considered the others.
+        // If the user has chosen a column for the role, assume that they have ruled out the other columns.
         let unless_named = |role| Some(role).filter(|role| !self.options.has_column(*role));
         if let Some(amount) = &booking.amount {
             if unused.is_currency && currency::is_iso_code(cell) {

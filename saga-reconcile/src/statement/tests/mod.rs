@@ -44,8 +44,8 @@ fn bookings(text: &str, settings: Settings<'_>) -> String {
     summary(&statement).split_once(", ").map(|(_, bookings)| bookings.to_owned()).unwrap_or_default()
 }
 
-/// Otherwise a booking that is missing on the first or the last day would go unnoticed: it would only shorten the
-/// period.
+/// If the period came only from the lines, a missing booking on the first or last day would just shorten the period,
+/// and go unnoticed.
 #[test]
 fn the_period_includes_the_days_that_a_bank_file_declares() {
     let ofx = |start: &str, end: &str| {
