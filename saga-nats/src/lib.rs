@@ -65,7 +65,7 @@ struct ApiError {
 
 impl Publish for Nats {
     async fn publish(&self, message: &Message) -> Result<(), PublishError> {
-        // The message may have been written without this check, or for a server with a higher limit.
+        // Validate again: the message may have been written without validation, or for a server with a higher limit.
         self.accepts(&message.topic, &message.key, &message.body)?;
         let mut headers = HeaderMap::new();
         headers.insert("Nats-Msg-Id", message.id.to_string());
@@ -95,7 +95,7 @@ impl Publish for Nats {
             )));
         }
         let max_body = self.0.max_payload().saturating_sub(HEADER_BYTES);
-        // Until it has connected, the client only assumes the default limit.
+        // Before it has connected, the client does not know the server's limit and reports the default.
         if body.len() > max_body && self.0.try_server_info().is_some() {
             return Err(Undeliverable::new(format!(
                 "the body has {} bytes, but the NATS server accepts at most {max_body}: send less, send a reference, \

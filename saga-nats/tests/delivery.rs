@@ -228,7 +228,7 @@ async fn an_undeliverable_message_is_rejected_when_it_is_written() {
     relay.stop().await;
 }
 
-/// The stream may accept the message later, so it must not be lost or overtaken.
+/// The stream may accept a dead letter later, so it must not be lost, or overtaken by messages with the same key.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_dead_letter_blocks_its_key_until_it_is_retried() {
     let server = Server::start();

@@ -74,7 +74,7 @@ use ureq::Agent;
 use ureq::http::Uri;
 use ureq::tls::{RootCerts, TlsConfig};
 
-/// The timeout of one request. The engine has its own, `Settings::notify_within`.
+/// The timeout of one HTTP request. The engine applies a separate timeout, `Settings::notify_within`.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// An error from configuring a webhook, or from [`verify`].
@@ -228,8 +228,8 @@ impl Notifier for Webhook {
     }
 }
 
-/// Returns the deduplication ID of a notice, which its retries and its resolution share. A reminder has its own,
-/// because services drop messages whose ID they have seen.
+/// Returns the deduplication ID of a notice, which its retries and its resolution share. Each reminder gets a new ID,
+/// because services would otherwise drop it as a duplicate.
 fn alert_key(Resolution { run, review, opened, owner, reminder, .. }: &Resolution) -> String {
     let key = format!("{run}.{review}.{}.{:x}", opened.0, digest(owner));
     if *reminder > 0 { format!("{key}.{reminder}") } else { key }

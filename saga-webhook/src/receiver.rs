@@ -59,11 +59,11 @@ pub enum Receipt {
 impl Receipt {
     /// Returns the HTTP status to respond with.
     ///
-    /// Providers retry a request until it gets a 2xx status, so this is 200 whenever a retry could change nothing. That
-    /// includes an unknown key, because a run stores its key before it sends it.
+    /// Providers retry a request until it gets a 2xx status, so this is 200 whenever a retry would not help. An unknown
+    /// key also gets 200: a run stores its key before sending it, so the key cannot become known later.
     pub fn status(&self) -> u16 {
         match self {
-            // A retry succeeds once the program is fixed, whereas a 2xx would lose the report.
+            // Request a retry, which succeeds once the application is fixed. A 2xx would lose the report.
             Receipt::Reported(Reported::Refused { .. }) | Receipt::Unreadable(_) => 500,
             Receipt::Reported(_) | Receipt::Ignored => 200,
             Receipt::Unsigned(_) => 400,

@@ -12,7 +12,7 @@ impl Receiver {
     /// Returns an axum route for the provider's `POST` requests: `Router::new().route("/webhooks/stripe",
     /// receiver.route())`.
     ///
-    /// The route must not require a login. Needs the `axum` feature.
+    /// Do not put the route behind your authentication middleware. Needs the `axum` feature.
     pub fn route<S: Clone + Send + Sync + 'static>(self) -> MethodRouter<S> {
         let limit = DefaultBodyLimit::max(self.largest_body);
         post(move |headers: HeaderMap, body: Result<Bytes, BytesRejection>| async move {

@@ -63,7 +63,7 @@ impl Signatures {
     /// Returns an error if there is no secret, or one is malformed.
     pub fn stripe(secrets: impl IntoIterator<Item = impl AsRef<str>>) -> Result<Signatures, WebhookError> {
         Signatures::new(Scheme::Stripe, secrets, |secret| match secret.strip_prefix("whsec_") {
-            // Unlike in Standard Webhooks, the whole text is the key.
+            // Unlike in Standard Webhooks, the HMAC key is the whole secret, including its prefix.
             Some(rest) if rest.len() >= 16 && rest.bytes().all(|byte| byte.is_ascii_graphic()) => Ok(secret.into()),
             _ => Err(WebhookError::Key(
                 "must be the signing secret of a Stripe endpoint, not an API key: `whsec_` and 16 or more characters",
@@ -86,7 +86,7 @@ impl Signatures {
         secrets: impl IntoIterator<Item = impl AsRef<str>>,
         key: impl Fn(&str) -> Result<Vec<u8>, WebhookError>,
     ) -> Result<Signatures, WebhookError> {
-        // A secret from a file ends with a line break.
+        // A secret that was read from a file may end with a line break.
         let keys = secrets.into_iter().map(|secret| key(secret.as_ref().trim())).collect::<Result<Vec<_>, _>>()?;
         if keys.is_empty() {
             return Err(WebhookError::Key("is missing: at least one is required"));

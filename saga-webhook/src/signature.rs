@@ -37,8 +37,8 @@ pub(crate) fn unix_seconds(time: SystemTime) -> u64 {
     time.duration_since(UNIX_EPOCH).unwrap_or_default().as_secs()
 }
 
-/// Decodes a secret. Providers show theirs with or without prefix and padding, and one that is read from a file ends
-/// with a line break.
+/// Decodes a secret. The prefix and the padding are optional, because providers differ. Whitespace is trimmed, because
+/// a secret that was read from a file may end with a line break.
 pub(crate) fn key(secret: &str) -> Result<Vec<u8>, WebhookError> {
     const LENIENT: GeneralPurpose = GeneralPurpose::new(
         &base64::alphabet::STANDARD,

@@ -361,7 +361,7 @@ async fn reports_by_viewers_and_people_are_refused_and_audited() {
     assert_eq!(run.status().await.unwrap().state, State::Review);
 }
 
-/// The tests above. They run on SQLite when they are called as tests.
+/// The tests above, for running on other backends. The test harness itself runs them on SQLite.
 const CASES: &[fn()] = &[
     a_report_resolves_an_unknown_outcome_and_is_idempotent,
     duplicate_deliveries_without_a_worker_are_recorded_once,

@@ -12,7 +12,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 
-/// The tenant of all runs. With shards, it is on the second one.
+/// The tenant of all runs. In a sharded store, it is on the second shard.
 pub const TENANT: &str = "acme";
 
 #[derive(Clone, Default)]
@@ -27,7 +27,7 @@ impl Backend {
         Backend { server: Some(Arc::new(Cluster::start().unwrap())), is_sharded: false }
     }
 
-    /// Two PostgreSQL schemas, or two SQLite files in the short check.
+    /// Returns a sharded backend: two PostgreSQL schemas, or two SQLite files when only short tests run.
     pub fn shards() -> Backend {
         let is_short = std::env::var_os("SAGA_SHORT_TESTS").is_some();
         Backend { is_sharded: true, ..if is_short { Backend::default() } else { Backend::postgres() } }
