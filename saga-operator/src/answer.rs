@@ -6,7 +6,7 @@ use saga_model::run::{RunId, Timestamp};
 use serde::Serialize;
 use std::fmt;
 
-/// The result of an operator action. [`Operator::apply`](crate::Operator::apply) returns the same with a typed refusal.
+/// The result of an operator action. For a typed [`Refusal`], use [`Operator::apply`](crate::Operator::apply).
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case", tag = "answer")]
 pub enum Answer {
@@ -92,14 +92,14 @@ pub enum CarriedOut {
 pub enum Reported {
     /// The journal already agrees, or the report is about an attempt that is known to be over. Nothing was written.
     Agrees,
-    /// The outcome of the step was open. The report is in the run's inbox, and a worker will continue the run with it.
-    /// If the step is settled differently first, the worker opens a review.
+    /// The step had no outcome yet. The report is in the run's inbox, and a worker will use it to continue the run. If
+    /// the step gets a different outcome before then, the worker opens a review.
     Settles {
         /// The run that called the step.
         run: RunId,
     },
-    /// The step is in doubt after several attempts, and the report does not show which one failed. The report is added
-    /// to the run's history. The engine resolves the doubt as the step declares, or a person decides.
+    /// The step is in doubt after several attempts, and the report does not show which attempt failed. The report is
+    /// added to the run's history. The doubt is then resolved as usual, by the step's contract or by a person.
     #[non_exhaustive]
     Inconclusive {
         /// The run that called the step.

@@ -30,8 +30,8 @@ impl fmt::Debug for OperatorClient {
     }
 }
 
-/// An operator client bound to one principal. It checks the principal's rights for each action, and writes actions and
-/// refusals to the audit log.
+/// An operator client bound to one principal. It checks the principal's permissions for each action, and writes actions
+/// and refusals to the audit log.
 ///
 /// Every async method fails if the store is unavailable. Only methods with further errors have an `Errors` section.
 #[derive(Debug, Clone)]
@@ -62,7 +62,7 @@ impl OperatorClient {
         OperatorClient { client: self.client.with_codec(codec).lenient(), ..self }
     }
 
-    /// Returns the underlying store. Its methods check no rights.
+    /// Returns the underlying store. Its methods check no permissions.
     pub fn store(&self) -> &Arc<dyn OperatorStore> {
         &self.store
     }
@@ -151,7 +151,7 @@ impl Operator {
         is_same_person(&self.principal.actor.id, id)
     }
 
-    /// Returns the message of the refusal if the principal lacks a right. To check a specific action, use
+    /// Returns the message of the refusal if the principal lacks a permission. To check a specific action, use
     /// [`Operator::plan`].
     pub fn may_not(&self, right: Right) -> Option<String> {
         self.require(right).err().map(|refusal| refusal.to_string())

@@ -4,7 +4,7 @@
 //!
 //! - `actions` changes state. Each [`OperatorAction`] goes through [`Operator::plan`] and [`Operator::apply`].
 //! - `views` only reads.
-//! - `rules` has the checks that both need, such as the two-person rule.
+//! - `rules` has the checks that actions and views share, such as the two-person rule.
 //! - `text` has the wording and the formats that the front ends share.
 //! - `legacy` has the deprecated names. Old stored forms are decoded in `actions::legacy`.
 

@@ -14,13 +14,13 @@ pub(crate) type Checked<T> = Result<Result<T, Refusal>, ClientError>;
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum Refusal {
-    /// The principal's role lacks a right.
+    /// The principal's role lacks a permission.
     #[error("as {role} you may not {operation}: that takes the role {}", right.least())]
     #[non_exhaustive]
     Forbidden {
         /// The role of the principal.
         role: Role,
-        /// The missing right.
+        /// The missing permission.
         right: Right,
         /// The forbidden operation, as a verb phrase.
         operation: String,
@@ -80,13 +80,13 @@ impl From<Refused> for Refusal {
 }
 
 impl Role {
-    /// Checks the right to import runs into a file, for which there is no [`Operator`](crate::Operator).
+    /// Checks the permission to import runs. An import writes to a file, without an [`Operator`](crate::Operator).
     #[doc(hidden)]
     pub fn authorize_import(self) -> Result<(), Refusal> {
         self.require(Right::Purge, "import runs")
     }
 
-    /// Checks the right to replace a store with its backup.
+    /// Checks the permission to replace a store with its backup.
     #[doc(hidden)]
     pub fn authorize_restore(self) -> Result<(), Refusal> {
         self.require(Right::Purge, "replace a store")

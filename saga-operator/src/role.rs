@@ -1,4 +1,4 @@
-//! Principals, roles and rights, shared by the `saga` command, the console and custom tools.
+//! Principals, roles and permissions, shared by the `saga` command, the console and custom tools.
 
 use saga_model::decide::State;
 use saga_model::journal::Action;
@@ -12,7 +12,7 @@ use std::fmt;
 pub struct Principal {
     /// The identity that the audit log records.
     pub actor: Actor,
-    /// The role that determines the principal's rights.
+    /// The role that determines the principal's permissions.
     pub role: Role,
     /// Whether the principal may read the inputs and results of runs. Values declared `redact` stay masked.
     pub payloads: bool,
@@ -40,25 +40,25 @@ impl Principal {
     }
 }
 
-/// Returns the name under which a decision of two people is stored. The journal has one field for both.
+/// Joins the names of a proposer and an approver, because the journal has only one field for both.
 pub(crate) fn joint_name(proposer: &str, approver: &str) -> String {
     format!("{proposer} and {approver}")
 }
 
-/// Returns whether a stored name looks like that of a proposer and an approver. Use it only for wording.
+/// Returns whether a stored name appears to join a proposer and an approver. Use the result only for display.
 pub fn is_joint_name(name: &str) -> bool {
     name.contains(" and ")
 }
 
 /// Returns whether two IDs name the same person.
 ///
-/// IDs are often typed, so this ignores surrounding whitespace, case, and differences of Unicode normalization
+/// People often type IDs by hand, so this ignores surrounding whitespace, case, and Unicode normalization
 /// (compatibility caseless matching). Otherwise one person could approve their own proposal under a second spelling.
 pub(crate) fn is_same_person(one: &str, other: &str) -> bool {
     caseless::compatibility_caseless_match_str(one.trim(), other.trim())
 }
 
-/// A role. Each role has the rights of those before it.
+/// A role. Each role includes the permissions of the roles listed before it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Role {
@@ -72,7 +72,7 @@ pub enum Role {
     Admin,
 }
 
-/// A group of actions that need the same role.
+/// A permission, which covers a group of actions that need the same role.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Right {
@@ -80,9 +80,9 @@ pub enum Right {
     Look,
     /// Add notes, assign and escalate reviews.
     Arrange,
-    /// Retry and verify steps, retry messages, and start, cancel, pause and resume runs.
+    /// Retry or verify steps; retry messages; start, cancel, pause or resume runs.
     Act,
-    /// Undo effects, mark their outcome, send signals, rewind runs, and skip messages.
+    /// Undo effects or mark their outcome; send signals; rewind runs; skip messages.
     Decide,
     /// Read the whole audit log.
     Audit,
@@ -117,7 +117,7 @@ impl Role {
         }
     }
 
-    /// Returns whether the role includes a right.
+    /// Returns whether the role includes a permission.
     pub fn has(self, right: Right) -> bool {
         self >= right.least()
     }
@@ -130,7 +130,7 @@ impl fmt::Display for Role {
 }
 
 impl Right {
-    /// All rights.
+    /// All permissions.
     pub const ALL: [Right; 10] = [
         Right::Look,
         Right::Arrange,
@@ -144,7 +144,7 @@ impl Right {
         Right::Adopt,
     ];
 
-    /// Returns the least privileged role that has this right.
+    /// Returns the least privileged role that has this permission.
     pub fn least(self) -> Role {
         match self {
             Right::Look => Role::Viewer,
@@ -154,7 +154,7 @@ impl Right {
         }
     }
 
-    /// Describes the actions that the right allows, as a list of verb phrases.
+    /// Describes the actions that the permission allows, as a list of verb phrases.
     pub fn description(self) -> &'static str {
         match self {
             Right::Look => "see runs, reviews and definitions",
@@ -174,7 +174,7 @@ impl Right {
         }
     }
 
-    /// Returns the right that a decision needs.
+    /// Returns the permission that a decision needs.
     pub fn of(action: Action) -> Right {
         match action {
             Action::Retry | Action::Verify => Right::Act,

@@ -1,4 +1,4 @@
-//! The actions of operators as data, with the right and the audit record of each.
+//! Operator actions as data. Each action defines its required permission and its audit record.
 
 use super::legacy::{REWIND, WITHDRAW_REWIND};
 use crate::{Effect, Right, is_sensitive};
@@ -15,19 +15,19 @@ use uuid::Uuid;
 
 /// An action that an operator can request. Pass it to [`Operator::plan`](crate::Operator::plan).
 ///
-/// A field named `seen…` holds what the person saw, and the action is refused if that has changed. `None` skips the
-/// check. A withdrawal or an assignment that fails this check is not audited.
+/// A field named `seen…` holds the state that the person was shown. The action is refused if that state has changed,
+/// and `None` skips this check. If a withdrawal or an assignment fails the check, the refusal is not audited.
 #[derive(Debug, Clone, PartialEq)]
 #[non_exhaustive]
 #[allow(missing_docs, reason = "the documentation of each variant covers its fields")]
 pub enum OperatorAction {
     /// Cancels a run: it stops and undoes its effects.
     Cancel { run: RunId },
-    /// Pauses a run and its descendants: attempts in flight finish, and no other starts. A cancel or the saga's
-    /// deadline ends the pause. Detached runs continue.
+    /// Pauses a run and its descendants. Attempts in flight finish, and no new attempt starts. Cancelling the run or
+    /// reaching the saga's deadline ends the pause. Detached runs continue.
     PauseRun { run: RunId },
-    /// Resumes a run and its descendants. If a family was paused for a missing effect, any of its runs resumes all of
-    /// them.
+    /// Resumes a run and its descendants. If a family was paused because an effect is missing, resuming any of its runs
+    /// resumes the whole family.
     ResumeRun { run: RunId },
     /// Undoes a run's effects back to the call `to`, and repeats those calls under new keys. If two people are needed,
     /// the first request is a proposal, and the same request from an approver carries it out. `seen_calls` is
@@ -42,8 +42,8 @@ pub enum OperatorAction {
     /// Starts a run of a registered saga.
     Start(NewStart),
     /// Starts a new run of the same saga and version with another input, a JSON object of parameters. The old run and
-    /// its effects are not changed. A child is refused while its parent is open. `seen_restarts` is the number of the
-    /// run's [`restarts`](crate::Operator::restarts), and makes the action idempotent.
+    /// its effects are not changed. A child cannot be restarted while its parent is open. To make the action
+    /// idempotent, set `seen_restarts` to the number of the run's [`restarts`](crate::Operator::restarts).
     Restart { run: RunId, input: String, key: Option<String>, seen_restarts: Option<usize> },
     /// Decides a review, or proposes the decision if it needs two people. `seen` is
     /// [`ReviewView::length`](crate::ReviewView::length).
@@ -59,8 +59,8 @@ pub enum OperatorAction {
     /// [`ReviewView::assignee`](crate::ReviewView::assignee).
     Assign { run: RunId, review: u32, to: Option<String>, seen_assignee: Option<Option<String>> },
     /// Opens a review about an effect that a remote service's records contradict, even if its run has ended. `message`
-    /// states what the records show. Each discrepancy gets one review. No run is paused, because a statement may simply
-    /// predate the effect.
+    /// states what the records show. Each discrepancy gets one review. No run is paused, because the records may simply
+    /// be older than the effect.
     Dispute { effect: Box<Effect>, kind: Discrepancy, message: String },
     /// Stops workers from claiming runs of this saga version. Claimed runs continue until they wait.
     PauseSaga { saga: String, version: u32 },
@@ -71,24 +71,24 @@ pub enum OperatorAction {
     ChangeSchedule { name: String, change: ScheduleAction },
     /// Makes a relay retry an outbox message immediately.
     RetryMessage { message: Uuid },
-    /// Deletes an undelivered outbox message, which unblocks the next one with its key.
+    /// Deletes an undelivered outbox message, which unblocks the next message with the same key.
     SkipMessage { message: Uuid },
-    /// Stores a batch with a fixed list of runs, each with the review to decide.
-    /// [`Operator::run_batch`](crate::Operator::run_batch) runs it.
+    /// Stores a batch: a fixed list of runs, each with the number of the review to decide, if any. Call
+    /// [`Operator::run_batch`](crate::Operator::run_batch) to execute the batch.
     CreateBatch { action: BatchAction, items: Vec<(RunId, Option<u32>)> },
     /// Stops a batch. Its remaining runs are not changed.
     StopBatch { batch: Uuid },
     /// Removes up to 1000 [removable](saga_store::OperatorStore::removable) runs that ended more than `ended_for` ago,
     /// oldest first, with their journals and keys. Audit records remain.
     Purge { ended_for: Duration },
-    /// Removes the removable ones of these runs. `file` names the archive that has their copies.
+    /// Removes the given runs, except those that are not removable. `file` names the archive with their copies.
     Archive { runs: Vec<RunId>, file: String },
-    /// Authorizes and audits an export of unmasked runs. [`Operator::export`](crate::Operator::export) also reads them.
+    /// Authorizes and audits an export of unmasked runs. [`Operator::export`](crate::Operator::export) reads the runs.
     Export { filter: Box<RunFilter> },
 }
 
 impl OperatorAction {
-    /// Returns the right that the action needs. Acting on another person's proposal also needs [`Right::Approve`].
+    /// Returns the required permission. Acting on another person's proposal also needs [`Right::Approve`].
     pub fn right(&self) -> Right {
         match self {
             Self::Note { .. } | Self::Assign { .. } | Self::Withdraw { .. } | Self::WithdrawRewind { .. } => {
@@ -193,7 +193,7 @@ impl OperatorAction {
     }
 }
 
-/// Returns the name of a decision in the audit log. Two decisions have other names in non-blocking reviews.
+/// Returns the name of a decision in the audit log. Non-blocking reviews rename `MarkApplied` and `MarkUndone`.
 pub(crate) fn decision_name(review: u32, action: Action) -> &'static str {
     match action {
         Action::MarkApplied if ReviewKind::of(review).is_non_blocking() => "answer",
@@ -216,7 +216,7 @@ pub(super) fn decision_detail(review: u32, decision: &Decision) -> String {
 pub struct NewStart {
     /// The name of the saga.
     pub saga: String,
-    /// The version of the saga. The default is the newest that a running worker has, or else the newest registered one.
+    /// The saga version. Defaults to the newest version on a running worker, or else to the newest registered version.
     pub version: Option<u32>,
     /// The tenant of the run; empty for none.
     pub tenant: String,
@@ -277,12 +277,12 @@ impl BatchAction {
         self.offered().map_or("cancel", Action::name)
     }
 
-    /// Returns the right that the action needs.
+    /// Returns the permission that the action needs.
     pub fn right(&self) -> Right {
         self.offered().map_or(Right::Act, Right::of)
     }
 
-    /// Returns the decision that a run's review must offer, if the action is one.
+    /// Returns the decision that a run's review must offer, or `None` if this action is not a review decision.
     pub(super) fn offered(&self) -> Option<Action> {
         self.decision().map(|decision| decision.action())
     }

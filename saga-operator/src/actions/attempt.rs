@@ -1,4 +1,4 @@
-//! One pass through an action, and the writes that end it.
+//! The execution of one action, and helpers for its writes to the store.
 //!
 //! Each action is one function: it runs its checks, calls [`Attempt::proceed`], and then writes. Planning runs the same
 //! function and stops at `proceed`, so a plan cannot drift from the action.
@@ -39,14 +39,14 @@ pub(super) enum Stop {
     Failed(ClientError),
 }
 
-/// The result of an action's function.
+/// The result of an action's function. It is unrelated to the steps of a saga.
 pub(super) type Step<T = ActionOutcome> = Result<T, Stop>;
 
-/// The result of a write. The store has audited it, even if it refused.
+/// The result of a write. The store has already audited the write, even if it was refused.
 pub(super) type Written = Result<Result<Timestamp, Refused>, ClientError>;
 
 impl Attempt<'_> {
-    /// Ends the checks, and returns the audit record for the write.
+    /// Marks the end of the checks. Returns the audit record for the write, or stops if nothing may be written.
     pub(super) fn proceed(&self) -> Step<AuditRecord> {
         match self.mode {
             Mode::Plan => Err(Stop::Planned),
@@ -112,12 +112,12 @@ impl Operator {
         self.write(change, record).await?.map_err(Stop::by_store)
     }
 
-    /// Ends the checks and makes one change.
+    /// Calls [`Attempt::proceed`], and then commits `change`.
     pub(super) async fn finish(&self, attempt: &Attempt<'_>, change: Change) -> Step {
         Ok(ActionOutcome::Done { at: self.commit(change, attempt.proceed()?).await? })
     }
 
-    /// Audits a refusal and returns it. If the store rejects the record itself, returns that refusal instead.
+    /// Audits a refusal and returns it. If the store rejects the audit record, returns the store's refusal instead.
     pub(super) async fn record_refusal(&self, record: AuditRecord, refusal: Refusal) -> Result<Refusal, ClientError> {
         let recorded = self.client.store.act(Change::Refuse(refusal.to_string()), record).await?;
         Ok(recorded.err().map_or(refusal, Refusal::Store))
@@ -132,7 +132,7 @@ impl Operator {
         note: &str,
     ) -> Result<InboxPost, ClientError> {
         let body = codec::encode_command(&mut command, self.encoding())?;
-        // The deduplication ID posts a batch item once, even if the batch runs twice.
+        // The deduplication ID ensures that a batch item is posted only once, even if the batch runs twice.
         let once = attempt.record.batch.map(|batch| format!("batch {batch}"));
         Ok(InboxPost { run, kind, body, by: self.id(), note: note.to_owned(), once })
     }

@@ -23,7 +23,7 @@ use uuid::Uuid;
 
 const MAX_RUNS: usize = 100_000;
 
-/// The size up to which [`Operator::batch_states`] looks up each run.
+/// The largest batch for which [`Operator::batch_states`] looks up each run.
 const MAX_COUNTED_RUNS: usize = 200;
 
 /// The interval at which a running batch checks whether it was stopped.
@@ -43,8 +43,8 @@ pub struct Progress {
 }
 
 impl Operator {
-    /// Selects the open runs that match the filter for a batch, and changes nothing. If the action is a decision,
-    /// selects only runs with an open review that offers it, each with the number of that review.
+    /// Returns the open runs that match the filter, as items for a batch. If the action is a review decision, returns
+    /// only the runs whose open review offers that decision, each with the number of the review. Changes nothing.
     pub async fn matching(
         &self,
         filter: RunFilter,
@@ -88,8 +88,8 @@ impl Operator {
 
     /// Returns the matching runs whose review offers this decision, oldest review first.
     ///
-    /// There are far fewer reviews than runs, so this scans the reviews and looks up each run by key. Reviews that are
-    /// settled during the scan shift the pages, so it repeats until a pass finds nothing new.
+    /// There are far fewer reviews than runs, so this scans the reviews and looks up each run by key. Settling a review
+    /// during the scan shifts the pages, so the scan repeats until a pass finds nothing new.
     async fn runs_offering(&self, filter: RunFilter, action: Action) -> Result<Vec<(RunId, Option<u32>)>, ClientError> {
         let (mut items, mut seen, mut page) = (Vec::new(), BTreeSet::new(), Page::first(limits::LONGEST_BATCH));
         let of_saga = ReviewFilter { saga: filter.saga.clone(), ..ReviewFilter::default() };
@@ -151,8 +151,8 @@ impl Operator {
     /// Returns the action of a batch if [`Operator::run_batch`] would accept it.
     ///
     /// # Errors
-    /// Returns the refusal if the principal lacks the right for the action, or a newer version of this library created
-    /// the batch.
+    /// Returns the refusal if the principal lacks the permission for the action, or a newer version of this library
+    /// created the batch.
     pub fn authorize_batch(&self, batch: &BatchRow) -> Result<BatchAction, Refusal> {
         let action = BatchAction::of(batch).ok_or_else(|| {
             Refusal::InvalidState("the batch was created by a later version of this library".to_owned())
@@ -177,7 +177,7 @@ impl Operator {
     /// resume an interrupted batch. It returns within a second after the batch is stopped.
     ///
     /// # Errors
-    /// Fails if the batch does not exist, the principal lacks the right for its action, or the store is unavailable.
+    /// Fails if the batch does not exist, the principal may not perform its action, or the store is unavailable.
     /// Runs that were handled until then stay handled.
     pub async fn run_batch(
         &self,
@@ -187,13 +187,13 @@ impl Operator {
     ) -> Result<BatchRow, ClientError> {
         let missing = || ClientError::Refused(saga_store::rules::no_such_batch(batch));
         let row = self.batch(batch).await?.ok_or_else(missing)?;
-        // Check the right once: a refusal for each run would mark all of them as handled.
+        // Check the permission up front. Otherwise each run would get an audited refusal, and count as handled.
         let action = self.admit_batch(&row).await?.map_err(|refusal| Refused::Rejected(refusal.to_string()))?;
         let handled = self.handled_runs(batch).await?;
         let (of, mut done) = (row.frozen.items.len(), handled.len());
         let mut polled = None::<Instant>;
         for &(run, review) in row.frozen.items.iter().filter(|(run, _)| !handled.contains(run)) {
-            // The row contains the whole list, so it is too large to read before every run.
+            // Poll only at intervals: the batch row lists every run, so reading it before each run would be too slow.
             if polled.is_none_or(|polled| polled.elapsed() >= STOP_POLL_INTERVAL) {
                 if self.batch(batch).await?.is_none_or(|row| row.stopped.is_some()) {
                     break;

@@ -1,7 +1,7 @@
 //! Reviews about effects that a remote service contradicts.
 //!
-//! A discrepancy gets one review, however often it is found. Only a report of a new event after that review was
-//! settled, such as a second bounce of a debit that was collected again, opens another one.
+//! A discrepancy gets one review, however often it is found. After that review is settled, only the report of a new
+//! event opens another. An example is a debit that bounces, is collected again, and bounces a second time.
 
 use super::attempt::{Attempt, Step, Stop};
 use super::plan::ActionOutcome;
@@ -73,8 +73,8 @@ impl Operator {
         Ok(Reported::Contradicts { run: run.id, review })
     }
 
-    /// Finds or opens the review about a finding. Returns its number, and the time if this call opened it.
-    /// `has_recurred` is called only if all earlier reviews are settled.
+    /// Finds or opens the review about a finding. Returns the review's number and, if this call opened the review, the
+    /// time of opening. `has_recurred` is called only if all earlier reviews are settled.
     async fn review_finding(
         &self,
         run: &Run,
@@ -93,7 +93,7 @@ impl Operator {
             (None, Some(_)) => ReviewKind::number_for_recurrence(all.iter().map(|review| review.review)),
             (None, None) => kind.review(*call),
         };
-        // Pause first: if the process crashes in between, the retried request finds no review and opens it.
+        // Pause before opening the review. After a crash in between, the retry finds no review and repeats both steps.
         let paused = match *pauses && current.is_none_or(|review| review.settled.is_none()) {
             true => self.pause_for_missing_effect(run, *call, number, &record).await,
             false => Ok(()),

@@ -14,7 +14,7 @@ impl Operator {
     /// Checks only the principal's role. Use it to offer a form for an action whose values are not known yet.
     ///
     /// # Errors
-    /// Returns [`Refusal::Forbidden`] if the role lacks the action's right.
+    /// Returns [`Refusal::Forbidden`] if the role lacks the action's permission.
     pub fn authorize(&self, action: &OperatorAction) -> Result<(), Refusal> {
         #[cfg(feature = "schedules")]
         if let OperatorAction::ChangeSchedule { change, .. } = action {
@@ -31,10 +31,10 @@ impl Operator {
         self.record_refusal(self.attempt(Mode::Perform, action, reason).record, refusal).await.map(Err)
     }
 
-    /// Checks an action against the principal's rights and the current state. Writes nothing, not even an audit record.
+    /// Checks an action against the principal's role and the current state. Writes nothing, not even an audit record.
     ///
-    /// The store has the last word: it may still refuse a plan without a refusal, for example for an outbox message
-    /// that was delivered.
+    /// The store makes the final check, so it may still refuse an action whose plan has no refusal. For example, the
+    /// store refuses to retry an outbox message that was already delivered.
     ///
     /// # Errors
     /// Fails if the store is unavailable, or a journal that the checks need cannot be read.
@@ -48,8 +48,8 @@ impl Operator {
         Ok(ActionPlan { action, refusal, details: attempt.details })
     }
 
-    /// Carries out a plan, and audits the action or its refusal. `reason` is the evidence if the action marks an
-    /// effect.
+    /// Carries out a plan, and audits the action or its refusal. If the action marks an effect as applied, not applied
+    /// or undone, `reason` serves as the evidence.
     ///
     /// All checks run again. If they pass but the plan's details have changed, the result is [`Refusal::Stale`]. A plan
     /// that has a refusal is never carried out, so applying it only audits the attempt.

@@ -1,5 +1,5 @@
-//! Rewind proposals and restart links as text in the `detail` of audit records. Only this module writes and parses that
-//! text. Earlier releases store a proposal in no other form, and neither does a store without operator state.
+//! Rewind proposals and restart links, encoded as text in the `detail` of audit records. Only this module writes and
+//! parses that text. Earlier releases, and stores without operator state, keep proposals only in this form.
 
 use crate::RewindProposal;
 use crate::views::{PendingRewind, RewindTarget};
@@ -12,13 +12,13 @@ use std::collections::HashSet;
 /// The audit action that stores a rewind proposal.
 pub(super) const PROPOSE_REWIND: &str = "propose_going_back";
 
-/// The audit action that withdraws one.
+/// The audit action that withdraws a rewind proposal.
 pub(super) const WITHDRAW_REWIND: &str = "withdraw_going_back";
 
 /// The audit action that starts a rewind, and so approves its proposal.
 pub(super) const REWIND: &str = "go_back";
 
-/// The number of newest records of each of these actions that are read.
+/// The number of recent records to read for each of the three actions above.
 const SCAN_LIMIT: u32 = 100;
 
 pub(super) fn encode_rewind(RewindTarget { to, step, calls, .. }: &RewindTarget) -> String {
@@ -64,7 +64,7 @@ impl RewindLog {
         })
     }
 
-    /// Returns whether a client that wrote only audit records has withdrawn, approved or replaced a stored proposal.
+    /// Returns whether the audit log withdraws, approves or replaces a stored proposal. Older clients write only there.
     pub(super) fn overrides(&self, PendingRewind { target, proposal }: &PendingRewind) -> bool {
         self.0.iter().find(|(logged, _)| logged == target).is_some_and(|(_, Recorded { deed: record, .. })| {
             record.action != PROPOSE_REWIND || record.actor.id != proposal.by || record.why != proposal.why

@@ -1,7 +1,7 @@
 //! Everything that operators change.
 //!
-//! To add an action, add a variant to `OperatorAction` with its right and its audit record, write one function that
-//! runs its checks, calls `Attempt::proceed` and then writes, and call that function from `dispatch`.
+//! To add an action, add a variant to `OperatorAction`, and define its permission (`Right`) and its audit record. Then
+//! call a new function from `dispatch`. That function runs its checks, calls `Attempt::proceed`, and then writes.
 
 mod action;
 mod adoption;

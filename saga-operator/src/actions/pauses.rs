@@ -1,7 +1,7 @@
 //! Pausing and resuming a run together with its family.
 //!
 //! Workers propagate a pause from run to run (see `decide::pauses`), but only between attempts. This module therefore
-//! also posts it to each open descendant, so that no affected run starts an attempt once the pause is accepted.
+//! also posts the pause to each open descendant, so that no affected run starts an attempt once the pause is accepted.
 
 use super::attempt::{Attempt, Step, Stop, Written, refuse};
 use super::plan::ActionOutcome;
@@ -56,8 +56,8 @@ impl Operator {
         Ok(ActionOutcome::Done { at })
     }
 
-    /// An abandoned run propagates nothing, so this posts the end of the family's pauses to its parent and its
-    /// children.
+    /// Posts `EndPauses` to the parent and the children of each abandoned run in the family. This is necessary because
+    /// an abandoned run does not propagate directives itself.
     async fn resume_beyond_abandoned(&self, start: RunId, causes: Vec<PauseCause>) -> Result<(), ClientError> {
         let (client, mut pending) = (self.engine(), vec![(start, None)]);
         while let Some((id, came_from)) = pending.pop() {
@@ -83,8 +83,8 @@ impl Operator {
         Ok(!self.engine().pauses(run).await?.is_empty())
     }
 
-    /// Returns the reason why a paused run cannot be resumed yet, if any: a review about a missing effect of its family
-    /// is open, or only an ancestor's pause holds it.
+    /// Returns the reason why a paused run cannot be resumed yet, if any. Either its family has an open review about a
+    /// missing effect, or the run is paused only because an ancestor is paused.
     pub async fn resume_refusal(&self, run: RunId) -> Result<Option<String>, ClientError> {
         let causes = if_readable(self.engine().pauses(run).await)?.unwrap_or_default();
         let relatives = causes.iter().filter_map(|cause| match *cause {
@@ -110,7 +110,7 @@ impl Operator {
         })
     }
 
-    /// Pauses the open runs that rely on the effect of this call, which the remote service does not have.
+    /// Pauses the open runs that rely on this call's effect, because the remote service has no record of the effect.
     pub(super) async fn pause_for_missing_effect(
         &self,
         run: &Run,
@@ -120,7 +120,7 @@ impl Operator {
     ) -> Result<(), ClientError> {
         let (cause, reason) = (PauseCause::MissingEffect { run: run.id, review }, missing_effect(run, call, review));
         let mut refused_by = None;
-        // A run that ends concurrently refuses the pause. Another run is then the topmost.
+        // If the topmost run ends concurrently, the store refuses the pause. Retry with the new topmost run.
         while let Some(top) = self.client.topmost_relying_on(run, call).await? {
             if self.engine().pauses(top).await?.contains(&cause) {
                 break;
@@ -138,12 +138,12 @@ impl Operator {
         Ok(())
     }
 
-    /// Each run is read after the pause was posted to it, so it cannot start a child that this traversal misses.
+    /// Reads each run only after posting the pause to it, so that the traversal cannot miss a newly started child.
     async fn pause_descendants(&self, top: RunId, cause: PauseCause, reason: &str) -> Result<(), ClientError> {
         let (client, mut pending) = (self.engine(), vec![top]);
         while let Some(parent) = pending.pop() {
             let Some(run) = if_readable(client.inspect(parent).await)? else { continue };
-            // The run has propagated the end of the pause, so a child started since then would stay paused forever.
+            // This run has already propagated the end of the pause. Pausing a child now would leave it paused forever.
             if run.pause(cause).is_some_and(|pause| pause.ended.is_some()) {
                 continue;
             }
@@ -184,7 +184,7 @@ impl Operator {
 }
 
 impl OperatorClient {
-    /// Returns the pauses that resuming this run would end: all except those that an ancestor still has.
+    /// Returns the pauses that resuming this run would end. Pauses inherited from a still paused ancestor are excluded.
     async fn resumable(&self, run: RunId) -> Result<Vec<PauseCause>, ClientError> {
         let mut causes = Vec::new();
         for cause in self.client.pauses(run).await? {

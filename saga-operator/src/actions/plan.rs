@@ -15,7 +15,7 @@ use uuid::Uuid;
 pub struct ActionPlan {
     /// The planned action.
     pub action: OperatorAction,
-    /// The refusal that the action would get with any reason. See also [`ActionPlan::check`].
+    /// The refusal that the action would get regardless of the operator's reason. See also [`ActionPlan::check`].
     pub refusal: Option<Refusal>,
     /// The state that the plan depends on. It may be incomplete if the action is refused.
     pub details: PlanDetails,
@@ -36,7 +36,7 @@ pub struct PlanDetails {
     pub calls: Option<u32>,
     /// For a start: the version of the saga.
     pub version: Option<u32>,
-    /// For a schedule: the number of times that the action adds to its backlog.
+    /// For a schedule: the number of scheduled times that the action adds to the schedule's backlog.
     pub schedule_times: usize,
 }
 
@@ -44,7 +44,7 @@ impl ActionPlan {
     /// Predicts whether applying the plan with this reason would be accepted.
     ///
     /// # Errors
-    /// Returns the refusal: a missing right first, then a missing reason, then any other.
+    /// Returns the refusal. A missing permission takes precedence, followed by a missing reason.
     pub fn check(&self, reason: &str) -> Result<(), Refusal> {
         match &self.refusal {
             Some(forbidden @ Refusal::Forbidden { right, .. }) if *right == self.action.right() => {

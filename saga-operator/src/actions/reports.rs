@@ -1,5 +1,5 @@
-//! Reports of a remote service about an effect, which usually arrive by webhook. Most repeat what the journal already
-//! has, and those write nothing.
+//! A remote service's reports about effects, which usually arrive by webhook. Most reports only confirm the journal,
+//! and cause no write.
 
 use crate::{Operator, Refusal, Reported, Right};
 use saga_engine::ClientError;
@@ -18,7 +18,7 @@ use std::time::Duration;
 
 /// A remote service's statement about one effect. See [`Operator::report`].
 ///
-/// The key may have any [form](saga_model::key::KeyForm), in any case.
+/// The key may be in any [form](saga_model::key::KeyForm), and is case-insensitive.
 #[derive(Debug, Clone, PartialEq)]
 #[must_use = "pass it to `Operator::report`"]
 pub struct Report {
@@ -43,15 +43,15 @@ impl Report {
         Report { step: S::CONTRACT.name, key: key.into(), applied: None, at: None, evidence: String::new() }
     }
 
-    /// Creates a report without the step's type, for the simulator. No output means that the effect does not exist.
+    /// Creates a report without the step's type, for the simulator. An `output` of `None` means "not applied".
     #[doc(hidden)]
     pub fn of(step: &'static str, key: String, output: Option<Payload>) -> Report {
         Report { step, key, applied: output.map(Ok), at: None, evidence: String::new() }
     }
 
     /// Sets the time of the event at the remote service. The report then covers only the attempts that started before
-    /// it. The time also distinguishes a late report from an effect that happened after its undo. Without a time, a
-    /// failure does not settle a step that was attempted more than once.
+    /// that time. The time also shows whether an undone effect was merely reported late, or happened after its undo.
+    /// Without a time, a report of failure does not settle a step that was attempted more than once.
     pub fn at(self, instant: impl Into<Timestamp>) -> Report {
         let instant = instant.into();
         Report { at: Some(instant..=instant), ..self }
@@ -73,8 +73,8 @@ impl Report {
 impl Operator {
     /// Submits a remote service's report about an effect. This is idempotent.
     ///
-    /// A report counts like the result of a check, so it needs no second person. For that reason only a program may
-    /// submit one.
+    /// A report has the same authority as the result of the step's check, so it needs no second person. For that
+    /// reason, only a program may submit a report.
     ///
     /// # Errors
     /// Fails if the store is unavailable or the run cannot be read. The remote service should then retry.
@@ -114,7 +114,7 @@ impl Operator {
             Ok(output) => output.map(|output| [output]),
             Err(message) => return self.refuse_report(record, Refusal::InvalidInput(message)).await,
         };
-        // Retry once if the run ends concurrently: no worker would evaluate the report then.
+        // If the run ends concurrently, no worker would evaluate the report. Retry once to evaluate it here.
         let mut refused = String::new();
         for _ in 0..2 {
             let folded = match target {
@@ -150,7 +150,7 @@ impl Operator {
             };
             match verdict {
                 Verdict::Outdated => return Ok(Reported::Agrees),
-                // An undo in flight may still arrive before the effect.
+                // During an undo, post even an agreeing report: the undo may reach the service before the effect does.
                 Verdict::Agrees if !state.is_being_neutralised() || state.undone.is_some() || run.ended().is_some() => {
                     return Ok(Reported::Agrees);
                 }
@@ -179,8 +179,8 @@ impl Operator {
         Ok(self.client.inspect_if_stored(parent.run).await?.and_then(|run| run.step(parent.call).cloned()))
     }
 
-    /// The worker evaluates each report again, so the deduplication ID only keeps exact copies out of the journal. It
-    /// is omitted with a codec, because a digest could reveal the output.
+    /// Builds the inbox item. The worker evaluates each report again, so the deduplication ID only keeps exact copies
+    /// out of the journal. The ID is omitted if a codec is set, because its digest could reveal the output.
     fn report_item(&self, run: &Run, report: EffectReport, record: &AuditRecord) -> Result<InboxPost, ClientError> {
         let attempts = run.step(report.call).map_or(0, |step| step.forward.started);
         let id = format!("report {}", Payload::written(&(run.id, attempts, &report))?.digest());

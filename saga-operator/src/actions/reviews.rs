@@ -16,7 +16,7 @@ use saga_model::run::{RunId, Timestamp};
 use saga_store::audit::AuditRecord;
 use saga_store::{Change, InboxKind, ListedReview, Proposal, Refused, ReviewChange, limits, rules};
 
-/// The number of times that a decision about a quarantined run is computed while its inbox keeps changing.
+/// The maximum number of tries to submit a decision about a quarantined run whose inbox keeps changing.
 const MAX_TRIES: u32 = 5;
 
 impl Operator {
@@ -57,8 +57,8 @@ impl Operator {
         }
         let outcome = self.submit_decision(attempt, &row, &decision, &self.id(), attempt.reason()).await?;
         if let (Decision::Escalate { owner }, Some(_)) = (decision, &row.assignee) {
-            // The assignee belongs to the previous owner's team. A refusal means that the review has ended, which is
-            // fine.
+            // Clear the assignee, who belongs to the previous owner's team. Ignore a refusal, which only means that the
+            // review has ended.
             let (action, detail) = ("assign".to_owned(), format!("to nobody: it went to {owner}"));
             let record = AuditRecord { action, detail, seen: None, batch: None, ..attempt.record.clone() };
             drop(self.write(Change::Assign { run, review, to: None }, record).await?);
@@ -183,7 +183,7 @@ impl Operator {
         self.finish(attempt, Change::Assign { run, review, to }).await
     }
 
-    /// Posts a decision to the run's inbox. The store itself settles a discrepancy, or ends a quarantine.
+    /// Posts a decision to the run's inbox. For a discrepancy or a quarantine, the store applies the decision directly.
     async fn submit_decision(
         &self,
         attempt: &Attempt<'_>,
@@ -229,7 +229,7 @@ impl Operator {
             let command =
                 Command::Decide { review, decision: decision.clone(), by: by.to_owned(), note: note.to_owned() };
             match self.write(Change::Post(self.inbox_post(attempt, run, kind, command, note)?), record.clone()).await? {
-                // An inbox item arrived for a quarantined run while its end was being computed.
+                // The quarantined run received an inbox item while the decision was being prepared. Prepare it again.
                 Err(Refused::InboxMoved { .. }) if tries < MAX_TRIES => tries += 1,
                 written => return self.explain(written, run, review).await,
             }

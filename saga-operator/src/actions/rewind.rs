@@ -51,7 +51,7 @@ impl Operator {
         let now = self.client.now().await?;
         let proposal = RewindProposal { by: self.id(), at: now, why: record.why.clone() };
         let state = state.set(&preview.target(), Some(proposal)).or_else(refuse)?;
-        // Return the time that previews will show.
+        // Return the time that previews will show: the stored proposal's time, or else the audit record's.
         let stored_at = state.is_some().then_some(now);
         let audited_at = self.commit_with_state(Change::Record, state, record).await?;
         Ok(ActionOutcome::Proposed { at: stored_at.unwrap_or(audited_at) })

@@ -1,6 +1,6 @@
 //! Storage of rewind proposals: one [`OperatorState`] per run, changed atomically with the audit record.
 //!
-//! Earlier releases, and stores without operator state, have only the audit records. `legacy` decodes those.
+//! Earlier releases, and stores without operator state, keep proposals only in audit records. See `legacy`.
 
 use super::attempt::{Step, Stop, completed_at};
 use super::legacy::RewindLog;
@@ -60,7 +60,7 @@ enum Slot {
 }
 
 impl ProposalState {
-    /// Returns the change that sets or removes the proposal of `target`, and drops those that have lapsed.
+    /// Returns the change that sets or removes the proposal for `target`. The change also drops lapsed proposals.
     pub(super) fn set(
         &self,
         target: &RewindTarget,
@@ -92,7 +92,7 @@ impl ProposalState {
 }
 
 impl Operator {
-    /// Fills in [`RewindPreview::proposed`], and returns the state that it was read from.
+    /// Fills in [`RewindPreview::proposed`], and returns the stored state from which the proposal was read.
     pub(crate) async fn load_rewind_proposal(&self, preview: &mut RewindPreview) -> Result<ProposalState, ClientError> {
         if !preview.two_people || preview.refused.is_some() {
             return Ok(ProposalState(Slot::Unsupported));
@@ -112,7 +112,7 @@ impl Operator {
     async fn proposal_slot(&self, run: RunId) -> Result<Slot, StoreError> {
         let Some(states) = self.client.store.operator_state() else { return Ok(Slot::Unsupported) };
         match states.get(&run.to_string()).await {
-            // Reading a state asks every shard. While one is down, the runs of the others use their audit records.
+            // Reading operator state queries every shard. If one shard is down, fall back to the run's audit records.
             Err(StoreError::Unavailable(_)) if !self.client.store.shards().is_empty() => Ok(Slot::Unsupported),
             found => Ok(found?.map_or(Slot::Empty, Slot::Filled)),
         }
@@ -148,8 +148,8 @@ impl Operator {
         completed_at(states.act_with_state(change, state, record).await?).map_err(Stop::by_store)
     }
 
-    /// Removes the proposals of runs that have ended or were purged. Every new proposal calls this, so they cannot
-    /// accumulate. A failure is only logged, because such proposals are never listed.
+    /// Removes the proposals of runs that have ended or were purged. This runs for every new proposal, so stale
+    /// proposals cannot accumulate. A failure is only logged, because stale proposals are never listed.
     pub(super) async fn expire_rewind_proposals(&self) {
         if let Err(error) = self.try_expire_rewind_proposals().await {
             tracing::warn!(target: "saga_core::operator", %error, "could not remove the rewind proposals of ended runs");

@@ -1,4 +1,4 @@
-//! One method for each action. They add no rules, and fail like [`Operator::apply`].
+//! One convenience method for each action. These methods add no rules, and fail like [`Operator::apply`].
 
 use super::action::{BatchAction, NewStart, OperatorAction, OperatorAction as A};
 use super::plan::ActionOutcome;
@@ -156,8 +156,8 @@ impl Operator {
         self.started_by(A::Start(start.clone()), why).await
     }
 
-    /// Performs [`OperatorAction::Restart`], and returns the new run. Each call starts a run: see
-    /// [`Operator::start_again_once`].
+    /// Performs [`OperatorAction::Restart`], and returns the new run. Every call starts another run. For an idempotent
+    /// restart, use [`Operator::start_again_once`].
     pub async fn start_again(&self, run: RunId, inputs: &str, key: Option<&str>, why: &str) -> Yields<RunId> {
         let (input, key) = (inputs.to_owned(), key.map(str::to_owned));
         self.started_by(A::Restart { run, input, key, seen_restarts: None }, why).await

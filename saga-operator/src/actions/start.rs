@@ -19,7 +19,7 @@ use serde::Serialize;
 use sha2::{Digest, Sha256};
 use std::time::Duration;
 
-/// A run that an operator started from another run, with another input.
+/// A run that an operator started by restarting an earlier run with another input.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct Restart {
@@ -95,7 +95,7 @@ impl Operator {
         Ok(links.filter_map(restart).collect())
     }
 
-    /// Returns the first restart of a run with this input, which indicates a repeated request.
+    /// Returns the first restart of `run` that used this input, if any. Use it to detect a repeated request.
     pub async fn restarted_with(&self, run: RunId, inputs: &str) -> Result<Option<Restart>, ClientError> {
         let wanted = Payload::from_bytes(inputs.as_bytes());
         for restart in self.restarts(run).await? {
@@ -122,7 +122,7 @@ impl Operator {
         }))
     }
 
-    /// Validates a start, except for its key, and returns the definition that it would use.
+    /// Validates a request to start a run, except for its key. Returns the definition that the run would use.
     pub(crate) async fn check_start(&self, start: &NewStart) -> Checked<DefinitionRow> {
         let definition = match self.choose_definition(&start.saga, start.version).await? {
             Ok(definition) => definition,
@@ -164,7 +164,7 @@ impl Operator {
         seen: Option<usize>,
     ) -> Step {
         let Some(row) = self.client.store.run(old).await? else { return refuse(Refused::NoSuchRun(old)) };
-        // Read the key first, so that a concurrent restart with the same key is reported as a restart.
+        // Check the key before counting, so that a concurrent restart is not misreported as a key conflict.
         let key_check = self.check_key(&row.tenant, key).await?;
         let run = match seen {
             Some(seen) => restart_id(old, self.count_restarts(old, seen).await??),
@@ -200,7 +200,7 @@ impl Operator {
         created
     }
 
-    /// Returns the number of a run's restarts, and refuses if it exceeds `seen`.
+    /// Returns the number of a run's restarts, or a refusal if that number exceeds `seen`.
     async fn count_restarts(&self, run: RunId, seen: usize) -> Checked<usize> {
         let restarts = self.restarts(run).await?;
         Ok(match restarts.last().filter(|_| restarts.len() > seen).cloned() {
@@ -253,7 +253,7 @@ impl Operator {
     }
 }
 
-/// Derives the ID of a run's next restart. Concurrent requests derive the same ID, and the store accepts it once.
+/// Derives the ID of a run's next restart. Concurrent requests derive the same ID, so only one creates the run.
 fn restart_id(run: RunId, earlier: usize) -> RunId {
     let digest = Sha256::new().chain_update(run.0.as_bytes()).chain_update((earlier as u64).to_be_bytes()).finalize();
     let mut bytes = [0; 16];

@@ -81,7 +81,7 @@ impl HistoryEntry {
 }
 
 impl Right {
-    /// Describes the right in the wording of version 0.1.0.
+    /// Describes the permission in the wording of version 0.1.0.
     #[deprecated(since = "0.1.2", note = "use `description`")]
     pub fn words(self) -> &'static str {
         match self {

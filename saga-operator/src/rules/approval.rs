@@ -11,10 +11,10 @@ use saga_model::run::CallNumber;
 use saga_store::ListedReview;
 use std::collections::BTreeMap;
 
-/// Returns whether two people are needed to undo or abandon the effects of these calls and all effects of these
-/// descendants. The amounts of each step are summed over the family.
+/// Returns whether two people are needed to undo or abandon a set of effects: those of `calls` in `top`, and all
+/// effects of `descendants`. Each step's amounts are summed over these runs before the threshold is applied.
 pub(crate) fn needs_two_for(top: &Member, calls: &[CallNumber], descendants: &Descendants) -> bool {
-    // For each step: its sum, if all its amounts are known, and its threshold.
+    // Maps each step to its total amount (`None` if any amount is unknown) and its threshold.
     let mut sums: BTreeMap<&str, (Option<u64>, Option<u64>)> = BTreeMap::new();
     let below = descendants.members.iter().map(|(_, member)| (member, left(&member.run)));
     for (member, calls) in std::iter::once((top, calls.to_vec())).chain(below) {
@@ -32,14 +32,14 @@ pub(crate) fn needs_two_for(top: &Member, calls: &[CallNumber], descendants: &De
         || descendants.unknown.iter().any(|call| may_need_approval(top, *call))
 }
 
-/// Returns whether the definition allows a step with `approval` in the family under this call.
+/// Returns whether this call can reach a step with `approval`, including through descendants.
 pub(crate) fn may_need_approval(member: &Member, call: CallNumber) -> bool {
     member.run.step(call).is_some_and(|step| member.values.approvals.contains(&step.step))
 }
 
 impl OperatorClient {
-    /// Returns whether a decision needs a second person. It does if its step, child or signal requires one. A decision
-    /// about the whole run does if any step of the family requires one.
+    /// Returns whether a decision needs a second person, which depends on the step, child or signal under review. A
+    /// decision about the whole run needs a second person if any step of the family does.
     pub(crate) async fn needs_two(&self, row: &ListedReview, action: Action) -> Result<bool, ClientError> {
         let review = &row.review;
         let Some(definition) = self.definition(&row.definition).await?.filter(|_| is_sensitive(action)) else {
@@ -59,7 +59,7 @@ impl OperatorClient {
         }
         let has_a_threshold =
             |step: &String| values.step_notes.get(step).is_some_and(|notes| notes.two_people_above.is_some());
-        // The remote service's amount may be the one above the threshold.
+        // Ignore the threshold for a disputed amount: the remote service's amount may exceed it even if ours does not.
         let is_disputed = review.last.code.as_deref() == Some(Discrepancy::AmountDiffers.name());
         if is_disputed || affected().any(|promise| promise.two_people && !has_a_threshold(&promise.step)) {
             return Ok(true);

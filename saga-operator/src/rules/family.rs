@@ -12,14 +12,13 @@ use saga_store::{Refused, rules};
 use std::collections::VecDeque;
 use std::sync::Arc;
 
-/// A run together with its registered definition.
 pub(crate) struct Member {
     pub(crate) run: Run,
     pub(crate) definition: Option<Arc<StoredDefinition>>,
     pub(crate) values: Values,
 }
 
-/// The descendants of a run, each with the call of that run under which it was started.
+/// The descendants of a run. Each descendant is paired with the call in that run from which it descends.
 #[derive(Default)]
 pub(crate) struct Descendants {
     pub(crate) members: Vec<(CallNumber, Member)>,
@@ -33,14 +32,14 @@ impl Member {
         preview(&self.run, |step| self.definition.as_ref()?.step(step).map(|promise| promise.reversibility))
     }
 
-    /// Returns the effects that an earlier undo, such as that of a losing branch, has kept. No plan includes them.
+    /// Returns the effects that an earlier undo, such as that of a losing branch, left in place. `plan` omits them.
     pub(crate) fn already_kept(&self) -> impl Iterator<Item = Planned> {
         let may_stay = |step: &str| {
             let promise = self.definition.as_ref().and_then(|definition| definition.step(step));
             promise.is_some_and(|promise| promise.reversibility == Reversibility::Kept)
         };
         let kept = self.run.steps().filter(move |(call, step)| {
-            // The outcome of such a step may be left unknown.
+            // A `may_stay` step can be settled with its outcome still unknown, so its effect may exist.
             let may_exist =
                 step.kept || step.output().is_none() && step.first_unknown.is_some() && step.settled.is_some();
             may_exist && may_stay(&step.step) && !self.run.is_rewound(*call)
@@ -48,7 +47,7 @@ impl Member {
         kept.map(|(call, step)| Planned { call, step: step.step.clone(), plan: Plan::Keep })
     }
 
-    /// Returns the `may_stay` steps that the run or a new child of it may still send before it is recalled.
+    /// Returns the `may_stay` steps that this run, or a child that it starts, may still send before it is recalled.
     fn may_still_keep(&self) -> impl Iterator<Item = &String> {
         let is_running = self.run.phase == RunPhase::Forward && self.run.held.is_none();
         let own = self.definition.iter().flat_map(|definition| &definition.steps);
@@ -58,7 +57,7 @@ impl Member {
 }
 
 impl Descendants {
-    /// Adds the effects that descendants would keep to the plan of their ancestor, each after the call of its child.
+    /// Adds the effects that descendants would keep to the ancestor's plan, each under the call that led to it.
     pub(crate) fn add_kept_effects(&self, plan: &mut Vec<Planned>) {
         for (call, member) in &self.members {
             let stays =
@@ -92,7 +91,7 @@ impl OperatorClient {
         wanted: impl Fn(CallNumber) -> bool,
     ) -> Result<Descendants, ClientError> {
         let children = |run: &Run| -> Vec<(CallNumber, RunId)> {
-            // A child that a rewind has recalled counts until it is undone.
+            // A child that a rewind has recalled is included until its effects are undone.
             let steps = run.steps().filter(|(call, step)| !run.is_rewound(*call) || step.may_have_an_effect());
             steps.filter_map(|(call, step)| Some((call, step.child?.run))).collect()
         };

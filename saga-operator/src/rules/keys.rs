@@ -1,4 +1,4 @@
-//! Resolves an idempotency key, in any form and any case, to the call that it identifies.
+//! Resolves an idempotency key to the call that it identifies. Keys may be in any form, and are case-insensitive.
 
 use crate::Operator;
 use saga_engine::ClientError;

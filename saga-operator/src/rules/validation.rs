@@ -9,7 +9,7 @@ use saga_model::run::RunId;
 use saga_model::shape::JsonShape;
 use saga_store::{DefinitionRow, ListedReview, StoredEntry, limits};
 
-/// The length in bytes above which an example no longer helps.
+/// The maximum length of an example in a message, in bytes.
 const MAX_EXAMPLE_LENGTH: usize = 500;
 
 impl OperatorClient {
@@ -54,14 +54,14 @@ impl OperatorClient {
         Ok(check_value(&shape, text, &name))
     }
 
-    /// Returns whether a run's payloads are encoded and this client has no codec. It would then store a value as plain
-    /// text beside them.
+    /// Returns whether a run's payloads are encoded but this client has no codec. The client would then store a new
+    /// value as plain text next to the encoded ones.
     pub(crate) async fn lacks_codec(&self, run: RunId) -> Result<bool, ClientError> {
         if self.client.encoding().has_codec() {
             return Ok(false);
         }
         let Some(row) = self.store.run(run).await? else { return Ok(false) };
-        // The input alone is not conclusive: it may be in the blob store, or come from a start in SQL.
+        // The input alone is not conclusive: it may be in the blob store, or the run may have been started from SQL.
         let workers_encode = self.values(&row.definition).await?.map(|values| values.is_coded);
         if workers_encode == Some(true) {
             return Ok(true);

@@ -1,6 +1,6 @@
 //! Sharding by tenant. All runs of a tenant are in one store, its *shard*.
 //!
-//! A child inherits its parent's tenant, so a family stays on one shard and no commit spans two.
+//! A child inherits its parent's tenant, so a family stays on one shard and no commit spans two shards.
 
 mod table;
 mod view;
@@ -34,7 +34,7 @@ pub struct ShardError<E> {
 }
 
 impl ShardTable {
-    /// Opens the store of each shard by calling `open` with its address.
+    /// Opens each shard's store by calling `open` with the shard's address, such as a connection URL.
     ///
     /// # Errors
     /// Returns the first error of `open`.

@@ -16,8 +16,8 @@ pub fn parse_version(text: &str) -> Option<u32> {
     text.strip_prefix(['v', 'V']).unwrap_or(text).parse().ok()
 }
 
-/// Formats one line of an audit export, without its line break. It contains the stored text byte for byte, so that the
-/// hash can be verified.
+/// Formats one line of an audit export, without its line break. The line contains the stored text byte for byte, so
+/// that the hash can be verified.
 pub fn audit_line(entry: &AuditEntry) -> String {
     format!("{{\"hash\":\"{}\",\"entry\":{}}}", entry.hash, entry.text)
 }

@@ -6,8 +6,8 @@ use jiff::{ToSpan, ZonedDateTime};
 use saga_model::run::Timestamp;
 use std::time::Duration;
 
-/// Parses the first instant of a period: a date, a date and time, or either with an offset or a `[zone]`. `zone`
-/// applies if the text has neither.
+/// Parses the start of a period: a date, or a date and time, optionally followed by an offset or a `[zone]`. The `zone`
+/// argument applies if the text has no offset or zone.
 pub fn period_start(text: &str, zone: &TimeZone) -> Option<Timestamp> {
     parse(text, zone).map(|at| timestamp(&at))
 }

@@ -60,7 +60,7 @@ pub fn decision(review: &ReviewView, action: Action, is_cancelled: bool) -> Deci
     DecisionText { label, description }
 }
 
-/// Returns the name of a decision as the audit log has it, such as `mark_corrected`.
+/// Returns the name of a decision as it appears in the audit log, such as `mark_corrected`.
 pub fn decision_name(review: &ReviewView, action: Action) -> &'static str {
     crate::actions::decision_name(review.review, action)
 }
@@ -98,8 +98,8 @@ pub fn step_contract(promise: &Promise) -> String {
     format!("{reversibility}{verifiable}, {idempotency}{two_people}")
 }
 
-/// Returns the reason why a run is not progressing. For a quarantined run, `Status::why` keeps an older wording that
-/// programs rely on.
+/// Returns the reason why a run is not progressing. For a quarantined run, this differs from `Status::why`, which keeps
+/// an older wording because programs rely on it.
 pub fn stall_reason(status: &Status) -> Option<String> {
     status.quarantined.as_ref().map(|cause| format!("quarantined: {cause}")).or_else(|| status.why.clone())
 }

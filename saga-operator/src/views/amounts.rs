@@ -39,7 +39,7 @@ pub struct RunDetails {
     /// The amounts that the run holds, has in doubt or has left behind.
     #[serde(skip_serializing_if = "Amounts::is_empty")]
     pub amounts: Amounts,
-    /// The amounts and links of the steps that have any.
+    /// The amounts and links of the steps. Steps with neither are omitted.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub step_facts: BTreeMap<CallNumber, StepFacts>,
     /// The ID of the run's trace, if it has one.
@@ -175,13 +175,12 @@ impl Operator {
         let shows_input = self.principal.payloads
             && page.blueprint.as_ref().is_some_and(|definition| !definition.redacts)
             && folded.is_some_and(|run| run.inputs.plain().is_ok());
-        // A truncated value exceeds the limit, because its size is appended.
+        // Truncation appends the original size, so a truncated value is still longer than the limit.
         let is_truncated = !whole && values(&page).any(|text| text.len() > PREVIEW_BYTES);
         Ok(RunDetails { page, amounts, step_facts, trace_id, related, shows_input, is_truncated })
     }
 }
 
-/// Returns the values of a run and of its steps.
 fn values(page: &RunPage) -> impl Iterator<Item = &String> {
     let steps = page.steps.iter().map(|step| &step.view);
     let of_steps = steps.flat_map(|step| step.inputs.iter().map(|(_, text)| text).chain(&step.output));

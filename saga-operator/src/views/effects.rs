@@ -51,13 +51,13 @@ pub enum EffectState {
     NotThere,
 }
 
-/// An [`Effect`] with the data by which a remote service's records may identify it.
+/// An [`Effect`] with additional data for matching it to a remote service's records.
 #[derive(Debug, Clone)]
 #[non_exhaustive]
 pub struct EffectDetails {
     /// The effect that the other fields describe.
     pub effect: Effect,
-    /// Whether it was confirmed at any time. An effect that was undone while in doubt was not.
+    /// Whether the effect was ever confirmed. This is `false` for an effect that was undone while in doubt.
     pub was_confirmed: bool,
     /// The labels of its run, as names and values.
     pub labels: Vec<(String, String)>,
@@ -78,12 +78,12 @@ pub struct Effects<'a> {
 }
 
 impl Effect {
-    /// Returns its key in this form. An adopted effect has the key that it was adopted with, in every form.
+    /// Returns the effect's key in this form. For an adopted effect, always returns the key that it was adopted with.
     pub fn key_in(&self, form: KeyForm) -> String {
         KeyTarget::effect(self.run, self.call).key_in(&self.key, form)
     }
 
-    /// Returns the key of its undo in this form, whether or not the undo was sent.
+    /// Returns the key of the effect's undo in this form, whether or not the undo was sent.
     pub fn undo_key_in(&self, form: KeyForm) -> String {
         let target = KeyTarget { run: self.run, call: self.call, is_undo: true };
         target.key_in(&key_of(self.run, self.call, &self.step, Phase::Undo), form)
@@ -112,7 +112,7 @@ fn effect(row: &RunRow, run: &Run, call: CallNumber, step: &StepState) -> Effect
 }
 
 impl Effects<'_> {
-    /// Also yields the earlier effects of the runs that have changed since the period began, for example by an undo.
+    /// Also yields effects from before the period if their run has changed since the period began, as after an undo.
     #[must_use]
     pub fn with_earlier(self) -> Self {
         Effects { includes_earlier: true, ..self }
@@ -191,8 +191,8 @@ impl Operator {
         Ok(Ok(Effects { operator: self, step: step.to_owned(), period, includes_earlier: false, walks, unreadable: 0 }))
     }
 
-    /// Returns the effect that was sent under this key, if a run in the store made the key. The key may have any
-    /// [form](KeyForm), in any case.
+    /// Returns the effect that was sent under this key, if the key belongs to a run in the store. The key may be in any
+    /// [form](KeyForm), and is case-insensitive.
     ///
     /// # Errors
     /// Fails if the store is unavailable or the run cannot be read.
@@ -200,8 +200,8 @@ impl Operator {
         self.effect_by_key(key, false).await
     }
 
-    /// Returns the effect whose undo has this key, in any [form](KeyForm) and any case. [`Effect::state`] shows whether
-    /// the undo has completed.
+    /// Returns the effect whose undo has this key. The key may be in any [form](KeyForm), and is case-insensitive.
+    /// [`Effect::state`] shows whether the undo has completed.
     ///
     /// # Errors
     /// Fails if the store is unavailable or the run cannot be read.
@@ -216,12 +216,12 @@ impl Operator {
         let KeyTarget { run, call, .. } = key.target;
         let Some(row) = self.client.store.run(run).await? else { return Ok(None) };
         let folded = self.engine().inspect(run).await?;
-        // An adopted effect was sent under the key of another system, but its undo has one of this run.
+        // An adopted effect was sent under another system's key, so only its undo has a key from this run.
         let step = folded.step(call).filter(|step| key.fits(&step.step) && (is_undo || step.key.is_none()));
         Ok(step.map(|step| effect(&row, &folded, call, step)))
     }
 
-    /// Returns the time when the journal recorded the undo of an effect, if it has.
+    /// Returns the time when the journal recorded the undo of an effect, or `None` if no undo is recorded.
     pub async fn undone_at(&self, effect: &Effect) -> Result<Option<Timestamp>, ClientError> {
         let mut after = 0;
         loop {

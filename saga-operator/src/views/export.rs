@@ -23,7 +23,7 @@ pub enum KeepReason {
     NeededByOpenRun,
 }
 
-/// Returns the filter for the runs that ended before this time, which a purge or an archive considers.
+/// Returns a filter for the runs that ended before this time. These are the candidates for a purge or an archive.
 pub fn ended_before(before: Timestamp) -> RunFilter {
     let states = State::ALL.into_iter().filter(|state| state.is_terminal()).collect();
     RunFilter { states, still_since: Some(before), ..RunFilter::default() }
@@ -95,8 +95,8 @@ impl<'a> Export<'a> {
         Ok(runs)
     }
 
-    /// Like [`ExportedRun::has_blobs`], but also inspects encoded payloads. Returns `None` if that needs a codec and
-    /// none is set.
+    /// Like [`ExportedRun::has_blobs`], but also inspects encoded payloads. Returns `None` if the answer depends on an
+    /// encoded payload and no codec is set.
     pub fn has_blobs(&self, run: &ExportedRun) -> Option<bool> {
         if run.has_blobs() {
             return Some(true);
@@ -132,7 +132,7 @@ impl<'a> Export<'a> {
         Ok(runs.iter().map(reason).collect())
     }
 
-    /// Makes the following runs include their definitions again. Call it at the start of each file.
+    /// Includes each definition again with the next run that uses it. Call this at the start of each file.
     pub fn describe_again(&mut self) {
         self.described.clear();
     }

@@ -42,7 +42,7 @@ pub struct AttemptView {
     pub phase: Phase,
     /// The number of the attempt within its phase, starting at 1.
     pub attempt: u32,
-    /// The worker that made the attempt. `None` for adopted runs, and in journals of old versions of this library.
+    /// The worker that made the attempt. `None` for adopted runs, and in journals that older releases wrote.
     pub worker: Option<String>,
     /// The time just before the worker sent the request.
     #[serde(serialize_with = "saga_model::run::as_text")]

@@ -1,4 +1,4 @@
-//! Paginated lists. The `_after` methods use keyset pagination, so concurrent changes move no row between pages.
+//! Paginated lists. The `_after` methods use keyset pagination, so concurrent changes do not shift rows between pages.
 
 use crate::{Operator, ReviewView};
 use saga_engine::{ClientError, Status, client::status::StatusContext};

@@ -53,7 +53,7 @@ pub struct ReviewView {
     pub offers: Vec<Offer>,
 }
 
-/// What a decision does to the effects of its run.
+/// The consequences of a decision for the effects of its run.
 #[derive(Debug, Clone, PartialEq, Serialize)]
 #[non_exhaustive]
 pub enum Consequences {
@@ -63,7 +63,7 @@ pub enum Consequences {
     Undoes(Vec<Planned>),
     /// The saga sees the step as failed, and may then undo these effects in this order.
     MayUndo(Vec<Planned>),
-    /// These effects, certain or possible, remain and are never undone.
+    /// These effects remain and are never undone. The list includes effects that are in doubt.
     Leaves(Vec<Planned>),
 }
 
@@ -138,7 +138,7 @@ impl Operator {
         Ok(plan)
     }
 
-    /// Returns the progress of a decision that was accepted when the journal had the length `seen`.
+    /// Returns the progress of an accepted decision. `seen` is the journal's length when the decision was accepted.
     pub async fn carried_out(&self, run: RunId, review: u32, seen: u64) -> Result<CarriedOut, ClientError> {
         for stored in self.client.store.journal(run, seen, limits::LONGEST_BATCH).await? {
             match codec::decode(&stored, self.encoding()) {
@@ -221,7 +221,7 @@ impl Operator {
         else {
             return None;
         };
-        // A name without a step is a signal. Its value is never masked, because the approver has to read it.
+        // A name that matches no step is a signal. A signal's value is never masked, because the approver must read it.
         let is_visible = step
             .zip(definition)
             .is_some_and(|(step, known)| known.step(step).is_none_or(|promise| promise.shows("output")));
@@ -230,7 +230,7 @@ impl Operator {
         Some(filter.text(if is_visible && is_decoded { readable(&output) } else { MASK.to_owned() }))
     }
 
-    /// Marks the review's retry as refused if it is unsafe. Lists skip this, because it reads the run.
+    /// Marks the retry offer as refused if a retry is unsafe. Lists skip this check, because it has to load the run.
     pub(super) async fn disable_unsafe_retry(&self, review: &mut ReviewView) -> Result<(), ClientError> {
         if let Some(offer) =
             review.offers.iter_mut().find(|offer| offer.action == Action::Retry && offer.refused.is_none())

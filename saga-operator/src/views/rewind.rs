@@ -11,7 +11,7 @@ use saga_model::run::{CallNumber, RunId, Timestamp};
 use saga_store::{ReviewFilter, RunRow};
 use serde::Serialize;
 
-/// The effect that rewinding a run to a step would have.
+/// A preview of what rewinding a run to a step would do.
 #[derive(Debug, Clone, PartialEq, Serialize)]
 #[non_exhaustive]
 pub struct RewindPreview {
@@ -21,10 +21,10 @@ pub struct RewindPreview {
     pub to: CallNumber,
     /// The name of that call's step.
     pub step: String,
-    /// The number of calls that the run has made. The rewind happens only if it makes no further call first.
+    /// The number of calls that the run has made. The rewind happens only if this number has not changed by then.
     pub calls: u32,
-    /// The treatment of each effect from that call on, in order. An effect that a child keeps, and that the new child
-    /// will repeat, is listed under the call of that child. So is one that a running child may still have.
+    /// What happens to each effect from call `to` onwards, in order. If a child keeps an effect, the new child will
+    /// repeat that effect. Such effects, and any that a running child may still keep, appear under the child's call.
     pub plan: Vec<Planned>,
     /// The value of the effects that are undone in the run and its descendants: one sum for each currency.
     pub amounts: Vec<Amount>,
@@ -49,7 +49,7 @@ pub struct RewindProposal {
     pub why: String,
 }
 
-/// The identity of a rewind. It includes the number of calls, so a proposal lapses when the run makes another call.
+/// Identifies a rewind. The number of calls is included, so a proposal lapses when the run makes another call.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub(crate) struct RewindTarget {
     pub(crate) run: RunId,
@@ -85,7 +85,7 @@ fn refusal(top: &Member, to: CallNumber, descendants: &Descendants) -> Option<St
     })
 }
 
-/// Sums the amounts that the plan of a run, and the plans of these descendants, undo.
+/// Sums the amounts of the effects that would be undone in a run and in these descendants.
 fn undone_amounts(top: &Member, plan: &[Planned], descendants: &Descendants) -> Vec<Amount> {
     let below = descendants.members.iter().map(|(_, member)| (member, member.plan()));
     let mut sums: Vec<Amount> = Vec::new();
@@ -152,8 +152,8 @@ impl Operator {
         })
     }
 
-    /// Lists the rewinds that other people have proposed, each with its run, newest first. Of the proposals that exist
-    /// only as audit records, from earlier releases or in a store without operator state, the newest 100 are
+    /// Lists the rewinds that other people have proposed, each with its run, newest first. Earlier releases, and stores
+    /// without operator state, keep proposals only as audit records. Only the newest 100 of those proposals are
     /// considered.
     ///
     /// The filter's `owner` is compared with the owner of the run. A filter by review reason or assignee matches no

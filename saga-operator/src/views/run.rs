@@ -81,7 +81,7 @@ pub struct StepPage {
 }
 
 impl StepPage {
-    /// Returns its key in this form. `run` is the run of the step. The journal does not know which form the step sends.
+    /// Returns the step's key in this form. `run` is the step's run. The journal does not record which form was sent.
     pub fn key_in(&self, run: RunId, form: KeyForm) -> String {
         KeyTarget::effect(run, self.view.call).key_in(&self.key, form)
     }
@@ -96,7 +96,7 @@ impl Operator {
         Ok(self.load_run(run, whole).await?.0)
     }
 
-    /// Also returns the folded journal, if it can be read, and the stored entries.
+    /// Like [`Operator::run`], but also returns the stored entries, and the folded journal if it is readable.
     pub(crate) async fn load_run(
         &self,
         run: RunId,

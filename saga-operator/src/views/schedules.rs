@@ -11,7 +11,7 @@ impl Operator {
     pub async fn schedules(&self, after: &str, limit: u32) -> Result<Vec<ScheduleStatus>, ClientError> {
         let Some(table) = self.client.store.schedules() else { return Ok(Vec::new()) };
         let (now, mut listed) = (self.client.now().await?, Vec::new());
-        // A space is the smallest character that a name can contain.
+        // Names contain no character below a space, so appending a space gives the first possible name after `after`.
         for row in table.schedules_from(&format!("{after} "), limit).await? {
             listed.push(ScheduleStatus::of(&*self.client.store, row, now).await?);
         }

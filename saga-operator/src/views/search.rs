@@ -8,7 +8,7 @@ use saga_store::{Page, RunFilter, RunQuery, RunRow};
 use serde::Serialize;
 use std::collections::BTreeSet;
 
-/// The number of newest runs that a text search scans, and the limit for open runs.
+/// The number of recent runs that a text search scans. Older open runs are included unless more than this are open.
 const SCAN_LIMIT: u64 = 20_000;
 
 const MAX_RESULTS: u32 = 50;
@@ -19,16 +19,16 @@ const MAX_RESULTS: u32 = 50;
 pub struct SearchResult {
     /// At most 50 runs: first the one with this ID or key, then the newest.
     pub runs: Vec<Status>,
-    /// Ended runs that started before this time were searched only by ID and keys. `None` if the search was complete.
+    /// Ended runs that started before this time were searched only by ID, key and label. `None` if there was no cutoff.
     #[serde(serialize_with = "saga_model::run::optional_as_text")]
     pub since: Option<Timestamp>,
-    /// Whether that limit also applied to open runs, because there are too many.
+    /// Whether the `since` cutoff also applied to open runs, because too many runs are open.
     pub many_open: bool,
 }
 
 impl Operator {
     /// Searches open and ended runs by ID, key, label, the idempotency key of a step, or the remote reference in a
-    /// review. Also matches text within the key, the last error and the reason why the run is not progressing.
+    /// review. Also searches for the text within each run's key, last error and stall reason.
     pub async fn search(&self, text: &str) -> Result<SearchResult, ClientError> {
         let (store, text) = (&self.client.store, text.trim());
         let mut found: Vec<RunRow> = Vec::new();

@@ -1,7 +1,7 @@
 //! The audit logs of all shards as one list.
 //!
-//! Oldest first, it goes shard by shard, so that an export keeps each hash chain intact. Newest first, it is ordered by
-//! time, for people to read.
+//! An oldest-first listing goes shard by shard, so that an export keeps each hash chain intact. A newest-first listing
+//! is meant for people, so it merges the shards by time.
 
 use super::ShardedStore;
 use saga_model::run::Timestamp;
@@ -22,7 +22,7 @@ fn sort_key(entry: &AuditEntry) -> (Timestamp, u64) {
 }
 
 impl ShardedStore {
-    /// Reads one shard's records. `after` is a number on that shard, but the results have the view's numbers.
+    /// Reads one shard's records. `after` uses the shard's own numbering, but the results use the view's numbering.
     async fn audit_of(&self, shard: usize, filter: AuditFilter, after: u64, limit: u32) -> Entries {
         let mut entries = self.read(shard, |store| store.audit(filter, after, limit)).await?;
         entries.iter_mut().for_each(|entry| entry.recorded.number += shard as u64 * ShardedStore::AUDIT_NUMBERS);

@@ -1,6 +1,6 @@
 //! Batches that span shards.
 //!
-//! Each shard stores the part with its own runs, under the same ID, because it counts progress from its own audit log.
+//! Each shard counts progress from its own audit log, so it stores only its own runs of a batch, under the batch's ID.
 
 use super::{ShardedStore, paginate};
 use saga_model::run::RunId;

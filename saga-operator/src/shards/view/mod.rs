@@ -99,8 +99,8 @@ impl ShardedStore {
         self.each(request).await.into_iter().collect()
     }
 
-    /// Returns the responses of the shards that succeed, and fails only if none does. This keeps the page of a single
-    /// run working while another shard is down.
+    /// Returns the responses of the shards that succeed, and fails only if all shards fail. This keeps the page of a
+    /// single run working while another shard is down.
     async fn available<T: Send + 'static>(&self, request: impl Request<T>) -> Result<Vec<T>, StoreError> {
         let mut results = self.each(request).await;
         if results.iter().any(Result::is_ok) {
@@ -152,7 +152,7 @@ impl ShardedStore {
                 let mut rows = Vec::new();
                 for skip in (0..end).step_by(LONGEST_BATCH as usize) {
                     let limit = u32::try_from(end - skip).unwrap_or(LONGEST_BATCH).min(LONGEST_BATCH);
-                    // A short page need not be the last, because a store omits rows that it cannot read.
+                    // A short page is not necessarily the last page, because a store omits rows that it cannot read.
                     let more = read(store, Page { skip, limit }).await?;
                     if more.is_empty() {
                         break;
@@ -184,7 +184,7 @@ impl ShardedStore {
         Ok(found)
     }
 
-    /// Returns the shard of a run. An unknown run goes to the first shard, which responds as any store would.
+    /// Returns the shard of a run. For an unknown run, returns the first shard, which then reports the run as missing.
     async fn shard_of(&self, run: RunId) -> Result<usize, StoreError> {
         let cached = self.cache().get(&run).copied();
         match cached {

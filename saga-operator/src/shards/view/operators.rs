@@ -54,7 +54,7 @@ impl ShardedStore {
     }
 
     /// Finds the shard of a purged run by its audit records. The first shard is the last choice, because it also
-    /// records actions on runs that no shard has.
+    /// records actions on unknown runs.
     async fn shard_of_purged(&self, run: RunId) -> Result<usize, StoreError> {
         let filter = AuditFilter { run: Some(run), ..AuditFilter::default() };
         let records = self.all(move |store| store.audit(filter, 0, 1)).await?;
@@ -186,7 +186,7 @@ fn state_of(store: &dyn OperatorStore) -> Result<&dyn OperatorStateStore, StoreE
     store.operator_state().ok_or_else(|| StoreError::NotAStore("it does not support operator state".to_owned()))
 }
 
-/// A state is stored on the shard that records its action: that of the run, or the first one.
+/// Operator state is stored on the shard that audits the action: the run's shard, or else the first shard.
 impl OperatorStateStore for ShardedStore {
     fn states_from(&self, from: &str, limit: u32) -> StoreFuture<'_, Vec<(String, String)>> {
         let from = from.to_owned();
@@ -208,7 +208,7 @@ impl OperatorStateStore for ShardedStore {
             }
             let (mut shard, change) = parts.pop().unwrap_or((0, change));
             // `split` falls back to the first shard for a purged run, but the run's state is still on its own shard.
-            // No other change can succeed without the run.
+            // Only `Change::Record` needs this lookup, because other changes fail without the run.
             if let (0, Change::Record, Some(run)) = (shard, &change, record.run)
                 && self.locate(run).await?.is_none()
             {

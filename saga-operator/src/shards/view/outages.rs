@@ -7,10 +7,9 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 use tokio::time::{sleep, timeout};
 
-/// The time in which a shard must respond to a probe. A read may take any time while the probes succeed.
+/// The timeout of a probe. A read itself has no timeout, as long as the probes succeed.
 const PROBE_TIMEOUT: Duration = Duration::from_secs(3);
 
-/// The pause between two probes.
 const PROBE_INTERVAL: Duration = Duration::from_secs(1);
 
 async fn responds(store: &dyn OperatorStore) -> bool {
@@ -18,7 +17,7 @@ async fn responds(store: &dyn OperatorStore) -> bool {
 }
 
 impl ShardedStore {
-    /// Reads from one shard, and gives up if it goes down. Never use it for a write, whose outcome would be unknown.
+    /// Reads from one shard, and aborts if the shard goes down. Not for writes: an aborted write's outcome is unknown.
     pub(super) async fn read<'a, T>(
         &'a self,
         shard: usize,

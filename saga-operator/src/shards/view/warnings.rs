@@ -1,5 +1,5 @@
-//! Warnings about shards that disagree with each other or with the table. No transaction spans shards, so this cannot
-//! be prevented.
+//! Warnings about shards that disagree with each other or with the shard table. No transaction spans shards, so such
+//! inconsistencies can only be detected, not prevented.
 
 use super::ShardedStore;
 use super::runs::{is_paused, paused_anywhere};
@@ -39,7 +39,7 @@ impl ShardedStore {
         Ok(warnings)
     }
 
-    /// Detects two addresses that lead to the same store, by a run that both shards have.
+    /// Detects two shards that are really the same store, by looking for a run that exists on both.
     async fn duplicate_store_warning(&self) -> Result<Option<String>, StoreError> {
         let newest = self.all(|store| store.list(RunFilter::default(), Page::first(1))).await?;
         for (shard, run) in newest.iter().enumerate().filter_map(|(shard, rows)| Some((shard, rows.first()?.run))) {
