@@ -29,7 +29,7 @@ pub(crate) fn prepare(folder: &Path) -> Result<(), Exit> {
         let name = entry.file_name().to_string_lossy().into_owned();
         let is_abandoned = || File::open(entry.path()).is_ok_and(|file| file.try_lock().is_ok());
         if name.starts_with(PREFIX) && name.ends_with(UNFINISHED_SUFFIX) && is_abandoned() {
-            // Its runs are still in the store, and the file is harmless if it cannot be deleted.
+            // The file's runs are still in the store, so a file that cannot be deleted is harmless.
             drop(fs::remove_file(entry.path()));
         }
     }
@@ -105,7 +105,7 @@ pub(crate) fn expand_paths(paths: &[PathBuf]) -> Result<Vec<PathBuf>, Exit> {
     Ok(files)
 }
 
-/// Replaces the parser's advice, which is meant for the author of a payload type.
+/// Replaces the parser's error message, whose advice is meant for the author of a payload type.
 fn replace_advice(message: String) -> String {
     if message.contains("exported run") {
         "not an exported run: expected a file that `saga store archive` or `saga run journal --open` wrote".to_owned()

@@ -1,11 +1,11 @@
-//! Splits an archive into lines. A run has no size limit, so the limit applies to the distance between its entries.
+//! Splits an archive into lines, one per run. Runs have no size limit, so only the gap between entries is limited.
 
 use std::io::{self, BufRead, Read};
 
-/// More than the largest entry that a store accepts, in Base64.
+/// The read size in bytes. It exceeds the Base64 size of the largest entry that a store accepts.
 const WINDOW: usize = 2 * saga_core::store::limits::LARGEST_ENTRY;
 
-/// The first keys of a journal entry, a review and an inbox item.
+/// The JSON keys that start a journal entry, a review and an inbox item. Each full window must contain one.
 const KEYS: [&str; 3] = ["\"sequence\":", "\"review\":", "\"number\":"];
 
 /// Reads the next line. Fails with `FileTooLarge`, and a message that names the limit, if the line exceeds a limit.
@@ -21,7 +21,7 @@ pub(crate) fn next(text: &mut impl BufRead) -> io::Result<Option<String>> {
         if !KEYS.iter().any(|key| window.contains(key)) {
             return Err(too_large("not an exported run: the limit is 16 MiB between two entries".to_owned()));
         }
-        // Parsing and storing copy the line, and a failed allocation there would abort the process.
+        // Parsing and storing copy the line, and would abort if memory ran out. Test the allocation here first.
         let mut probe = Vec::<u8>::new();
         if probe.try_reserve_exact(4 * (line.len() + WINDOW)).is_err() {
             let size = line.len() >> 20;

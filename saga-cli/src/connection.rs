@@ -96,7 +96,7 @@ impl StoreAddress {
     }
 }
 
-/// Returns whether the text looks like a mistyped server address, such as `postgres:/me:secret@host` or
+/// Returns whether the text looks like a mistyped connection string, such as `postgres:/me:secret@host` or
 /// `host=db password=secret`.
 fn looks_like_address(text: &str) -> bool {
     let text = text.to_ascii_lowercase();
@@ -136,7 +136,7 @@ fn account_name() -> Option<String> {
     output.status.success().then(|| String::from_utf8_lossy(&output.stdout).into_owned())
 }
 
-/// Opens the store as the person who runs this command. `payloads` grants the right to read inputs and results.
+/// Opens the store as the person who runs this command. `payloads` grants the permission to read inputs and results.
 pub(crate) async fn operator(arguments: &Arguments, payloads: bool) -> Result<Operator, Exit> {
     let principal = principal(arguments, payloads)?;
     Ok(client(arguments).await?.operator(principal))
@@ -194,7 +194,7 @@ pub(crate) async fn find_review_offering(
     find_review_where(operator, selector, |view| view.offers.iter().any(|offer| offer.action == action)).await
 }
 
-/// Like [`find_review`], but prefers an open review that `fits`, and then a blocking review to a non-blocking one.
+/// Like [`find_review`], but prefers open reviews for which `fits` is true, and among those, blocking reviews.
 pub(crate) async fn find_review_where(
     operator: &Operator,
     selector: &ReviewSelector,
@@ -204,7 +204,7 @@ pub(crate) async fn find_review_where(
     let mut reviews = operator.run(run, false).await?.questions;
     let found = match selector.number {
         Some(number) => reviews.into_iter().find(|view| view.review == number),
-        // Fall back to the last review, so that a person who is too late learns who decided it.
+        // If no review is open, use the last one, so that a person who is too late is told who decided it.
         None => {
             let open = reviews.iter().enumerate().filter(|(_, view)| !view.offers.is_empty());
             let open = open.min_by_key(|(_, view)| (!fits(view), !view.is_blocking())).map(|(index, _)| index);

@@ -13,7 +13,7 @@ fn needs_escape(c: char) -> bool {
     c.is_control() || matches!(c, '\u{200e}' | '\u{200f}' | '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}')
 }
 
-/// Prefixes each line after the first with `|`, so that untrusted text cannot pass for the command's own output.
+/// Prefixes each line after the first with `|`, so that untrusted text cannot imitate the command's own output.
 pub(crate) fn quoted(text: &str) -> String {
     text.replace('\n', "\n    | ")
 }

@@ -29,7 +29,7 @@ fn decode(bytes: &[u8]) -> Result<String, String> {
     match bytes {
         [0xff, 0xfe, text @ ..] => utf16(text, u16::from_le_bytes),
         [0xfe, 0xff, text @ ..] => utf16(text, u16::from_be_bytes),
-        // JSON starts with an ASCII character, so a zero byte beside it means UTF-16 without a byte-order mark.
+        // JSON starts with an ASCII character, so a zero in the first two bytes means UTF-16 without a BOM.
         [first, 0, ..] if *first != 0 => utf16(bytes, u16::from_le_bytes),
         [0, second, ..] if *second != 0 => utf16(bytes, u16::from_be_bytes),
         _ => {

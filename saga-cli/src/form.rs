@@ -34,7 +34,7 @@ pub(crate) fn value(form: &Form, args: &ValueArgs) -> Result<String, Exit> {
             }
         }
         take(&form.field, &mut unused, &mut texts);
-        // An invalid choice leaves its fields unused. Report the choice, not the fields.
+        // An invalid choice leaves its variant's fields unused. Report the invalid choice, not the unused fields.
         let is_choice_wrong = || has_wrong_choice(&form.field, &texts);
         if let Some(path) = unused.keys().next().filter(|_| !is_choice_wrong()) {
             let flag = if path.is_empty() { "`--value`".to_owned() } else { format!("the field `{path}`") };

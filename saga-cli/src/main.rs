@@ -7,7 +7,7 @@ use tracing_subscriber::prelude::*;
 
 fn main() -> ExitCode {
     let layer = tracing_subscriber::fmt::layer().with_writer(std::io::stderr).without_time().with_target(false);
-    // The command reports all other failures itself.
+    // Log only connection warnings. The command prints all other problems itself.
     let connection_warnings = ["saga_postgres::options", "saga_postgres::connect"].map(|target| (target, Level::WARN));
     tracing_subscriber::registry().with(layer).with(Targets::from_iter(connection_warnings)).init();
     saga_cli::run(std::env::args_os(), |client| client)

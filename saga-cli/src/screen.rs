@@ -36,7 +36,7 @@ pub(crate) struct Screen {
 }
 
 impl Screen {
-    /// Prints rows under the column `names`. `cells` returns the cells of a row; `empty` replaces a table without rows.
+    /// Prints a table with the columns `names`. `cells` formats a row, and `empty` is shown if there are no rows.
     pub(crate) fn list<T: Serialize>(
         &self,
         rows: &[T],

@@ -81,7 +81,7 @@ impl Cli {
     }
 }
 
-/// Starts a worker and three orders, each of which loses its payment's reply and opens a review.
+/// Starts a worker and three orders. Each order loses the reply to its payment, and opens a review.
 async fn open_three_reviews(store: Arc<dyn Store>) -> Engine<FakeRemote> {
     let remote = FakeRemote::default();
     remote.script("pay", &[Act::LoseReply, Act::LoseReply, Act::LoseReply]);
@@ -111,7 +111,7 @@ async fn operators_see_each_others_notes_proposals_and_restarts() {
             assert_eq!(code, 0, "{arguments:?}: {stderr}");
             printed
         };
-        // Filters accept values as lists print them, and every command accepts a key for a run.
+        // Filters accept values in the format that lists print, and every command accepts a run's key.
         assert!(succeed(&["run", "list", "--saga-version", "v1"]).contains("invoice-7"));
         assert_eq!(saga.run(&["run", "list", "--saga-version", "one"]).0, 2);
         // An empty value is probably an unset shell variable, so it must not match all runs.

@@ -110,7 +110,7 @@ impl Shop {
     }
 }
 
-/// Returns the kind of each finding, with its run's key, or with the line's key if there is no run.
+/// Returns each finding's kind and key. The key is the run's, or the statement line's if there is no run.
 fn findings(found: &Value) -> Vec<String> {
     let about = |one: &Value| one["effect"]["run_key"].as_str().or(one["key"].as_str()).unwrap().to_owned();
     let findings = found["findings"].as_array().unwrap().iter();

@@ -36,8 +36,8 @@ impl BatchPreviews {
         }
     }
 
-    /// Returns a preview that this operator made. It is not removed, so that a user who mistypes the confirmation can
-    /// retry with the same runs.
+    /// Returns a preview that this operator made. The preview stays cached, so that a user who mistypes the
+    /// confirmation can retry with the same runs.
     pub(crate) fn get(&self, id: Uuid, operator: &Operator) -> Option<BatchPreview> {
         self.previews().iter().find(|preview| preview.id == id && operator.is_self(&preview.by)).cloned()
     }

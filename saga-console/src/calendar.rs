@@ -32,11 +32,11 @@ pub(crate) fn start(text: &str, zone: &TimeZone) -> Option<Timestamp> {
 
 /// Parses the end of a period: the time `2026-03-01T14:00`, or the end of the day `2026-03-01`.
 pub(crate) fn end(text: &str, zone: &TimeZone) -> Option<Timestamp> {
-    // A time is exclusive, so that the lists of two adjacent bars of a chart do not overlap.
+    // An end with a time of day is exclusive, so that adjacent bars of a chart link to disjoint lists.
     if text.contains('T') { start(text, zone) } else { period_end(text, zone).filter(|_| fits_date_input(text)) }
 }
 
-/// A browser's date control drops any other format, and the filter with it.
+/// Returns whether a browser's date input can show the text. Browsers clear other formats, which drops the filter.
 fn fits_date_input(text: &str) -> bool {
     text.len() == if text.contains('T') { "2026-03-01T14:00".len() } else { "2026-03-01".len() }
 }

@@ -84,8 +84,8 @@ pub(crate) fn form_error(form_error: Option<&FormError>) -> Markup {
     html! { @if let Some(form_error) = form_error { p.notice.bad role="alert" { (form_error.message) } } }
 }
 
-/// Truncates `rows` to one page and renders the links to the previous and the next page. The caller fetches one extra
-/// row, which shows that a next page exists. `cursor` encodes a row for
+/// Truncates `rows` to one page and renders the links to the previous and the next page. The caller must fetch one
+/// extra row, whose presence shows that a next page exists. `cursor` encodes a row for
 /// [`Query::pagination`](crate::query::Query::pagination).
 pub(crate) fn paginate<T>(context: &RequestContext, rows: &mut Vec<T>, cursor: impl Fn(&T) -> String) -> Markup {
     let has_more = rows.len() > PAGE_SIZE as usize;

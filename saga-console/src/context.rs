@@ -45,12 +45,12 @@ impl RequestContext {
         match self.operator.plan(action).await {
             Ok(plan) => Ok(plan.refusal.map(|refusal| refusal.to_string())),
             Err(error @ ClientError::Store(_)) => Err(error),
-            // A damaged journal disables the button, not the page.
+            // If the journal is damaged, disable the button instead of failing the whole page.
             Err(error) => Ok(Some(error.to_string())),
         }
     }
 
-    /// Like [`RequestContext::refusal`], but checks only the role. For a form whose values are not known yet.
+    /// Like [`RequestContext::refusal`], but checks only the role. Use it when a form's values are not known yet.
     pub(crate) fn forbidden(&self, action: &OperatorAction) -> Option<String> {
         self.operator.authorize(action).err().map(|refusal| refusal.to_string())
     }

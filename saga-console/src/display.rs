@@ -48,7 +48,7 @@ pub(crate) fn state(state: State) -> Markup {
     html! { span class={ "state " (state.name()) } { (state.name()) } }
 }
 
-/// Renders the state badge of a run. A quarantined run is shown as such, since it makes no progress in any state.
+/// Renders the state badge of a run. Quarantine overrides the state, because a quarantined run cannot progress.
 pub(crate) fn run_state(run: &Status) -> Markup {
     if run.quarantined.is_some() {
         return html! { span.state.review title={ "The run is " (run.state.name()) ", but no worker can continue it" } { "quarantined" } };

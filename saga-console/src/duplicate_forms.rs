@@ -41,7 +41,7 @@ pub(crate) async fn deduplicate(context: RequestContext, request: Request, next:
     }
     let submissions = context.state.submissions.clone();
     match submissions.register(digest) {
-        // Spawned because a double click aborts the first request, and its outcome must still be recorded.
+        // Spawn the handler: a double click aborts the first request, but its outcome must still be recorded.
         Ok(sender) => {
             let handled = tokio::spawn(async move { record_outcome(next.run(request).await, &sender).await }).await;
             let (response, should_cache) = handled.unwrap_or_else(|_| {

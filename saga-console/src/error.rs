@@ -19,7 +19,7 @@ impl PageError {
         PageError { status, message: message.into() }
     }
 
-    /// Creates the error for a submission that no page of the console sends.
+    /// Creates the error for a malformed submission, which none of the console's own forms would send.
     pub(crate) fn invalid(message: impl Into<String>) -> PageError {
         PageError::new(StatusCode::UNPROCESSABLE_ENTITY, message)
     }

@@ -2,7 +2,7 @@
 //!
 //! This crate only renders pages and parses forms. [`saga_core::operator`] authorizes and performs every action.
 //!
-//! Mount it behind your own login, with a function that identifies the user of a request:
+//! Mount it behind your own authentication, and provide a function that identifies the user of a request:
 //!
 //! ```
 //! use axum::Router;
@@ -21,7 +21,7 @@
 //! # }
 //! ```
 //!
-//! If you have no login of your own, use [`Served`], a standalone server with token login.
+//! If you have no authentication of your own, use [`Served`], a standalone server with token login.
 
 mod batch_state;
 mod calendar;

@@ -144,7 +144,7 @@ impl InvalidFilter {
     }
 }
 
-/// For responses that have no filter form.
+/// Used by handlers that have no filter form to show with the error.
 impl From<InvalidFilter> for PageError {
     fn from(InvalidFilter(message): InvalidFilter) -> PageError {
         PageError::new(StatusCode::BAD_REQUEST, message)

@@ -33,7 +33,7 @@ impl Console {
     /// Creates a console.
     ///
     /// `who` returns the principal of a request: the user, their role, and whether they may read payloads. If it
-    /// returns `None`, the response is a 401. It is called for every request, so revoking a right takes effect
+    /// returns `None`, the response is a 401. It is called for every request, so revoking a permission takes effect
     /// immediately.
     pub fn new(client: OperatorClient, who: impl Fn(&Parts) -> Option<Principal> + Send + Sync + 'static) -> Console {
         Console(ConsoleState {

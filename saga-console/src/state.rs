@@ -17,6 +17,6 @@ pub(crate) struct ConsoleState {
     pub(crate) previews: BatchPreviews,
     pub(crate) running: RunningBatches,
     pub(crate) submissions: Submissions,
-    /// The ID and name of each user who can log in. Empty if the console runs behind another login.
+    /// The ID and name of each user who can log in. Empty if the host application handles authentication.
     pub(crate) people: Arc<[(String, String)]>,
 }

@@ -13,8 +13,8 @@ const MAX_SUBMISSIONS: usize = 512;
 /// The size of the largest response body that is cached.
 pub(crate) const MAX_CACHED_BYTES: usize = 256 * 1_024;
 
-/// Recent submissions, each with its outcome once the handler has finished. The cache is per server: the store itself
-/// refuses actions that must not be repeated on any server.
+/// Recent submissions, each with its outcome once the handler has finished. The cache is local to one server. If an
+/// action must not be repeated even on another server, the store itself refuses the repeat.
 #[derive(Clone, Default)]
 pub(crate) struct Submissions(Arc<Mutex<Cache>>);
 

@@ -18,7 +18,7 @@ fn fill(form: &Form, submitted: &Fields) -> Result<String, Vec<FieldError>> {
 }
 
 /// Performs an action with the submitted value, which `action` receives as JSON. If there is no form or the user lacks
-/// the right, the value is empty: the operator API then refuses the action and audits the refusal.
+/// permission, the value is empty. The operator API then refuses the action and audits the refusal.
 pub(crate) async fn submit(
     context: &RequestContext,
     action: impl Fn(String) -> OperatorAction,

@@ -195,7 +195,7 @@ async fn an_operator_can_use_every_page_in_a_browser() {
     browser.click("form.note button").await;
     browser.wait_for_text("I asked the bank").await;
 
-    // The same holds if only the proposal changes.
+    // The draft also survives, with a warning, if only the proposal changes.
     browser.open(&review_path(scene.proposed)).await;
     browser.write("form.note textarea", "I asked the bank").await;
     assert!(bert.withdraw(scene.proposed, 1, "").await.unwrap().is_accepted());

@@ -1,4 +1,4 @@
-//! Filters: an invalid one shows nothing, and a batch never has more runs than its preview.
+//! Filters. An invalid filter shows no rows, and a batch never has more runs than its preview.
 
 use crate::shop::{get, post, reminder, shop};
 use axum::http::StatusCode;
@@ -41,7 +41,7 @@ async fn an_invalid_filter_shows_no_rows_and_offers_no_batch() {
     let page = get(&shop.app, "anna operator", "/runs?version=two&saga=reminder").await.text;
     assert!(page.contains("it must be a number such as 2") && page.contains("value=\"reminder\""), "{page}");
 
-    // A version can be written as lists show it, and the audit filter accepts a run key.
+    // A version can be written as in lists (`v1`), and the audit filter accepts a run key.
     let preview = async |query: &str| get(&shop.app, "anna operator", &format!("/batches/new?{query}")).await.text;
     assert!(preview("version=v1&saga=reminder&do=cancel").await.contains("cancel is possible for 0 runs"));
     assert!(preview("version=v3&do=cancel").await.contains("cancel is possible for 1 run"));

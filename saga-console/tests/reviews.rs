@@ -73,7 +73,7 @@ async fn a_proposer_sees_who_rejected_the_proposal_and_why() {
         page.contains("turned down what anna proposed: abandon") && page.contains("They still have money"),
         "{page}"
     );
-    // The stale form must not reject her next proposal.
+    // Resubmitting Carl's stale form must not reject Anna's next proposal.
     propose(&shop, &review, &form).await;
     assert_eq!(post(&shop.app, "carl approver", &to, &[old, reason]).await.status, StatusCode::CONFLICT);
     assert!(get(&shop.app, "carl approver", &path(&review, "")).await.text.contains("Agree, and do it"));

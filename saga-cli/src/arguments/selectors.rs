@@ -97,7 +97,7 @@ pub(crate) struct RunFilterArgs {
     pub(crate) until: Option<Timestamp>,
 }
 
-/// The IDs of the arguments of [`RunFilterArgs`]. `tenant` is omitted because it also qualifies the keys in `--run`.
+/// The clap IDs of the [`RunFilterArgs`] flags. `tenant` is omitted because it also qualifies the keys in `--run`.
 pub(super) const FILTERS: [&str; 14] = [
     "all",
     "state",
@@ -115,7 +115,7 @@ pub(super) const FILTERS: [&str; 14] = [
     "until",
 ];
 
-/// Renames `--until` to `--to`, for commands in which `--to` does not mean the new owner.
+/// Renames `--until` to `--to`. Use it only in commands that do not already use `--to` for the new owner.
 pub(super) fn rename_until_flag(until: Arg) -> Arg {
     until.long("to").alias("until")
 }

@@ -1,4 +1,4 @@
-//! `saga store archive`. A run is deleted only after a file that contains all of it is durable.
+//! `saga store archive`. A run is deleted only after its complete copy has been synced to disk.
 
 use super::print_answer;
 use super::request::{Confirm, Request};
@@ -16,7 +16,7 @@ use serde_json::json;
 use std::collections::HashMap;
 use std::path::PathBuf;
 
-/// A file is closed after the batch that brings it to this many runs.
+/// The target size of a file, in runs. The last batch is written in full, so a file may exceed this size.
 const RUNS_PER_FILE: usize = 1_000;
 
 /// The result of one pass.
@@ -26,7 +26,7 @@ struct Archived {
     kept_for_blobs: u64,
     kept_for_reviews: u64,
     kept_for_codec: u64,
-    /// Omitted if zero, because scripts may compare the whole object.
+    /// Omitted from the JSON if zero, because existing scripts may compare the whole object.
     #[serde(skip_serializing_if = "is_zero")]
     kept_for_open_runs: u64,
     files: Vec<PathBuf>,
@@ -65,12 +65,12 @@ pub(super) async fn perform(operator: &Operator, args: &Archive, screen: Screen)
         return Ok(());
     }
     if request.refusal().is_some() {
-        // Audits the refusal and ends the command, before any file is written.
+        // Applying a refused request audits the refusal and ends the command, before any file is written.
         request.apply(screen).await?;
     }
     let first = pass(operator, args, before, screen).await;
     let Some(every) = args.every else { return first };
-    // Fail on the first pass, which reveals mistakes in the arguments. Later store or disk errors may be transient.
+    // An error in the first pass is fatal, because it may mean wrong arguments. Later errors may be transient.
     first?;
     loop {
         tokio::time::sleep(every).await;
@@ -137,7 +137,7 @@ async fn write(
     now: Timestamp,
     totals: &mut Archived,
 ) -> Result<Option<(PathBuf, Vec<RunId>)>, Exit> {
-    // Each file must be self-contained. If the run that carries a definition is kept, the next archived run carries it.
+    // Each file needs its own definitions. If the run that carries one is not archived, the next run inherits it.
     export.describe_again();
     let (mut file, mut runs, mut definitions) = (None, Vec::new(), HashMap::new());
     while runs.len() < RUNS_PER_FILE

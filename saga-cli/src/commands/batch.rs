@@ -105,7 +105,7 @@ async fn find_batch(operator: &Operator, batch: Uuid) -> Result<BatchRow, Exit> 
     row.ok_or_else(|| Exit::Refused(format!("there is no batch {batch}: see `saga batch list`")))
 }
 
-/// Returns the named runs that allow the action, and the number of those that do not.
+/// Returns the named runs that allow the action, and the number of named runs that do not allow it.
 async fn select_runs(
     operator: &Operator,
     names: &[String],
@@ -126,7 +126,7 @@ async fn select_runs(
     Ok((items, runs.len()))
 }
 
-/// A batch without its items, of which there may be many.
+/// A batch without its potentially long list of items.
 #[derive(Serialize)]
 struct BatchSummary {
     batch: Uuid,

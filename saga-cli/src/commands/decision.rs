@@ -63,7 +63,7 @@ pub(super) fn describe_undos(plan: &[Planned]) -> String {
     plan.iter().map(|Planned { call, step, plan }| format!("\n  {call} {step}: {}", text::undo(*plan))).collect()
 }
 
-/// Returns what a decision does to the run's effects, as data and as text. The proposer and the approver see the same.
+/// Returns a decision's consequences for the run's effects, as data and as text. Shown to proposers and approvers.
 pub(super) async fn consequences(
     operator: &Operator,
     view: &ReviewView,

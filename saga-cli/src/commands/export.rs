@@ -20,7 +20,7 @@ use std::path::PathBuf;
 /// The maximum number of runs in memory at a time.
 const BATCH_RUNS: usize = 100;
 
-/// An import writes a batch early when its entries reach this many bytes.
+/// The size in bytes at which an import writes its batch, even if the batch has fewer than [`BATCH_RUNS`] runs.
 const BATCH_BYTES: usize = 32 << 20;
 
 pub(super) async fn export_open_runs(arguments: &Arguments, args: &Journal, screen: Screen) -> Result<(), Exit> {

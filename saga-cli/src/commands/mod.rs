@@ -55,7 +55,7 @@ pub(crate) async fn perform(arguments: Arguments) -> Result<(), Exit> {
     }
 }
 
-/// A description of what a command would do. Scripts depend on the JSON wording, so it can differ from the text.
+/// A description of what a command would do. The JSON wording is separate, because scripts depend on it.
 struct Intent {
     text: String,
     json: String,
@@ -116,7 +116,7 @@ impl RunFilterArgs {
         if self.from.zip(self.until).is_some_and(|(from, until)| from >= until) {
             return Err(Exit::Usage("the period ends before `--from`: swap the two times".to_owned()));
         }
-        // `None` stands for `all`, so the result is `None` if any flag has that value.
+        // `--state all` is parsed as `None`, so collecting yields `None` if any `--state` flag is `all`.
         let states = match self.state.iter().copied().collect::<Option<Vec<State>>>() {
             Some(selected) if selected.is_empty() && !self.all => open_states(),
             selected => selected.unwrap_or_default(),

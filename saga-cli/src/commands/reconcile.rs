@@ -37,7 +37,7 @@ pub(super) async fn perform(arguments: &Arguments, command: &Reconcile, screen: 
         }
     };
     command.save_profile.iter().try_for_each(|path| options.save_profile(path))?;
-    // Text shows the findings before the confirmation. JSON is a single value that includes the reviews, so it waits.
+    // Print text before the confirmation prompt. JSON is printed later, because it includes the opened reviews.
     if screen.format == Format::Text {
         ignore_broken_pipe(text::print(screen, &reconciliation, command))?;
     }
@@ -72,7 +72,7 @@ async fn open_reviews(
     screen: Screen,
 ) -> Result<OpenedReviews, Exit> {
     let (count, reason) = (reconciliation.summary().disputable(), &command.reason.text);
-    // The checks do not depend on the finding, so one plan stands for all of them.
+    // The checks do not depend on the finding, so planning one dispute is enough.
     let dispute = reconciliation.findings().flatten().find_map(|finding| {
         Some(OperatorAction::Dispute {
             kind: finding.kind.discrepancy()?,
@@ -116,7 +116,7 @@ fn verdict(reconciliation: &Reconciliation, command: &Reconcile) -> Result<(), E
     Err(Exit::Partial(message))
 }
 
-/// Ignores a closed pipe, so that a reader such as `head` cannot turn differences into exit code 0.
+/// Ignores a closed pipe. Otherwise piping to `head` would exit with 0 even if there are differences.
 fn ignore_broken_pipe(printed: Result<(), Exit>) -> Result<(), Exit> {
     printed.or_else(|exit| if matches!(exit, Exit::BrokenPipe) { Ok(()) } else { Err(exit) })
 }

@@ -56,7 +56,7 @@ impl<'a> Request<'a> {
         }
         let prompt = format!("This will {}.\n{}", self.intent.text, self.notes);
         match &self.confirm {
-            // A refused plan is never carried out. It is applied without confirmation, so that the attempt is audited.
+            // Skip the confirmation for a refused plan. Applying it changes nothing, and only audits the attempt.
             _ if self.refusal().is_some() => {}
             Confirm::No => {}
             Confirm::Yes => screen.confirm(prompt.trim_end())?,

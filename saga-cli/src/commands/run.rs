@@ -127,7 +127,7 @@ async fn restart(
     let request = Request::new(operator, action, reason, intent)
         .await?
         .confirmed(Confirm::Yes, format!("{overlap_warning}{earlier}"));
-    // The same input without a key is probably a repeated command, so it needs `--yes`.
+    // Restarting with the same input and no key is probably an accidental repeat, so require `--yes`.
     if let Some(first) = repeated.filter(|_| request.refusal().is_none() && (screen.dry_run || !screen.yes)) {
         let message = format!(
             "{} started it again with this input at {}, as run {}. To start another one, give it a key: `--new-key`",

@@ -27,8 +27,8 @@ pub(super) async fn perform(arguments: &Arguments, command: &InputCommand, scree
 
 /// Reads the value and the reason from flags or prompts. `action` builds the action from a value.
 ///
-/// If there is no form or the action is not authorized, returns an empty value without prompting, and leaves it to the
-/// plan to refuse.
+/// If there is no form or the action is not authorized, returns an empty value without prompting. Planning the action
+/// then produces the refusal.
 fn read_value(
     operator: &Operator,
     action: impl Fn(&str) -> OperatorAction,
@@ -52,8 +52,8 @@ struct DryRunDetails<'a> {
     two_people: bool,
 }
 
-/// Returns the review that asks for an answer. Falls back to the last decided one, so that a person who is too late
-/// learns who answered.
+/// Returns the review that asks for an answer. Falls back to the last decided review, so that a person who answers too
+/// late is told who answered first.
 async fn find_answer_review(operator: &Operator, selector: &ReviewSelector) -> Result<ReviewView, Exit> {
     let run = find_run(operator, &selector.run).await?;
     let mut reviews = operator.run(run, false).await?.questions;

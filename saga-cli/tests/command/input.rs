@@ -141,7 +141,7 @@ fn read_only_commands_need_no_actor_name() {
     let path = folder.path().join("sagas.db");
     let store = path.to_str().unwrap();
     assert_eq!(Cli { store: store.to_owned() }.run(&["store", "migrate", "--yes"]).0, 0);
-    // As in a container, neither a variable nor `id` gives the user's name.
+    // Simulate a container, where neither the environment nor the `id` command provides the user's name.
     let anonymous = |arguments: &[&str]| {
         let mut command = Command::new(env!("CARGO_BIN_EXE_saga"));
         command.args(arguments).env_clear().env("SAGA_STORE", store).env("PATH", folder.path());

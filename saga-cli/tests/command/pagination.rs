@@ -12,7 +12,7 @@ async fn after_continues_from_the_last_row_of_a_page() {
     let engine = start_imports_in_review(Arc::new(SqliteStore::open(&path).unwrap()), 6).await;
     let saga = Cli { store: path.to_str().unwrap().to_owned() };
     let scenario = move || {
-        // Settle each page before fetching the next, which would shift the pages of an offset.
+        // Settle each page's reviews before fetching the next page. With offset pagination, that would skip reviews.
         let (mut visited, mut after) = (Vec::new(), None::<String>);
         loop {
             let more = after.as_ref().map_or_else(Vec::new, |after| vec!["--after", after]);

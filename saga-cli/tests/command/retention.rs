@@ -169,7 +169,7 @@ async fn runs_with_blobs_are_kept_and_counted() {
     let archive = format!("store archive --ended-for 0s --to {} --reason x --yes", old.display());
     saga.expect_output(0, &archive, &["runs archived: 1;", "kept 2 runs that have blobs"]);
     assert_eq!(saga.column("run list --all", "/key"), ["scanned", "large"]);
-    // The definition is archived even though the newest run, which would have carried it, was kept.
+    // The definition is archived even though the newest run, which would have carried it, stayed in the store.
     saga.expect_exit(0, &format!("run import {} --into {}", old.display(), view.display()));
     assert_eq!(cli_for(&view).column("definition list", "/saga"), ["letter"]);
 }
@@ -228,7 +228,7 @@ impl Drop for Archiver {
     }
 }
 
-/// Kills the archiver while it writes and while it deletes, as an engine keeps completing runs.
+/// Kills the archiver, both while it writes and while it deletes. An engine keeps completing runs throughout.
 async fn kill_archiver_under_load(store: Arc<dyn Store>, saga: Cli) {
     let folder = tempfile::tempdir().unwrap();
     let [old, view] = ["old", "view.db"].map(|name| folder.path().join(name));

@@ -27,7 +27,7 @@ fn assert_exits(shop: &Shop, cases: impl IntoIterator<Item = (String, i32)>) {
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
 }
 
-/// Returns a statement with the live payment and more lines, given as `key,amount,type` and separated by `;`.
+/// Returns a statement with payment `{a}` plus `lines`. Lines have the form `key,amount,type`, separated by `;`.
 fn statement_with_types(lines: &str) -> String {
     let lines: String = lines.split(';').map(|line| format!("\n{{0}},{line}")).collect();
     format!("date,key,amount EUR,type\n{{0}},{{a}},30.00,payment{lines}")

@@ -88,7 +88,7 @@ async fn changing_any_one_booking_of_a_matching_statement_never_agrees() {
     for style in STYLES {
         assert!(agrees(&shop, &operator, style, &bookings).await, "{}", style.0);
         for changed in (0..bookings.len()).flat_map(|index| changes(&bookings, index)) {
-            // A payment that is marked as reversed or refunded agrees with the line of its refund.
+            // Marking a payment as reversed or refunded is no discrepancy if its refund line is also present.
             let only_describes_the_refund =
                 changed.len() == 4 && ["reversed", "partially refunded"].contains(&changed[2].status);
             let agrees = agrees(&shop, &operator, style, &changed).await;

@@ -130,7 +130,7 @@ pub(crate) fn compact_list(records: &[&Recorded], now: Timestamp) -> Markup {
 /// Streams the matching records, one per line, each with its exact stored text and its chain hash.
 pub(crate) async fn export(context: RequestContext) -> PageResult {
     let (filter, _) = parse_filter(&context, false).await??;
-    // Read the first page before responding, so that a user without the right gets an error and not a file.
+    // Read the first page before responding, so that a user without permission gets an error instead of a file.
     let first = context.operator.audit(filter.clone(), 0, LONGEST_BATCH).await?.map_err(forbidden)?;
     let pages = stream::try_unfold((context.operator, filter, first), |(operator, filter, page)| async move {
         let Some(last) = page.last() else { return Ok::<_, ClientError>(None) };

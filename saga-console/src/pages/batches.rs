@@ -1,4 +1,4 @@
-//! Batches: the list, the preview, the progress page, and resuming after a server has stopped.
+//! Batch pages: the list, the preview and the progress page. Also resumes batches that a stopped server left behind.
 //!
 //! A batch contains exactly the runs of its preview. The operator API ensures that each run is handled once.
 
@@ -254,7 +254,7 @@ fn submitted_preview(context: &RequestContext, form: &Fields) -> Option<BatchPre
 
 pub(crate) async fn create(context: RequestContext, form: Fields) -> PageResult {
     let Some(list) = submitted_preview(&context, &form) else {
-        // A forbidden attempt is audited, even without a list.
+        // Audit a forbidden attempt even if its preview has expired.
         let empty = OperatorAction::CreateBatch { action: BatchAction::Cancel, items: Vec::new() };
         context.operator.admit(&empty, &form.text("why")).await?.map_err(|refusal| refused(&context, &refusal))?;
         let expired = FormError::invalid("Nothing was done: the preview has expired. Check the new one below.", form);
@@ -348,7 +348,7 @@ async fn summarize_states(context: &RequestContext, batch: &BatchRow) -> PageRes
     Ok((!states.is_empty()).then(|| states.iter().map(describe).collect::<Vec<_>>().join(", ")))
 }
 
-/// Renders the result for the most recent runs of a batch. Returns `None` if the user may not read audit records.
+/// Renders the results of the batch's most recently handled runs, or `None` if the user may not read audit records.
 async fn latest_results(context: &RequestContext, batch: Uuid) -> PageResult<Option<Markup>> {
     if context.operator.may_not(saga_core::operator::Right::Audit).is_some() {
         return Ok(None);

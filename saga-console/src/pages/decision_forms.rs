@@ -74,7 +74,7 @@ pub(crate) fn decisions(forms: &ReviewForms<'_>) -> Markup {
 fn proposal(forms: &ReviewForms<'_>, proposed: &Proposed) -> Markup {
     let is_own = forms.context.operator.is_self(&proposed.by);
     let DecisionText { label: name, description, .. } = text::decision(forms.review, proposed.action, forms.cancelled);
-    // Both forms have a reason field. Only the approval form has a confirmation, which tells them apart.
+    // Both the approval and the withdrawal form have a reason field. Only the approval form has `confirm`.
     let submitted = |is_approval: bool| {
         let was_submitted = forms.submitted.has("proposed") && forms.submitted.has("confirm") == is_approval;
         forms.submitted.get("why").filter(|_| was_submitted)

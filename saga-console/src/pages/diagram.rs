@@ -57,7 +57,7 @@ pub(crate) fn draw(definition: &StoredDefinition, run: Option<&RunPage>) -> Mark
     }
 }
 
-/// Returns whether an edge leads to the refused end, where everything is undone.
+/// Returns whether an edge leads to the `Refused` end node, where all effects are undone.
 fn ends_undone(definition: &StoredDefinition, edge: &StoredEdge) -> bool {
     definition.nodes.get(usize::from(edge.to)).is_some_and(|node| node.shape == Shape::Refused)
 }
@@ -119,7 +119,7 @@ fn state_class(node: &StoredNode, run: Option<&RunPage>) -> &'static str {
     let Some(run) = run else { return "" };
     match (node.shape, run.status.state) {
         (Shape::Start, _) | (Shape::Completed, State::Completed) => "completed",
-        // The journal does not record which of several ends was reached, so none is coloured.
+        // The journal does not record which other end node was reached, so those nodes are not coloured.
         (Shape::Step | Shape::Child, _) => {
             run.steps.iter().rev().find(|step| step.view.step == node.text).map_or("", |step| colour(step.view.state))
         }

@@ -51,7 +51,7 @@ pub(crate) fn runs(query: &mut Query<'_>, now: Timestamp) -> RunFilter {
     labels.into_iter().fold(filter, RunFilter::label)
 }
 
-/// Parses an age such as `90s` or `7d`. A filter accepts only one whole number and one of these units.
+/// Parses an age such as `90s` or `7d`: one whole number followed by `s`, `m`, `h` or `d`.
 fn parse_age(text: &str) -> Option<Duration> {
     let text = text.strip_prefix('+').unwrap_or(text);
     text.strip_suffix(['s', 'm', 'h', 'd'])?.parse::<u64>().ok()?;
@@ -71,7 +71,7 @@ pub(crate) fn form(query: &Fields) -> Markup {
     };
     html! {
         form.filter data-filter {
-            // Drop an invalid state: the user could not correct a hidden field.
+            // Drop an invalid state, because the user cannot correct it in a hidden field.
             @for state in query.all("state").filter(|state| *state == ALL_STATES || State::named(state).is_some()) { input type="hidden" name="state" value=(state); }
             @if let Some(by) = query.get("by") { input type="hidden" name="by" value=(by); }
             (text_field(query, "text", "Text"))

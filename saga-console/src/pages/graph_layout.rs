@@ -39,7 +39,7 @@ pub(crate) struct Edge {
 /// The weight of a main edge, relative to a secondary one.
 const MAIN_EDGE_WEIGHT: i64 = 100;
 
-/// The number of sweeps that move nodes towards their neighbours. Realistic graphs have converged by then.
+/// The number of sweeps that move nodes towards their neighbours. This is enough for realistic graphs to converge.
 const ROUNDS: usize = 12;
 
 /// A slot in a layer: a node, or a point where a longer edge crosses the layer.
@@ -173,8 +173,8 @@ fn barycentre(slots: &[Slot], index: usize, above: bool) -> i32 {
     if weight == 0 { slot.x } else { i32::try_from(sum / weight).unwrap_or(slot.x) }
 }
 
-/// Moves the slots of a layer as close to their targets as their order allows. It packs them from the left and from the
-/// right and takes the average, which is also free of overlaps.
+/// Moves the slots of a layer as close to their targets as their order allows. It packs the slots once from the left
+/// and once from the right, and averages the positions. Neither packing has overlaps, so the average has none.
 fn spread(slots: &mut [Slot], layer: &[usize], target: impl Fn(usize) -> i32) {
     let min_distance =
         |slots: &[Slot], one: usize, other: usize| (slots[one].width + slots[other].width) / 2 + HORIZONTAL_GAP;

@@ -69,7 +69,7 @@ pub(crate) async fn page(
         approval,
         withdrawal,
     };
-    // The script warns a user who is editing a form when this value changes.
+    // If `version` changes while the user is editing a form, the script shows a warning.
     let proposed = view.proposed.as_ref().map_or(0, |proposed| proposed.at.0);
     let version = format!("{}-{proposed}-{cancelled}-{}", view.length, view.decided.is_some());
     let run_url = context.run_url(run);
@@ -94,8 +94,8 @@ pub(crate) async fn page(
     Ok(components::form_page(context, &title, &content, form_error))
 }
 
-/// Renders what the user must know before deciding: a pending cancellation, a failed decision, or the end of their own
-/// proposal.
+/// Renders what the user must know before deciding: the run is being cancelled, an earlier decision failed, or someone
+/// rejected or overrode the user's proposal.
 fn warnings(
     context: &RequestContext,
     run_page: &RunPage,

@@ -1,4 +1,4 @@
-//! The search page. It also says which runs the search did not cover in full.
+//! The search page. It also tells the user if older runs were excluded from the text search.
 
 use super::runs;
 use crate::context::RequestContext;

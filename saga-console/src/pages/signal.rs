@@ -29,7 +29,7 @@ async fn page(context: &RequestContext, run: RunId, form_error: Option<FormError
     let status = &page.status;
     let open_requests =
         page.questions.iter().filter(|review| review.reason == Reason::AnswerWanted && review.decided.is_none());
-    // The signal and its value are not chosen yet, so only refusals that apply to all signals count.
+    // The user has not chosen a signal or a value yet, so show only refusals that would apply to any signal.
     let signal = forms.first().map(|form| form.title.clone()).unwrap_or_default();
     let plan = context.operator.plan(OperatorAction::Signal { run, signal, value: String::new() }).await?;
     let refusal = plan.refusal.filter(|refusal| matches!(refusal, Refusal::Forbidden { .. } | Refusal::Store(_)));

@@ -37,7 +37,7 @@ pub(crate) fn colour(state: &str) -> &'static str {
     }
 }
 
-/// Renders a step's contract, with the amount above which it needs two people.
+/// Renders a step's contract, including the amount above which decisions need two people.
 pub(crate) fn contract_text(declared: &Promise, facts: Option<&StepFacts>) -> Markup {
     html! { (step_contract(declared)) @if let Some(above) = facts.and_then(|facts| facts.two_people_above.as_ref()) { " above " (above) } }
 }

@@ -43,7 +43,7 @@ impl fmt::Debug for Served {
     }
 }
 
-/// The name of the session cookie. Browsers share a host's cookies between its ports, so the port is appended, if any.
+/// The base name of the session cookie. The port is appended, because browsers share cookies across a host's ports.
 const COOKIE: &str = "saga_console";
 
 #[derive(Clone)]
@@ -139,7 +139,7 @@ impl Login {
     }
 }
 
-/// Redirects unauthenticated page loads to the login page, which returns to the requested URL.
+/// Redirects unauthenticated page loads to the login page. After logging in, the user returns to the requested URL.
 async fn redirect_to_login(request: Request, next: Next) -> Response {
     let is_page = *request.method() == Method::GET && !request.headers().contains_key("x-by-itself");
     let is_cross_site =
@@ -148,8 +148,8 @@ async fn redirect_to_login(request: Request, next: Next) -> Response {
     let response = next.run(request).await;
     if response.status() == StatusCode::UNAUTHORIZED && is_page {
         if is_cross_site {
-            // Browsers withhold a `SameSite=Strict` cookie when the user follows a link from a chat or an email, but
-            // send it when the page refreshes itself.
+            // Browsers withhold a `SameSite=Strict` cookie when the user follows a link from a chat or an email. Make
+            // the page refresh itself, because that request includes the cookie.
             return ([(header::REFRESH, "0"), (header::CACHE_CONTROL, "no-store")], "One moment\u{2026}")
                 .into_response();
         }
@@ -197,7 +197,7 @@ async fn log_in(State(login): State<Login>, request: Request) -> Response {
         return reject(StatusCode::FORBIDDEN, "This token is not valid.");
     };
     tracing::info!(person = person.id, ?from, "logged in");
-    // Prevent open redirects: `//` would start another host's name.
+    // Prevent open redirects: a browser treats `//example.org` as a URL on another host.
     let to = form.get("to").filter(|to| to.starts_with('/') && !to.starts_with("//") && !to.contains('\\'));
     redirect_with_cookie(to.unwrap_or("/"), &login.cookie(&parts.headers, &login.sessions.create(&person.id)))
 }

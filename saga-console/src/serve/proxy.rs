@@ -62,8 +62,8 @@ impl Proxy {
     }
 }
 
-/// Returns the client's address. Starts at the peer and follows `X-Forwarded-For` from the right while the address is a
-/// trusted proxy. Entries further left could be forged.
+/// Returns the client's address. Starts at the peer and walks `X-Forwarded-For` from right to left, until it reaches an
+/// address that is not a trusted proxy. Entries further left could be forged.
 pub(super) fn client_address(request: &Parts, proxies: &[Proxy]) -> Option<IpAddr> {
     let is_proxy = |address: IpAddr| proxies.iter().any(|proxy| proxy.contains(address));
     let ConnectInfo(peer) = request.extensions.get::<ConnectInfo<SocketAddr>>()?;

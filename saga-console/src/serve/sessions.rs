@@ -14,7 +14,7 @@ const IDLE_TIMEOUT: Duration = Duration::from_secs(3_600);
 /// means that an attacker cannot lock out a user without knowing the start of their token.
 const MAX_FAILURES: usize = 10;
 const WINDOW: Duration = Duration::from_secs(60);
-/// The length of that prefix. It leaves 56 of a token's 64 digits to guess.
+/// The length of the token prefix. An attacker who knows it still has 56 of the token's 64 digits to guess.
 const PREFIX_LENGTH: usize = 8;
 /// The number of prefixes to track.
 const MAX_PREFIXES: usize = 10_000;
@@ -82,7 +82,7 @@ impl Sessions {
         if state.failures.len() >= MAX_PREFIXES {
             state.failures.retain(|_, failures| failures.last().is_some_and(|failure| failure.elapsed() < WINDOW));
         }
-        // This many distinct prefixes are not an attack on any one token, so it is safe to drop them.
+        // Failures spread over this many prefixes do not target any one token, so it is safe to forget them.
         if state.failures.len() >= MAX_PREFIXES {
             state.failures.clear();
         }

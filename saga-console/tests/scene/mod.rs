@@ -212,7 +212,7 @@ impl Seeder {
         Parties { asking, rewinding, discount, differing }
     }
 
-    /// Waits until a dinner waits for its guests.
+    /// Blocks until the dinner's run is waiting for its guests.
     async fn wait_for_guests(&self, run: RunId) {
         let viewer = self.operator("eve", Role::Viewer);
         wait_until!(viewer.run(run, false).await.unwrap().status.state.name() == "waiting", seconds = 10);

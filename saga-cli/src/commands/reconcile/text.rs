@@ -69,7 +69,7 @@ fn describe_finding(finding: &Finding) -> String {
         1 => Some(format!("line {}", lines[0])),
         _ => Some(format!("lines {}", lines.join(", "))),
     };
-    // A run without a key uses its ID as the key, and the effect key already contains the ID.
+    // A run without a key uses its ID as the key. Omit that ID, because the effect key already contains it.
     let about = match &finding.effect {
         Some(effect) => Some(format!("run {}", effect.run_key)).filter(|_| effect.run_key != effect.run.to_string()),
         None => finding.statement.first().map(Money::to_string),
