@@ -1,6 +1,7 @@
 //! Disk activity, from Linux's block statistics. All disks and processes count, so that every system is measured alike.
 
-/// Written pages of 4 KiB, and syncs that reached a disk. A disk without a volatile cache receives no syncs.
+/// Counts of written 4 KiB pages and of syncs that reached a disk. A disk without a volatile cache receives no
+/// syncs.
 #[derive(Debug, Clone, Copy, Default, PartialEq)]
 pub(crate) struct DiskActivity {
     pub(crate) pages: f64,
@@ -11,13 +12,13 @@ impl DiskActivity {
     /// Returns the totals since boot, or zero on other operating systems.
     pub(crate) fn since_boot() -> DiskActivity {
         let all = std::fs::read_dir("/sys/block").into_iter().flatten().flatten().map(|entry| entry.path());
-        // A volume on top of a disk has no `device`. Counting it would count its writes twice.
+        // Skip virtual volumes, which have no `device`. Their writes are already counted for the underlying disk.
         let disks = all.filter(|path| path.join("device").exists());
         let lines = disks.filter_map(|path| std::fs::read_to_string(path.join("stat")).ok());
         lines.fold(DiskActivity::default(), |sum, line| sum.plus(&line))
     }
 
-    /// The seventh field of a line counts written sectors of 512 bytes, and the sixteenth counts flushes.
+    /// Adds one `stat` line. Its seventh field counts written 512-byte sectors, and its sixteenth counts flushes.
     fn plus(self, line: &str) -> DiskActivity {
         let field =
             |index: usize| line.split_whitespace().nth(index).and_then(|field| field.parse().ok()).unwrap_or(0.0);

@@ -195,7 +195,7 @@ pub(crate) async fn start_blocked(engine: &Arc<Engine>, runs: u32) -> Result<()>
     Ok(())
 }
 
-/// Starts runs in batches of 100. Starting all at once would count their temporary memory as permanent.
+/// Starts runs in batches of 100. Starting all at once would inflate the measured memory with temporary allocations.
 async fn start_in_batches<S: RunsOn<()>>(engine: &Arc<Engine>, runs: u32, saga: fn() -> Start<S>) -> Result<()> {
     for _ in 0..runs / 100 {
         let starts = (0..100).map(|_| {

@@ -1,6 +1,6 @@
 //! Saga throughput, relative to the same durable writes on the bare database.
 //!
-//! Each round measures both sides once, so a busy minute spoils one round and not the median.
+//! Each round measures both sides once, so a brief load spike affects one round and not the median.
 
 use crate::bare::{postgres, sqlite};
 use crate::closed_loop::{self, Measurement};
@@ -14,7 +14,8 @@ use saga_sqlite::SqliteStore;
 use serde::Serialize;
 use std::sync::Arc;
 
-/// Pairs of a concurrency and the fraction of the baseline's throughput to reach on both databases.
+/// Pairs of a concurrency level and the goal at that level, as a fraction of the baseline's throughput. The goals apply
+/// to both databases.
 const GOALS: [(usize, f64); 3] = [(1, 0.8), (16, 0.7), (128, 0.5)];
 
 /// The goal for the memory store, in CPU seconds per 1,000 sagas. It has no meaningful baseline.

@@ -2,7 +2,7 @@
 //! would build for them.
 //!
 //! The expected states at each node come from interpreting the body as a tree. The interpreter ignores the graph's
-//! edges, so that it exposes a rule that misreads them.
+//! edges, so the comparison exposes any order rule that misreads an edge.
 
 use crate::bytes::Bytes;
 use crate::graphs::contracts;

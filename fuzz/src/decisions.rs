@@ -134,7 +134,7 @@ fn request(bytes: &mut Bytes<'_>, run: &Run) -> BodyRequest {
     }
 }
 
-/// Picks calls that completed and were not consumed. The compiler ensures that a body has no other evidence.
+/// Picks calls that completed and were not consumed. The compiler lets a real body use only these as evidence.
 fn evidence(bytes: &mut Bytes<'_>, run: &Run) -> Vec<CallNumber> {
     let is_valid =
         |call: &CallNumber| run.step(*call).is_some_and(|step| step.output().is_some() && step.consumed_by.is_none());

@@ -1,7 +1,7 @@
 //! The `definition` target: the order rules, the diagram and the fingerprint of arbitrary graphs.
 //!
-//! The rules are a fixed-point computation that must run at compile time. A slow and simple enumeration of all paths is
-//! their oracle.
+//! The order rules are a fixed-point computation that must run at compile time. This target checks them against an
+//! oracle that simply enumerates all paths.
 
 use crate::bodies::body;
 use crate::bytes::Bytes;
@@ -44,8 +44,8 @@ fn generate(data: &[u8], version: u32) -> &'static Definition {
 
 fn leak(graph: Vec<(NodeKind, Vec<Edge>)>, version: u32) -> &'static Definition {
     let (nodes, edges) = leak_graph(graph);
-    // The owner and deadline may change while runs are open. They differ between the versions, and must not affect the
-    // fingerprint.
+    // The owner and the deadline may change while runs are open, so they must not affect the fingerprint. To check
+    // that, the two versions use different values.
     let deadline = (version == 2).then_some(Duration::from_secs(9));
     Box::leak(Box::new(Definition {
         name: "fuzzed",
@@ -61,7 +61,7 @@ fn is_about_a_pivot(fault: Fault) -> bool {
     matches!(fault, Fault::SecondPivot(_) | Fault::RefusableAfterPivot(_) | Fault::ErrAfterPivot(_))
 }
 
-/// Checks that an otherwise valid body is rejected exactly if it may fail after an irreversible step has completed.
+/// Checks that an otherwise valid body is rejected if and only if it may fail after an irreversible step.
 fn check_late_errors(definition: &Definition, may_fail_after_a_pivot: bool) {
     let flow = Flow::of(definition);
     let faults = (0..definition.nodes.len()).map(|index| flow.fault(definition, index));
@@ -71,8 +71,8 @@ fn check_late_errors(definition: &Definition, may_fail_after_a_pivot: bool) {
     }
 }
 
-/// Compares each node's verdict with the oracle's. The oracle cannot tell at which node a pivot in a branch is
-/// reported, so [`check_late_errors`] covers those.
+/// Compares each node's verdict with the oracle's. If a branch contains a pivot, the oracle cannot predict which node
+/// gets the error. Pivot errors are then ignored here, and [`check_late_errors`] covers them.
 fn check_verdicts(definition: &'static Definition, arrivals: &Arrivals, has_a_pivot_in_a_branch: bool) {
     let flow = Flow::of(definition);
     let checked = Checked::of(definition);
@@ -93,8 +93,8 @@ fn check_verdicts(definition: &'static Definition, arrivals: &Arrivals, has_a_pi
     assert_eq!(flow.fault(definition, definition.nodes.len()), Fault::None);
 }
 
-/// Returns the expected verdict for a node. If several pivots reach it, any may be reported, so the one in `actual` is
-/// preferred.
+/// Returns the expected verdict for a node. If several pivots can precede the node, the rules may report any of them,
+/// so this prefers the pivot that `actual` names.
 fn expected_verdict(
     definition: &Definition,
     index: usize,

@@ -21,7 +21,7 @@ pub(crate) const KINDS: usize = 25;
 pub(crate) fn started(bytes: &mut Bytes<'_>) -> Entry {
     let (saga, version) = (bytes.text(), bytes.number() as u32);
     Entry::Started {
-        // Derived without reading more bytes, which would change the meaning of the existing corpus.
+        // Derive the tenant from other fields. Reading more bytes would change the meaning of the existing corpus.
         tenant: if version.is_multiple_of(4) { saga.clone() } else { String::new() },
         saga,
         version,
@@ -140,7 +140,7 @@ fn usually(bytes: &mut Bytes<'_>, expected: u32) -> u32 {
     if bytes.rarely(16) { bytes.number() as u32 } else { expected }
 }
 
-/// Generates the calls of a step's evidence.
+/// Generates the call numbers that a step receives as evidence.
 pub(crate) fn calls(bytes: &mut Bytes<'_>, run: &Run) -> Vec<CallNumber> {
     let count = if bytes.rarely(4) { bytes.below(3) } else { 0 };
     (0..count).map(|_| call(bytes, run)).collect()

@@ -42,7 +42,8 @@ pub(crate) fn all_paths(definition: &Definition) -> Arrivals {
     arrivals
 }
 
-/// Returns whether a call's refusal can reach an error return that its success cannot, without another refusal.
+/// Returns whether some `Err` return is reachable when the call is refused, but not when it succeeds. Paths through a
+/// second refusal are ignored.
 pub(crate) fn ends_refused<'a>(
     kind: &dyn Fn(usize) -> NodeKind,
     next: &dyn Fn(usize) -> &'a [Edge],

@@ -149,7 +149,7 @@ fn properties(bytes: &mut Bytes<'_>) {
     }
 }
 
-/// Picks a property name: usually one that is valid here, sometimes one from another place, or an unknown one.
+/// Picks a property name. It is usually valid at `place`, but is sometimes valid only elsewhere, or unknown.
 fn pick_name(bytes: &mut Bytes<'_>, place: Place) -> String {
     let here: Vec<&str> = table::names(place).collect();
     match bytes.below(16) {
@@ -168,7 +168,7 @@ enum Value {
     Text(String),
 }
 
-/// Generates the valid text that follows a property's name, and its value if it has a simple one.
+/// Generates valid text to follow a property's name. Also returns the expected value, if it is a simple one.
 fn valid_value(bytes: &mut Bytes<'_>, takes: Takes) -> (String, Option<Value>) {
     match takes {
         Takes::Duration | Takes::MaybeNoTime => {

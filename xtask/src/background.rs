@@ -16,7 +16,7 @@ pub(crate) struct Background {
 }
 
 impl Background {
-    /// Starts the commands. Each is paired with the index of the stage that it builds for.
+    /// Starts the commands. Each command is paired with the index of the stage that it builds for.
     pub(crate) fn start(commands: Vec<(usize, Command)>) -> Background {
         let first_wanted = Arc::new(AtomicUsize::new(0));
         let shared = first_wanted.clone();
@@ -70,8 +70,8 @@ fn with_lowest_priority(command: &Command) -> Command {
     nice
 }
 
-/// Kills the whole process group. A compiler that outlived its cargo would write the same files as the stage's own
-/// build.
+/// Kills the whole process group. If only cargo were killed, its compiler could keep running and write the same files
+/// as the stage's own build.
 fn kill(mut child: Child) {
     let _ = Command::new("sh").args(["-c", &format!("kill -s KILL -- -{}", child.id())]).status();
     let _ = child.wait();

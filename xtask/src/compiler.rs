@@ -33,9 +33,9 @@ const HOT_CRATES: &[&str] = &[
     "ownership",
 ];
 
-/// Inlines small functions and keeps variables in registers, with the fast code generator of a debug build. That halves
-/// the time of a simulation, for a ninth of the compile time that `opt-level = 1` adds. The names are LLVM's, and may
-/// change with the toolchain.
+/// Flags that inline small functions and keep variables in registers, but retain the fast code generator of a debug
+/// build. They halve the time of a simulation, and add only a ninth of the compile time that `opt-level = 1` would add.
+/// The pass names belong to LLVM, and may change with the toolchain.
 const LIGHT_OPTIMIZATION: &[&str] = &[
     "-Cpasses=function(sroa,instsimplify,simplifycfg) cgscc(inline,function(sroa,early-cse,simplifycfg)) globaldce",
     "-Cllvm-args=-inline-threshold=40",
@@ -46,7 +46,7 @@ pub(crate) fn cargo(workspace: &Workspace, arguments: &[&str]) -> Result<Command
     static WRAPPER: OnceLock<Result<PathBuf>> = OnceLock::new();
     let wrapper = WRAPPER.get_or_init(|| copy_of_this_program(workspace)).clone()?;
     let mut command = workspace.cargo(arguments);
-    // An environment variable would also reach the tests that start cargo themselves.
+    // Use `--config`, because tests that start cargo themselves would inherit an environment variable.
     command.arg("--config").arg(format!("build.rustc-workspace-wrapper={wrapper:?}"));
     Ok(command)
 }
@@ -56,7 +56,7 @@ pub(crate) fn build(workspace: &Workspace) -> Result<()> {
     let mut build = cargo(workspace, &["build", "--profile", "test", "--workspace", "--all-features"])?;
     // `--all-targets` would also build each target with `test = false` a second time, as a benchmark.
     build.args(["--lib", "--tests", "--examples", "--keep-going", "--bin", ITEMS_TOOL]);
-    // The test build of a program already compiles, lints and documents it.
+    // Add only the binaries without tests. The other binaries are compiled, linted and documented by their test builds.
     let metadata = metadata(&workspace.root, &["--no-deps"])?;
     let untested =
         packages(&metadata).flat_map(targets).filter(|target| target["kind"][0] == "bin" && target["test"] == false);
@@ -135,8 +135,8 @@ fn is_hot(arguments: &[String]) -> bool {
     !is_unit_test && arguments.windows(2).any(|pair| pair[0] == "--crate-name" && HOT_CRATES.contains(&&*pair[1]))
 }
 
-/// Converts rustc's arguments into rustdoc's. Returns `None` for build scripts, cargo's compiler probes, and
-/// tests other than the unit tests of a binary.
+/// Converts rustc's arguments into rustdoc's. Returns `None` for build scripts and for cargo's compiler probes. Also
+/// returns `None` for tests, except the unit tests of a binary.
 fn rustdoc_arguments(arguments: &[String]) -> Option<Vec<String>> {
     let position = |option: &str| arguments.iter().position(|argument| argument == option);
     let value = |option: &str| arguments.get(position(option)? + 1);
@@ -151,7 +151,7 @@ fn rustdoc_arguments(arguments: &[String]) -> Option<Vec<String>> {
         options.push("--crate-type=bin");
     }
     if is_tested_program || value("--crate-type")? == "bin" {
-        // A program may have the name of its library.
+        // Use a separate folder, because a binary may have the same name as its package's library.
         folder.push("programs");
         options.extend(["--document-private-items", "-Arustdoc::private-intra-doc-links"]);
     }

@@ -95,7 +95,7 @@ pub(crate) fn run(workspace: &Workspace, options: &Options) -> Result<()> {
 /// Returns the command that builds the targets.
 pub(crate) fn build_command(workspace: &Workspace) -> Result<Command> {
     let mut build = workspace.cargo_optimised(&["build", "--locked", "--package", PACKAGE, "--bins"]);
-    // With an explicit `--target`, build scripts and macros are not instrumented, so the mutants can share them.
+    // An explicit `--target` leaves build scripts and proc macros uninstrumented, so the mutants' build can reuse them.
     build.args(["--target", &workspace.host()?]).env("RUSTFLAGS", INSTRUMENTATION_FLAGS.join(" "));
     Ok(build)
 }
@@ -143,7 +143,7 @@ impl Fuzzer {
         command.spawn().map_err(|error| format!("cannot start `{}`: {error}", command_line(&command)))
     }
 
-    /// Waits for the fuzzer and checks its statistics. A fuzzer without coverage or inputs must not pass.
+    /// Waits for the fuzzer and checks its statistics. Fails if it ran too few inputs or covered too little code.
     fn finish(&self, mut child: Child) -> Result<()> {
         let status = child.wait().map_err(|error| format!("cannot wait for {}: {error}", self.name))?;
         let output = std::fs::read(&self.log).map_err(|error| format!("{}: {error}", self.log.display()))?;

@@ -33,13 +33,13 @@ const REQUIRED_FILES: &[&str] = &["README.md", "LICENSE-MIT", "LICENSE-APACHE"];
 /// The combinations to try. Each one rebuilds the library.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Installations {
-    /// The program and the command, each from both sources.
+    /// Tries both the README's program and the `saga` CLI, first from the packaged crates and then from git.
     All,
-    /// The program from the packages, and the command from git.
+    /// Builds the README's program from the packaged crates, and installs the `saga` CLI from git.
     OneFromEachSource,
 }
 
-/// Builds the packages, and tries them and the git repository as a new user would.
+/// Packages the crates, and then installs from the packages and from git as a new user would.
 pub(crate) fn check(workspace: &Workspace, installations: Installations) -> Result<()> {
     let readme = std::fs::read_to_string(workspace.root.join("README.md")).map_err(|error| error.to_string())?;
     let program = block(&readme, "```rust\n").ok_or("README.md shows no Rust program")?;

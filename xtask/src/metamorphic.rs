@@ -12,7 +12,7 @@ pub(crate) const DEFAULT_SEED: u64 = 1;
 
 const BODIES: usize = 200;
 
-/// Generates bodies, and checks that rewriting them or the compile-fail cases does not change the compiler's verdict.
+/// Checks that equivalent rewrites do not change the compiler's verdict on generated bodies and compile-fail cases.
 pub(crate) fn check(workspace: &Workspace, seed: u64) -> Result<()> {
     let folder = workspace.target.join("metamorphic");
     if folder.exists() {

@@ -1,7 +1,7 @@
 //! A temporary folder in memory for the tests, if the machine has enough shared memory.
 //!
-//! The tests create hundreds of databases, and on a disk they spend much of their time in `fsync`. They kill processes,
-//! not the machine, so files in memory survive their crashes.
+//! The tests create hundreds of databases, and on a disk they spend much of their time in `fsync`. Crash tests kill
+//! only processes, not the machine, so files in memory survive those crashes.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;

@@ -28,8 +28,8 @@ pub(crate) enum Overlap {
     None,
     /// The stage often leaves the CPUs idle, so the background builds start with it.
     Idle,
-    /// These commands prebuild for the stage in the background. They must not overwrite a program that an earlier stage
-    /// runs.
+    /// These commands build the stage's artifacts ahead of time, in the background. They must not overwrite a program
+    /// that an earlier stage runs.
     Prebuild(fn(&Workspace) -> Vec<Command>),
     /// The stage uses one CPU, so it runs concurrently with the previous stage. It must not print.
     Concurrent,
@@ -83,7 +83,7 @@ pub(crate) fn run_all(workspace: &Workspace, stages: &[Stage], skipped: &[&str])
     let mut finished_early = None;
     for (index, stage) in stages.iter().enumerate() {
         match (&background, &stage.overlap) {
-            // On a busy machine, waiting for a build of the lowest priority could take very long.
+            // Cancel this stage's background build: at the lowest priority, it could take very long on a busy machine.
             (Some(background), _) => background.cancel_through(index),
             (None, Overlap::Idle) => background = Some(Background::start(prebuilds(workspace, stages, index + 1))),
             (None, _) => {}

@@ -24,7 +24,7 @@ use std::process::{Command, Stdio};
 const SLOW_PACKAGES: &[&str] =
     &["saga-tests", "saga-crash", "saga-faults", "saga-postgres", "saga-nats", "process-order"];
 
-/// Slightly below the actual numbers. If fewer tests pass, a filter or a feature has hidden some.
+/// Minimum test counts, slightly below the actual counts. They detect tests that a filter or a feature has hidden.
 const MIN_TESTS: u64 = 865;
 const MIN_QUICK_TESTS: u64 = 380;
 const MIN_DOCTESTS: u64 = 35;
@@ -216,7 +216,7 @@ const EXAMPLE: Stage = Stage {
 /// The selection of stages to run.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Scope {
-    /// The stages of CI and, with `full`, those of [`FULL_ONLY`]. `from` names the first one to run.
+    /// The CI stages, plus [`FULL_ONLY`] if `full` is set. `from` names the first stage to run.
     All { full: bool, from: Option<String> },
     /// All but the slow stages.
     Quick,
@@ -291,14 +291,14 @@ fn nextest(workspace: &Workspace) -> Result<Command> {
     cargo_with_shared_build(workspace, &["nextest", "run", "--test-threads", &tools::test_threads()])
 }
 
-/// Returns a cargo command with the same compiler wrapper as the `build` stage, because cargo caches per wrapper. The
-/// incremental checks have no such stage.
+/// Returns a cargo command with the same compiler wrapper as the `build` stage, because cargo caches per wrapper.
+/// Incremental checks have no `build` stage, so they use plain cargo.
 fn cargo_with_shared_build(workspace: &Workspace, arguments: &[&str]) -> Result<Command> {
     if workspace.incremental { Ok(workspace.cargo(arguments)) } else { compiler::cargo(workspace, arguments) }
 }
 
-/// Builds everything, and concurrently installs the programs for the tests, which mostly waits for the network and the
-/// disk.
+/// Builds everything, and concurrently installs the programs that the tests need. The installation mostly waits for the
+/// network and the disk.
 fn build(workspace: &Workspace) -> Result<()> {
     std::thread::scope(|scope| {
         let installing = scope.spawn(|| tools::programs(workspace));
@@ -364,13 +364,13 @@ fn quick_tests(workspace: &Workspace) -> Result<Count, Failed> {
     let fast = packages(&metadata).filter(|package| SLOW_PACKAGES.iter().all(|slow| package["name"] != *slow));
     let tests = fast.flat_map(targets).filter(|target| target["kind"][0] == "test");
     command.args(tests.filter_map(|test| test["name"].as_str()).flat_map(|name| ["--test", name]));
-    // A slow package may have a test program of the same name.
+    // `--test` selects by name, so it may also select a slow package's test binary. Filter those out.
     let slow: Vec<String> = SLOW_PACKAGES.iter().map(|package| format!("package({package})")).collect();
     command.args(["-E", &format!("not (kind(test) & ({})) & not test(/^browser::/)", slow.join(" | "))]);
     require_at_least(workspace, MIN_QUICK_TESTS, run_nextest(&workspace.target, command)?)
 }
 
-/// Builds the store alone, because the `saga` command enables `tls` in any build of the whole workspace.
+/// Tests `saga-postgres` without `tls`. It is built alone, because `saga-cli` enables `tls` in a workspace build.
 fn without_tls(workspace: &Workspace) -> Result<Count, Failed> {
     tools::postgres()?;
     tools::nextest(workspace)?;

@@ -148,12 +148,12 @@ pub(crate) fn patroni() -> Result<()> {
         ("haproxy", || has_server("haproxy")),
         FAKETIME,
     ])?;
-    // A separate step, because the need for it depends on where Patroni came from.
+    // Check this separately, because it depends on how Patroni was installed.
     install(&[("python3-etcd", patroni_supports_etcd)])
 }
 
-/// Debian's Patroni may be installed with a client for another configuration store. Any other Patroni is assumed to
-/// support etcd.
+/// Returns whether Patroni can use etcd. Debian's package needs `python3-etcd`, and may have been installed with the
+/// client for another configuration store instead. Any other installation is assumed to support etcd.
 fn patroni_supports_etcd() -> bool {
     let exists = |path: &str| std::path::Path::new(path).exists();
     !exists("/usr/lib/python3/dist-packages/patroni") || exists("/usr/lib/python3/dist-packages/etcd")
@@ -244,7 +244,7 @@ impl Tool {
         let mut install = workspace.cargo(&["install", "--locked", "--version", self.version, "--no-default-features"]);
         install.args(self.features.iter().flat_map(|feature| ["--features", feature])).arg(self.program);
         install.arg("--root").arg(workspace.tools()).arg("--target-dir").arg(self.build_folder(workspace));
-        // The tools mostly wait for other processes, and a debug build takes a third of the time.
+        // A debug build compiles in a third of the time, and these tools mostly wait for other processes anyway.
         install.arg("--debug").arg("--config").arg(workspace.root.join(".cargo/config.toml"));
         install
     }

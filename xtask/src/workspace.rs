@@ -25,8 +25,8 @@ pub(crate) struct Workspace {
     pub(crate) members: Vec<(String, PathBuf)>,
     /// The member to check, or `None` for all.
     pub(crate) only: Option<String>,
-    /// Whether to compile incrementally. That slows the first build, so only the checks that follow each edit enable
-    /// it.
+    /// Whether to compile incrementally. That slows the first build, so it is enabled only for the checks that
+    /// developers run after each edit.
     pub(crate) incremental: bool,
     /// Whether the check has to fit into the time limit of CI: see [`SHORT`].
     pub(crate) is_short: bool,
@@ -52,7 +52,7 @@ impl Workspace {
         self.members.iter().any(|(name, _)| name == package)
     }
 
-    /// Returns whether the check includes a library. Otherwise cargo rejects `--lib` and `--doc`.
+    /// Returns whether the selected packages include a library. If they do not, cargo rejects `--lib` and `--doc`.
     pub(crate) fn has_libraries(&self) -> bool {
         let is_checked = |name: &String| self.only.as_ref().is_none_or(|only| only == name);
         self.members.iter().any(|(name, folder)| is_checked(name) && folder.join("src/lib.rs").exists())
@@ -77,7 +77,7 @@ impl Workspace {
         }
         if !self.incremental {
             command.env("CARGO_INCREMENTAL", "0");
-            // Other crates keep the processors busy, and splitting a crate into several units only adds work.
+            // Cargo already builds crates in parallel, so splitting a crate into several codegen units only adds work.
             command.env("CARGO_PROFILE_DEV_CODEGEN_UNITS", "1");
             command.env("CARGO_PROFILE_DEV_BUILD_OVERRIDE_CODEGEN_UNITS", "1");
         }
@@ -153,8 +153,8 @@ pub(crate) fn metadata(root: &Path, arguments: &[&str]) -> Result<Value> {
 fn cargo(root: &Path) -> Command {
     let mut command = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
     command.current_dir(root);
-    // `cargo run` set these for xtask. The build script of `ring` watches them, so it would rerun after every manual
-    // cargo command.
+    // Remove the variables that `cargo run` set for xtask. The build script of `ring` watches them, so it would
+    // otherwise rerun whenever xtask and manual cargo commands alternate.
     for (name, _) in std::env::vars_os() {
         if name.to_str().is_some_and(|name| name.starts_with("CARGO_PKG_") || name.starts_with("CARGO_MANIFEST_")) {
             command.env_remove(name);

@@ -10,7 +10,8 @@ use std::process::{Command, Stdio};
 /// The oldest major version of Node.js that DBOS supports.
 const MIN_NODE_VERSION: u32 = 20;
 
-/// The files to copy: npm's inputs, and the script, because Node.js resolves imports relative to it.
+/// The files to copy: npm's inputs and the DBOS script. Node.js resolves imports relative to the script, so it must be
+/// next to `node_modules`.
 const FILES: [&str; 4] = [".npmrc", "package.json", "package-lock.json", "dbos.mjs"];
 
 /// Returns the folder with the peers' source files.

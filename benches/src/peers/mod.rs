@@ -14,7 +14,7 @@ use crate::{Options, Result};
 use serde::Serialize;
 use std::time::Duration;
 
-/// Pairs of a concurrency and the goal for our throughput, as a multiple of the peer's.
+/// Pairs of a concurrency level and our throughput goal at that level, as a multiple of the peer's throughput.
 const DBOS_GOALS: [(usize, f64); 2] = [(16, 10.0), (128, 30.0)];
 const RESTATE_GOALS: [(usize, f64); 2] = [(16, 10.0), (128, 25.0)];
 

@@ -6,8 +6,8 @@ use std::net::{Ipv4Addr, TcpListener};
 use std::path::Path;
 use std::process::{Child, ChildStdin, ChildStdout, Command, Stdio};
 
-/// A shell script that runs a program, and kills it when the script's stdin closes. The script closes its own output,
-/// so that readers see the end of the stream when the program exits, and no message about the kill.
+/// A shell script that runs a program, and kills it when the script's stdin closes. The script closes its own copy of
+/// the output. Readers therefore see EOF when the program exits, and never see the shell's message about the kill.
 const SUPERVISOR: &str = r#""$@" & process=$!
 exec >/dev/null 2>&1
 read -r word

@@ -51,8 +51,8 @@ impl Restate {
         let mut service = Supervised::new(&self.service, &[], folder.path())?;
         let service_port = service.line()?;
         let [ingress, admin, node] = free_ports()?;
-        // On every start, the server checks GitHub for a newer version, and no setting disables that. Without network
-        // access, `octocrab` logs errors.
+        // On every start, the server checks GitHub for a newer version, and no setting disables that. Silence
+        // `octocrab`, which would log errors without network access.
         let settings = format!(
             "listen-mode = \"tcp\"\nbind-ip = \"127.0.0.1\"\nbind-port = {node}\nlog-filter = \"error,octocrab=off\"\n\
              [ingress]\nbind-port = {ingress}\n[admin]\nbind-port = {admin}\n"

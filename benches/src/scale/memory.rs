@@ -1,7 +1,7 @@
 //! Memory per run, both with a step in flight and while suspended for a signal.
 //!
-//! The measurement runs in a fresh process. Otherwise it would reuse memory that earlier measurements freed, and miss
-//! it.
+//! The measurement runs in a fresh process. Otherwise the runs would reuse memory that earlier measurements freed, and
+//! the result would be too low.
 
 use super::{Database, Figures, Goal, database};
 use crate::report::Spread;

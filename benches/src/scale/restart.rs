@@ -1,6 +1,6 @@
 //! Recovery time: a worker is killed with 10,000 runs in flight, and a new worker finishes them.
 //!
-//! The clock starts after the old leases have expired, because their duration is a setting.
+//! Timing starts after the old leases have expired, because that wait depends only on the configured lease duration.
 
 use super::{Database, Figures, Goal, database};
 use crate::report::Spread;

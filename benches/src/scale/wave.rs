@@ -50,7 +50,8 @@ struct Sleeper {
 }
 
 impl Sleeper {
-    /// Starts a run and records it while it sleeps. Then waits for it to finish, which shows that the copies can too.
+    /// Starts a run and records its stored form while it sleeps. Then waits for the run to finish, which shows that its
+    /// copies can finish too.
     async fn record(engine: &Engine, store: &dyn OperatorStore) -> Result<Sleeper> {
         let run = engine.start(sagas::sleeps()).await?;
         let row = loop {

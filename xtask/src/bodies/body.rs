@@ -1,6 +1,6 @@
 //! Generates a random saga body from steps, bindings, blocks, loops, early returns and branches.
 //!
-//! Most bodies are well-typed, so that the order rules decide whether they compile. The others are discarded.
+//! Most bodies are well-typed, so only the order rules decide whether they compile. Ill-typed bodies are discarded.
 
 use std::fmt::Write as _;
 
@@ -36,7 +36,7 @@ enum ValueKind {
     Flag,
 }
 
-/// Variable names. There are few, so that shadowing is common. The first is also the name of an input.
+/// Variable names. There are few, so that shadowing is common. The first is also the name of a saga parameter.
 const NAMES: [&str; 3] = ["a", "b", "slot"];
 
 /// A body under construction.
@@ -47,7 +47,8 @@ struct Writer<'a> {
     scope: Vec<(&'static str, ValueKind)>,
     /// The number of statements that may still be added.
     remaining: usize,
-    /// `None` outside a loop. Inside one, whether the loop is bounded, so that `continue` cannot make it endless.
+    /// Whether the enclosing loop is bounded, or `None` outside a loop. Only a bounded loop gets a `continue`,
+    /// which could otherwise make the loop endless.
     in_bounded_loop: Option<bool>,
 }
 
@@ -158,7 +159,7 @@ impl Writer<'_> {
         }
     }
 
-    /// Binds the name in a pattern to a result that no step returned, and publishes if that result is `Ok`.
+    /// Uses a pattern to bind `name` to a result that no step returned, and publishes if that result is `Ok`.
     fn pattern(&mut self, name: &str) {
         let (given, condition) = ("Some(Ok::<u64, u64>(1))", format!("{name}.is_ok()"));
         let publish = format!("if {condition} {{ publish_any(cx).await?; return Ok(()); }}");

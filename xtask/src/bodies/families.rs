@@ -9,7 +9,7 @@ const PACKAGE: &str = "saga-generated";
 /// Runs `walks` random schedules for each of `count` families, starting at family number `first`.
 pub(super) fn search(workspace: &Workspace, first: u64, count: u64, walks: u64) -> Result<()> {
     let mut run = workspace.cargo_optimised(&["run", "--quiet", "--package", PACKAGE]);
-    // A schedule spends its time in the engine. Optimizing the sagas, or SQLite, would cost more than it saves.
+    // Simulations mostly run engine code. Optimizing the sagas or SQLite would cost more build time than it saves.
     for package in [PACKAGE, "libsqlite3-sys"] {
         run.args(["--config", &format!("profile.dev.package.{package}.opt-level=0")]);
     }

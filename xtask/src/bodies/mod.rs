@@ -24,7 +24,7 @@ pub(crate) struct Options {
     pub(crate) families: u64,
     /// The number of random schedules per family.
     pub(crate) walks: u64,
-    /// Another checkout, whose library the small bodies use instead of this one.
+    /// The path of another checkout. If set, the small bodies are built against that checkout's library.
     pub(crate) library: Option<PathBuf>,
 }
 
@@ -74,7 +74,7 @@ fn check_order(workspace: &Workspace, options: &Options) -> Result<u64> {
     let folder = workspace.target.join("bodies");
     let library = options.library.as_deref().unwrap_or(&workspace.root);
     let mut remaining = write_package(workspace, &folder, library, options)?;
-    // Some errors are reported only after all others are gone.
+    // rustc reports some errors only after all others are gone, so remove rejected modules until the build passes.
     loop {
         let rejected_modules = rejected_modules(workspace, &folder)?;
         if rejected_modules.is_empty() {

@@ -17,7 +17,8 @@ pub(super) fn links(page: &str) -> Vec<(usize, &str)> {
     found
 }
 
-/// Returns the reason if a link is broken. `book` is the book's source folder. `read` loads a page, or returns `None`.
+/// Returns the reason why a link is broken, if it is. `book` is the book's source folder. `read` loads a page, and
+/// returns `None` if it cannot.
 pub(super) fn check_link(
     page: &Path,
     link: &str,

@@ -1,7 +1,7 @@
 //! Builds and checks the book and the README.
 //!
-//! Pages contain their code snippets, so that they also read well on a git host. Each snippet is a copy from a compiled
-//! file.
+//! Code snippets are copied into the pages, so that the pages also read well on a git host. Each snippet comes from a
+//! file that is compiled.
 
 mod links;
 mod page;

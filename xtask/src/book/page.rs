@@ -47,7 +47,7 @@ pub(super) fn update(page: &str, source: impl Fn(Origin<'_>) -> Result<String, S
             None if marker.len() >= 3 => {
                 let language = trimmed[marker.len()..].split([',', ' ', '{']).next().unwrap_or_default();
                 if language.is_empty() {
-                    // Without this rule, a Rust snippet could bypass the check.
+                    // Without this rule, a Rust snippet could skip the check by omitting its language.
                     problems
                         .push((number, "a code block needs a language (use `text` if nothing else fits)".to_owned()));
                 }

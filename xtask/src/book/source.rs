@@ -4,8 +4,8 @@ use super::page::Origin;
 use crate::workspace::Workspace;
 use std::path::{Path, PathBuf};
 
-/// The folders of a package whose Rust files are compiled by cargo or trybuild (`ui`). A test in `conventions` verifies
-/// this for each file.
+/// The folders of a package whose Rust files are compiled by cargo, or by trybuild in the case of `ui`. A test in
+/// `conventions` verifies that each file really is compiled.
 const COMPILED: &[&str] = &["src", "tests", "examples", "benches", "ui"];
 
 /// Returns the text of a snippet.

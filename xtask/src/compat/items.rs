@@ -20,16 +20,16 @@ impl fmt::Display for BrokenItem {
     }
 }
 
-/// Items that accept more than they did in a release, as pairs of the released and the current line. A textual
-/// comparison cannot tell that one bound implies another.
+/// Items whose bounds have been relaxed since a release, as pairs of the released line and the current line. They must
+/// be listed here, because a textual comparison cannot tell that one bound implies another.
 const WIDENED: &[(&str, &str)] = &[
     (
-        // A step without an environment runs in any. For all other steps, the new bound is the old one.
+        // A step that needs no environment runs in every environment. For other steps, the two bounds are equivalent.
         "impl<S: Step, P: Provides<<S as Step>::Env>> SiteOn<P> for S",
         "impl<S: Step<Lookupsaga_core::__private::FindsEnvironment<<S as Step>::Env, P>>, P: Send + Sync + 'static> SiteOn<P> for S",
     ),
     (
-        // The engine cannot name `Operator`, which implements `Adopter`, as does every pointer to one.
+        // The engine cannot name `Operator`, so it takes an `Adopter`. `Operator` and pointers to it qualify.
         "pub async fn Adoption<'_, P, S>::by(self, &Operator, &str) -> Result<Result<RunId, Answer>, ClientError>",
         "pub async fn Adoption<'_, P, S>::by<O: Adopter>(self, &O, &str) -> Result<Result<RunId, <O as Adopter>::Refusal>, ClientError>",
     ),
@@ -78,7 +78,7 @@ fn resolve_aliases(line: &str, aliases: &BTreeMap<&str, &str>) -> String {
     text
 }
 
-/// Returns whether a released type's path is now an alias of another of our types.
+/// Returns whether the path of a released type has become a type alias for another of our types.
 fn is_alias(released_line: &str, lines: &BTreeSet<&str>, aliases: &BTreeMap<&str, &str>) -> bool {
     let kinds = ["pub struct ", "pub enum ", "pub union "];
     let released_line = released_line.trim_start_matches("#[non_exhaustive] ");

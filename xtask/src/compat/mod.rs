@@ -19,7 +19,7 @@ use std::process::Command;
 /// Maps a crate's name to its public items, one per line.
 type Lists = BTreeMap<String, String>;
 
-/// Runs both checks, and writes the lists of documented items that a new release would promise.
+/// Runs the compatibility check. Also writes the lists of documented items, which a new release would freeze.
 pub(crate) fn run(workspace: &Workspace) -> Result<()> {
     let count = check(workspace).map_err(|failed| failed.message)?;
     let released =
@@ -49,7 +49,7 @@ pub(crate) fn build_commands(workspace: &Workspace) -> Vec<Command> {
     cargo_for_programs(workspace, &["test", "--no-run"]).into_iter().collect()
 }
 
-/// Returns the folders of the releases. The folders of other commits have stored runs but no item lists.
+/// Returns the folders of the releases. Folders of unreleased commits are skipped, because they have no item lists.
 fn releases(workspace: &Workspace) -> Result<Vec<PathBuf>> {
     let mut found = entries(&workspace.root.join(FOLDER))?;
     found.retain(|path| path.join("public").is_dir());
@@ -72,8 +72,8 @@ fn lists(folder: &Path) -> Result<Lists> {
     entries(folder)?.into_iter().map(read).collect()
 }
 
-/// Returns the command that turns rustdoc's JSON into a list. In non-incremental checks, the `build` stage has built
-/// it.
+/// Returns the command that turns rustdoc's JSON into an item list. In non-incremental checks, the `build` stage has
+/// already built the tool.
 fn items_tool(workspace: &Workspace) -> Command {
     if workspace.incremental {
         workspace.cargo(&["run", "--quiet", "--package", ITEMS_TOOL, "--"])
@@ -82,7 +82,7 @@ fn items_tool(workspace: &Workspace) -> Command {
     }
 }
 
-/// Lists `which` items of the current code, `all` or `documented`, in a folder of that name below `target/compat`.
+/// Lists the items of the current code. `which` is `all` or `documented`. The lists go to `target/compat/{which}`.
 fn current_lists(workspace: &Workspace, crates: &BTreeSet<&str>, which: &str) -> Result<Lists> {
     let (json, folder) = (compiler::documentation(workspace)?, workspace.target.join("compat").join(which));
     std::fs::create_dir_all(&folder).map_err(|error| format!("cannot create {}: {error}", folder.display()))?;
@@ -130,8 +130,8 @@ fn cargo_for_programs(workspace: &Workspace, arguments: &[&str]) -> Result<Comma
     overlay::generate(workspace)?;
     let mut command = compiler::cargo(workspace, arguments)?;
     command.args(["--test", "*", "--manifest-path"]).arg(overlay::folder(workspace).join("Cargo.toml"));
-    // Only intermediate files are shared: the frozen examples have the names of the current ones, which the tests may
-    // be running.
+    // Share only the intermediate files. The frozen examples have the same names as the current examples, and would
+    // overwrite binaries that the tests may be running.
     command.env("CARGO_BUILD_BUILD_DIR", &workspace.target).env("CARGO_TARGET_DIR", workspace.target.join("frozen"));
     Ok(command)
 }

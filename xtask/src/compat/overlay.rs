@@ -1,8 +1,8 @@
 //! Generates the workspace in which the frozen programs are built.
 //!
-//! Cargo reuses a crate's build only in a workspace where it has the same relative path and settings. This workspace
-//! therefore has the root manifest with different members, and a symbolic link to each root folder. That avoids
-//! compiling the library twice.
+//! Cargo reuses a crate's build only in a workspace where the crate has the same relative path and settings. The
+//! generated workspace therefore copies the root `Cargo.toml`, changing only its member lists, and symlinks each
+//! top-level directory that contains a member. That avoids compiling the library twice.
 
 use super::{FOLDER, entries};
 use crate::Result;
@@ -36,7 +36,7 @@ fn link(original: &Path, link: &Path) -> Result<()> {
     if link.read_link().is_ok_and(|target| target == original) {
         return Ok(());
     }
-    // The checkout may have moved. If there is no old link, there is nothing to remove.
+    // Replace any old link, because the checkout may have moved. A missing link is not an error.
     let _ = std::fs::remove_file(link);
     symlink(original, link).map_err(|error| format!("cannot create the link {}: {error}", link.display()))
 }
@@ -53,8 +53,8 @@ fn packages_below(root: &Path, folder: &Path) -> Result<Vec<PathBuf>> {
     Ok(packages)
 }
 
-/// Replaces the members of the root manifest. The library crates remain members as path dependencies, but not default
-/// members.
+/// Replaces the members of the root manifest. Cargo still treats the library crates as members, because they are path
+/// dependencies, but they are not default members.
 fn with_members(manifest: &str, members: &[PathBuf]) -> String {
     let line = |line: &str| match line.split_once(" = ") {
         Some(("members", _)) => format!("members = {members:?}\ndefault-members = {members:?}\n"),

@@ -73,7 +73,7 @@ fn check(workspace: &Workspace, folder: &Path, krate: Crate, offline: bool) -> R
 /// Returns the CPU seconds of all child processes that have exited. Linux only, with a resolution of 10 ms.
 fn children_cpu_seconds() -> Option<f64> {
     let stat = std::fs::read_to_string("/proc/self/stat").ok()?;
-    // The program name is in parentheses and may contain spaces. The fields after it are numbered from 3.
+    // Skip the program name, which is in parentheses and may contain spaces. The next field is number 3 in proc(5).
     let fields: Vec<&str> = stat.rsplit_once(')')?.1.split_whitespace().collect();
     let ticks = |number: usize| fields.get(number - 3)?.parse::<f64>().ok();
     Some((ticks(16)? + ticks(17)?) / 100.0)
@@ -84,7 +84,8 @@ fn touch(path: &Path) -> Result<()> {
     touched.map_err(|error| format!("cannot touch {}: {error}", path.display()))
 }
 
-/// Returns the crates in random order, so that position favours none. The standard hasher is randomly seeded.
+/// Returns the crates in random order, so that no crate benefits from its position. The randomness comes from the
+/// standard hasher's seed.
 fn shuffled(crates: &[Crate]) -> Vec<Crate> {
     let random = RandomState::new();
     let mut order = crates.to_vec();

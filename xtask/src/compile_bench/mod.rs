@@ -1,6 +1,6 @@
 //! The compile-time benchmark of the macros.
 //!
-//! The goals are ratios and marginal costs within one run on one machine, so a slow machine does not miss them.
+//! The goals compare measurements from the same run on the same machine, so a slow machine can still meet them.
 
 mod generate;
 mod measure;
@@ -45,7 +45,7 @@ pub(crate) enum Kind {
 }
 
 impl Kind {
-    /// All kinds. After `Reference`, each adds a macro to the previous one.
+    /// All kinds. From `Plain` onwards, each kind uses one more of our macros than the previous kind.
     pub(crate) const ALL: [Kind; 4] = [Kind::Reference, Kind::Plain, Kind::Steps, Kind::Sagas];
 }
 

@@ -8,8 +8,8 @@ use std::fmt;
 
 /// The maximum cost of `#[saga]` relative to `#[step]` alone. Its control-flow analysis and order checks may add 10%.
 const MAX_SAGAS_TO_STEPS: f64 = 1.10;
-/// The maximum milliseconds that the macros of a three-step saga may add to `cargo check`, on a machine where one more
-/// reference saga takes [`REFERENCE_MS`]. The limit scales with the measured cost of the reference.
+/// The maximum time in milliseconds that the macros of a three-step saga may add to `cargo check`. The limit applies to
+/// a machine on which each reference saga costs [`REFERENCE_MS`], and scales with the measured reference cost.
 const MAX_ADDED_MS: f64 = 15.0;
 const REFERENCE_MS: f64 = 14.5;
 

@@ -46,7 +46,7 @@ fn files_of<'a>(targets: impl Iterator<Item = &'a Value>) -> BTreeSet<PathBuf> {
     files
 }
 
-/// A target without tests sets `test = false` to save a build. A test that is later added to it would never run.
+/// A target without tests sets `test = false` to save a build. Any test added to that target would never run.
 #[test]
 fn no_test_is_in_a_target_that_is_not_tested() {
     let metadata = metadata(&root().unwrap(), &["--no-deps"]).unwrap();

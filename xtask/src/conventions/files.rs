@@ -6,7 +6,7 @@ use std::path::Path;
 /// The maximum length of a Rust file. A longer file usually has more than one responsibility.
 const MAX_LINES: usize = 600;
 
-/// Machine-specific folders. They are split so that this file passes its own check.
+/// Machine-specific folders. Each path is split into fragments, so that this file passes its own check.
 const MACHINE_FOLDERS: &[&[&str]] = &[&["/", "work/"], &["/", "root/"], &["/", "tmp/"], &["/", "home/"]];
 
 /// Returns whether a file is a compiler test case or a recorded expansion, whose exact text is the test.

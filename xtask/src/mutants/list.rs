@@ -6,7 +6,7 @@
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Mutant {
     pub(super) name: &'static str,
-    /// The saga of `tests/mutants` to explore first, because it exposes the fault. A wrong choice only costs time.
+    /// The saga in `tests/mutants` that should expose the fault. It is tried first. A wrong choice only costs time.
     pub(super) saga: &'static str,
     /// A one-sentence description of the fault.
     pub(super) breaks: &'static str,
@@ -243,7 +243,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
         right: "ValueKind::Withdrawal => {",
         wrong: "ValueKind::Withdrawal if !MUTANT => {",
     },
-    // The faults below show only where features meet, in an exploration with `.everything()`.
+    // The faults below appear only when features interact, which needs an exploration with `.everything()`.
     Mutant {
         name: "missing_effect_stays_in_child",
         saga: "prepaid",

@@ -1,7 +1,7 @@
 //! Mutation testing of the simulator: it must find each bug that is injected into the library.
 //!
-//! A mutant is caught if the simulations in `tests/mutants` finish and report a violation. They must report none for
-//! the unmodified library.
+//! A mutant is caught if the simulations in `tests/mutants` finish and report a violation. For the unmodified library,
+//! they must report no violation.
 
 mod copy;
 mod list;
@@ -18,8 +18,8 @@ use std::time::{Duration, Instant};
 
 const PACKAGE: &str = "saga-mutants";
 
-/// Longer than all simulations of the unmodified library take on a slow machine. A timeout does not count as catching a
-/// mutant, because the simulator has to report the bug.
+/// The time limit per mutant. It exceeds the time of all simulations of the unmodified library on a slow machine. A
+/// timeout does not count as catching a mutant, because the simulator has to report the bug.
 const TIMEOUT: Duration = Duration::from_secs(120);
 
 /// The unmodified library runs about 9,000 schedules. Far fewer would mean that the simulator skips some.
