@@ -6,9 +6,9 @@ use std::process::Command;
 /// The flags with which trybuild compiles the cases.
 const FLAGS: &[&str] = &["--cfg", "trybuild", "--verbose", "-A", "dead_code", "--diagnostic-width=140"];
 
-/// Trybuild first checks the dependencies without the last flag, so cargo would check them all twice. This variable
-/// overrides the flags of both passes. Setting a variable in the current process requires `unsafe`, so the test
-/// re-executes itself.
+/// The variable that forces the same flags on both of trybuild's passes. By default the first pass omits the last flag,
+/// so cargo would check all dependencies twice. Setting a variable in the current process requires `unsafe`, so the
+/// test re-executes itself with the variable set.
 const OVERRIDE: &str = "CARGO_ENCODED_RUSTFLAGS";
 
 #[test]
@@ -17,9 +17,9 @@ fn invalid_programs_fail_with_the_expected_errors() {
     if std::env::var(OVERRIDE).is_ok_and(|set| set == flags) {
         trybuild::TestCases::new().compile_fail("ui/fail/*.rs");
     } else {
-        // The same arguments select this test again, and keep a filter such as `trybuild=limit_`.
+        // Passing on this process's arguments selects this test again, and keeps a filter such as `trybuild=limit_`.
         let mut command = Command::new("nice");
-        // Other tests poll while they wait, so delaying them would cost processor time.
+        // Compile at low priority. Other tests poll while they wait, so slowing them down would waste CPU time.
         command.args(["-n", "10"]).arg(std::env::current_exe().unwrap());
         // The cases are never linked, so SQLite need not be compiled.
         command.env("LIBSQLITE3_SYS_USE_PKG_CONFIG", "1");

@@ -1,4 +1,4 @@
-//! Charges with amounts: one is held, two are in doubt, and the larger of those needs a second person.
+//! Three charges with amounts: one succeeds and two are in doubt. Compensating the largest needs a second operator.
 
 use book_snippets::{Act, Gateway, GatewayError, operator, settings, wait_for_state};
 use std::error::Error;

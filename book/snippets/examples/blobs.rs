@@ -75,7 +75,7 @@ mod tests {
 
     #[test]
     fn blobs_and_large_payloads_survive_faults() {
-        // With this threshold, even the reference to the blob is a large payload.
+        // With a threshold of 20 bytes, even the reference to the blob counts as a large payload.
         let summary = explore(|| monthly_export(3)).blobs(20).prove();
         assert!(summary.ends.contains_key("completed, there: nothing"), "{summary}");
     }

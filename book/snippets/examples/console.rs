@@ -1,4 +1,4 @@
-//! The console, mounted behind an application's login and served with tokens.
+//! Two ways to serve the console: behind an application's own authentication, and standalone with tokens.
 
 use axum::Router;
 use axum::extract::Request;
@@ -21,7 +21,7 @@ fn application(store: Arc<dyn OperatorStore>) -> Router {
     Router::new().nest("/ops", console.router()).layer(from_fn(your_login))
 }
 
-/// Your own login middleware. It adds a `Principal` to the requests of operators.
+/// Your own authentication middleware. It adds a `Principal` to the requests of operators.
 async fn your_login(mut request: Request, next: Next) -> Response {
     if let Some(user) = your_user(&request) {
         let actor = Actor { id: user.to_owned(), name: user.to_owned(), kind: ActorKind::Person };
@@ -37,7 +37,7 @@ fn your_user(request: &Request) -> Option<&'static str> {
 }
 
 // ANCHOR: serve
-/// Serves the console by itself. `people` is the content of the token file.
+/// Serves the console standalone. `people` is the content of the token file.
 async fn serve(store: Arc<dyn OperatorStore>, people: &str, listener: TcpListener) -> Result<(), Box<dyn Error>> {
     let served = Served::new(OperatorClient::new(store), People::read(people)?);
     served.serve(listener, async { drop(tokio::signal::ctrl_c().await) }).await?;

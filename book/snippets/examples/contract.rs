@@ -28,7 +28,7 @@ pub async fn release(
 // ANCHOR_END: compensable
 
 // ANCHOR: needs_output
-/// `refund` needs the ID of the payment, so the engine must look up a lost reply first.
+/// `refund` needs the payment's ID. If the reply is lost, the engine must look up that ID before it can undo the step.
 #[step(compensable(undo = refund, needs = output), verifiable(check = find_payment), idempotent(key))]
 pub async fn charge(cx: &StepCx<Gateway>, cents: u64) -> Result<u64, GatewayError> {
     cx.env().post("charge", cx.key(), &format!("{cents} cents")).await
@@ -88,7 +88,7 @@ pub struct Mailer {
     pub unread: u64,
 }
 
-/// The environment of an engine. Each field serves the steps whose context is `StepCx<ItsType>`.
+/// The environment of an engine. A step that takes `StepCx<T>` gets the field of type `T`.
 #[derive(Environment)]
 pub struct Services {
     pub gateway: Gateway,

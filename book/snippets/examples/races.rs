@@ -30,7 +30,7 @@ pub async fn invoice(cx: &mut Saga, cents: u64) -> Result<Paid, Refusal> {
     first!(
         cx,
         {
-            // Retries a declined card daily. With `?`, its error would end the race.
+            // Retries a declined card daily. Propagating the error with `?` would end the race.
             while charge_card(cx, cents).await.is_err() {
                 sleep(cx, days(1)).await;
             }

@@ -12,7 +12,7 @@ pub enum Progress {
     Over,
 }
 
-/// The answer is the new total of nights, or an error message.
+/// A request for more nights. The answer is the new total of nights, or an error message.
 #[derive(Debug, Serialize, Deserialize, Signal)]
 #[signal(answer = Result<u32, String>)]
 pub struct Extend {

@@ -103,7 +103,7 @@ mod finding {
         let exploration = || explore(hold).environment(|world| Airline::Simulated(world.clone()));
         let finding = exploration().run().unwrap_err();
         let page = include_str!("../../src/testing.md");
-        // The location line differs, because it points into this file.
+        // Skip the line with the source location: here it points into this file, so it differs from the book's.
         let shown = |line: &str| line.starts_with("  --> ") || page.contains(line);
         assert!(finding.to_string().lines().all(shown), "the page does not show this finding:\n{finding}");
         let again = exploration().replay(&finding.schedule).unwrap_err();

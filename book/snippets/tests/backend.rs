@@ -1,4 +1,4 @@
-//! A minimal backend in a kernel, and the conformance suite as the backend's author runs it.
+//! A minimal backend wrapped in a `Kernel`, and the test that runs the conformance suite on it.
 
 // ANCHOR: backend
 use std::time::Duration;
@@ -6,7 +6,7 @@ use typed_sagas::Timestamp;
 use typed_sagas::store::backend::{Backend, Job, JobOutput, Kernel, MemoryBackend, Mutation, Query, Rows};
 use typed_sagas::store::{Claim, Claimed, Lease, Refused, StoreFuture, WorkerId};
 
-/// Delegates to the memory backend. Yours holds a connection pool, and runs SQL in each method.
+/// Delegates to the memory backend. A real backend holds a connection pool, and runs SQL in each method.
 struct MyBackend(MemoryBackend);
 
 impl Backend for MyBackend {

@@ -1,4 +1,4 @@
-//! The conformance suite as the author of a direct `Store` implementation runs it, here on the memory store.
+//! Shows how to run the conformance suite on a type that implements `Store` directly, here the memory store.
 
 use typed_sagas::{
     store::conformance::{Fresh, run},

@@ -45,8 +45,8 @@ pub async fn reserve_slot(cx: &StepCx<Gateway>, submission: &Submission) -> Resu
     cx.env().reserve(cx.key(), submission).await
 }
 
-/// Releases the slot. This is safe even if the reserve never arrived, which is possible when its outcome is unknown:
-/// the gateway then refuses the reserve if it arrives later.
+/// Releases the slot. If the outcome of `reserve_slot` is unknown, its request may not have arrived. The release is
+/// still safe, because the gateway refuses that request if it arrives later.
 ///
 /// # Errors
 /// Returns the gateway's error.

@@ -38,7 +38,7 @@ async fn an_editor_approves_one_submission_and_rejects_another() {
     );
     assert!(office.has_audit_record(&["edda", "I read it twice"]).await);
 
-    // A rejection without a reason is not sent, and the form keeps its input.
+    // The console refuses a rejection that has no reason, and keeps what the editor typed in the form.
     open_review(&browser, ferns.run()).await;
     browser.click("#answer [value=Reject]").await;
     browser.wait_for_text("The author reads this.").await;

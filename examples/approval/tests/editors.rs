@@ -1,5 +1,5 @@
-//! Tests that editors can answer with the `saga` command and with the example's own, including for runs that started
-//! before the signal had `ask`.
+//! Tests that editors can answer with the `saga` CLI and with the example's CLI. This includes runs that started before
+//! `ask` was added to the signal.
 
 use crate::gateway_process::submission;
 use crate::office::{DECISION_TIMEOUT, Office, wait_for_outcome};
@@ -10,7 +10,7 @@ use std::process::ExitCode;
 use typed_sagas::decide::State;
 use typed_sagas::{Engine, RunOutcome};
 
-/// Runs the `saga` command on the store of the office.
+/// Runs the `saga` command on the fixture's store.
 async fn saga(office: &Office, line: &str) -> ExitCode {
     let mut arguments = vec!["saga".into(), "--yes".into(), "--store".into(), office.store.clone().into_os_string()];
     arguments.extend(line.split(' ').map(OsString::from));

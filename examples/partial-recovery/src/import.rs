@@ -20,7 +20,7 @@ pub async fn cancel_order(cx: &UndoCx<Services>, record: &Record, _made: Made<'_
 
 // ANCHOR: register
 /// Registers the customer. The registry does not deduplicate requests, so the engine never retries an unknown outcome.
-/// A false registration costs a fine, so two people must agree on an outcome that could not be verified.
+/// A false registration incurs a fine, so two operators must agree on an outcome that the check could not determine.
 #[step(
     compensable(undo = deregister, needs = output),
     verifiable(check = find_registration, settle = "10ms", retry(times = 2, base = "10ms")),

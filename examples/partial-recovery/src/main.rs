@@ -1,4 +1,4 @@
-//! A demo of an operator's morning after an import and a billing run have lost replies:
+//! A demo in which operators resolve the unknown outcomes that an import and a billing run left overnight:
 //! `cargo run -p partial-recovery`. With `-- --console`, you resolve the reviews yourself in the console.
 //!
 //! `partial-recovery saga ..` runs the `saga` command, which the demo's scripts use.
@@ -18,8 +18,12 @@ use typed_sagas::journal::Reason;
 use typed_sagas::store::{OperatorStore, Page, ReviewFilter, RunFilter};
 use typed_sagas::{Amount, Engine, RunOutcome, Settings, SqliteStore, decide::State};
 
-/// The script for the import. A line is a comment (`#`), a command (`$`), the preceding command's exit status if it is
-/// not 0 (`=`), or an external event (`!`).
+/// The script for the import. The first character of a line gives its kind:
+///
+/// - `#`: a comment
+/// - `$`: a command
+/// - `=`: the expected exit status of the preceding command, if it is not 0
+/// - `!`: an external event
 const MORNING: &str = include_str!("morning.txt");
 
 /// The script for the invoices, in the same format.

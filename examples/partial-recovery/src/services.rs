@@ -101,8 +101,8 @@ impl Services {
     /// Registers a customer. The registry has no idempotency keys, so each request counts as a registration.
     ///
     /// # Errors
-    /// Fails if the tax number is invalid, or if the reply is lost. In that case the request may or may not have
-    /// arrived.
+    /// Fails if the tax number is invalid, or if no reply arrives. Without a reply, the customer may or may not be
+    /// registered.
     pub fn register(&self, record: &Record) -> Result<String, ServiceError> {
         let mut books = self.books();
         if record.tax_number.len() != 9 {

@@ -1,7 +1,7 @@
 //! The payment service and its client.
 //!
 //! The service honours the `Idempotency-Key` header. It can lose replies, decline charges, and be busy or slow. The
-//! client maps each response to the class of [`PaymentError`] that it proves.
+//! client classifies each failure as a [`PaymentError`], by what the response proves about the effect.
 
 use crate::shop::PAYMENTS;
 use axum::Router;

@@ -3,7 +3,7 @@
 use sqlx::{Connection, Executor, PgConnection};
 use typed_sagas::postgres::Participant;
 
-/// The initial stock, which is less than the demo orders.
+/// The initial stock. It is too small for all of the demo's orders.
 pub const STOCK: i64 = 1_100;
 
 /// The schema in which the kitchen records the messages that it has processed.

@@ -117,7 +117,7 @@ pub async fn run(orders: u32, cluster: bool) -> ShowResult<ExitCode> {
     Ok(if mismatches == 0 { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }
 
-/// Acts as an operator, who retries the runs that opened a review because their workers were killed too often.
+/// Acts as an operator: retries each run that is in review because its workers were killed too often.
 async fn operate(client: Client) {
     loop {
         let reviews = client.store().reviews(true, Page::first(100)).await.unwrap_or_default();

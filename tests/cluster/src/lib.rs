@@ -50,7 +50,8 @@ impl Server {
         let mut shell = as_user(Path::new("/bin/sh"));
         shell.args(["-c", SUPERVISOR, "sh"]).arg(program).args(arguments);
         shell.env("LOG", folder.join("log")).env("FOLDER", folder).current_dir(folder);
-        // The shell would report the killed server, and would keep a test's output pipes open after the test ends.
+        // Discard the shell's output. Otherwise the shell would print a message when the server is killed, and would
+        // keep a test's output pipes open after the test ends.
         shell.stdout(Stdio::null()).stderr(Stdio::null());
         let mut shell = shell.stdin(Stdio::piped()).spawn().map_err(|error| format!("/bin/sh: {error}"))?;
         let stdin = shell.stdin.take();
@@ -334,14 +335,14 @@ impl Cluster {
 
 impl Drop for Cluster {
     fn drop(&mut self) {
-        // SIGKILL would leak the shared memory segment until reboot, and the kernel allows only 4,096 segments by
-        // default.
+        // Use `quit`, because SIGKILL would leak the shared memory segment until reboot. By default the kernel allows
+        // only 4,096 segments.
         self.stop("quit");
     }
 }
 
-/// Finds a server program in `PATH` or `/usr/sbin`, which Debian adds only to root's `PATH`. `name` is also its
-/// package.
+/// Finds a server program in `PATH` or in `/usr/sbin`, which Debian adds only to root's `PATH`. The error message
+/// assumes that the Debian package has the same name as the program.
 fn server_program(name: &str) -> Result<PathBuf, String> {
     let path = std::env::var_os("PATH").unwrap_or_default();
     let candidates = std::env::split_paths(&path).chain([Path::new("/usr/sbin").to_owned()]);
@@ -405,7 +406,7 @@ fn folder() -> Result<tempfile::TempDir, String> {
     Ok(folder)
 }
 
-/// Returns the user and group IDs for the server if this process runs as root, because PostgreSQL refuses to.
+/// Returns the user and group IDs for the server if this process runs as root. PostgreSQL refuses to run as root.
 fn unprivileged() -> Option<(u32, u32)> {
     let status = fs::read_to_string("/proc/self/status").ok()?;
     let is_root = status.lines().any(|line| line.starts_with("Uid:") && line.split_whitespace().nth(1) == Some("0"));

@@ -4,15 +4,16 @@ use std::hash::{BuildHasher as _, RandomState};
 use std::net::{Ipv4Addr, TcpListener, UdpSocket};
 use std::ops::Range;
 
-/// Below the ephemeral range, which the system uses for outgoing connections and for listeners on port 0.
+/// The ports to choose from. They are below the ephemeral range, which the system uses for outgoing connections and for
+/// listeners on port 0.
 const PORTS: Range<u16> = 20_000..30_000;
 
 /// A free local TCP port. No other test can reserve it until this value is dropped.
 #[derive(Debug)]
 pub struct Port {
     number: u16,
-    /// The UDP port with the same number acts as the lock. It does not block the server, and is released when this
-    /// process exits.
+    /// A UDP socket on the same port number, which acts as the lock. The server can still bind the TCP port, and the OS
+    /// releases the lock when this process exits.
     _lock: UdpSocket,
 }
 

@@ -5,8 +5,8 @@ use std::time::{Duration, Instant};
 
 /// A primary, its synchronous standby, and a third server that replicates from that standby.
 ///
-/// The primary waits for the one standby that will be promoted. With `ANY 1`, the other standby could still acknowledge
-/// commits of the old primary.
+/// The primary's commits wait for one named standby, which is the one that a failover promotes. With `ANY 1`, the other
+/// standby could still acknowledge the old primary's commits after the failover.
 #[derive(Debug)]
 pub struct Replicated {
     /// The primary, the synchronous standby and the third server.

@@ -1,4 +1,5 @@
-//! A cache of `initdb`'s output. It is an archive next to the current executable, which later servers only unpack.
+//! A cache of `initdb`'s output: an archive next to the current executable. Later servers unpack the archive instead of
+//! running `initdb`.
 
 use std::fs::File;
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};

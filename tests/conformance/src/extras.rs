@@ -67,7 +67,7 @@ async fn transactional_step(store: &PgStore) -> Outcome<()> {
 }
 
 async fn notifications(store: &PgStore, other: &PgStore) -> Outcome<()> {
-    // Twice, because a store also wakes once when it starts listening.
+    // Test twice: a store also reports a change when it starts listening, so the first wake-up proves nothing.
     for key in ["first", "second"] {
         let changed = other.changed();
         store.commit(vec![Write::Create(requests::new_run(key))]).await?;

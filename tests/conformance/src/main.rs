@@ -16,7 +16,7 @@ use std::time::Duration;
 
 type Outcome<T> = Result<T, Box<dyn Error + Send + Sync>>;
 
-/// Generous, because a distributed database can be slow to create tables.
+/// A generous timeout, because a distributed database can be slow to create tables.
 const TIMEOUT: Duration = Duration::from_secs(300);
 
 #[derive(Clone, Copy)]

@@ -1,4 +1,4 @@
-//! Checks of each class's guarantees against the ledger.
+//! Checks that the ledger matches what each class of step guarantees.
 
 use crate::ledger::{Count, Ledger};
 use crate::sagas::{CLASSES, Plan, start_run};

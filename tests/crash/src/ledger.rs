@@ -49,7 +49,7 @@ pub struct Request {
 /// How an undo identifies its effect.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum UndoTarget {
-    /// By the request's key. If the effect does not exist yet, the key is barred so that it cannot apply later.
+    /// By the request's key. If the effect does not exist yet, the ledger rejects any later request with that key.
     ByKey,
     /// By the number that the step returned.
     ByNumber(u64),
@@ -97,7 +97,8 @@ impl Ledger {
         Ok(Ledger(connection))
     }
 
-    /// Starts a transaction and returns it with whether the request's fence is current. If it is, records the request.
+    /// Starts a transaction, and records the request if its fence is current. Returns the transaction, and whether the
+    /// fence is current.
     fn receive(&mut self, request: &Request, phase: &str) -> rusqlite::Result<(Transaction<'_>, bool)> {
         let transaction = self.0.transaction_with_behavior(TransactionBehavior::Immediate)?;
         let epoch = i64::try_from(request.epoch).unwrap_or(i64::MAX);
@@ -174,7 +175,7 @@ impl Ledger {
     /// # Errors
     /// Returns an error if SQLite fails.
     pub fn look_up(&mut self, request: &Request) -> rusqlite::Result<Response> {
-        // A lookup also advances the fence, so that a request which a stale worker sends after it cannot apply.
+        // A lookup also advances the fence. Otherwise a stale worker could still apply the effect after the lookup.
         let (transaction, current) = self.receive(request, "check")?;
         let found = find(&transaction, request)?;
         transaction.commit()?;

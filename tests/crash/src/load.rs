@@ -22,10 +22,10 @@ pub type Outcome<T> = Result<T, Box<dyn Error + Send + Sync>>;
 /// The time between the starts of two runs, and between polls.
 const INTERVAL: Duration = Duration::from_millis(40);
 
-/// Delays before and after each effect, so that a fault interrupts attempts both with and without an effect.
+/// Delays before and after each effect, so that faults interrupt some attempts before their effect and some after it.
 const SLOW: &str = "--concurrency 32 --slow *=80 --slow after:*=80 --slow undo:*=80";
 
-/// How long workers may take to start, and the last runs to end.
+/// The timeout for the workers to start, and for the last runs to end.
 const TIMEOUT: Duration = Duration::from_secs(150);
 
 /// A running load.
@@ -59,7 +59,7 @@ pub struct Verdict {
     pub lost: usize,
     /// A description of each run that violated the guarantees of its class.
     pub violations: Vec<String>,
-    /// The number of runs in which an attempt was lost with its lease, or retried.
+    /// The number of runs in which an attempt failed, was retried, or was lost when its worker lost the lease.
     pub attempts_lost: usize,
     /// The number of runs that one worker took over from another.
     pub taken_over: u64,

@@ -106,7 +106,7 @@ pub async fn sleeping(cx: &mut Saga, plan: Plan) -> Result<u64, Refusal> {
     Ok(slot.into_inner())
 }
 
-/// The step under test comes after a child of class `verified`, and is undone before it.
+/// Runs a child of class `verified`, then the step under test. An unwind undoes the step before the child.
 #[saga(version = 1, owner = "support", deadline = "1h")]
 pub async fn family(cx: &mut Saga, plan: Plan) -> Result<u64, Refusal> {
     let child_plan = Plan { item: format!("{} of the child", plan.item), refuse: false };
@@ -143,7 +143,7 @@ pub async fn child_of(client: &Client, parent: RunId) -> Result<Option<RunId>, C
 
 macro_rules! classes {
     ($($saga:ident: $step:literal),* $(,)?) => {
-        /// Each class as the name of its saga and the name of its step under test.
+        /// The name of each class's saga, and the name of the step under test in that saga.
         pub const CLASSES: &[(&str, &str)] = &[$((stringify!($saga), $step)),*];
 
         /// Registers the sagas of all classes.

@@ -5,11 +5,13 @@ use crate::support::{Fixture, journal, review, settled, was_killed};
 use saga_crash::sagas::{Plan, start_run};
 use std::time::Duration;
 
-/// The undo attempts that `reserve` declares. A lost attempt does not count: it is retried at once and counted as lost.
+/// The limit on undo attempts that `reserve` declares. An attempt that is lost in a kill is retried at once, and does
+/// not count towards this limit.
 const UNDO_ATTEMPTS: usize = 8;
 const UNDO_DOWN: &[&str] = &["--lease", "400", "--undo-down", "reserve"];
 
-/// Kills a worker whose undo fails at `point`, and resumes the run on a second worker. Its undo succeeds if `healed`.
+/// Runs a worker on which the undo fails, and kills it at `point`. A second worker then resumes the run. If `healed` is
+/// set, the undo succeeds on the second worker.
 async fn kill_at(point: &str, healed: bool) -> (Fixture, saga_core::RunId, Option<String>) {
     let fixture = Fixture::new();
     let client = fixture.sqlite_client();

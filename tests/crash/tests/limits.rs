@@ -1,8 +1,8 @@
 //! Limits and `alone` hold across worker processes on a real store, even when a worker is killed while it holds
 //! permits.
 //!
-//! A folder stands in for the remote service, a bank. A request locks one of its counter files while it is served, and
-//! the OS releases the locks of a killed process.
+//! A folder stands in for the remote service, a bank. Each counter of the bank is a file, which a request locks while
+//! it is served. The OS releases the locks of a killed process.
 
 use saga_cluster::Cluster;
 use saga_core::store::Store;

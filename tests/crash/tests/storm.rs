@@ -1,6 +1,6 @@
 //! A storm of random faults while workers compete for the runs of one store.
 //!
-//! Workers are killed and restarted, paused for longer than their lease, or disconnected for as long. On PostgreSQL the
+//! Workers are killed and restarted, or are paused or disconnected for longer than their lease. On PostgreSQL the
 //! server also crashes, and each worker's clock is skewed by up to ten minutes. After the storm, every run must have
 //! ended or opened a review, as its class guarantees.
 //!
@@ -20,7 +20,7 @@ use std::process::Command;
 use std::time::{Duration, Instant};
 
 const RUNS_PER_SECOND: u64 = 14;
-/// Delays before and after each effect, so that kills interrupt attempts both with and without an effect.
+/// Delays before and after each effect, so that kills interrupt some attempts before their effect and some after it.
 const WORKER: &[&str] =
     &["--lease", "500", "--concurrency", "12", "--slow", "*=30", "--slow", "after:*=60", "--slow", "undo:*=30"];
 
@@ -56,7 +56,7 @@ async fn two_workers_on_sqlite_survive_the_storm() {
     storm(Fixture::new(), 2, 0).await;
 }
 
-/// Without this, the storm would not test clock skew.
+/// If `set_clock` had no effect, the storm would pass without testing clock skew.
 #[test]
 fn set_clock_skews_the_clock_of_a_process() {
     let mut date = Command::new("date");
@@ -161,7 +161,7 @@ async fn storm(mut fixture: Fixture, worker_count: usize, crashes: u32) {
                 }
             }
         }
-        // Remove the killed workers: only their `next_fault` is still in the past.
+        // Remove the killed workers. They are the only ones whose `next_fault` is still in the past.
         workers.retain(|target| target.next_fault > Instant::now());
         if let Some(server) = fixture.server.as_mut().filter(|_| crashed < crashes)
             && storm_start.elapsed() > duration * (crashed + 1) / (crashes + 1)

@@ -165,8 +165,8 @@ impl FakeRemote {
         self.state().shows_after.insert(step, lag);
     }
 
-    /// Handles a request. A positive `effect` applies an effect under `key`. Any other value undoes the effect whose
-    /// key is `key` without its `:undo` suffix.
+    /// Handles a request. If `effect` is positive, applies an effect under `key`. Otherwise undoes an effect, whose key
+    /// is `key` without the `:undo` suffix.
     ///
     /// # Errors
     /// Returns the error that the step's [`Act`] specifies.

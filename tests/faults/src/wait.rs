@@ -8,8 +8,8 @@ pub fn poll_interval(waited: Duration) -> Duration {
     (waited / 10).clamp(Duration::from_millis(10), Duration::from_millis(100))
 }
 
-/// Polls an `Option` expression until it is `Some`, and returns its value. Panics after 30 seconds, or after
-/// `seconds = N`, which may be followed by a message.
+/// Polls an `Option` expression until it is `Some`, and returns its value. Panics after 30 seconds. Pass `seconds = N`
+/// to change the timeout, optionally followed by a panic message.
 #[macro_export]
 macro_rules! wait_for {
     ($found:expr) => { $crate::wait_for!($found, seconds = 30) };

@@ -3,8 +3,8 @@
 use saga_core::decide::RunSummary;
 use saga_core::store::{Append, Due, LeaseAction, NewEntry, RunRow, Write};
 
-/// Builds a write that appends any entry to a run claimed with `fence`, and releases the run. It keeps the run's
-/// summary.
+/// Builds a write that appends `entry` to a run that was claimed with `fence`, and releases the run. The entry is not
+/// validated, and the run's summary is copied from `row`.
 pub fn append_entry(row: RunRow, fence: u64, entry: NewEntry) -> Write {
     let RunRow { run, length, state, step, why, error, past_pivot, .. } = row;
     Write::Append(Append {

@@ -1,8 +1,10 @@
 //! The grammar of a random family of sagas.
 //!
-//! Each family compiles by construction: [`Context`] tracks what the order rules allow. Each is also correct, so any
-//! finding is a bug in the engine or the simulator. In particular, an error from a part or from branches always ends
-//! the body or an `undo_on_error!` block, and all runs acquire their `alone` keys in the same order.
+//! Each family compiles by construction: [`Context`] tracks what the order rules allow. Each family is also correct, so
+//! any finding is a bug in the engine or the simulator. Two rules in particular keep it correct:
+//!
+//! - An error from a part or from concurrent branches always ends the body or an `undo_on_error!` block.
+//! - All runs acquire their `alone` keys in the same order.
 
 use crate::random::Random;
 use crate::source::{Family, Function, Kind, Lines, Versions};
@@ -18,7 +20,7 @@ struct Context {
     past_pivot: bool,
     /// Whether this point is in a branch that can lose a race, in this run or an ancestor.
     can_lose: bool,
-    /// Whether this run and all its ancestors have a deadline, which `until` needs.
+    /// Whether this run and all its ancestors have a deadline. A step that declares `until` requires one.
     has_deadline: bool,
     in_part: bool,
     in_loop: bool,
@@ -54,7 +56,8 @@ struct Body {
     versions: Versions,
     has_two_versions: bool,
     evidence: Vec<Evidence>,
-    /// Whether the branch has a call that is undone if it loses. If so, it may not show state or answer a request.
+    /// Whether the current branch has a call that is undone if the branch loses its race. Such a branch may not show
+    /// state or answer a request.
     has_undo: bool,
 }
 
@@ -168,7 +171,8 @@ impl Writer<'_> {
             self.wait(&mut body, context);
         }
         if has_two_versions && self.random.one_in(2) {
-            // Open runs make these calls too. A child must not gain a pivot, because its parent relies on undoing it.
+            // Runs that are open during the deploy also make these new calls. A child must not gain a pivot, because
+            // its parent relies on being able to undo it.
             body.versions = Versions::New;
             let gains_pivot = role == Role::Root && !has_pivot && self.random.one_in(2);
             context = self.sequence(&mut body, Context { may_differ: false, ..context }, 1, gains_pivot);
@@ -251,8 +255,8 @@ impl Writer<'_> {
                 self.fallible(body, context, &format!("child(cx, {start}).await"));
             }
             21 | 22 if may_start && !context.can_lose => {
-                // Before its pivot the starting run may still be undone, and an irreversible effect must not outlive
-                // that.
+                // The starting run may still be undone before its pivot, but a detached run is not undone with it. The
+                // detached run may therefore have a pivot only if the starting run is past its own.
                 let has_pivot = context.past_pivot && self.random.one_in(2);
                 let start = self.start(body, Role::Detached, context, has_pivot);
                 body.line(&format!("start_detached(cx, {start}).await;"));
@@ -423,7 +427,7 @@ impl Writer<'_> {
     fn branch(&mut self, body: &mut Body, context: Context) {
         let (context, first) = (Context { owned_from: body.evidence.len(), ..context }, body.lines.len());
         self.block(body, context);
-        // `continues` refuses to add calls to a branch that had none.
+        // `continues` rejects a new version that adds calls to an empty branch, so give both versions a call.
         if context.may_differ && body.lines[first..].iter().all(|(versions, _)| *versions == Versions::New) {
             body.scope(|body| self.step(body, Context { may_differ: false, ..context }));
         }

@@ -17,8 +17,8 @@ use std::error::Error;
 use std::fs;
 use std::path::PathBuf;
 
-/// The first number and the count of the families in an ordinary test run. A test checks that they contain every
-/// construct.
+/// The families in an ordinary test run: the number of the first one, and how many there are. A test checks that they
+/// contain every construct.
 const QUICK: (u64, u64) = (482, 14);
 
 /// This many consecutive families share their steps, which saves compile time.

@@ -2,7 +2,7 @@
 
 use crate::steps::{Class, Step, Takes};
 
-/// The versions of a saga that have a line or a property.
+/// The versions of a saga in which a line or a property appears.
 #[derive(Clone, Copy, PartialEq)]
 pub(crate) enum Versions {
     Both,
@@ -78,7 +78,8 @@ impl Family<'_> {
         let old: String = old.map(|function| self.function(function, Versions::Old)).collect();
         if !old.is_empty() {
             let indented: String = old.trim_end().lines().map(|line| format!("    {line}\n")).collect();
-            // With a glob, the names that both versions have would be ambiguous in the expansion of `#[saga]`.
+            // Import by name: with a glob import, names that exist in both versions would be ambiguous in the expansion
+            // of `#[saga]`.
             let shared = self.functions.iter().filter(|function| !function.has_two_versions());
             let shared: String = shared.map(|function| format!(", {}", function.name)).collect();
             source += &format!("pub mod v1 {{\n    use super::{{steps::*{shared}}};\n\n{indented}}}\n\n");

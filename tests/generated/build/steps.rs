@@ -111,8 +111,8 @@ fn step(random: &mut Random, earlier: &[Step], takes: Option<Takes>) -> Step {
         Class::ReadOnly => "read_only".to_owned(),
     }];
     if is_verifiable {
-        // Without a settle window, the simulator correctly reports that a lagging lookup doubles an effect without a
-        // key.
+        // A step that is not idempotent needs a settle window. Otherwise a lagging lookup would double its effect, and
+        // the simulator would correctly report that.
         let window = when(idempotency == Idempotency::None || random.one_in(2), ", settle = \"10s\"");
         properties.push(format!("verifiable(check = find_{name}, retry(times = 2){window})"));
     }

@@ -98,7 +98,7 @@ impl Family {
         result.map_err(|found| Finding { family: self, found })
     }
 
-    /// Removes choices from the schedule for as long as it breaks the same invariant.
+    /// Removes each choice that the schedule does not need in order to break the same invariant.
     fn shrink(&self, mut found: Box<Counterexample>, store: Option<&SecondStore>) -> Box<Counterexample> {
         let without_numbers = |fault: &str| fault.replace(|character: char| character.is_ascii_digit(), "");
         let fault = without_numbers(&found.fault);

@@ -54,7 +54,8 @@ pub struct Vote {
 #[signal(answer = bool)]
 pub struct Quote;
 
-/// One version of a saga opens a review to ask for this signal. The other version uses the plain one in [`unasked`].
+/// The signal with `ask`, whose wait opens a review. One version of a saga uses this type, and the other version uses
+/// the plain signal in [`unasked`].
 pub mod asked {
     #[derive(serde::Serialize, serde::Deserialize, saga_core::Signal)]
     #[signal(ask = "editors")]

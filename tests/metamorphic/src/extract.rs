@@ -120,7 +120,8 @@ impl<'a> Region<'a> {
             let (name, ty) = (&variable.name, variable.ty.as_deref()?);
             let has = |wanted| uses.iter().any(|(_, access)| *access == wanted);
             if has(Access::Write) {
-                // The new value is bound by a `let`, which is only equivalent in the block that declares the variable.
+                // The part returns the new value, and the caller rebinds it with `let`. That is equivalent to an
+                // assignment only in the block that declares the variable.
                 if !self.is_top_level && variable.declared < self.block.first()?.range.start {
                     return None;
                 }

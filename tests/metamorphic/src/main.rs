@@ -26,7 +26,7 @@ type Outcome<T> = Result<T, Box<dyn std::error::Error>>;
 const REGIONS_PER_CASE: usize = 3;
 const REGIONS_PER_BODY: usize = 2;
 
-/// Fewer comparisons than these mean that a rewrite is broken, or that the programs no longer compile.
+/// The minimum numbers of comparisons. Fewer mean that a rewrite is broken, or that the programs no longer compile.
 const MIN_EXTRACTIONS: usize = 900;
 const MIN_RESPELLINGS: usize = 150;
 
@@ -66,8 +66,8 @@ fn run(root: &Path, folder: &Path, target: &Path, seed: &str) -> Outcome<()> {
     let sources: Vec<&str> = programs.iter().map(|program| program.source.as_str()).collect();
     let mut originals: Vec<(&Program, Verdict)> =
         programs.iter().zip(package.verdicts("original", &sources)?).collect();
-    // The generator also writes bodies with type errors. In a compile-fail case, such an error may be the expected
-    // verdict.
+    // Drop the generated bodies that have type errors. Keep such compile-fail cases, because the type error may be
+    // their expected verdict.
     originals.retain(|(program, verdict)| !program.is_generated || verdict.rustc_errors.is_empty());
     println!(
         "  seed {seed}: {} of {total} programs compared; {} have no rewrite, and {} generated bodies are invalid Rust",
@@ -123,7 +123,8 @@ fn read(folder: &Path, is_generated: bool, seed: &str) -> Outcome<Vec<Program>> 
     for entry in fs::read_dir(folder).map_err(|error| format!("cannot read {}: {error}", folder.display()))? {
         let path = entry?.path();
         if path.extension().is_some_and(|extension| extension == "rs") {
-            // The cases deny warnings so that trybuild records them.
+            // The compile-fail cases deny warnings so that trybuild records them. Remove the attribute, so that
+            // warnings and errors can be told apart.
             let source = fs::read_to_string(&path)?.replace("#![deny(deprecated)]\n", "");
             let mutants = mutants(&source, if is_generated { REGIONS_PER_BODY } else { REGIONS_PER_CASE }, seed);
             programs.push(Program { name: path.display().to_string(), source, is_generated, mutants });

@@ -239,7 +239,8 @@ impl Visit<'_> for Walker<'_> {
                 local.init.iter().for_each(|init| self.visit_local_init(init));
                 self.bind(&local.pat, ty);
             }
-            // An item is in scope in the whole block, so a part would resolve its name differently.
+            // An item is in scope in its whole block, but would not be in scope in a part. Keep the statements in the
+            // saga.
             Stmt::Item(_) => self.outline.blocks.iter().flatten().for_each(|statement| {
                 self.outline.constraints.push((statement.range.start, Constraint::Pinned));
             }),
@@ -268,7 +269,8 @@ impl Visit<'_> for Walker<'_> {
             Expr::Path(path) => match last_name(&path.path).as_str() {
                 // Only a saga has turns and a state type.
                 "again" | "show_state" => self.constrain(range(expr), Constraint::Pinned),
-                // A saga that is its own child through a part is a cycle of constants, on which rustc aborts.
+                // If a saga started itself as a child through a part, the generated constants would form a cycle, and
+                // rustc would abort.
                 name if self.saga == name => self.constrain(range(expr), Constraint::Pinned),
                 _ => variable(expr).into_iter().for_each(|name| self.record(&name, range(expr), Access::Move)),
             },

@@ -26,7 +26,8 @@ pub(crate) struct Package {
 }
 
 impl Package {
-    /// Writes the manifest and the preludes. The library stands in for `saga-tests`, which would also build SQLite.
+    /// Writes the manifest, and a library with the preludes. That library replaces `saga-tests`, to avoid building
+    /// SQLite.
     pub(crate) fn create(root: &Path, folder: &Path, target: &Path) -> Outcome<Package> {
         let package = Package { folder: folder.to_owned(), target: target.to_owned() };
         fs::create_dir_all(folder.join("src"))?;

@@ -42,9 +42,9 @@ impl Verdict {
 
     /// Returns whether `self`, the verdict on the original, still holds after the rewrite.
     pub(crate) fn agrees_with(&self, rewritten: &Verdict, rewrite: Rewrite) -> bool {
-        // If a release refused a mistake in only one spelling, the other spellings get a warning, so that existing
-        // programs keep compiling. The refused spelling is the original, except in the one rewrite that reverses
-        // another.
+        // One difference is allowed. If an earlier release refused a mistake in only one spelling, the other spellings
+        // get a warning instead of an error, so that existing programs keep compiling. The refused spelling is normally
+        // the original. `AddAssignAsSum` reverses `SumAsAddAssign`, so for that rewrite the roles are swapped.
         let (strict, lenient) = if rewrite == Rewrite::AddAssignAsSum { (rewritten, self) } else { (self, rewritten) };
         match (strict.is_refused(), lenient.is_refused()) {
             (true, true) => true,

@@ -1,4 +1,4 @@
-//! Correct sagas that combine several features. They expose their mutants only in an exploration with `.everything()`.
+//! Correct sagas that combine several features. They detect their mutants only in an exploration with `.everything()`.
 #![allow(missing_docs, unreachable_pub, reason = "the names and attributes of these items describe them")]
 
 use crate::sagas::{Decision, SagaError, ServiceError, announce, board, pack, payment, publish, reserve};
@@ -39,13 +39,14 @@ pub async fn transfer(cx: &StepCx<World>) -> Result<u64, ServiceError> {
     Ok(1)
 }
 
-/// A report about its first attempt can arrive during the second.
+/// A provider's report about the transfer's first attempt can arrive during the second attempt.
 #[saga(version = 1, owner = "shop")]
 pub async fn payout(cx: &mut Saga) -> Result<u64, SagaError> {
     Ok(*transfer(cx).await?)
 }
 
-/// A signal that arrives while the branches start makes the store reject the first write of the transfer's attempt.
+/// If a signal arrives while the branches start, the store rejects the write that records the transfer's attempt, and
+/// the worker has to write it again.
 #[saga(version = 1, owner = "shop", allow(dropped_answer))]
 pub async fn timed_payout(cx: &mut Saga) -> Result<u64, SagaError> {
     sleep(cx, hours(1)).await;
@@ -81,7 +82,7 @@ pub mod v1 {
     }
 }
 
-/// Adds a deadline, which open runs of the first version get too.
+/// Adds a deadline, which also applies to the open runs of the first version.
 #[saga(version = 2, owner = "shop", deadline = "7d", continues = v1::expiring)]
 pub async fn expiring(cx: &mut Saga) -> Result<(), SagaError> {
     sleep(cx, hours(1)).await;

@@ -79,7 +79,8 @@ pub async fn find_sent(cx: &StepCx<World>) -> Result<Found<u64>, ServiceError> {
     look_up(cx)
 }
 
-/// Consumes the reservation. Its effect may stay, and then the reservation stays too.
+/// Consumes the reservation. This step is `may_stay`, so once it completes, an unwind undoes neither the step nor the
+/// reservation.
 #[step(verifiable(check = find_moved), may_stay, idempotent(key))]
 pub async fn take_over(cx: &StepCx<World>, _slot: Done<reserve>) -> Result<u64, ServiceError> {
     apply(cx)

@@ -6,7 +6,7 @@ use std::collections::HashMap;
 /// Keys whose numbers are not item IDs.
 const NOT_IDS: &[&str] = &["attrs", "crate_id", "external_crates", "format_version", "span"];
 
-/// The IDs of each crate move to a range of this size.
+/// The size of each crate's ID range. Item IDs are renumbered into these ranges, so that they do not collide.
 const IDS_PER_CRATE: u64 = 10_000_000;
 
 /// Returns the first crate, with the items of the others added. Returns `None` if there is no crate.

@@ -3,8 +3,8 @@
 //! `saga-items all|documented <list> <json>...`. The first JSON file describes the crate. The others describe internal
 //! crates whose items it re-exports. `documented` leaves out the items with `#[doc(hidden)]`.
 //!
-//! An item of a module has its full path. Members of a type, and the types in signatures, have only the type's name,
-//! so a definition can move as long as its released paths lead to it.
+//! A module's items are listed with their full paths. Members of a type, and the types in signatures, are listed with
+//! only the type's name. A definition can therefore move, as long as its released paths still resolve to it.
 
 mod inline;
 
@@ -29,7 +29,7 @@ fn main() -> Result<(), Box<dyn Error>> {
         "documented" => docs.index.retain(|_, item| !is_hidden(item)),
         _ => return Err(USAGE.into()),
     }
-    // `public-api` reads only files. The list replaces this one.
+    // `public-api` reads only files, so write the JSON to the output path first. The list overwrites it below.
     std::fs::write(list, serde_json::to_vec(&docs)?)?;
     let items = Builder::from_rustdoc_json(list).omit_blanket_impls(true).build()?;
     let lines: BTreeSet<String> = items.items().flat_map(|item| lines(&docs, item)).collect();
@@ -87,7 +87,8 @@ fn alias_line(docs: &Crate, item: &Item, text: &str) -> Option<String> {
     (name != target).then(|| format!("alias {name} = {target}"))
 }
 
-/// Returns a line with everything that users must implement, match or provide, so that an addition shows as a change.
+/// Returns one line that lists everything that users must implement, match or provide for this item. Adding such a
+/// member then changes a released line, and is detected.
 ///
 /// The released lists contain these lines, so their wording cannot change.
 fn exhaustive_line(docs: &Crate, item: &Item, text: &str) -> Option<String> {
@@ -99,7 +100,8 @@ fn exhaustive_line(docs: &Crate, item: &Item, text: &str) -> Option<String> {
     };
     match &item.inner {
         ItemEnum::Trait(definition) => {
-            // Only the macros implement hidden items, and they belong to the same release.
+            // Skip hidden trait items: only our macros implement them, and the macros are released together with the
+            // trait.
             let documented = |id: &Id| docs.index.get(id).filter(|item| !is_hidden(item));
             let is_required = |id: &Id| {
                 documented(id).is_some_and(|item| match &item.inner {

@@ -32,7 +32,7 @@ pub async fn tour(cx: &mut Saga, ids: Vec<u64>) -> Result<u64, Failed> {
     Ok(sum)
 }
 
-/// Grandchildren are not listed as children, but a pivot among them is also a pivot of this saga.
+/// Grandchildren are not listed as children, but a grandchild's pivot also counts as a pivot of this saga.
 #[saga(version = 1, owner = "me")]
 pub async fn season(cx: &mut Saga) -> Result<u64, Outer> {
     let _unused = renamed_child::<tour>;

@@ -78,7 +78,7 @@ async fn first_free(cx: &mut Saga, ids: &[u64]) -> Result<Option<Done<reserve>>,
     Ok(None)
 }
 
-/// `None` from a part means that the effect was never made, as it does from a step.
+/// If a part returns `None` instead of evidence, the flow analysis assumes that the effect does not exist.
 #[saga(version = 1, owner = "me", parts(first_free))]
 pub async fn waits_for_a_free_slot(cx: &mut Saga, ids: Vec<u64>) -> Result<u64, Refusal> {
     match first_free(cx, &ids).await? {

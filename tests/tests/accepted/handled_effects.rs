@@ -188,7 +188,7 @@ pub async fn refused_by_a_function(cx: &mut Saga) -> Result<(), Refusal> {
     Ok(())
 }
 
-/// Each iteration texts a different number, and one success is enough.
+/// Sends a text message. The saga below tries a different number in each iteration, until one succeeds.
 #[step(may_stay, not_idempotent)]
 pub async fn text(_cx: &StepCx<Gateway>, phone: &str) -> Result<(), Refused> {
     if phone.is_empty() { Err(Refused) } else { Ok(()) }
@@ -235,7 +235,7 @@ pub async fn answers_that_matter(cx: &mut Saga) -> Result<(), Refusal> {
     Ok(())
 }
 
-/// The ID of the undone reservation appears only in a message. The pivot uses the new one.
+/// The ID of the undone reservation appears only in a message. The pivot uses the ID of the new reservation.
 #[saga(version = 1, owner = "me")]
 pub async fn replaced_reservation(cx: &mut Saga) -> Result<(), Refusal> {
     let slot = reserve(cx, 1).await?;

@@ -9,7 +9,7 @@ pub enum Feedback {
     Commented,
 }
 
-/// No variant means a rejection, so the saga may continue after any of them.
+/// None of the signal's variants is a rejection, so the saga may continue after any of them.
 #[saga(version = 1, owner = "me")]
 pub async fn reminder_after_a_timeout(cx: &mut Saga) -> Result<(), Refusal> {
     match signal::<Feedback>(cx).within(days(1)).await {
@@ -39,7 +39,7 @@ pub async fn retriable_step_consumes(cx: &mut Saga) -> Result<(), Refusal> {
     Ok(())
 }
 
-/// The last iteration cannot be refused either.
+/// A `retriable` step is never refused, so the loop cannot end without a successful call.
 #[saga(version = 1, owner = "me")]
 pub async fn retriable_step_in_a_loop(cx: &mut Saga) -> Result<(), Refusal> {
     for _ in 0..3 {
@@ -100,7 +100,7 @@ pub async fn let_else_on_an_empty_list(cx: &mut Saga, ids: Vec<u64>) -> Result<(
     Ok(())
 }
 
-/// Each turn has another input and the saga can complete, so it needs no wait.
+/// Each turn has a different input and the saga can complete, so no wait is needed between turns.
 #[saga(version = 1, owner = "me")]
 pub async fn pages(cx: &mut Saga, page: u64) -> Result<u64, Refusal> {
     if *look(cx).await? { again(cx, pages(page + 1)).await } else { Ok(page) }
@@ -149,7 +149,7 @@ pub async fn keeps_the_first_match(cx: &mut Saga, ids: Vec<u64>) -> Result<(), R
     Ok(())
 }
 
-/// The error undoes the branches whose evidence `collect` has dropped.
+/// `collect` drops evidence only if a step failed. The saga then returns an error, which undoes those effects.
 #[saga(version = 1, owner = "me")]
 pub async fn collects_and_fails(cx: &mut Saga) -> Result<usize, Refusal> {
     let results = all!(cx, id in [1, 2] => { Ok::<_, Refusal>(reserve(cx, id).await) }).await?;
@@ -159,7 +159,7 @@ pub async fn collects_and_fails(cx: &mut Saga) -> Result<usize, Refusal> {
     }
 }
 
-/// A turn that has published skips the step, so the retry does not repeat it.
+/// The next turn gets `is_published = true` and skips `publish`, so the retry does not publish twice.
 #[saga(version = 1, owner = "me")]
 pub async fn retries_only_the_rest(cx: &mut Saga, is_published: bool) -> Result<(), Refusal> {
     if !is_published {
@@ -172,7 +172,7 @@ pub async fn retries_only_the_rest(cx: &mut Saga, is_published: bool) -> Result<
     Ok(())
 }
 
-/// The variable is empty when it is assigned, although the same call has filled it before.
+/// `undo` consumes `slot` before each assignment, so no evidence from an earlier iteration is overwritten.
 #[saga(version = 1, owner = "me")]
 pub async fn undone_and_made_again(cx: &mut Saga) -> Result<u64, Refusal> {
     let mut slot = reserve(cx, 1).await?;

@@ -22,7 +22,7 @@ pub async fn either_refused(cx: &mut Saga) -> Result<(), Refusal> {
     Ok(())
 }
 
-/// The flow analysis does not know that one of the two `?` always returns.
+/// Needs the `allow`: in the second arm one of the two `?` always returns, but the flow analysis cannot tell.
 #[saga(version = 1, owner = "me", allow(effect_left_behind))]
 pub async fn matched_together(cx: &mut Saga) -> Result<bool, Refusal> {
     let (first, second) = join!(cx, { Ok(reserve(cx, 1).await) }, { Ok(look(cx).await) }).await?;

@@ -64,8 +64,8 @@ pub async fn by_matches(cx: &mut Saga) -> Result<(), Refusal> {
     Ok(())
 }
 
-/// A more precise flow analysis must not change the graph that a fingerprint covers, or open runs would lose their
-/// code.
+/// A more precise flow analysis must not change the graph from which the fingerprint is computed. Otherwise open runs
+/// would no longer match any registered definition.
 #[test]
 fn flow_analysis_does_not_change_the_fingerprinted_graph() {
     use typed_sagas::SagaType;

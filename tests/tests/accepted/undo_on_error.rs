@@ -97,7 +97,7 @@ async fn look_and_reserve(cx: &mut Saga) -> Result<(), Refusal> {
     Ok(())
 }
 
-/// The only effect is the last call, so a failure leaves nothing.
+/// Only the part's last call has an effect, so a failure of the part leaves nothing to undo.
 #[saga(version = 1, owner = "me", parts(look_and_reserve))]
 pub async fn nothing_to_undo(cx: &mut Saga) -> Result<(), Refusal> {
     while look_and_reserve(cx).await.is_err() {

@@ -49,7 +49,7 @@ pub async fn statement(cx: &mut Saga, account: u32) -> Result<u32, PlainFailure>
     Ok(account)
 }
 
-/// The child `a` loses its race, and is undone, while its sibling `b` has the key.
+/// The child `a` loses its race and has to be undone while its sibling `b` holds the key.
 #[saga(version = 1, owner = "payments")]
 pub async fn correction(cx: &mut Saga) -> Result<(), PlainFailure> {
     join!(
@@ -85,7 +85,7 @@ pub async fn late_entry(cx: &mut Saga) -> Result<(), PlainFailure> {
     Ok(())
 }
 
-/// An unwind recalls `batch` first, whose child needs the key that the child of `late_entry` holds.
+/// An unwind starts with `batch`. To be undone, its child needs the key that the child of `late_entry` holds.
 #[saga(version = 1, owner = "payments")]
 pub async fn cousins(cx: &mut Saga) -> Result<(), PlainFailure> {
     join!(cx, { Ok(child(cx, late_entry()).await?) }, { Ok(child(cx, batch("a".to_owned(), 100_000)).await?) }).await?;
@@ -106,8 +106,8 @@ pub async fn delivery(cx: &mut Saga) -> Result<(), saga_core::StepError<saga_cor
 }
 
 async fn workers(harness: &Harness) -> [Engine<FakeRemote>; 2] {
-    // In virtual time an idle worker renews only every ten seconds, and these steps outlast the short lease that other
-    // tests use.
+    // Use the default lease. In virtual time an idle worker renews only every ten seconds, and these steps last longer
+    // than the short lease that other tests use.
     let worker = || {
         let worker = harness
             .worker()

@@ -86,7 +86,7 @@ async fn completed_runs(engine: &Engine<Tracker>, tenant: &str) -> usize {
     engine.store().list(filter, saga_core::store::Page::first(1_000)).await.unwrap().len()
 }
 
-/// Sets the tenant of a start. An empty name means no tenant.
+/// Sets the tenant of the run to start. An empty name means no tenant.
 fn for_tenant<'a>(start: EngineStart<'a, Tracker, visit>, tenant: &str) -> EngineStart<'a, Tracker, visit> {
     if tenant.is_empty() { start } else { start.tenant(tenant) }
 }
@@ -144,7 +144,8 @@ async fn the_backlog_of_one_tenant_does_not_starve_another() {
     wait_until_completed(&engine, "flood", 300).await;
 }
 
-/// Other clients may have filled the store with long runs, so the worker reserves capacity for its own starts.
+/// Other clients may have filled the store with long runs, so the worker reserves capacity for the runs that it starts
+/// itself.
 #[tokio::test]
 async fn a_locally_started_run_does_not_wait_for_the_backlog() {
     let tracker = Tracker::default();

@@ -1,4 +1,5 @@
-//! Checks of the compile-fail goldens: each belongs to a case, and reports one mistake with one of our own messages.
+//! Checks of the compile-fail goldens. Each golden must belong to a case, and must report one mistake with a message
+//! from this library.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -106,7 +107,8 @@ fn the_first_error_is_ours_unless_the_case_says_otherwise() {
 #[test]
 fn one_mistake_is_one_error() {
     const SEVERAL_ERRORS: &[&str] = &[
-        // The macro resolves the path with an import, which fails as well as the call. rustc prints both errors.
+        // The macro imports the path in order to resolve it. Both that import and the call fail, and rustc prints both
+        // errors.
         "step_does_not_exist_in_a_module",
         // Only type checking reveals that the path is a saga. By then rustc has also rejected the call and its
         // `.await`.
@@ -116,7 +118,8 @@ fn one_mistake_is_one_error() {
         "check_that_is_a_step",
         // rustc reports the parameter count, and a second error names the missing parameter.
         "undo_without_the_transaction",
-        // The call keeps its type for the editor, so rustc also reports the unknown name.
+        // The expansion keeps the call, so that an editor can still infer its type. As a result, rustc also reports the
+        // unknown name.
         "half_typed_await",
         "half_typed_wait",
     ];

@@ -254,7 +254,7 @@ async fn each_attempt_shows_its_worker() {
         |step: &saga_core::operator::StepPage| step.tries.iter().map(|made| made.worker.clone().unwrap()).collect();
     let made: Vec<Vec<String>> = page.steps.iter().map(made).collect();
     assert_eq!(made, [vec![first.clone()], vec![first.clone(), second.clone()]]);
-    // The journal names the worker only when it differs from that of the previous attempt.
+    // The journal names an attempt's worker only if it differs from the worker of the previous attempt.
     let named = |worker: &str| page.moments.iter().filter(|moment| moment.words.ends_with(worker)).count();
     assert_eq!((named(&first), named(&second)), (1, 1));
 }

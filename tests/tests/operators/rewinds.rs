@@ -118,7 +118,8 @@ async fn a_rewind_never_crosses_the_pivot_even_with_a_stale_preview() {
     run.send(Go).await.unwrap();
     let_workers_run().await;
     assert!(!harness.anna().rewind(&early, "x").await.unwrap().is_accepted());
-    // While the pivot is in flight, it is unknown whether the run will pass it.
+    // The pivot is in flight and may still fail, so this rewind may be accepted. It must not take effect once the pivot
+    // succeeds.
     drop(harness.anna().rewind(&preview_rewind(&harness, &run, 1).await, "x").await.unwrap());
     harness.remote.release("ship");
     let_workers_run().await;

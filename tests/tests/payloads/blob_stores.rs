@@ -143,8 +143,8 @@ impl Setup {
         run
     }
 
-    /// Like `waiting_export`, but with the blob as releases without ownership markers stored it: only the piece
-    /// "prices" and the list of pieces.
+    /// Like `waiting_export`, but stores the blob in the format of earlier releases, which had no ownership marker. The
+    /// blob consists only of the piece "prices" and the list of pieces.
     async fn unmarked_export(&self, store: &Arc<MemoryStore>, bucket: &Bucket) -> Handle<export> {
         let run = self.waiting_export(store, bucket).await;
         bucket.pieces().retain(|(owner, _), (_, bytes)| *owner != run.run() || !bytes.starts_with(b"{"));
@@ -217,7 +217,8 @@ async fn a_bucket_that_rejects_writes_undoes_nothing() {
     assert_completes(&run).await;
 }
 
-/// Fails with an unknown outcome. If the cause were not the blob store, the engine would undo the step and fail it.
+/// Fails with an unknown outcome when the blob store fails. For any other cause, the engine would undo the step and
+/// fail it instead of opening a review.
 #[step(compensable(undo = recall), not_idempotent, verifiable(check = find_mail, settle = "1s"))]
 pub async fn mail(cx: &StepCx) -> Result<Blob, PlainFailure> {
     async { cx.write_blob()?.finish().await }.await.map_err(|error| PlainFailure::unknown(error.to_string()))
@@ -422,7 +423,7 @@ async fn a_restored_copy_removes_nothing() {
     blobs.clean(&*copy, seconds(0)).await.unwrap();
     assert_eq!(bucket.runs(), [].into());
 
-    // A week later, only the ID of the store is left.
+    // After a week, the only register that remains is the one with the store's ID.
     worker.stop(seconds(1)).await;
     for _ in 0..2 {
         blobs.clean(&*copy, seconds(0)).await.unwrap();

@@ -15,7 +15,8 @@ async fn abandon(harness: &Harness, run: RunId) {
     );
 }
 
-/// Asserts that the run's only review is about an effect that the provider has and the journal lacks.
+/// Asserts that the run has exactly one review, about an effect that the provider reported but the journal does not
+/// record.
 async fn assert_only_there(harness: &Harness, run: RunId) {
     let reviews = harness.reviews(run).await;
     let codes: Vec<_> = reviews.iter().map(|review| review.last.code.as_deref()).collect();

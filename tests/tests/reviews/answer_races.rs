@@ -1,5 +1,5 @@
-//! An operator's answer in a race with signals and timers: arrival order decides, and the review is derived from the
-//! journal.
+//! Races between an operator's answer, signals and timers. The first to arrive wins, and the state of the review is
+//! derived from the journal.
 
 use crate::fixtures::{Act, reserve};
 use crate::harness::{Failed, Go, Harness, assert_done, charge, let_workers_run, outcome};

@@ -10,11 +10,11 @@ use saga_core::{Notice, Notifier, NotifyError, RunOutcome, Saga, Signal, saga, s
 use serde::{Deserialize, Serialize};
 use std::sync::{Arc, Mutex};
 
-/// May the article appear?
+/// Should the article be published?
 #[derive(Debug, Serialize, Deserialize, Signal)]
 #[signal(ask = "editors", remind = "1m")]
 pub struct Verdict {
-    /// How many stars it gets.
+    /// The rating, in stars.
     stars: u8,
     remark: Option<String>,
 }
@@ -172,7 +172,7 @@ async fn a_person_starts_a_saga_from_its_typed_input() {
 
     let labelled = RunFilter::default().label(article::title().is("On <b>eels</b>"));
     assert_eq!(anna.runs(labelled, saga_core::store::Page::first(9)).await.unwrap().len(), 1);
-    // The same start from a program finds that run.
+    // Starting the saga from code with the same key returns the existing run.
     assert_eq!(engine.start(article("On <b>eels</b>".to_owned())).key("eels").await.unwrap().run(), run);
     assert_eq!(harness.audit_log().await[0], "eve start refused");
 }

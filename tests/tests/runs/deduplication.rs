@@ -1,4 +1,5 @@
-//! Duplicate signals, requests and starts: after a rewind, in a later turn, after a deploy, and after a cancel.
+//! Duplicate signals, requests and run starts: after a rewind, in a later turn, after a deploy, and after a
+//! cancellation.
 
 use crate::fixtures::virtual_store;
 use saga_core::blobs::{Blobs, MemoryBlobs};

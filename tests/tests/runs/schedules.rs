@@ -177,7 +177,7 @@ async fn another_dialect_still_runs_if_stored_but_cannot_be_declared() {
     let schedule = client.schedule("r", EACH_MINUTE, report(ScheduledTime::EACH)).await.unwrap();
     let table = store.schedules().unwrap();
     let before = table.schedules_from("r", 1).await.unwrap().remove(0);
-    // The virtual clock starts on a Thursday, which is 5 in Quartz.
+    // The virtual clock starts on a Thursday. That is weekday 4 in this engine's dialect, but 5 in Quartz.
     let plan = before.plan.replace("* * * * *", "0 * * ? * 4").replace("UTC", "Etc/Unknown");
     let (expected, row) = (Some(before.plan.clone()), Some(ScheduleRow { plan, ..before }));
     let write = ScheduleWrite { name: "r".to_owned(), expected, row, starts: Vec::new(), record: None };

@@ -74,7 +74,7 @@ async fn a_signal_resent_during_a_pending_rewind_is_not_deduplicated() {
     let error = run.send_once("paid", Go).await.unwrap_err().to_string();
     assert!(error.contains("send it again"), "{error}");
 
-    // A signal that the run has not received is not affected, however often it is sent.
+    // The pending rewind does not affect a signal that the run has not received yet, even if it is sent twice.
     for _ in 0..2 {
         run.send_once("packed", Go).await.unwrap();
     }

@@ -1,4 +1,4 @@
-//! A signal that arrives before its timeout, but between the worker's decision to time out and the commit of that
+//! A signal that arrives in time, but only after the worker has decided to time out and before it commits that
 //! decision.
 
 use crate::fixtures::{FakeRemote, RemoteError, reserve};

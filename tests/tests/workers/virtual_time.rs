@@ -1,5 +1,5 @@
-//! Workers under tokio's paused time. A day passes instantly with a virtual store clock, and a worker does not
-//! busy-poll with a real one.
+//! Workers under tokio's paused time. If the store has a virtual clock, a day passes instantly. If the store has a real
+//! clock, the worker must not poll in a busy loop.
 
 use saga_core::store::{MemoryStore, Store, StoreFuture, SystemClock, VirtualClock};
 use saga_core::time::days;
@@ -48,7 +48,7 @@ async fn a_worker_does_not_spin_if_the_store_uses_real_time() {
     while started.elapsed() < Duration::from_secs(2) {
         tokio::time::sleep(Duration::from_secs(1)).await;
     }
-    // Each poll lets 200 ms of real time pass.
+    // The worker lets 200 ms of real time pass between polls, so it makes few claims.
     assert!(claims.0.load(Ordering::SeqCst) < 200, "{claims:?}", claims = claims.0);
 }
 

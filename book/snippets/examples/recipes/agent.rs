@@ -55,7 +55,7 @@ pub async fn agent(cx: &mut Saga, task: String) -> Result<Outcome, StepError<Gat
     Ok(Outcome::GaveUp { history })
 }
 
-/// Calls the model. Here a script replaces it.
+/// Calls the model. This example returns scripted responses instead.
 #[step(read_only, idempotent, timeout = "2m")]
 pub async fn think(cx: &StepCx<Gateway>, history: &[String]) -> Result<Action, GatewayError> {
     cx.env().query("think").await?;

@@ -40,7 +40,7 @@ pub async fn close_access(cx: &UndoCx<Gateway>, _customer: &str, _opened: Made<'
     cx.env().revert("close access", cx.effect_key()).await
 }
 
-/// `verifiable` alone: a letter is never undone, but it can be looked up.
+/// `verifiable` without `compensable`: a letter is never undone, but it can be looked up.
 #[step(verifiable(check = find_letter), idempotent(key))]
 pub async fn write(cx: &StepCx<Gateway>, _customer: &str, _letter: &str) -> Result<u64, GatewayError> {
     cx.env().apply("letter", cx.key()).await

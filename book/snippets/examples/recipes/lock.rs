@@ -12,7 +12,7 @@ pub async fn migration(cx: &mut Saga, database: String) -> Result<(), StepError<
     Ok(())
 }
 
-/// Returns the token of the lock, which is the key of this call.
+/// Acquires the lock and returns its token, which is this call's idempotency key.
 #[step(compensable(undo = release), idempotent(key), retry(times = 60, base = "1s", cap = "1m"))]
 pub async fn lock(cx: &StepCx<Gateway>, _database: &str) -> Result<String, GatewayError> {
     cx.env().apply("lock", cx.key()).await?;

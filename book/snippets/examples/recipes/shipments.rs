@@ -43,7 +43,7 @@ pub async fn refund(cx: &UndoCx<Gateway>, _cents: u64, _charged: Made<'_, u64>) 
     cx.env().revert("refund", cx.effect_key()).await
 }
 
-/// Pays back a share of the charge. It is `retriable`, because another parcel may have left already.
+/// Refunds a share of the charge. It is `retriable`, because the order cannot be undone once any parcel has shipped.
 #[step(irreversible, idempotent(key), retriable)]
 pub async fn credit(cx: &StepCx<Gateway>, _cents: u64) -> Result<u64, GatewayError> {
     cx.env().apply("credit", cx.key()).await

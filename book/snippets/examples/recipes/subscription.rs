@@ -13,7 +13,7 @@ pub struct Transfer;
 #[derive(Debug, Serialize, Deserialize, Signal)]
 pub struct Quit;
 
-/// The price from the next month on. The answer says whether it is accepted.
+/// A request for a new price, starting next month. The answer is `true` if the price is accepted.
 #[derive(Debug, Serialize, Deserialize, Signal)]
 #[signal(answer = bool)]
 pub struct ChangePlan(u64);

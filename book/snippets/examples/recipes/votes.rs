@@ -31,7 +31,7 @@ pub async fn purchase(
 ) -> Result<u64, NotApproved> {
     let budget = hold_budget(cx, euros).await?;
     let mut missing = approvers;
-    // The first round asks, and two more remind.
+    // The first round asks each approver. The next two remind those who have not voted.
     for _ in 0..3 {
         for approver in &missing {
             ask(cx, approver).await?;
@@ -56,7 +56,7 @@ pub async fn ask(cx: &StepCx<Gateway>, _approver: &str) -> Result<u64, GatewayEr
     cx.env().apply("ask", cx.key()).await
 }
 
-/// Removes it from the list.
+/// Removes the purchase from the approver's list.
 pub async fn withdraw(cx: &UndoCx<Gateway>, _approver: &str, _asked: Made<'_, u64>) -> Result<(), GatewayError> {
     cx.env().revert("withdraw", cx.effect_key()).await
 }

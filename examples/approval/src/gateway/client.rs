@@ -1,7 +1,7 @@
 //! The gateway's HTTP client. Its errors distinguish a request that was never sent from one whose outcome is unknown.
 //!
-//! Each call opens its own connection. A pooled one may already have been closed by the server, and then it is unclear
-//! whether the request was sent. The client never retries; that is the engine's job.
+//! Each call opens its own connection. With a pool, the server may already have closed the connection, and the client
+//! could not tell whether the request was sent. The client never retries; that is the engine's job.
 
 use super::error::GatewayError;
 use super::faults::{Fault, FaultCount, FaultCounts, FaultList};
@@ -62,7 +62,8 @@ impl Gateway {
     /// Reserves a slot for a submission.
     ///
     /// # Errors
-    /// See [`GatewayError`]. Refused with `no_slot` if all slots are held, and with `released` after a release.
+    /// See [`GatewayError`]. Refused with `no_slot` if all slots are held, and with `released` if the reservation for
+    /// this key has been released.
     pub async fn reserve(&self, key: &str, submission: &Submission) -> Result<Slot, GatewayError> {
         self.change("/reserve", key, &Reserve { submission: submission.clone() }).await
     }
@@ -78,7 +79,7 @@ impl Gateway {
 
     /// Releases the slot that was reserved with `reserve_key`. Does not revoke a publication.
     ///
-    /// This is safe to call if nothing was reserved: a reserve with that key is then refused if it arrives later.
+    /// This is safe to call if nothing was reserved. The gateway then refuses any later reserve request with that key.
     ///
     /// # Errors
     /// See [`GatewayError`].

@@ -23,7 +23,8 @@ pub enum GatewayError {
         /// The gateway's error message.
         message: String,
     },
-    /// The gateway refused the request. Nothing was applied. For a reserve or a publish, that is final for this key.
+    /// The gateway refused the request, and nothing was applied. A refused reserve or publish request is also refused
+    /// on every retry with the same key.
     #[failure(refused, code = "refused", reference = reference)]
     #[error("the gateway refused ({code}): {message}")]
     Refused {

@@ -40,7 +40,7 @@ pub enum FaultKind {
     },
     /// Close the connection before committing. Nothing is applied.
     LoseRequest,
-    /// Refuse the request with 409. A known key is unaffected, because its reply is already stored.
+    /// Refuse the request with 409. A request with a known key still gets its stored reply.
     Refuse {
         /// The error code in the reply.
         code: String,
@@ -106,7 +106,8 @@ impl Faults {
         self.0.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
-    /// Triggers the first fault that applies to this call and for which `pick` returns a value. Returns that value.
+    /// Finds the first fault that applies to this call and for which `pick` returns `Some`. Triggers that fault, and
+    /// returns the picked value.
     fn trigger_first<T>(
         &self,
         operation: Operation,

@@ -110,7 +110,8 @@ impl Service {
         if let Some(code) = self.faults.refusal(find, None) {
             return Err(problem(StatusCode::CONFLICT, &code, "refused by an injected fault".to_owned()));
         }
-        // Check this before the ledger. A request that commits in between then appears as applied, never as not found.
+        // Read the in-flight keys before the ledger. In the opposite order, a request that commits between the two
+        // reads would be reported as not found.
         let is_in_flight = self.in_flight.lock().unwrap_or_else(PoisonError::into_inner).contains_key(&key);
         let found = self.with_ledger(move |ledger| ledger.find(&key)).await?;
         let lookup = match found {

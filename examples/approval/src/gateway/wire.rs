@@ -17,7 +17,7 @@ pub enum Operation {
     Reserve,
     /// Publish, which consumes the held slot.
     Publish,
-    /// Free a held slot, or prevent its reservation if that has not arrived yet.
+    /// Free a held slot. If the reserve request has not arrived yet, make the gateway refuse it.
     Release,
     /// Look up a publication by its idempotency key.
     Find,
@@ -68,7 +68,7 @@ pub struct Publish {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Release {
-    /// The idempotency key of the reserve to undo. That request may never have arrived.
+    /// The idempotency key of the reserve request to undo. That request may never have arrived.
     pub reserve_key: String,
     /// The submission that the reserve was for.
     pub submission: Submission,
@@ -113,7 +113,7 @@ pub enum Lookup {
 pub struct Ledger {
     /// The number of slots that can be held at once.
     pub slots: u32,
-    /// All reservations, including past and barred ones.
+    /// All reservations, in every state.
     pub reservations: Vec<Reservation>,
     /// All publications, oldest first.
     pub publications: Vec<Published>,
@@ -126,13 +126,13 @@ pub struct Ledger {
 pub struct Reservation {
     /// The reservation's ID, such as `reservation-1`.
     pub id: String,
-    /// The idempotency key of the reserve.
+    /// The idempotency key of the reserve request.
     pub key: String,
     /// The ID of the submission.
     pub submission: String,
     /// The revision of the submission.
     pub revision: u32,
-    /// The slot number, or `None` if the reservation is barred.
+    /// The slot number, or `None` in the state [`ReservationState::Barred`].
     pub slot: Option<u32>,
     /// The current state.
     pub state: ReservationState,
@@ -150,14 +150,14 @@ pub enum ReservationState {
     Consumed,
     /// The slot was released.
     Released,
-    /// The release arrived first, so a reserve with this key is always refused.
+    /// The release arrived first, so a reserve request with this key is always refused.
     Barred,
 }
 
 /// A row of `publications`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Published {
-    /// The idempotency key of the publish.
+    /// The idempotency key of the publish request.
     pub key: String,
     /// The ID of the reservation that it consumed.
     pub reservation: String,

@@ -1,7 +1,11 @@
 //! Compares each run with the gateway's ledger.
 //!
-//! They agree if each completed run has exactly one publication, which consumed its reservation; each undone run has no
-//! publication and holds no slot; no key was applied twice; and every ledger entry belongs to a run.
+//! The runs and the ledger agree if:
+//!
+//! - each completed run has exactly one publication, which consumed its reservation;
+//! - each undone run has no publication and holds no slot;
+//! - no key was applied twice;
+//! - every ledger entry belongs to a run.
 
 use super::scenario::Scenario;
 use crate::app::AppResult;

@@ -1,4 +1,4 @@
-//! A test fixture with a store, and a gateway and a worker as processes.
+//! A test fixture with a store, a gateway process and a worker process.
 
 use crate::gateway_process::{GatewayProcess, submission};
 use ::approval::app::App;

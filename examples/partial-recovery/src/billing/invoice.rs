@@ -32,8 +32,8 @@ pub enum Verdict {
 }
 
 // ANCHOR: charge
-/// Charges the customer. The provider does not deduplicate requests, so an unknown outcome is never retried. Above
-/// 1,000 euros, an operator's decision needs a second person.
+/// Charges the customer. The provider does not deduplicate requests, so an unknown outcome is never retried. For a
+/// charge above 1,000 euros, a second operator must approve the first operator's decision.
 #[step(
     compensable(undo = refund),
     not_idempotent,
@@ -63,7 +63,7 @@ pub async fn refund(
     Ok(())
 }
 
-/// Collects an invoice, and returns the cents that were charged. If the customer has complained, it first asks sales.
+/// Collects an invoice, and returns the cents that were charged. For a disputed invoice, asks the sales team first.
 #[saga(version = 1, owner = "accounting")]
 pub async fn collect(cx: &mut Saga, invoice: Invoice) -> Result<u64, StepError<ServiceError>> {
     let mut cents = invoice.cents;

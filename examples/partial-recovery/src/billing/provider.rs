@@ -41,14 +41,16 @@ impl Provider {
     /// Charges a customer, and returns the ID of the PaymentIntent.
     ///
     /// # Errors
-    /// Fails if the amount is too large, or if the reply is lost. In that case the charge may or may not be booked.
+    /// Fails if the amount is too large, or if the reply is lost. After a lost reply, the charge may or may not be
+    /// booked.
     pub fn charge(&self, key: &str, invoice: &str, cents: u64) -> Result<String, ServiceError> {
         let cents =
             u32::try_from(cents).map_err(|_| ServiceError::Refused("the amount is too large".to_owned()))?.into();
         let booking = Booking { key: key.to_owned(), invoice: invoice.to_owned(), cents, at: SystemTime::now() };
         let mut books = self.books();
         match invoice {
-            // The request for i06 is delayed in the network. That for i08 is confirmed, but not booked.
+            // The request for i06 is delayed in the network. The charge for i08 is confirmed to the caller, but not
+            // booked.
             "i06" | "i08" => books.late.push(booking),
             "i07" => books.booked.extend([booking.clone(), booking]),
             _ => books.booked.push(booking),

@@ -11,7 +11,7 @@ use typed_sagas::webhook::{Receiver, Signatures, WebhookError};
 fn read(body: &[u8]) -> serde_json::Result<Option<Report>> {
     let event: Value = serde_json::from_slice(body)?;
     let text = |pointer| String::deserialize(event.pointer(pointer).unwrap_or(&Value::Null));
-    // Check the type first, because other events, such as thin events, have different fields.
+    // Check the type first, because other events, such as Stripe's thin events, have different fields.
     let outcome = match text("/type")?.as_str() {
         "payment_intent.succeeded" => Outcome::Paid,
         "payment_intent.canceled" => Outcome::Canceled,
@@ -28,8 +28,8 @@ fn read(body: &[u8]) -> serde_json::Result<Option<Report>> {
     Ok(Some(match outcome {
         Outcome::Paid => Report::applied::<charge>(key, &id).at_second(second).evidence(text("/id")?),
         Outcome::Canceled => Report::not_applied::<charge>(key).at_second(second).evidence(text("/id")?),
-        // The charge still exists after this event. With the refund's ID as evidence, all events for one failure count
-        // as one.
+        // The refund failed, so the charge still exists. Stripe sends several events for one failed refund. Using the
+        // refund's ID as evidence makes them count as one report.
         Outcome::NotRefunded => {
             let report = Report::applied::<charge>(key, &text("/data/object/payment_intent")?);
             report.at_second(second.saturating_add(1)).evidence(id)

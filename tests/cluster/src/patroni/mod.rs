@@ -1,7 +1,7 @@
 //! A local three-node cluster of etcd, Patroni and PostgreSQL.
 //!
-//! It uses the configuration from the book and has a proxy on each link. It stops when the process that started it
-//! exits.
+//! It uses the configuration from the book, and routes each network link through a proxy. It stops when the process
+//! that started it exits.
 
 mod node;
 mod restore;

@@ -197,8 +197,8 @@ impl Node {
     }
 }
 
-/// Creates the node's folder, with links to the PostgreSQL programs in `bin`. The server reads its clock offset from a
-/// file, because Patroni does not recognise a server that starts with a skewed clock.
+/// Creates the node's folder, with links to the PostgreSQL programs in `bin`. The server's clock offset is in a file,
+/// so that a test can change it after startup. Patroni does not recognise a server that starts with a skewed clock.
 fn prepare(folder: &Path, programs: &Path) -> std::io::Result<()> {
     fs::create_dir_all(folder.join("bin"))?;
     chown(folder, unprivileged().map(|(user, _)| user), unprivileged().map(|(_, group)| group))?;

@@ -27,8 +27,8 @@ struct Case {
     expected: String,
 }
 
-/// Expands a table into cases. With `is_sample`, takes every third diagonal of a large table, which still covers each
-/// row and column.
+/// Expands a table into cases. With `is_sample`, takes only every third cell of a large table. The offset shifts with
+/// each row, so the sample still covers every row and column.
 fn cases(table: &Table, is_sample: bool) -> Vec<Case> {
     let rows: Vec<&str> = table.rows.lines().map(str::trim).filter(|row| !row.is_empty()).collect();
     let stride = if is_sample && rows.len().min(table.columns.len()) >= 3 { 3 } else { 1 };
@@ -135,8 +135,8 @@ async fn check_child(fixture: &Fixture, client: &Client, parent: RunId, outcome:
     Err(format!("the child is {child_outcome}, its charge {applied}/{remaining}, sent {sent} times\n{journal}"))
 }
 
-/// Runs cases from the queue one at a time, and returns their failures. On PostgreSQL, the cases of a lane share a
-/// schema.
+/// Runs cases from the queue one at a time, and returns their failures. Several such lanes run concurrently. On
+/// PostgreSQL, each lane has one schema for all its cases.
 async fn run_lane(lane: usize, queue: Arc<Mutex<std::vec::IntoIter<Case>>>, server: Option<String>) -> Vec<String> {
     let next = || queue.lock().unwrap().next();
     let mut failures = Vec::new();
@@ -154,7 +154,8 @@ async fn run_table(table: &Table, server: Option<String>) {
     let cases = cases(table, server.is_some() && std::env::var_os("SAGA_SHORT_TESTS").is_some());
     assert!(!cases.is_empty());
     let (count, queue) = (cases.len(), Arc::new(Mutex::new(cases.into_iter())));
-    // A case mostly waits for a lease to expire. With more lanes, the leases of live workers would expire too.
+    // A case spends most of its time waiting for a lease to expire, so run six at once. More would overload the
+    // machine, and the leases of live workers would expire too.
     let lanes: JoinSet<_> = (0..6).map(|lane| run_lane(lane, queue.clone(), server.clone())).collect();
     let failures = lanes.join_all().await.concat();
     assert!(failures.is_empty(), "{} of {count} cases:\n{}", failures.len(), failures.join("\n"));

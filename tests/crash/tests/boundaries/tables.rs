@@ -1,8 +1,10 @@
 //! The expected outcome of a kill at each boundary, for each class of step.
 
-/// Each row is a class and each column a boundary. A cell is `OUTCOME:APPLIED/REMAINING`, where the numbers count the
-/// effects of the step under test, or `-` if the class never reaches that boundary. One worker is killed at each of the
-/// column's kill points in turn, and a last worker finishes the run.
+/// A table with a row for each class and a column for each boundary.
+///
+/// A cell is `OUTCOME:APPLIED/REMAINING`, where the numbers count the effects of the step under test. A cell is `-` if
+/// the class never reaches that boundary. For each of the column's kill points in turn, a new worker runs until it is
+/// killed there. One more worker then finishes the run.
 pub(crate) struct Table {
     pub(crate) scenario: Scenario,
     pub(crate) columns: &'static [(&'static str, &'static [&'static str])],
@@ -198,8 +200,8 @@ pub(crate) const SIGNAL_MEANWHILE: Table = Table {
     rows: "waiting completed:1/1 completed:1/1",
 };
 
-/// Repeated kills at the same point are a crash loop. Inside a step or an undo, they open a review of that call.
-/// Outside any step, the run itself is quarantined. In each case the review goes to the saga's owner.
+/// Repeated kills at the same point are a crash loop. A crash loop inside a step or an undo opens a review of that
+/// call. A crash loop outside any step quarantines the whole run. In both cases the review goes to the saga's owner.
 pub(crate) const LOOP: Table = Table {
     scenario: Scenario::Refuse,
     columns: &[

@@ -191,7 +191,7 @@ pub async fn pair(cx: &mut Saga, item: String) -> Result<u64, Failed> {
     Ok(booked)
 }
 
-/// arrow-kt/arrow#3323. Each of the two steps is the slow one in turn.
+/// arrow-kt/arrow#3323. The test runs twice, so that each of the two steps is the slow one once.
 #[test]
 pub(crate) fn sibling_in_flight_is_settled_before_any_undo() {
     on_all_stores(|store, _| async move {

@@ -54,7 +54,7 @@ fn every_fault_has_a_test_or_a_reason() {
     }
 }
 
-/// A listed test may have been removed or renamed, and an ignored test verifies nothing.
+/// Fails if a listed test has been removed or renamed, or is marked `#[ignore]`.
 #[test]
 fn every_listed_test_exists_and_runs() {
     for fault in faults() {

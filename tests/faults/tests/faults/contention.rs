@@ -157,8 +157,8 @@ pub(crate) fn database_lock_contention_affects_no_run() {
     });
 }
 
-/// zeroclaw-labs/zeroclaw PR #3405. The test corrupts rows directly, so it needs a file. The tables are strict, so a
-/// timestamp cannot be written as text at all.
+/// zeroclaw-labs/zeroclaw PR #3405. The test corrupts rows directly, so it needs a SQLite file. The reported
+/// corruption, a timestamp written as text, is impossible here because the tables are `STRICT`.
 #[test]
 pub(crate) fn unreadable_rows_are_quarantined_and_other_runs_complete() {
     on_sqlite(1, |mut store, remote, file| async move {

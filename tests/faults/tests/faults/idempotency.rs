@@ -213,8 +213,8 @@ fn amounts(last: u32) -> Amounts {
     Amounts((0..20).map(amount).chain([("last".to_owned(), last)]).collect())
 }
 
-/// josipmusa/idempotency4j#12. Inputs are compared by their digits, so 10 and 10.0 differ, but a given input type
-/// serializes only one of them.
+/// josipmusa/idempotency4j#12. Numbers in inputs are compared as text, so `10` and `10.0` differ. That causes no false
+/// conflict, because a given input type always serializes a number in the same way.
 #[test]
 pub(crate) fn reused_key_with_different_input_is_a_conflict() {
     with_one_worker(|store, remote| async move {
@@ -298,7 +298,8 @@ pub(crate) fn expired_key_is_checked_or_reviewed_but_not_retried() {
         until_sent(&remote, "wire", 1).await;
         workers.into_iter().for_each(crate::harness::Worker::kill);
         store.manual_clock().advance(Duration::from_secs(25 * 3_600));
-        // A killed worker's renewal or claim may reach the store only after the jump. That lease must expire too.
+        // A renewal or claim from a killed worker may reach the store after the clock has jumped. Keep the clock
+        // running, so that the resulting lease expires too.
         store.let_time_pass();
         for step in ["remit", "wire"] {
             remote.always(step, Act::Apply);

@@ -78,9 +78,9 @@ pub(crate) fn lost_request_needs_no_undo() {
     });
 }
 
-/// apache/servicecomb-pack#346: the step has no check. `book` declares that its undo is safe without an effect, and the
-/// remote service upholds that by rejecting a request that arrives after its undo. Other services can use a participant
-/// barrier.
+/// apache/servicecomb-pack#346: the step has no check. `book` declares that its undo is safe even if the effect does
+/// not exist. The fake remote service makes this true by rejecting a request that arrives after its undo. A real
+/// service can do the same with `Participant`.
 #[test]
 pub(crate) fn undo_that_arrives_first_blocks_the_late_effect() {
     on_all_stores(|store, remote| async move {

@@ -189,9 +189,11 @@ fn sagas(builder: EngineBuilder<FakeRemote>) -> EngineBuilder<FakeRemote> {
     builder.saga::<freezing>().saga::<four_steps>().saga::<trying_later>()
 }
 
-/// Krzysztof318/MailFathom#1989 and apache/dolphinscheduler#12170. The store's clock is stopped, first years behind the
-/// system clock and then years ahead. The first step must start at once, a step that lasts three leases must keep its
-/// run, and a retry must be due by the store's clock.
+/// Krzysztof318/MailFathom#1989 and apache/dolphinscheduler#12170. The store's clock is frozen years behind the system
+/// clock, and then years ahead of it. In both cases:
+/// - the first step must start at once;
+/// - a worker must keep its run during a step that lasts three times as long as the lease;
+/// - the due time of a retry must be computed from the store's clock.
 #[test]
 pub(crate) fn only_the_store_clock_counts() {
     with_manual_clock(|store, _| async move {
@@ -212,7 +214,8 @@ pub(crate) fn only_the_store_clock_counts() {
             });
             let (due, fence) = due.await;
             assert_eq!((remote.count("book"), fence), (1, 1), "the run was not taken over");
-            // The engine samples the store's clock periodically, and extrapolates with its own.
+            // The due time may be slightly late: the engine samples the store's clock periodically, and extrapolates
+            // with its own clock in between.
             let late = due.since(store_time.plus(Duration::from_secs(30)));
             assert!(
                 due >= store_time.plus(Duration::from_secs(30)) && late < Duration::from_secs(5),
@@ -340,7 +343,8 @@ impl Interceptor for FaultyLink {
     }
 }
 
-/// hatchet-dev/hatchet PR #1003: every request to the store takes 200 ms, and a step takes three leases.
+/// hatchet-dev/hatchet PR #1003: every request to the store takes 200 ms, and a step lasts three times as long as the
+/// lease.
 #[test]
 pub(crate) fn slow_store_causes_no_overlapping_renewal_or_lost_lease() {
     with_one_worker(|store, remote| async move {
@@ -359,7 +363,7 @@ pub(crate) fn slow_store_causes_no_overlapping_renewal_or_lost_lease() {
     });
 }
 
-/// oban-bg/oban#364: the store is unavailable for two leases, in the middle of a step.
+/// oban-bg/oban#364: in the middle of a step, the store is unavailable for twice the length of the lease.
 #[test]
 pub(crate) fn store_outage_starts_no_step_and_doubles_no_effect() {
     on_all_stores(|store, remote| async move {
@@ -383,9 +387,9 @@ pub(crate) fn store_outage_starts_no_step_and_doubles_no_effect() {
     });
 }
 
-/// oban-bg/oban#364: a worker renews all its leases at once, so it must be working on all of them. The store is down
-/// for longer than the lease. When it returns, the renewal comes first, and finds a lease on a run that the worker has
-/// dropped.
+/// oban-bg/oban#364: one request renews all of a worker's leases. Here the store is down for longer than the lease, so
+/// the worker drops its run. When the store is back, the worker renews before it can claim. It must not keep renewing
+/// the lease of the dropped run, or the run would never continue.
 #[test]
 pub(crate) fn lease_of_a_dropped_run_is_not_renewed_forever() {
     with_one_worker(|store, remote| async move {
@@ -408,7 +412,7 @@ pub(crate) fn lease_of_a_dropped_run_is_not_renewed_forever() {
     });
 }
 
-/// Found while testing this engine. Losing the non-idempotent step would open a review.
+/// Found while testing this engine. If the worker lost the run during the non-idempotent step, a review would open.
 #[test]
 pub(crate) fn clock_jump_takes_no_run_from_its_worker() {
     with_jumping_clock(|store, remote| async move {

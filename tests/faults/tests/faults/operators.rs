@@ -260,8 +260,8 @@ pub(crate) const FAULTS: &[Fault] = &[
     },
 ];
 
-/// Particular/docs.particular.net PR #1726. A third decision arrives while the retry is in flight. By then the review
-/// is settled, and its record names the operator.
+/// Particular/docs.particular.net PR #1726. Two operators decide at the same time, and a third decides while the retry
+/// is in flight. By then the review is resolved, and its record names the first operator.
 #[test]
 pub(crate) fn second_decision_is_refused_and_names_the_first_operator() {
     on_all_stores(|store, remote| async move {
@@ -318,8 +318,8 @@ impl Interceptor for CopyAfterCommit {
     }
 }
 
-/// transact-rs/sqlx PR #850. A copy cannot show that the data reached the disk, and no test can intercept SQLite's disk
-/// writes. That part relies on the documented settings of every connection.
+/// transact-rs/sqlx PR #850. A copy of the files cannot show that the data reached the disk, and no test can intercept
+/// SQLite's disk writes. For that guarantee, other tests verify that every connection has the documented settings.
 #[test]
 pub(crate) fn database_files_contain_every_acknowledged_commit() {
     on_sqlite(1, |store, remote, file| async move {

@@ -164,8 +164,9 @@ fn sagas(builder: EngineBuilder<FakeRemote>) -> EngineBuilder<FakeRemote> {
     builder.saga::<printed>()
 }
 
-/// alphagov/pay-connector PR #1027 and #2175. The step is a pivot. If it had an undo that is safe without an effect,
-/// the three results that open a review here would run that undo instead: see `unknown_outcome_ends_in_the_undo`.
+/// alphagov/pay-connector PR #1027 and #2175. The step is a pivot, so three of the five results open a review. For a
+/// step whose undo is safe even if the effect does not exist, those results would run the undo instead: see
+/// `unknown_outcome_ends_in_the_undo`.
 #[test]
 pub(crate) fn each_check_result_has_a_defined_next_action() {
     on_all_stores(|store, _| async move {

@@ -94,8 +94,8 @@ pub async fn echoing(cx: &mut Saga, texts: Texts) -> Result<Texts, Failed> {
     Ok(echo(cx, &texts).await?.into_inner())
 }
 
-/// hatchet-dev/hatchet PR #4619. Every store preserves NUL, so a start need not reject it. A lone surrogate cannot
-/// occur in a Rust string.
+/// hatchet-dev/hatchet PR #4619. Every store preserves NUL, so an input that contains it need not be rejected. Lone
+/// surrogates need no test, because a Rust string cannot contain one.
 #[test]
 pub(crate) fn nul_characters_round_trip() {
     on_all_stores(|store, remote| async move {
@@ -115,8 +115,8 @@ pub(crate) fn nul_characters_round_trip() {
     });
 }
 
-/// astrid-runtime/astrid#73. Failure messages are truncated at 2,048 bytes. The test puts that limit at each byte of a
-/// character.
+/// astrid-runtime/astrid#73. Failure messages are truncated at 2,048 bytes. The test makes that limit fall on each byte
+/// of a multi-byte character in turn.
 #[test]
 pub(crate) fn long_message_is_truncated_at_a_character_boundary() {
     with_one_worker(|store, remote| async move {
@@ -254,7 +254,7 @@ pub async fn shouting(cx: &mut Saga, phase: String) -> Result<u64, SagaError> {
     }
 }
 
-/// Shopify/maintenance_tasks#493: ten megabytes, in the step, in its check and in its undo.
+/// Shopify/maintenance_tasks#493: the step, its check and its undo each fail with a 10 MB message.
 #[test]
 pub(crate) fn failure_with_a_huge_message_is_stored() {
     with_one_worker(|store, remote| async move {
@@ -298,7 +298,7 @@ pub async fn emitting(cx: &mut Saga, length: usize, filling: String) -> Result<u
     Ok(output)
 }
 
-/// Returns the bytes that a payload needs besides its text, given the payload with an empty text.
+/// Returns the size in bytes of a payload without its text. `empty_payload` is the same payload with an empty text.
 fn overhead(empty_payload: &str) -> usize {
     empty_payload.len()
 }

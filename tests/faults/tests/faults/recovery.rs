@@ -155,8 +155,8 @@ pub async fn diamond(cx: &mut Saga, item: String) -> Result<u64, Failed> {
     Ok(both.0)
 }
 
-/// oxidecomputer/omicron#10531. The worker is killed after the undo, when only the final record is missing. That record
-/// shares a commit with the undo's record, so the undo is retried with the same key.
+/// oxidecomputer/omicron#10531. The worker is killed after it has sent the undo, during the run's final commit. That
+/// commit would also have recorded the undo, so the next worker retries the undo with the same key.
 #[test]
 pub(crate) fn run_recovers_from_a_join_that_never_completed() {
     on_all_stores(|store, remote| async move {
@@ -220,13 +220,13 @@ pub(crate) fn draining_worker_claims_nothing_and_its_successor_takes_over() {
         old.kill();
         let killed = Instant::now();
         assert_eq!(stuck.outcome().await.unwrap(), RunOutcome::Completed(7));
-        // A lease and a poll take one second. The rest is margin for a busy machine.
+        // The lease and one poll interval add up to one second. The rest is margin for a busy machine.
         assert!(killed.elapsed() < Duration::from_secs(6), "{:?}", killed.elapsed());
         assert_eq!((remote.made("book"), remote.count("book")), (11, 12));
     });
 }
 
-// Stands for a step that crashes its worker every time. The test does the killing.
+// Stands in for a step that crashes its worker every time. The test kills the worker itself.
 step_with_undo! { explode(), compensable(undo = defuse), idempotent(key), timeout = "20s" }
 
 #[saga(version = 1, owner = "support")]

@@ -72,7 +72,8 @@ pub(crate) fn no_run_completes_after_an_accepted_cancel() {
         remote.always("pay", Act::Slow(Duration::from_millis(10)));
         let client = store.client();
         let runs = start_all(&client, 100, |_| racing(item())).await;
-        // The first is cancelled before any worker starts, and the last after it has ended, so both results occur.
+        // The first run is cancelled before any worker starts, and the last run after it has ended. This ensures that
+        // both results occur.
         let racing: Vec<_> = (0..100_u64)
             .zip(runs)
             .map(|(number, run)| {
@@ -150,7 +151,8 @@ pub async fn journal_filler(cx: &mut Saga, item: String) -> Result<u64, Failed> 
     Ok(0)
 }
 
-/// temporalio/temporal#1069. A metric shows that the run on each store warned at 80% of the limit.
+/// temporalio/temporal#1069. The test also checks, through a metric, that each run causes a warning at 80% of the
+/// limit.
 #[test]
 pub(crate) fn full_journal_opens_a_review_and_can_be_undone() {
     let recorder = metrics_util::debugging::DebuggingRecorder::new();

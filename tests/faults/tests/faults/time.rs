@@ -208,7 +208,7 @@ pub async fn listening(cx: &mut Saga, duration_secs: u64) -> Result<u64, Failed>
 }
 
 /// camunda/camunda#2108. These waits take durations, not instants, so no date can be out of range. A duration above
-/// 36,500 days is clamped in a body, and rejected when it is parsed from text.
+/// 36,500 days is clamped if a saga body passes it to a wait, and rejected if it is parsed from text.
 #[test]
 pub(crate) fn huge_duration_is_clamped_and_blocks_no_other_run() {
     for text in ["36501d", "18446744073709551615s", "292277026596d"] {
@@ -232,7 +232,8 @@ pub(crate) fn huge_duration_is_clamped_and_blocks_no_other_run() {
                 row.due.filter(|_| row.worker.is_none() && row.state.name() == "waiting").map(|due| (due, row.updated))
             });
             let (due, since) = due.await;
-            // The wait counts from the engine's request, by the store's clock. Its entry is stamped slightly later.
+            // The wait starts when the engine requests it, by the store's clock. The journal entry's timestamp,
+            // `since`, is slightly later.
             let expected = since.plus(LONGEST);
             assert!(due <= expected && expected.since(due) < Duration::from_secs(2), "{due}, not {expected}");
             assert!(due < Timestamp::LATEST);

@@ -143,8 +143,9 @@ fn sagas(builder: EngineBuilder<FakeRemote>) -> EngineBuilder<FakeRemote> {
     builder.saga::<locked>()
 }
 
-/// dtm-labs/dtm#306. An authentication error that is declared `refused` opens a review after the first call. One that
-/// is declared `transient` follows the policy: six calls in a minute, while workers poll and a client waits.
+/// dtm-labs/dtm#306. An authentication error that is declared `refused` opens a review after the first call. An error
+/// that is declared `transient` is retried under the undo's policy. There are only six calls in a minute, even though
+/// workers keep polling and a client is waiting.
 #[test]
 pub(crate) fn undo_follows_its_policy_with_many_workers_and_waiters() {
     with_fast_clock(30, |store, _| async move {

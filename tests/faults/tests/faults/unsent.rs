@@ -79,7 +79,8 @@ pub(crate) fn unsent_step_is_sent_later_without_a_review() {
     });
 }
 
-/// Loses the first commit, and then fails every request until the test stores 2.
+/// A network partition that starts at the first commit. The state is 0 before the partition, and 1 while all requests
+/// fail. The test ends the partition by setting the state to 2.
 #[derive(Default)]
 struct Partition(AtomicU32);
 

@@ -15,7 +15,7 @@ use serde::de::value::{Error as ValueError, StrDeserializer};
 use std::path::Path;
 use std::time::Duration;
 
-/// The error code for a reserve that was released, before or after it arrived.
+/// The error code for a reserve request whose key has been released, whether before or after the request arrived.
 const RELEASED: &str = "released";
 
 /// An open ledger database.
@@ -61,7 +61,7 @@ impl LedgerFile {
         let connection = Connection::open(path)?;
         connection.busy_timeout(Duration::from_secs(5))?;
         connection.pragma_update(None, "journal_mode", "WAL")?;
-        // A reply that was sent must still be true after a power failure.
+        // Sync every commit, so that a power failure cannot lose an effect that a reply has confirmed.
         connection.pragma_update(None, "synchronous", "FULL")?;
         connection.pragma_update(None, "foreign_keys", true)?;
         connection.execute_batch(include_str!("schema.sql"))?;
@@ -112,8 +112,9 @@ fn record_new(
         }
         Verdict::Refused { code, message } => {
             let reply = refuse(transaction, key, change, 409, code, message)?;
-            // Refusing a reserve or a publish is final. Otherwise a delayed copy of the request could be applied after
-            // the caller saw the refusal. A release may be retried, because a late one does no harm.
+            // Store the refusal of a reserve or publish request, so that a delayed copy cannot be applied after the
+            // caller saw the refusal. A refused release is not stored and may be retried, because a late release does
+            // no harm.
             (reply, change.operation() != Operation::Release)
         }
     };
@@ -145,7 +146,8 @@ fn replay(
         _ => {
             let Problem { code, message, .. } = serde_json::from_str(&known.reply.body)?;
             if code == RELEASED {
-                // The release has invalidated any earlier reply, so this is a new refusal rather than a duplicate.
+                // The release replaced any reply that was stored for this key, so record a new refusal rather than a
+                // duplicate.
                 return refuse(transaction, key, change, 409, code, message);
             }
             Some(code)

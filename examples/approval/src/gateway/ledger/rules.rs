@@ -1,7 +1,7 @@
 //! The gateway's business rules: slots are limited, a publish consumes one, and a release frees one.
 //!
-//! The caller records requests and replies. The one exception is a release, which also sets the stored reply of its
-//! reserve.
+//! The caller records requests and replies, with one exception: a release sets the stored reply of the reserve request
+//! that it undoes.
 
 use super::{LedgerError, RELEASED, Reply, load_reply, store_reply};
 use crate::gateway::wire::{
@@ -41,7 +41,7 @@ fn reserve(
     Reserve { submission }: &Reserve,
     slots: u32,
 ) -> Result<Verdict, LedgerError> {
-    // The lowest free number is 1 or follows a held one.
+    // The lowest free slot number is either 1, or one more than the number of a held slot.
     let free: Option<u32> = transaction.query_row(
         "SELECT min(number) FROM (SELECT 1 AS number UNION ALL SELECT slot + 1 FROM reservations WHERE state = 'held')
          WHERE number <= ?1 AND number NOT IN (SELECT slot FROM reservations WHERE state = 'held')",
@@ -120,14 +120,14 @@ fn release(
     let is_held = reservation.as_ref().is_some_and(|reservation| reservation.state == ReservationState::Held);
     if let Some(reservation) = reservation.filter(|_| is_held) {
         reservation.set_state(transaction, "released")?;
-        // A late copy of the reserve must not get a reply that claims it holds a slot.
+        // Overwrite the stored reply, so that a late copy of the reserve request does not report that the slot is held.
         let reply = released_reply("this reservation was released: a slot needs a new key")?;
         transaction.execute(
             "UPDATE replies SET status = ?2, reply = ?3 WHERE key = ?1",
             params![reserve_key, reply.status, reply.body],
         )?;
     } else if known.is_none() {
-        // The reserve may still be in flight. Bar its key, so that it cannot be applied after its release.
+        // The reserve request may still be in flight. Block its key, so that it cannot be applied after this release.
         transaction.execute(
             "INSERT INTO reservations (key, submission, revision, state) VALUES (?1, ?2, ?3, 'barred')",
             params![reserve_key, submission.id, submission.revision],

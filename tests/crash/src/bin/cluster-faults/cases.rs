@@ -146,7 +146,8 @@ impl Fault {
                 if ahead.abs_diff(i64::from(minutes) * 60) > 30 {
                     return Err(format!("the new primary's clock is ahead by {ahead} seconds").into());
                 }
-                // Runs that were due wait until the clock catches up. Resetting the clock stands in for NTP.
+                // If the clock has moved back, runs that were due have to wait until it catches up. Reset the clock, as
+                // NTP would.
                 if minutes < 0 {
                     setup.cluster.nodes.iter().try_for_each(|node| node.set_clock(0))?;
                 }
@@ -157,8 +158,8 @@ impl Fault {
     }
 }
 
-/// Loses the response to the commit of a signal, then kills the primary. The signal has no key, so only the store's
-/// lookup of the commit prevents a duplicate.
+/// Drops the response to the commit of a signal, then kills the primary. The signal has no deduplication ID. To avoid a
+/// duplicate, the store must look up whether the commit succeeded.
 async fn commit_in_doubt(setup: &mut Setup) -> Outcome<Duration> {
     let proxies: Vec<Proxy> = setup.cluster.proxies()?;
     let store = saga_postgres::PgStore::open(&saga_cluster::Patroni::url(proxies.iter().map(Proxy::port))).await?;

@@ -1,5 +1,5 @@
-//! Probes that record when the cluster works: a bare client on each server, and a client that uses the store's pool and
-//! outbox.
+//! Probes that record the times at which the cluster works. A bare client (a plain SQL connection) probes each server,
+//! and another client probes the store's pool and outbox.
 
 use saga_cluster::Patroni;
 use saga_core::RunId;

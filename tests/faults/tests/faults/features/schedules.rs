@@ -27,7 +27,7 @@ fn each_scheduled_time_runs_once_and_delayed_starts_wait() {
         let _workers = store.workers(&remote, |engine| engine.saga::<nightly>()).await;
         store.manual_clock().advance(days(10));
         let schedule = client.find_schedule("in turn").await.unwrap().unwrap();
-        // All of these times except the first already have a run.
+        // Only the first time in this range needs a backfill. The schedule starts the runs for the others by itself.
         schedule.backfill(START.minus(hours(24)), START.plus(days(3))).await.unwrap();
         for time in times.times_after(START.minus(hours(24))).take(11) {
             let run = wait_for!(client.find::<nightly>(&schedule.key(time.instant())).await.unwrap());
