@@ -30,8 +30,8 @@ pub(crate) const FAULTS: &[Fault] = &[
         source: "cgreeno/temporalex#77 and #72",
         symptom: "A run that collects payments is cancelled while it waits. Payments that arrived during the wait are \
                   never refunded.",
-        behaviour: "The effects to undo are read from the journal at the time of the cancellation, each with its own \
-                    reference.",
+        behaviour: "The engine reads the effects to undo from the journal at the time of the cancellation. Each refund \
+                    gets the reference of its own payment.",
         tests: &[here![
             cancel_refunds_each_payment_with_its_own_reference,
             cancel_refunds_payments_collected_in_parallel,
@@ -42,7 +42,8 @@ pub(crate) const FAULTS: &[Fault] = &[
         number: 3,
         source: "arrow-kt/arrow#3323; simplesourcing/simplesagas#20; apache/servicecomb-pack#281",
         symptom: "Of two parallel steps, the fast one fails. The slow one still completes, and is never undone.",
-        behaviour: "The engine first settles every sibling in flight, and then undoes all applied effects.",
+        behaviour: "The engine first determines the outcome of every parallel step that is in flight. It then undoes \
+                    all applied effects.",
         tests: &[here![sibling_in_flight_is_settled_before_any_undo, sibling_completed_by_another_worker_is_undone,]],
         needs: None,
     },
@@ -59,7 +60,8 @@ pub(crate) const FAULTS: &[Fault] = &[
         number: 69,
         source: "Found while testing this engine",
         symptom: "A cancellation is accepted just as a step is refused, and the run ends as refused.",
-        behaviour: "After an accepted cancellation the run ends as cancelled, with the requester and the reason.",
+        behaviour: "After an accepted cancellation the run ends as cancelled, and records who requested the \
+                    cancellation and why.",
         tests: &[here![accepted_cancel_wins_over_a_concurrent_refusal]],
         needs: None,
     },

@@ -16,8 +16,8 @@ pub(crate) const FAULTS: &[Fault] = &[
         number: 45,
         source: "jentic/jentic-one PR #529; RunLLM/aqueduct PR #369; cschleiden/go-workflows#258",
         symptom: "`Database is locked` is returned at once although a timeout is set, and the engine panics.",
-        behaviour: "A writer takes the lock first and waits for it. A busy store changes no outcome and stops no \
-                    worker.",
+        behaviour: "A write transaction takes the write lock at its start, and waits if the lock is held. A busy store \
+                    changes no outcome and stops no worker.",
         tests: &[
             here![database_lock_contention_affects_no_run],
             elsewhere!["saga-sqlite/tests/processes.rs": competing_processes_claim_each_run_once],
@@ -53,8 +53,8 @@ pub(crate) const FAULTS: &[Fault] = &[
         source: "firecrawl/firecrawl#4113",
         symptom: "A result that cannot be stored crashes the worker. The item is still queued, so the service crashes \
                   again.",
-        behaviour: "A write that the store rejects quarantines that run with the store's message. Its effect is not \
-                    repeated in the meantime.",
+        behaviour: "If the store rejects a write, that run is quarantined with the store's error message. The step is \
+                    not repeated while the run is quarantined.",
         tests: &[here![rejected_write_quarantines_one_run_and_repeats_no_effect]],
         needs: None,
     },
@@ -62,8 +62,8 @@ pub(crate) const FAULTS: &[Fault] = &[
         number: 89,
         source: "que-rb/que#297",
         symptom: "A long transaction prevents vacuuming, and each claim scans every row that was ever claimed.",
-        behaviour: "A claim starts where the previous one ended, and scans no more rows than it would without that \
-                    transaction.",
+        behaviour: "Each claim resumes its scan where the previous claim ended, so a long transaction does not make it \
+                    scan more rows.",
         tests: &[elsewhere![
             "saga-postgres/tests/statement_costs.rs": old_snapshot_does_not_slow_down_claims
         ]],
@@ -74,7 +74,7 @@ pub(crate) const FAULTS: &[Fault] = &[
         source: "dbos-inc/dbos-transact-ts#1267",
         symptom: "Each client that waits for a workflow polls the database separately, and together they exhaust the \
                   pool.",
-        behaviour: "One waiter polls on behalf of all of them.",
+        behaviour: "One waiting client polls on behalf of all of them.",
         tests: &[elsewhere!["saga-postgres/tests/statement_costs.rs": waiting_clients_share_one_poll]],
         needs: None,
     },
@@ -95,8 +95,8 @@ pub(crate) const FAULTS: &[Fault] = &[
         number: 92,
         source: "elixir-broadway/broadway_rabbitmq PR #73; getAlby/lndhub.go#376",
         symptom: "A message that can never be processed is redelivered forever, and blocks the messages after it.",
-        behaviour: "A permanently rejected message becomes a dead letter, which an operator retries or skips. Until \
-                    then, later messages with its key wait, unless the author opts out.",
+        behaviour: "A permanently rejected message becomes a dead letter, which an operator retries or skips. By \
+                    default, later messages with the same key wait until then.",
         tests: &[elsewhere![
             "saga-sqlite/tests/dead_letters.rs": a_dead_letter_blocks_its_key_until_an_operator_retries_it,
             "saga-sqlite/tests/dead_letters.rs": relay_settings_control_the_attempt_limit_and_key_blocking,
@@ -108,7 +108,7 @@ pub(crate) const FAULTS: &[Fault] = &[
     Fault {
         number: 93,
         source: "MarcosRabadan/Agendia#322",
-        symptom: "After a half-hour outage, all messages from that period are dead and cannot be resent.",
+        symptom: "After a half-hour outage, all messages from that period are dead letters and cannot be resent.",
         behaviour: "Transient errors are retried for as long as necessary, and a dead letter can be retried.",
         tests: &[elsewhere![
             "saga-sqlite/tests/dead_letters.rs": relay_settings_control_the_attempt_limit_and_key_blocking,

@@ -21,8 +21,8 @@ pub(crate) const FAULTS: &[Fault] = &[
         source: "oxidecomputer/omicron#6069",
         symptom: "After a restart a create request runs again. The remote service reports that the resource exists, \
                   and a healthy saga is unwound.",
-        behaviour: "A request that may have run is retried with the same key. A resource that exists with this key is \
-                    a success; with another key it is a refusal.",
+        behaviour: "A request that may have run is retried with the same key. The step can then treat an existing \
+                    resource as a success if it was created with that key, and as a refusal otherwise.",
         tests: &[here![retry_accepts_resource_that_exists_with_its_own_key]],
         needs: None,
     },
@@ -30,8 +30,8 @@ pub(crate) const FAULTS: &[Fault] = &[
         number: 28,
         source: "threefoldtech/ledger_chain PR #1096",
         symptom: "A crash between submitting a payment and confirming it could pay twice.",
-        behaviour: "The intent is durable before the call. An intent without an outcome is checked before anything is \
-                    sent.",
+        behaviour: "The engine records its intent in the journal before it calls a step. If the journal has an intent \
+                    without an outcome, the step's check runs before anything is sent.",
         tests: &[elsewhere![
             "tests/crash/tests/boundaries/mod.rs": kill_around_step_keeps_class_guarantees,
             "tests/crash/tests/boundaries/mod.rs": kill_during_check_applies_effect_once,
@@ -52,8 +52,8 @@ pub(crate) const FAULTS: &[Fault] = &[
         number: 30,
         source: "josipmusa/idempotency4j#12; ietf-wg-httpapi/idempotency",
         symptom: "A key is reused with a different payload, and the caller silently gets the first response.",
-        behaviour: "The same key with a different input is a conflict that names the existing run, in every version of \
-                    the saga.",
+        behaviour: "Starting a run with a known key but a different input fails with a conflict error that names the \
+                    existing run. This holds across versions of the saga.",
         tests: &[here![reused_key_with_different_input_is_a_conflict]],
         needs: None,
     },
@@ -62,8 +62,8 @@ pub(crate) const FAULTS: &[Fault] = &[
         source: "docs.stripe.com/api/idempotent_requests",
         symptom: "A request whose response was lost is retried days later with the same key. The remote service has \
                   forgotten the key, and charges twice.",
-        behaviour: "A step declares how long its key is remembered. After that it is never retried blindly, even at an \
-                    operator's request: the engine runs its check, or opens a review.",
+        behaviour: "A step declares how long the remote service remembers its key. After that time the engine runs the \
+                    step's check or opens a review. It never retries blindly, even at an operator's request.",
         tests: &[
             here![expired_key_is_checked_or_reviewed_but_not_retried],
             elsewhere!["saga-model/src/decide/tests.rs": a_key_that_may_be_forgotten_is_not_sent_again],
@@ -74,7 +74,7 @@ pub(crate) const FAULTS: &[Fault] = &[
         number: 31,
         source: "stepflow-ai/stepflow#637",
         symptom: "After a crash between retries, the attempt count restarts at 1.",
-        behaviour: "Each attempt is durable before its call, so limits hold across restarts and workers.",
+        behaviour: "Each attempt is recorded before it is sent, so attempt limits hold across restarts and workers.",
         tests: &[
             here![attempt_count_survives_a_kill],
             elsewhere![
@@ -99,10 +99,10 @@ pub(crate) const FAULTS: &[Fault] = &[
     Fault {
         number: 97,
         source: "Found while testing this engine",
-        symptom: "An effect can be undone for one week, but no worker runs for longer than that. The undo then finds \
-                  nothing, and reports success.",
-        behaviour: "After the undo deadline a review opens, so that an operator inspects the remote service. Before \
-                    the deadline, every review shows it.",
+        symptom: "An effect can be undone only within one week, and all workers are down for longer than that. The \
+                  late undo then finds nothing, and reports success.",
+        behaviour: "After the undo deadline, the engine opens a review instead of calling the undo, so that an \
+                    operator inspects the remote service. Reviews that open earlier show the deadline.",
         tests: &[here![undo_past_its_deadline_opens_a_review]],
         needs: None,
     },

@@ -12,9 +12,9 @@ pub(crate) const FAULTS: &[Fault] = &[
         source: "apache/servicecomb-pack#346",
         symptom: "A booking is undone before it exists. The undo fails on the missing record, and the booking appears \
                   later and remains.",
-        behaviour: "A step with an unknown outcome is checked until it can no longer apply, and is undone only then. \
-                    Without a check the undo is called, and the remote service must reject a request that arrives \
-                    after it.",
+        behaviour: "If a step's outcome is unknown, the engine repeats its check until the request can no longer take \
+                    effect, and calls the undo only then. If the step has no check, the engine calls the undo \
+                    directly. The remote service must then reject a request that arrives after its undo.",
         tests: &[here![
             late_effect_is_found_and_undone,
             lost_request_needs_no_undo,
@@ -27,8 +27,8 @@ pub(crate) const FAULTS: &[Fault] = &[
         source: "oxidecomputer/omicron PR #3097 (issue #3085)",
         symptom: "A step creates several resources and fails halfway. Its undo does not run, because the step did not \
                   succeed.",
-        behaviour: "A failure that may be partial is classified as `unknown`, and the undo is called with the data \
-                    that is known.",
+        behaviour: "The step must classify a failure that may be partial as `unknown`. The engine then calls the undo \
+                    with the data that is known.",
         tests: &[here![partially_applied_step_is_undone]],
         needs: None,
     },

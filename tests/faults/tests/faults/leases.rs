@@ -18,8 +18,8 @@ pub(crate) const FAULTS: &[Fault] = &[
     Fault {
         number: 23,
         source: "aegra/aegra#547",
-        symptom: "A stalled worker loses its lease, and a worker with the same name takes the run. The stalled attempt \
-                  still passes every check.",
+        symptom: "A stalled worker loses its lease, and a worker with the same name takes the run. The stalled worker \
+                  still passes every ownership check.",
         behaviour: "Every claim has its own fence. Renewals, appends and releases carry the fence, and are rejected if \
                     it is stale.",
         tests: &[
@@ -45,7 +45,8 @@ pub(crate) const FAULTS: &[Fault] = &[
         number: 25,
         source: "Krzysztof318/MailFathom#1989 (fix PR #1993)",
         symptom: "A replica whose clock is ahead sees a live lease as expired, and runs the job a second time.",
-        behaviour: "Only the store's clock counts. Workers pass durations to it, not instants.",
+        behaviour: "Only the store's clock decides when a lease expires. Workers send the store durations, not \
+                    instants.",
         tests: &[
             here![only_the_store_clock_counts],
             elsewhere!["saga-postgres/tests/conformance.rs": conforms_with_the_server_clock],
@@ -99,7 +100,8 @@ pub(crate) const FAULTS: &[Fault] = &[
         source: "Found while testing this engine",
         symptom: "The clock jumps ahead by an hour, and a worker claims a run that it is already executing. The step \
                   is sent again, or a review opens.",
-        behaviour: "A worker never claims a run that it holds, and judges other workers' leases by elapsed time.",
+        behaviour: "A worker never claims a run that it already holds. It uses elapsed time, not the clock's reading, \
+                    to decide whether another worker's lease has expired.",
         tests: &[
             here![clock_jump_takes_no_run_from_its_worker],
             elsewhere![
@@ -111,10 +113,9 @@ pub(crate) const FAULTS: &[Fault] = &[
     Fault {
         number: 63,
         source: "Found while testing this engine",
-        symptom: "A worker that cannot renew its leases keeps claiming runs and losing them. 60 runs cause 116 \
-                  requests.",
-        behaviour: "A worker that cannot renew neither claims runs nor executes the ones it starts, until a renewal \
-                    succeeds.",
+        symptom: "A worker that cannot renew its leases keeps claiming runs and losing them. As a result, 60 runs \
+                  cause 116 requests.",
+        behaviour: "Until a renewal succeeds, the worker claims no runs, and does not execute the runs that it starts.",
         tests: &[here![worker_that_cannot_renew_claims_no_run]],
         needs: None,
     },
@@ -123,7 +124,7 @@ pub(crate) const FAULTS: &[Fault] = &[
         source: "Found while testing this engine",
         symptom: "A step blocks its thread. No timeout can end it, two such steps stop all other runs, and nothing is \
                   reported.",
-        behaviour: "A warning, a metric and the run's status name the step, and suggest what to write instead.",
+        behaviour: "A warning, a metric and the run's status identify the step. The warning suggests `spawn_blocking`.",
         tests: &[here![run_status_names_a_step_that_blocks_its_thread]],
         needs: None,
     },
@@ -131,8 +132,8 @@ pub(crate) const FAULTS: &[Fault] = &[
         number: 83,
         source: "riverqueue/river#1225; brettwooldridge/HikariCP#1802",
         symptom: "After a failover, pooled connections stay on the old, read-only server until the process restarts.",
-        behaviour: "Those connections are closed. Runs wait for the new server, and a step that failed on the old one \
-                    loses no attempt.",
+        behaviour: "Connections to the old server are closed, and runs wait for the new server. A step's failure on \
+                    the old server does not count as an attempt.",
         tests: &[elsewhere![
             "saga-postgres/tests/failover.rs": transactional_steps_follow_a_failover_without_losing_an_attempt,
             "saga-postgres/tests/failover.rs": shared_pool_drops_the_old_primary_after_a_failover,
@@ -145,8 +146,8 @@ pub(crate) const FAULTS: &[Fault] = &[
         number: 84,
         source: "divviup/divviup-api#416",
         symptom: "A table is missing. The queue's worker exits, the process keeps running, and nothing makes progress.",
-        behaviour: "A missing table or privilege fails no run. All runs wait, report what to fix, and resume once it \
-                    is fixed.",
+        behaviour: "A missing table or privilege does not fail any run. All runs wait, the error says what to fix, and \
+                    the runs resume once it is fixed.",
         tests: &[elsewhere![
             "saga-postgres/tests/broken_schema.rs": runs_wait_for_a_privilege_that_was_revoked,
             "saga-postgres/tests/broken_schema.rs": runs_wait_for_a_table_that_is_missing,

@@ -73,8 +73,8 @@ pub(crate) const FAULTS: &[Fault] = &[
         number: 85,
         source: "pgbouncer/pgbouncer#525",
         symptom: "PgBouncer silently drops a timeout that a client sets as a startup parameter.",
-        behaviour: "Sessions are configured after they connect. A pooler that shares sessions between clients is \
-                    rejected with an error that names it.",
+        behaviour: "The store applies its settings after it connects. It rejects a pooler that shares sessions between \
+                    clients, and the error says how to configure the pooler.",
         tests: &[elsewhere![
             "saga-postgres/tests/pooler.rs": works_behind_a_session_pooler,
             "saga-postgres/tests/pooler.rs": settings_survive_a_pooler_that_ignores_startup_parameters,
@@ -116,8 +116,8 @@ pub(crate) const FAULTS: &[Fault] = &[
         number: 94,
         source: "spatie/laravel-webhook-server#47; eventrelay/eventrelay#91",
         symptom: "A webhook receiver that returns 410, or asks for a pause, keeps getting the same request.",
-        behaviour: "A receiver that is gone gets no more requests, a requested pause is honoured, and no notice is \
-                    lost.",
+        behaviour: "A receiver that returns 410 gets no more requests. A requested pause is honoured, and no \
+                    notification is lost.",
         tests: &[elsewhere![
             "saga-webhook/tests/backoff.rs": nothing_is_sent_after_410_gone,
             "saga-webhook/tests/backoff.rs": retry_after_is_honoured
@@ -129,8 +129,8 @@ pub(crate) const FAULTS: &[Fault] = &[
         source: "superseriousbusiness/gotosocial#2808; BYK/loreai#1221; ohdearquant/khive#1876",
         symptom: "There is always an active reader, so the write-ahead log never resets and grows to many times the \
                   size of the database.",
-        behaviour: "The writer creates the gap between readers that a reset needs. A reader that never finishes causes \
-                    a warning.",
+        behaviour: "When the log is large, the writer pauses until the current readers finish, so that the log can \
+                    reset. A reader that never finishes causes a warning.",
         tests: &[elsewhere![
             "saga-sqlite/tests/wal.rs": the_log_stays_bounded_with_overlapping_readers,
             "saga-sqlite/tests/wal.rs": a_stuck_reader_causes_a_warning_until_it_finishes
@@ -140,7 +140,8 @@ pub(crate) const FAULTS: &[Fault] = &[
     Fault {
         number: 74,
         source: "Found by a model while operating this console",
-        symptom: "The console drops a filter that it cannot parse, and the batch on that page cancels unintended runs.",
+        symptom: "The console ignores a filter that it cannot parse, so a batch action on that page cancels unintended \
+                  runs.",
         behaviour: "A page with an invalid filter shows no runs and offers no batch. A batch contains only the runs \
                     that were shown.",
         tests: &[elsewhere![
@@ -152,9 +153,10 @@ pub(crate) const FAULTS: &[Fault] = &[
     Fault {
         number: 75,
         source: "Found by a model while operating this console",
-        symptom: "A run is restarted twice, through the browser's back button or by a colleague with the same idea.",
-        behaviour: "Requests that are based on the same view start one run, even on two servers. The second request \
-                    learns what the first one did.",
+        symptom: "A run is restarted twice, because an operator resubmits the form after using the browser's back \
+                  button, or a colleague restarts it too.",
+        behaviour: "Restart requests that are based on the same state of the run start only one new run, even on two \
+                    servers. The second request is refused, with a link to the run that the first one started.",
         tests: &[elsewhere![
             "saga-console/tests/duplicate_forms.rs": duplicate_restart_forms_start_one_run,
             "saga-console/tests/duplicate_forms.rs": concurrent_restarts_on_two_servers_start_one_run,
@@ -167,9 +169,9 @@ pub(crate) const FAULTS: &[Fault] = &[
     Fault {
         number: 76,
         source: "Found by a model while operating this console",
-        symptom: "The second approver cannot see the notes, the result or the remaining effects, and nobody is told \
-                  that the run is being cancelled.",
-        behaviour: "An approver sees everything that the proposer saw, or cannot approve. A review shows how a \
+        symptom: "The operator who must approve a decision cannot see the notes, the result or the remaining effects. \
+                  Nobody is told that the run is being cancelled.",
+        behaviour: "An approver must be able to see everything that the proposer saw. A review shows how a pending \
                     cancellation affects each decision, and a cancellation lists what it undoes.",
         tests: &[elsewhere![
             "saga-console/tests/reviews.rs": an_approver_sees_the_notes_and_the_remaining_effects,
@@ -182,9 +184,10 @@ pub(crate) const FAULTS: &[Fault] = &[
     Fault {
         number: 77,
         source: "Found by a model while operating this console",
-        symptom: "Search does not find a run that has ended, nor any run by its ID, a step's key or a remote \
-                  reference.",
-        behaviour: "Search finds a run by all of these. With many runs, it reports how far back it searched.",
+        symptom: "Search does not find runs that have ended. It also cannot find a run by its ID, a step's key or a \
+                  remote reference.",
+        behaviour: "Search finds open and ended runs by any of these identifiers. If there are too many runs to \
+                    search, it reports how far back it looked.",
         tests: &[elsewhere![
             "saga-console/tests/search.rs": an_ended_run_is_found_by_each_of_its_identifiers,
             "tests/tests/operators/client.rs": a_truncated_search_reports_how_far_back_it_looked,
@@ -196,8 +199,8 @@ pub(crate) const FAULTS: &[Fault] = &[
         source: "Found by a model while operating this console",
         symptom: "Behind a TLS proxy the session cookie is also sent without TLS, and ten wrong tokens from one \
                   visitor lock everybody out.",
-        behaviour: "The cookie is sent only over TLS, and the audit record names the visitor. Wrong tokens delay only \
-                    tokens with the same prefix.",
+        behaviour: "The cookie is sent only over TLS, and audit records have the visitor's address, not the proxy's. \
+                    Failed logins are rate-limited per token prefix, so they do not lock out other users.",
         tests: &[elsewhere![
             "saga-console/tests/login.rs": cookies_are_secure_behind_tls_and_separate_per_port,
             "saga-console/tests/login.rs": wrong_tokens_do_not_lock_out_a_valid_one,
@@ -208,10 +211,10 @@ pub(crate) const FAULTS: &[Fault] = &[
     Fault {
         number: 79,
         source: "elastic/kibana PR #254546; atlanhq/application-sdk PR #2690",
-        symptom: "Inputs that an operator typed are not validated before the run starts, and one of the wrong type \
+        symptom: "Inputs that an operator typed are not validated before the run starts. An input of the wrong type \
                   makes the run fail forever.",
-        behaviour: "Input that the saga cannot deserialize is rejected on entry, with the field's name and an example. \
-                    The same applies to the result of a step.",
+        behaviour: "Input that the saga cannot deserialize is rejected when it is entered, and the error gives the \
+                    field's name and an example. A step result that an operator enters is validated in the same way.",
         tests: &[elsewhere![
             "saga-model/src/shape/tests.rs": a_shape_never_rejects_what_the_type_accepts,
             "saga-model/src/shape/tests.rs": errors_name_the_field_and_the_expected_value,
@@ -237,8 +240,8 @@ pub(crate) const FAULTS: &[Fault] = &[
         number: 81,
         source: "openlinker-project/openlinker PR #2032",
         symptom: "Pagination uses offsets, so an operator who resolves items while paging skips the rows that move up.",
-        behaviour: "Pagination uses keys: a page starts after the last row that was shown, even if that row has left \
-                    the list.",
+        behaviour: "Lists use keyset pagination: a page starts after the last row that was shown, even if that row has \
+                    left the list.",
         tests: &[
             here![settling_reviews_while_paging_skips_none],
             elsewhere!["saga-cli/tests/command/pagination.rs": after_continues_from_the_last_row_of_a_page],
@@ -248,7 +251,8 @@ pub(crate) const FAULTS: &[Fault] = &[
     Fault {
         number: 82,
         source: "vavallee/bindery#2337; DeusData/codebase-memory-mcp#897",
-        symptom: "A backup is copied over a SQLite file, and the old file's write-ahead log silently reverts it.",
+        symptom: "A backup is copied over a SQLite file, and the old file's write-ahead log silently reverts the \
+                  restore.",
         behaviour: "The restore command refuses to run while workers are active. It moves the old file and its log out \
                     of the way, and keeps them.",
         tests: &[elsewhere![

@@ -43,8 +43,8 @@ pub(crate) const FAULTS: &[Fault] = &[
     Fault {
         number: 10,
         source: "alphagov/pay-connector PR #1027 and #2175",
-        symptom: "Local records and the payment gateway disagree: a charge failed locally but was authorised there, or \
-                  the gateway has no record of it.",
+        symptom: "Local records and the payment gateway disagree: a charge failed locally but the gateway authorised \
+                  it, or the gateway has no record of a charge.",
         behaviour: "A check has five possible results. Each has a defined next action, and none doubles the effect.",
         tests: &[here![each_check_result_has_a_defined_next_action]],
         needs: None,

@@ -70,8 +70,8 @@ pub(crate) const FAULTS: &[Fault] = &[
         number: 44,
         source: "temporalio/temporal#6638 and #1267",
         symptom: "A run that exceeds the size limit can neither continue nor be terminated.",
-        behaviour: "Sizes are checked before anything is stored. An oversized value fails with a clear error, can be \
-                    undone, and affects no other run.",
+        behaviour: "Sizes are checked before anything is stored. An oversized input is rejected. An oversized output \
+                    fails its step, whose effect is then undone. Other runs are not affected.",
         tests: &[here![oversized_input_is_rejected_and_oversized_output_is_undone]],
         needs: None,
     },

@@ -21,8 +21,8 @@ pub(crate) const FAULTS: &[Fault] = &[
         number: 19,
         source: "oxidecomputer/omicron#5947 (rewritten in PR #6063)",
         symptom: "After a restart one saga cannot be loaded. Recovery stops there, and the other sagas never resume.",
-        behaviour: "Each run is loaded separately. A broken run is quarantined with its cause and owner, and resumes \
-                    once it is repaired.",
+        behaviour: "Each run is loaded separately. A broken run is quarantined with its cause, and resumes once it is \
+                    repaired. Its owner gets a review.",
         tests: &[here![unreadable_run_blocks_no_other_and_resumes_when_repaired]],
         needs: None,
     },
@@ -31,7 +31,8 @@ pub(crate) const FAULTS: &[Fault] = &[
         source: "oxidecomputer/omicron#10531; oxidecomputer/steno PR #462",
         symptom: "Recovery rejects a journal that the engine itself wrote, because one legal pair of states was not \
                   handled.",
-        behaviour: "Every journal prefix that the engine can write is accepted, and the run continues to an end.",
+        behaviour: "Recovery accepts every prefix of any journal that the engine can write, and the run continues \
+                    until it ends.",
         tests: &[
             elsewhere!["saga-model/src/decide/tests.rs": every_prefix_is_accepted_and_goes_on_to_an_end],
             here![run_recovers_from_a_join_that_never_completed],
@@ -42,8 +43,8 @@ pub(crate) const FAULTS: &[Fault] = &[
         number: 21,
         source: "dbos-inc/dbos-transact-java#491, fix PR #493",
         symptom: "A run that starts just after launch is executed twice: by its caller and by the recovery sweep.",
-        behaviour: "A run is taken over when its lease expires, not because of its age. A run that is claimed at \
-                    creation belongs to that worker.",
+        behaviour: "A run is taken over only when its lease expires, not because of its age. A worker that creates a \
+                    run and claims it in the same write holds its lease from the start.",
         tests: &[here![runs_started_while_workers_poll_execute_once]],
         needs: None,
     },
@@ -52,8 +53,8 @@ pub(crate) const FAULTS: &[Fault] = &[
         source: "dbos-inc/dbos-transact-py#804; oban-bg/oban#862",
         symptom: "In a rolling deploy, the old instance is still draining, claims work that the new one queued, and \
                   exits with it.",
-        behaviour: "Each process start has its own worker ID, a draining worker claims nothing, and leases expire on \
-                    their own.",
+        behaviour: "A worker gets a new ID each time its process starts. A draining worker claims nothing, and its \
+                    leases expire on their own.",
         tests: &[here![draining_worker_claims_nothing_and_its_successor_takes_over]],
         needs: None,
     },
@@ -62,8 +63,9 @@ pub(crate) const FAULTS: &[Fault] = &[
         source: "Found while testing this engine",
         symptom: "One step crashes its process every time. After five crashes a review opens for it, and for every \
                   other step that was in flight.",
-        behaviour: "Lost attempts are retried with less and less concurrency, and finally alone. Only the culprit gets \
-                    a review, which states how often and when it crashed.",
+        behaviour: "Attempts that were lost in a crash are retried with decreasing concurrency, and finally one at a \
+                    time. Only the step that causes the crashes gets a review, which states how often and when it \
+                    crashed.",
         tests: &[
             here![crash_loop_opens_a_review_only_for_the_culprit],
             elsewhere!["saga-engine/src/runtime/crash_throttle.rs": more_losses_allow_fewer_concurrent_attempts],

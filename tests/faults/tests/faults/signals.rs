@@ -17,7 +17,7 @@ pub(crate) const FAULTS: &[Fault] = &[
     Fault {
         number: 37,
         source: "mercury/hs-temporal-sdk PR #280; elsa-workflows/elsa-core#3797",
-        symptom: "A signal that is sent together with the start, before the run waits for it, is lost.",
+        symptom: "A signal is lost if it is sent right when the run starts, before the run waits for it.",
         behaviour: "A signal is durable once it is sent. It is delivered once and in order, even across restarts.",
         tests: &[here![early_signals_are_delivered_in_order_after_a_kill]],
         needs: None,
@@ -45,16 +45,18 @@ pub(crate) const FAULTS: &[Fault] = &[
         source: "Found while testing this engine",
         symptom: "A signal that arrived after the wait's timeout is accepted, because no worker had processed the \
                   timeout yet.",
-        behaviour: "Timestamps decide, not the order in which a worker sees the events.",
+        behaviour: "The engine compares the signal's timestamp with the end of the wait. The order in which a worker \
+                    sees the two events does not matter.",
         tests: &[here![signal_after_timeout_is_late_even_without_a_worker]],
         needs: None,
     },
     Fault {
         number: 67,
         source: "Found while testing this engine",
-        symptom: "A run finishes in time but ends as cancelled: its last commit was delayed while an unrelated signal \
-                  arrived.",
-        behaviour: "An input that cannot change a decision does not cause the decision to be made again.",
+        symptom: "A run finishes before its deadline, but ends as cancelled. Its last commit was delayed past the \
+                  deadline, and an unrelated signal arrived in the meantime.",
+        behaviour: "A signal that cannot affect the run's outcome does not make the engine decide that outcome again, \
+                    so the run completes.",
         tests: &[here![unrelated_signal_does_not_cause_a_missed_deadline]],
         needs: None,
     },

@@ -16,8 +16,8 @@ pub(crate) const FAULTS: &[Fault] = &[
         number: 53,
         source: "dbos-inc/dbos-transact-golang PR #77; dbos-transact-py PR #703",
         symptom: "A run is cancelled, and a moment later its own completion overwrites that with success.",
-        behaviour: "After an accepted cancellation the run cannot complete. A cancellation that comes too late reports \
-                    that.",
+        behaviour: "After an accepted cancellation the run cannot complete. If a cancellation comes too late, its \
+                    caller is told so.",
         tests: &[here![no_run_completes_after_an_accepted_cancel, cancel_just_before_the_final_commit_wins]],
         needs: None,
     },
@@ -36,9 +36,9 @@ pub(crate) const FAULTS: &[Fault] = &[
     Fault {
         number: 55,
         source: "Appsilon/mediforce#907; graphile/worker#352",
-        symptom: "A deploy interrupts a long step, which shows up much later as a timeout.",
-        behaviour: "A graceful stop waits for a grace period, and then hands the attempt over as interrupted. That is \
-                    not a failed attempt, and never starts an unwind.",
+        symptom: "A deploy interrupts a long step. The interruption is reported much later, as a timeout.",
+        behaviour: "A graceful stop waits for a grace period, and then records the attempt as interrupted and releases \
+                    the run. An interruption does not count as a failed attempt, and never starts an unwind.",
         tests: &[elsewhere![
             "tests/crash/tests/graceful_stop.rs": stop_during_step_undoes_nothing_and_counts_no_failure,
             "tests/crash/tests/graceful_stop.rs": stop_with_enough_grace_records_the_outcome,

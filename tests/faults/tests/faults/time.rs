@@ -40,7 +40,8 @@ pub(crate) const FAULTS: &[Fault] = &[
         number: 35,
         source: "dbos-inc/dbos-transact-ts#451; dbos-transact-py PR #346",
         symptom: "A wait's timeout starts over after each restart, so it may never expire.",
-        behaviour: "Signal timeouts, retry backoffs and the saga's deadline all count from when they first started.",
+        behaviour: "Signal timeouts, retry backoffs and the saga's deadline keep their original start time across \
+                    restarts.",
         tests: &[here![restart_does_not_reset_timeouts_backoffs_or_deadlines]],
         needs: None,
     },

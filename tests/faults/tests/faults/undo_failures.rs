@@ -32,8 +32,8 @@ pub(crate) const FAULTS: &[Fault] = &[
         number: 13,
         source: "apache/incubator-seata#2848; #7068",
         symptom: "An undo conflicts with a later change and is retried forever. The only way out is to edit the data.",
-        behaviour: "A conflict is a refusal and is not retried. It opens one review with the error code, from which an \
-                    operator can continue.",
+        behaviour: "An undo that reports a conflict as `refused` is not retried. The engine opens one review with the \
+                    error code, and an operator decides how to continue.",
         tests: &[here![conflicting_undo_opens_a_review_without_retrying]],
         needs: None,
     },
@@ -41,8 +41,8 @@ pub(crate) const FAULTS: &[Fault] = &[
         number: 14,
         source: "dtm-labs/dtm#306",
         symptom: "An undo fails with an authentication error, and is called about 80 times a second.",
-        behaviour: "An undo has a retry policy with backoff and a single scheduler, however many workers poll and \
-                    clients wait.",
+        behaviour: "An undo is retried only under its own policy, with backoff. Polling workers and waiting clients \
+                    cause no extra calls.",
         tests: &[here![undo_follows_its_policy_with_many_workers_and_waiters]],
         needs: None,
     },

@@ -32,8 +32,8 @@ pub(crate) const FAULTS: &[Fault] = &[
     Fault {
         number: 17,
         source: "oxidecomputer/omicron#3894",
-        symptom: "An undo reads the output of a step that its saga does not have. This shows only during a real \
-                  failure.",
+        symptom: "An undo reads the output of a step that is not part of its saga. The bug is noticed only during a \
+                  real failure.",
         behaviour: "Such code does not compile. An undo receives the inputs and output of its own step, and evidence \
                     cannot be forged.",
         tests: &[
@@ -47,7 +47,8 @@ pub(crate) const FAULTS: &[Fault] = &[
         source: "discovery-ukraine/saga-lara-flow#60",
         symptom: "The list of steps to undo is read from a lagging replica. It is incomplete, so some steps stay \
                   applied.",
-        behaviour: "Decisions depend only on the journal and the claim, never on a list or a run summary.",
+        behaviour: "The engine decides what to undo only from the journal and the claim. It never uses a run listing \
+                    or a run summary, which may be stale.",
         tests: &[here![unwind_ignores_a_stale_run_summary]],
         needs: None,
     },

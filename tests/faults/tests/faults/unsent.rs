@@ -17,7 +17,8 @@ pub(crate) const FAULTS: &[Fault] = &[Fault {
     source: "Found while testing this engine",
     symptom: "A worker records the intent to send a step, and the store delays that write until the lease has expired. \
               A review opens for a request that was never sent.",
-    behaviour: "The worker remembers the attempts that it did not send, and records that when it claims the run again.",
+    behaviour: "The worker remembers which attempts it did not send. When it claims the run again, it records them as \
+                unsent, and sends the step without a review.",
     tests: &[here![
         unsent_step_is_sent_later_without_a_review,
         attempt_of_another_worker_is_not_recorded_as_unsent,

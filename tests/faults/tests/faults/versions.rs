@@ -15,8 +15,8 @@ pub(crate) const FAULTS: &[Fault] = &[
         source: "czpython/druks#619; dbos-inc/dbos-transact-golang#174 and #479",
         symptom: "After an upgrade, runs of the old code never resume and approvals go unread, yet every status looks \
                   healthy.",
-        behaviour: "Such runs are counted, state why they are stuck, and open a review for their owner. Their signals \
-                    are kept. They resume when the old version is registered next to the new one.",
+        behaviour: "Such runs are counted and show why they are stuck, and their owner gets a review. Their signals \
+                    are kept. The runs resume when the old version is registered next to the new one.",
         tests: &[here![runs_of_an_unregistered_version_are_reported_and_resume]],
         needs: None,
     },
@@ -25,8 +25,8 @@ pub(crate) const FAULTS: &[Fault] = &[
         source: "johanhaleby/occurrent#748",
         symptom: "Renaming a step at which runs are suspended causes a bare null error that names neither the run nor \
                   the step.",
-        behaviour: "Under the same version, registration fails. Under a new version, the old runs are quarantined; \
-                    with both versions registered, they can be cancelled and undone.",
+        behaviour: "If the version number is unchanged, registering the saga fails. With a new version number, the old \
+                    runs are quarantined. Once both versions are registered, the old runs can be cancelled and undone.",
         tests: &[here![renamed_step_needs_a_new_version_and_keeps_old_runs]],
         needs: None,
     },
