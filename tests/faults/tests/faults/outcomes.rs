@@ -43,8 +43,8 @@ pub(crate) const FAULTS: &[Fault] = &[
     Fault {
         number: 10,
         source: "alphagov/pay-connector PR #1027 and #2175",
-        symptom: "Local records and the payment gateway disagree: a charge failed locally but was authorised there, or \
-                  the gateway has no record of it.",
+        symptom: "Local records and the payment gateway disagree: a charge failed locally but the gateway authorised \
+                  it, or the gateway has no record of a charge.",
         behaviour: "A check has five possible results. Each has a defined next action, and none doubles the effect.",
         tests: &[here![each_check_result_has_a_defined_next_action]],
         needs: None,
@@ -164,8 +164,9 @@ fn sagas(builder: EngineBuilder<FakeRemote>) -> EngineBuilder<FakeRemote> {
     builder.saga::<printed>()
 }
 
-/// alphagov/pay-connector PR #1027 and #2175. The step is a pivot. If it had an undo that is safe without an effect,
-/// the three results that open a review here would run that undo instead: see `unknown_outcome_ends_in_the_undo`.
+/// alphagov/pay-connector PR #1027 and #2175. The step is a pivot, so three of the five results open a review. For a
+/// step whose undo is safe even if the effect does not exist, those results would run the undo instead: see
+/// `unknown_outcome_ends_in_the_undo`.
 #[test]
 pub(crate) fn each_check_result_has_a_defined_next_action() {
     on_all_stores(|store, _| async move {

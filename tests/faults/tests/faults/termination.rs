@@ -16,8 +16,8 @@ pub(crate) const FAULTS: &[Fault] = &[
         number: 53,
         source: "dbos-inc/dbos-transact-golang PR #77; dbos-transact-py PR #703",
         symptom: "A run is cancelled, and a moment later its own completion overwrites that with success.",
-        behaviour: "After an accepted cancellation the run cannot complete. A cancellation that comes too late reports \
-                    that.",
+        behaviour: "After an accepted cancellation the run cannot complete. If a cancellation comes too late, its \
+                    caller is told so.",
         tests: &[here![no_run_completes_after_an_accepted_cancel, cancel_just_before_the_final_commit_wins]],
         needs: None,
     },
@@ -36,9 +36,9 @@ pub(crate) const FAULTS: &[Fault] = &[
     Fault {
         number: 55,
         source: "Appsilon/mediforce#907; graphile/worker#352",
-        symptom: "A deploy interrupts a long step, which shows up much later as a timeout.",
-        behaviour: "A graceful stop waits for a grace period, and then hands the attempt over as interrupted. That is \
-                    not a failed attempt, and never starts an unwind.",
+        symptom: "A deploy interrupts a long step. The interruption is reported much later, as a timeout.",
+        behaviour: "A graceful stop waits for a grace period, and then records the attempt as interrupted and releases \
+                    the run. An interruption does not count as a failed attempt, and never starts an unwind.",
         tests: &[elsewhere![
             "tests/crash/tests/graceful_stop.rs": stop_during_step_undoes_nothing_and_counts_no_failure,
             "tests/crash/tests/graceful_stop.rs": stop_with_enough_grace_records_the_outcome,
@@ -72,7 +72,8 @@ pub(crate) fn no_run_completes_after_an_accepted_cancel() {
         remote.always("pay", Act::Slow(Duration::from_millis(10)));
         let client = store.client();
         let runs = start_all(&client, 100, |_| racing(item())).await;
-        // The first is cancelled before any worker starts, and the last after it has ended, so both results occur.
+        // The first run is cancelled before any worker starts, and the last run after it has ended. This ensures that
+        // both results occur.
         let racing: Vec<_> = (0..100_u64)
             .zip(runs)
             .map(|(number, run)| {
@@ -150,7 +151,8 @@ pub async fn journal_filler(cx: &mut Saga, item: String) -> Result<u64, Failed> 
     Ok(0)
 }
 
-/// temporalio/temporal#1069. A metric shows that the run on each store warned at 80% of the limit.
+/// temporalio/temporal#1069. The test also checks, through a metric, that each run causes a warning at 80% of the
+/// limit.
 #[test]
 pub(crate) fn full_journal_opens_a_review_and_can_be_undone() {
     let recorder = metrics_util::debugging::DebuggingRecorder::new();
