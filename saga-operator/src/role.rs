@@ -158,19 +158,19 @@ impl Right {
     pub fn description(self) -> &'static str {
         match self {
             Right::Look => "see runs, reviews and definitions",
-            Right::Arrange => "add notes, assign and escalate reviews",
+            Right::Arrange => "add notes; assign or escalate reviews",
             Right::Act => {
-                "retry and verify steps, retry messages, start, cancel, pause and resume runs, run schedules now, open reviews of discrepancies"
+                "retry or verify steps; retry messages; start, cancel, pause or resume runs; trigger schedules; open discrepancy reviews"
             }
             Right::Decide => {
-                "compensate, mark steps as applied, not applied or undone by hand, answer and send signals, take runs back to a step, report effects, and skip messages"
+                "compensate; mark steps as applied, not applied or manually undone; answer or send signals; rewind runs; report effects; skip messages"
             }
-            Right::Audit => "read the audit records of what everybody did",
+            Right::Audit => "read the audit log",
             Right::Approve => "approve decisions that another person proposed",
-            Right::Abandon => "abandon runs, and leave their effects",
+            Right::Abandon => "abandon runs and leave their effects in place",
             Right::Pause => "pause and resume sagas; pause, resume, backfill and delete schedules",
-            Right::Purge => "export runs; archive and remove runs that ended long ago",
-            Right::Adopt => "adopt runs that began in another system",
+            Right::Purge => "export runs; archive or purge ended runs",
+            Right::Adopt => "adopt runs from another system",
         }
     }
 
