@@ -50,7 +50,7 @@ async fn is_found(bench: &Bench) -> Lines {
     Ok(vec![created, bench.summary(run).await?, format!("found {found}"), kinds.concat(), unknown])
 }
 
-/// Creates a run, and then a changed one with the same key.
+/// Creates a run, and then tries to create a modified run with the same key.
 async fn create_twice(bench: &Bench, change: impl FnOnce(&mut NewRun)) -> Lines {
     let created = bench.create(new_run("order-1")).await?;
     let mut other = new_run("order-1");

@@ -1,4 +1,4 @@
-//! Results as text that is the same for every store, so without IDs or absolute times.
+//! Formats results as text that is the same for every store. It contains no IDs or absolute times.
 
 use saga_model::run::Timestamp;
 use saga_store::{Changed, Refused, ReviewRow, RunRow, Written};

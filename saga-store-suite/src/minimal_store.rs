@@ -1,4 +1,4 @@
-//! A store with the methods that a hand-written [`Store`] must have, for testing the defaults of the others.
+//! A [`Store`] with only the required methods, for testing the default implementations of the other methods.
 
 use saga_model::run::{RunId, Timestamp};
 use saga_store::{

@@ -164,7 +164,7 @@ async fn released_key(store: &(impl Outbox + OperatorStore), write: &impl AsyncF
     deliver_next(store, Some(&dead)).await
 }
 
-/// Checks a message that a relay is retrying. An operator can cut its backoff short, but cannot skip it in flight.
+/// Checks a message that a relay is retrying. An operator can end its backoff, but cannot skip it while in flight.
 async fn retried_message(store: &(impl Outbox + OperatorStore), write: &impl AsyncFn(&str)) -> Result<(), StoreError> {
     write("a").await;
     let first = fail_next(store, ("a", 1), AfterFailure::Retry { pause: Duration::ZERO }).await?;

@@ -168,8 +168,8 @@ async fn own_limit(bench: &Bench) -> Lines {
     Ok(vec![claim(limits().and("stopped", 0)).await?, claim(limits()).await?])
 }
 
-/// Claims and suspends runs until none is left. Returns the number of claims, and the most leases that it saw a tenant
-/// have at once.
+/// Claims and suspends runs until none is left. Returns the number of claims, and the highest number of leases seen for
+/// one tenant.
 async fn drain(bench: Bench, worker: u32) -> Result<(usize, u32)> {
     let (mut claims, mut peak) = (0, 0);
     for _ in 0..400 {

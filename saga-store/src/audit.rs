@@ -66,7 +66,7 @@ pub struct AuditRecord {
 }
 
 impl AuditRecord {
-    /// Returns whether this action ended a proposal by `person`, by rejecting it, withdrawing it or deciding otherwise.
+    /// Returns whether this action rejected or withdrew a proposal by `person`, or made a different decision.
     pub fn gave_up_proposal_of(&self, person: &str) -> bool {
         self.detail.contains(&format!("what {person} proposed"))
     }
@@ -135,11 +135,8 @@ impl AuditEntry {
         Ok(AuditEntry { recorded: serde_json::from_str(&text)?, text, hash })
     }
 
-    /// Decodes a row of the audit log, and checks its indexed columns against its text. They are the number, actor ID,
-    /// action, run and batch.
-    ///
-    /// # Errors
-    /// Returns [`StoreError::NotAStore`] if the row is damaged.
+    /// Decodes a row of the audit log. Returns [`StoreError::NotAStore`] if the row is damaged, or if its indexed
+    /// columns (number, actor ID, action, run and batch) do not match its text.
     pub fn from_row(
         text: String,
         hash: String,
@@ -161,7 +158,7 @@ impl AuditEntry {
         }
     }
 
-    /// Returns whether the indexed columns match the text. They are the number, actor ID, action, run and batch.
+    /// Returns whether the indexed columns (number, actor ID, action, run and batch) match the text.
     pub fn is_found_by(&self, columns: (u64, &str, &str, Option<RunId>, Option<Uuid>)) -> bool {
         let Recorded { number, deed, .. } = &self.recorded;
         columns == (*number, deed.actor.id.as_str(), deed.action.as_str(), deed.run, deed.batch)

@@ -11,8 +11,8 @@ use saga_model::run::RunId;
 ///
 /// - An ID applies to all turns of an endless saga. If a turn is removed while the saga is open, the open turn takes
 ///   over the items that have an ID.
-/// - Removing the run that has a key frees the IDs of all its turns, so that a new run under that key inherits none.
-/// - The commit of a `went_back` entry frees the IDs of the signals that the run had received from the call `to` on.
+/// - Removing the run that holds a key frees the IDs of all its turns, so a new run under that key inherits none.
+/// - Committing a rewind (a `went_back` entry) frees the IDs of the signals received at call `to` or later.
 pub trait DeduplicationStore: Send + Sync {
     /// Returns the item that has this ID for `run`, consumed or not, and the turn whose inbox holds it.
     fn sent_once(&self, run: RunId, once: &str) -> StoreFuture<'_, Option<(RunId, InboxItem)>>;

@@ -35,7 +35,7 @@ pub enum StoreError {
     #[error("the store is not safe for sagas: {0}")]
     Unsafe(String),
     /// The store's file was deleted or replaced, or only a stale primary of a replicated database responds. New writes
-    /// would be lost, so none is acknowledged until the store is reopened, or the file or a current primary is back.
+    /// would be lost. None is acknowledged until you reopen the store, or the file or a current primary returns.
     #[error("the store is no longer the one that was opened: {0}")]
     Replaced(String),
     /// The database was not created by this library, or is damaged.
@@ -77,15 +77,15 @@ pub enum Refused {
     /// There is no such run.
     #[error("there is no run {0}")]
     NoSuchRun(RunId),
-    /// The key belongs to a run of another saga or with another input, or to a cancelled run with another start time.
+    /// The key belongs to a run with a different saga or input, or to a cancelled run with a different start time.
     #[error("the key `{key}` belongs to run {run}, which has another {other}")]
     KeyTaken {
         /// The requested key.
         key: String,
         /// The run that has the key.
         run: RunId,
-        /// The difference: `saga`, `input`, `start time` or `beginning`. A store can also return `version`; the client
-        /// then compares the inputs.
+        /// The property that differs: `saga`, `input`, `start time` or `beginning`. A store can also return `version`;
+        /// the client then compares the inputs.
         other: &'static str,
     },
     /// A different message was sent under this deduplication ID before.

@@ -142,16 +142,16 @@ impl ExportedRun {
         ExportedRun { row, journal, reviews, unread, machine }
     }
 
-    /// Returns whether this is a later copy of a run than one with this journal length and these numbers of opened and
-    /// settled reviews. Reviews can change after the journal has ended.
+    /// Returns whether this copy of a run is newer than a stored copy with the given journal length and counts of
+    /// opened and settled reviews. The counts matter because reviews can change after the journal has ended.
     #[doc(hidden)]
     pub fn is_newer_than(&self, length: u64, opened: u64, settled: u64) -> bool {
         let reviews: u64 = self.reviews.iter().map(|review| 1 + u64::from(review.settled.is_some())).sum();
         (self.row.length, reviews) > (length, opened + settled)
     }
 
-    /// Returns the rows, apart from the inbox, that show this run in a store for viewing only. No worker can claim the
-    /// run, and its open reviews offer no action. Archives can repeat a key, because purging a run frees its key.
+    /// Returns the rows (except the inbox) for a view-only store: no worker can claim the run, and its open reviews
+    /// offer no action. Purging frees a key, so archived runs can share one. A taken key gets the run's ID appended.
     #[doc(hidden)]
     pub fn for_viewing(&self, input_digest: &str, is_key_taken: bool) -> Changes {
         let RunRow { run, key, .. } = &self.row;

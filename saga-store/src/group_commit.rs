@@ -99,8 +99,8 @@ impl<J> Committer<J> {
 }
 
 impl<J> Drop for Committer<J> {
-    /// A committer is dropped early if it panics or its runtime shuts down. The last one then drops the waiting jobs,
-    /// which closes their reply channels, so that no caller waits forever.
+    /// A committer is dropped early if it panics or its runtime shuts down. If it was the last committer, it drops the
+    /// waiting jobs. That closes their reply channels, so no caller waits forever.
     fn drop(&mut self) {
         if !self.is_over {
             let mut state = self.queue.state();

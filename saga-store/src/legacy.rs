@@ -12,8 +12,8 @@ use std::cmp::Reverse;
 use std::time::Duration;
 use uuid::Uuid;
 
-// `RunFilter` cannot get a field, so label conditions are appended to its `reference`. A store that does not decode
-// them finds no run, and never too many. No term contains a control character.
+// Adding a field to `RunFilter` would be a breaking change, so label conditions are appended to its `reference`. A
+// store that does not decode them matches no runs, which is safe. No term contains a control character.
 
 /// Precedes each condition.
 const CONDITION: char = '\u{1e}';
@@ -61,7 +61,7 @@ pub(crate) async fn query_runs<S: Store + ?Sized>(
 ) -> Result<Vec<RunRow>, StoreError> {
     let mut filter = query.labels.into_iter().fold(query.filter, RunFilter::label);
     let Some(last) = query.after else { return store.list(filter, Page::first(limit)).await };
-    // This leaves only the runs that share the last one's creation time to be skipped.
+    // Exclude newer runs in the filter, so that only runs created at the same time as `last` must be skipped.
     let before = last.0.plus(Duration::from_micros(1));
     filter.created_before = Some(before.min(filter.created_before.unwrap_or(Timestamp::LATEST)));
     let position = |row: &RunRow| Reverse((row.created, row.run));
@@ -86,7 +86,7 @@ pub(crate) async fn supports<S: Store + ?Sized>(store: &S, capability: Capabilit
     })
 }
 
-/// Returns a turn change that every store refuses, because no run has the nil ID.
+/// Returns arguments for `begin_again` that every store refuses, because no run has the nil ID.
 fn probe() -> (Append, NewRun) {
     let (run, then, name) = (RunId(Uuid::nil()), LeaseAction::Keep, || "probe".to_owned());
     let head = RunSummary { state: State::Running, step: None, why: None, error: None, past_pivot: false, until: None };

@@ -98,8 +98,8 @@ pub trait TransactionalStore<T>: Store + Clone {
     /// Rolls back the transaction of a step that failed.
     ///
     /// # Errors
-    /// Fails if the store itself had failed, so that the step's statements could not succeed. The engine then repeats
-    /// the attempt instead of counting it as the step's failure.
+    /// Fails if the store itself was unavailable, so that the step's statements could not succeed. The engine then
+    /// repeats the attempt instead of counting it as the step's failure.
     fn roll_back(&self, transaction: T) -> StoreFuture<'_, ()> {
         drop(transaction);
         Box::pin(std::future::ready(Ok(())))
@@ -128,8 +128,8 @@ pub trait Store: Any + Send + Sync {
     /// to it and the other appends. Only the appends of one run are sequential.
     ///
     /// # Errors
-    /// Fails only if *nothing* was written and no write is known to be at fault; the caller then retries all of them. A
-    /// busy database is retried internally, and never causes an error.
+    /// Fails only if *nothing* was written and no particular write caused the failure; the caller then retries all of
+    /// them. A busy database is retried internally, and never causes an error.
     fn commit(&self, writes: Vec<Write>) -> StoreFuture<'_, Vec<Result<Written, Refused>>>;
 
     /// Atomically ends a turn of an endless saga with `append` and creates the next turn. Returns the result of the
@@ -158,8 +158,8 @@ pub trait Store: Any + Send + Sync {
         Box::pin(std::future::pending())
     }
 
-    /// Returns the channel that announces the writes selected by [`RunUpdates::among`] and the end of each turn, from
-    /// any process. Without one, clients that wait for a run poll four times a second.
+    /// Returns the channel on which all processes announce the end of each turn, and the writes that
+    /// [`RunUpdates::among`] selects. Without a channel, clients that wait for a run poll four times a second.
     fn news(&self) -> Option<RunUpdates> {
         None
     }
@@ -184,7 +184,7 @@ pub trait Store: Any + Send + Sync {
     /// Returns the summary of a run, or `None` if it does not exist.
     fn run(&self, run: RunId) -> StoreFuture<'_, Option<RunRow>>;
 
-    /// Returns those of `runs` that have ended or do not exist. Clients use it to wait for many runs at once.
+    /// Returns the given runs that have ended or do not exist. Clients use it to wait for many runs at once.
     fn ended(&self, runs: Vec<RunId>) -> StoreFuture<'_, Vec<RunId>> {
         Box::pin(async move {
             let mut ended = Vec::new();
@@ -232,7 +232,7 @@ pub trait Store: Any + Send + Sync {
     /// Returns a page of all reviews, or only of the open ones, oldest first.
     fn reviews(&self, only_open: bool, page: Page) -> StoreFuture<'_, Vec<ReviewRow>>;
 
-    /// Returns those of `reviews` that are settled, deleted, or replaced by a later one with the same number. Each is
+    /// Returns the given reviews that are settled, deleted, or replaced by a later one with the same number. Each is
     /// identified by its run, number and opening time. The default reads all reviews of the store.
     fn ended_reviews(&self, reviews: Vec<(RunId, u32, Timestamp)>) -> StoreFuture<'_, Vec<(RunId, u32, Timestamp)>> {
         Box::pin(async move {
@@ -259,15 +259,15 @@ pub trait Store: Any + Send + Sync {
         })
     }
 
-    /// Takes up to `limit` notices for the owners of open reviews, longest due first. Concurrent callers get different
-    /// ones.
+    /// Takes up to `limit` due notices for the owners of open reviews, longest due first. Concurrent callers get
+    /// different notices.
     ///
     /// A notice is due when its review is opened or escalated. Because the caller may crash before sending it, it
     /// becomes due again at [`rules::notify_again`] unless [`Store::notified`] is called.
     fn notices(&self, wait: Duration, limit: u32) -> StoreFuture<'_, Vec<Notice>>;
 
-    /// Records that a notice was delivered. Does nothing if the review has since been reopened or has another owner,
-    /// who still needs a notice.
+    /// Records that a notice was delivered. Does nothing if the review has since been reopened or has changed owner,
+    /// because a new notice is then needed.
     fn notified(&self, notice: &Notice) -> StoreFuture<'_, ()>;
 
     /// Like [`Store::notified`], but schedules another notice for `at`, with a fresh attempt count. If two workers
@@ -287,8 +287,8 @@ pub trait Store: Any + Send + Sync {
     /// Like an append, this is refused if the run has ended or the fence is stale.
     fn quarantine(&self, request: QuarantineRequest, retry_in: Duration) -> StoreFuture<'_, Result<(), Refused>>;
 
-    /// Quarantines, as `DefinitionMissing`, up to `limit` runs that have been due for `grace` while no live worker had
-    /// their definition. Returns them, longest due first.
+    /// Quarantines up to `limit` runs as `DefinitionMissing`, and returns them, longest due first. A run qualifies if
+    /// it has been due for `grace`, and no live worker had its definition during that time.
     ///
     /// They stay due, so a worker with the definition claims them immediately. Any worker may call this at any time:
     /// runs that are already quarantined are skipped.
@@ -355,9 +355,9 @@ pub trait Store: Any + Send + Sync {
 
     /// Returns whether the store has an optional capability.
     ///
-    /// When an engine starts, it asks for [`Capability::EndlessSagas`] and [`Capability::Registers`], each only if a
-    /// registered saga needs it. `Ok(false)` stops the start. An `Err` does not, because it is no evidence that the
-    /// capability is missing.
+    /// At startup, an engine checks [`Capability::EndlessSagas`] and [`Capability::Registers`], each only if a
+    /// registered saga needs it. After `Ok(false)`, the engine fails to start. After an `Err` it starts anyway, because
+    /// an error does not show that the capability is missing.
     ///
     /// The default inspects the other methods, so it is correct for any store and any wrapper. To detect
     /// [`Store::begin_again`], it calls that method for a run that does not exist.

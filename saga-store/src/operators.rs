@@ -84,19 +84,19 @@ pub trait OperatorStore: Store {
         refuse(self, Refused::Rejected("this store has to implement `OperatorStore::change_review`".to_owned()), record)
     }
 
-    /// Returns those of these runs that nothing needs any more. A run is needed:
+    /// Returns the given runs that are no longer needed. A run is needed:
     ///
-    /// - until it has ended, and while it has an open review about a discrepancy;
+    /// - while it is open, or has an open review about a discrepancy;
     /// - while one of its ancestors or descendants is open;
     /// - while an open run names it in a `uses_blobs` entry;
-    /// - while a later turn is open, if it has answered a request and has received a message with a deduplication ID.
+    /// - while a later turn is open, if the run both answered a request and received a message with a deduplication ID.
     ///
-    /// The result is a forecast: [`OperatorStore::remove`] decides again. The default returns all runs.
+    /// The result is only a forecast: [`OperatorStore::remove`] checks again. The default returns all runs.
     fn removable(&self, runs: Vec<RunId>) -> StoreFuture<'_, Vec<RunId>> {
         Box::pin(std::future::ready(Ok(runs)))
     }
 
-    /// Like [`Change::Purge`], but deletes those of `runs` that are [removable](OperatorStore::removable).
+    /// Like [`Change::Purge`], but deletes the given runs if they are [removable](OperatorStore::removable).
     fn remove(&self, runs: Vec<RunId>, record: AuditRecord) -> StoreFuture<'_, Result<Changed, Refused>> {
         drop(runs);
         refuse(self, Refused::Rejected("this store has to implement `OperatorStore::remove`".to_owned()), record)
@@ -139,7 +139,7 @@ impl dyn OperatorStateStore + '_ {
         let (mut states, mut from) = (Vec::new(), operator_state::register_name::<T>(""));
         loop {
             let (page, before) = (self.states_from(&from, LONGEST_BATCH).await?, states.len());
-            // IDs have no control characters, so no name lies between the last one and this.
+            // Append a space to get the next possible name: IDs contain no control characters, which sort lower.
             from = page.last().map(|(last, _)| format!("{last} ")).unwrap_or_default();
             for state in page.into_iter().filter_map(StoredState::decode) {
                 states.push(state?);
@@ -165,8 +165,8 @@ fn refuse<S: OperatorStore + ?Sized>(
 /// An operator's decision about an undelivered message.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum MessageAction {
-    /// Sends it again. If it was blocking its key, it goes first; otherwise it is queued after the key's current
-    /// messages.
+    /// Retries the delivery. A message that was blocking its key is delivered first. Any other message is queued after
+    /// the current messages with its key.
     Retry,
     /// Deletes it without delivering it, which unblocks its key.
     Skip,
@@ -204,8 +204,8 @@ pub enum Change {
     Record,
     /// Records that the caller has already refused the action, for this reason.
     Refuse(String),
-    /// Posts an item to a run's inbox. If the item decides a review, any proposal for that review is deleted, and the
-    /// journal's length must equal [`AuditRecord::seen`] or the change is refused with `WrongLength`.
+    /// Posts an item to a run's inbox. If the item decides a review, any proposal for that review is deleted. A
+    /// decision is refused with `WrongLength` unless the journal's length equals [`AuditRecord::seen`].
     Post(InboxPost),
     /// Starts a run. Refused with `KeyTaken` if the key exists, even with the same input.
     Begin(Box<NewRun>),
@@ -351,7 +351,7 @@ pub struct BatchRow {
     pub done: u64,
     /// The number of items whose action was refused.
     pub refused: u64,
-    /// The actor and time of the stop, if it was stopped.
+    /// The actor who stopped the batch and the time, if it was stopped.
     pub stopped: Option<(String, Timestamp)>,
 }
 

@@ -1,11 +1,11 @@
-//! Keyset pagination on top of offset pagination, so that rows which leave a list never hide others.
+//! Keyset pagination on top of offset pagination, so that deleting a row never causes another to be skipped.
 
 use super::{Page, StoreError, StoreFuture};
 
-/// The number of rows read to find one that can be decoded. Stores leave out the others.
+/// The number of rows that each probe reads. One is not enough, because stores omit rows that cannot be decoded.
 const PROBE_SIZE: u32 = 8;
 
-/// Returns the first `limit` rows after `last`, in a list that ascends by `key`. The row with that key may be gone.
+/// Returns the first `limit` rows whose `key` is above `last`, in a list sorted by `key`. `last` need not exist.
 pub async fn after<'a, T, K: Ord>(
     // Not an async closure: its future would not be `Send` while it borrows a store.
     read: impl Fn(Page) -> StoreFuture<'a, Vec<T>>,
@@ -23,10 +23,10 @@ pub async fn after<'a, T, K: Ord>(
             if is_passed(at(middle).await?) { passed = middle + 1 } else { end = middle }
         }
         let rows = read(Page { skip: passed, limit }).await?;
-        // If rows left the list during the search, others have moved before this offset.
+        // If rows were deleted during the search, unseen rows may have moved before this offset. Search again.
         match passed.checked_sub(1) {
             Some(before) if !is_passed(at(before).await?) => end = before,
-            // If rows joined it, the page may hold only rows that were already returned.
+            // If rows were inserted, the page may hold only rows that were already returned.
             _ if rows.last().is_some_and(|row| key(row) <= *last) => end = u64::MAX,
             _ => return Ok(rows.into_iter().filter(|row| key(row) > *last).collect()),
         }

@@ -63,9 +63,9 @@ pub struct RunRow {
     pub worker: Option<WorkerId>,
     /// The due time or, for a leased run, the end of the lease. `None` if the run waits for an inbox item or has ended.
     pub due: Option<Timestamp>,
-    /// The number of claims since the last append, including the creator's. It detects crash loops, so it is reset by
-    /// any append (even an empty one that releases the run), and by a quarantine for any reason other than a crash
-    /// loop.
+    /// The number of claims since the last append, including a claim at creation. It is used to detect crash loops. Any
+    /// append resets it, even an empty one that releases the run. A quarantine also resets it, unless its reason is a
+    /// crash loop.
     pub claims: u32,
     /// The cause of the quarantine, if the run is quarantined.
     pub quarantined: Option<String>,
@@ -200,7 +200,7 @@ pub struct Notice {
     pub opened: Timestamp,
     /// The number of this attempt to notify the owner: 1 for the first.
     pub attempt: u32,
-    /// The number of `remind` periods of the signal since the review was opened: 0 in the first notice.
+    /// The number of the signal's `remind` periods that have passed since the review opened: 0 in the first notice.
     pub reminder: u32,
 }
 
@@ -248,7 +248,7 @@ pub struct WorkerRow {
 pub struct ClaimFigures {
     /// The number of runs that it took over from workers whose lease expired.
     pub taken_over: u64,
-    /// The longest time in the last minute or two that a due run waited until this worker claimed it.
+    /// The longest time that a due run waited for this worker to claim it, over the last one to two minutes.
     pub waited: Duration,
 }
 
@@ -271,8 +271,8 @@ pub struct RunFilter {
     pub text: Option<String>,
     /// Only runs with an open review for this reason.
     pub reason: Option<Reason>,
-    /// Only runs with a review, open or settled, whose last error has this reference from the remote service. Set it
-    /// before calling [`RunFilter::label`], which appends to it. [`RunQuery`](crate::RunQuery) has no such restriction.
+    /// Only runs with a review, open or settled, whose last error has this reference from the remote service. Set this
+    /// field before calling [`RunFilter::label`], which appends to it, or use [`RunQuery`](crate::RunQuery) instead.
     pub reference: Option<String>,
     /// Only runs created at or after this time.
     pub created_from: Option<Timestamp>,

@@ -69,7 +69,7 @@ impl Standing {
     /// Checks an append. An expired lease stays valid until another worker claims the run.
     ///
     /// # Errors
-    /// Returns the first that applies of `AlreadyEnded`, `StaleFence`, `WrongLength` and `InboxMoved`.
+    /// Returns the first refusal that applies: `AlreadyEnded`, `StaleFence`, `WrongLength` or `InboxMoved`.
     pub fn append(&self, append: &Append) -> Result<(), Refused> {
         self.open()?;
         self.held(append.fence)?;
@@ -82,8 +82,8 @@ impl Standing {
         }
     }
 
-    /// Checks a request to quarantine the run. Refuses with `AlreadyEnded`, or with `StaleFence` if `fence` is given
-    /// and is not that of the current lease.
+    /// Checks a request to quarantine the run. Refuses with `AlreadyEnded` if the run has ended, and with `StaleFence`
+    /// if `fence` is given and does not match the current lease.
     pub fn set_aside(&self, fence: Option<u64>) -> Result<(), Refused> {
         self.open()?;
         fence.map_or(Ok(()), |fence| self.held(fence))
@@ -94,10 +94,8 @@ impl Standing {
         self.open()
     }
 
-    /// Checks a cancel. Returns the inbox number of an earlier accepted cancel, if any.
-    ///
-    /// # Errors
-    /// Returns `AlreadyEnded`, `AlreadyUnwinding` or `PastPivot`.
+    /// Checks a cancel, and returns the inbox number of an earlier accepted cancel, if any. Refuses with
+    /// `AlreadyEnded`, `AlreadyUnwinding` or `PastPivot`.
     pub fn cancel(&self) -> Result<Option<u64>, Refused> {
         self.open()?;
         if self.state == State::Unwinding {
@@ -109,11 +107,10 @@ impl Standing {
         Ok(self.cancel)
     }
 
-    /// Checks a decision. `pending` is `None` if the review is not open. Otherwise it holds the author and time of the
-    /// pending decision, if there is one.
+    /// Checks a decision. Refuses with `AlreadyEnded`, `ReviewNotOpen` or `AlreadyRequested`.
     ///
-    /// # Errors
-    /// Returns `AlreadyEnded`, `ReviewNotOpen` or `AlreadyRequested`.
+    /// `pending` is `None` if the review is not open, and `Some(None)` if it is open and has no pending decision.
+    /// Otherwise it holds the author and time of the pending decision.
     pub fn decision(&self, review: u32, pending: Option<Option<(String, Timestamp)>>) -> Result<(), Refused> {
         self.open()?;
         self.arrange(review, pending.filter(|_| review != QUARANTINE_REVIEW))
@@ -142,11 +139,11 @@ impl Standing {
         }
     }
 
-    /// Checks a decision on a quarantined run. `reason` is that of its quarantine review, if one is open.
+    /// Checks a decision on a quarantined run. `reason` is the reason of its open quarantine review, if it has one.
     ///
     /// # Errors
-    /// Returns the first that applies of `AlreadyEnded`, `ReviewNotOpen`, `NotOffered`, `NoEvidence`, `WrongLength` and
-    /// `InboxMoved`.
+    /// Returns the first refusal that applies: `AlreadyEnded`, `ReviewNotOpen`, `NotOffered`, `NoEvidence`,
+    /// `WrongLength` or `InboxMoved`.
     pub fn decide_aside(
         &self,
         reason: Option<Reason>,
@@ -173,7 +170,7 @@ impl Standing {
     }
 }
 
-/// Checks a new proposal. Refuses with `AlreadyRequested` if the review has one that is `waiting`.
+/// Checks a new proposal. Refuses with `AlreadyRequested` if another proposal is already `waiting`.
 pub fn propose(run: RunId, review: u32, waiting: Option<&Proposal>) -> Result<(), Refused> {
     match waiting {
         None => Ok(()),
@@ -190,7 +187,7 @@ pub fn decides(post: &InboxPost) -> Option<(RunId, u32)> {
     }
 }
 
-/// Checks that an operator's start created a new run. Refuses with `KeyTaken` if a run with the key existed.
+/// Checks that an operator's request created a new run. Refuses with `KeyTaken` if the key already had a run.
 pub fn begun(written: Written) -> Result<(), Refused> {
     match written {
         Written::Existing(existing) => {
@@ -236,8 +233,8 @@ pub fn on_its_way(message: uuid::Uuid) -> Refused {
     Refused::Rejected(format!("a relay is sending the message {message}: try again in a minute"))
 }
 
-/// Checks that a start with an existing key is a repeat of that run's start. Each tuple holds the saga, version and
-/// input digest. Refuses with `KeyTaken` and the first difference.
+/// Checks that a request to start a run matches the existing run with its key. Each tuple holds the saga, version and
+/// input digest. Refuses with `KeyTaken`, naming the first property that differs.
 pub fn same_run(key: &str, run: RunId, existing: (&str, u32, &str), wanted: (&str, u32, &str)) -> Result<(), Refused> {
     let other = if existing.0 != wanted.0 {
         "saga"
@@ -259,7 +256,7 @@ pub fn identity_taken(run: RunId) -> Refused {
 /// Checks that a review may be opened. `exists` is whether the run already has a review with this number.
 ///
 /// # Errors
-/// Returns `Rejected` if the number is reserved for quarantine, or if a blocking review with it exists. Opening an
+/// Returns `Rejected` if the number is reserved for quarantine, or belongs to an existing blocking review. Opening an
 /// existing non-blocking review is accepted, and changes nothing.
 pub fn open_review(run: RunId, review: u32, exists: bool) -> Result<(), Refused> {
     if review == QUARANTINE_REVIEW {
@@ -300,7 +297,7 @@ pub fn ownership(state: State, then: LeaseAction, now: Timestamp, wanted: bool) 
 /// Returns whether an unconsumed inbox item makes a released run due immediately.
 ///
 /// A cancel, a decision or a parent's message always does. A signal or a child's message (`is_message`) does only if
-/// the append has not seen it; otherwise a run that waits for a different message would be claimed in an endless loop.
+/// its number is above `seen`. Otherwise, a run that waits for a different message would be claimed in an endless loop.
 pub fn wants(is_message: bool, number: u64, seen: Option<u64>) -> bool {
     !is_message || number > seen.unwrap_or(0)
 }
@@ -310,7 +307,7 @@ pub fn child_taken(child: RunId, key: &str) -> Refused {
     Refused::Rejected(format!("the child {child} cannot start: its ID or its key `{key}` is taken"))
 }
 
-/// Returns the key of a turn that has handed its own to the next turn. It may exceed the limit for callers' keys.
+/// Returns the new key of a turn that has passed its key to the next turn. It may exceed the length limit for keys.
 pub fn retired_key(key: &str, run: RunId) -> String {
     format!("{key}#{run}")
 }
@@ -351,8 +348,9 @@ pub fn set_aside_review(run: RunId, saga: &str, owner: &str, reason: Reason, cau
     }
 }
 
-/// Returns whether an append shows that a quarantined run works again, which settles its review. It must suspend the
-/// run, or record more than lost and restarted attempts. Unsuccessful retries therefore share one review.
+/// Returns whether an append shows that a quarantined run works again, which settles its review. The append must
+/// suspend the run, or have an entry other than `attempt_lost` and `attempt_started`. Failed retries thus share one
+/// review.
 pub fn is_progress(append: &Append) -> bool {
     let suspends = matches!(append.then, LeaseAction::Release(Due::At(_) | Due::Never));
     suspends || append.entries.iter().any(|entry| !matches!(entry.kind, "attempt_lost" | "attempt_started"))
@@ -381,8 +379,8 @@ pub fn unreadable_row(error: impl std::fmt::Display) -> String {
 /// The delay before an [unreadable row](unreadable_row) is claimed again, in case it has been repaired.
 pub const UNREADABLE_RETRY: Duration = Duration::from_secs(300);
 
-/// Returns the cutoff for quarantining a run without a worker. The run must have become due, and the last worker with
-/// its definition must have stopped, before this time. A restart within `grace` therefore opens no review.
+/// Returns the cutoff for quarantining a run without a worker. The run must have been due before the cutoff, and no
+/// worker with its definition may have been alive since. A restart within `grace` therefore opens no review.
 pub fn missing_since(now: Timestamp, grace: Duration) -> Timestamp {
     now.minus(grace)
 }

@@ -35,7 +35,7 @@ pub struct NewRun {
     pub input_digest: String,
     /// The size of its input in bytes.
     pub input_size: usize,
-    /// Its first entries, `started` first.
+    /// Its initial journal entries, beginning with `started`.
     pub entries: Vec<NewEntry>,
     /// The run's summary after those entries.
     pub head: RunSummary,
@@ -53,8 +53,8 @@ pub struct NewEntry {
     pub kind: &'static str,
     /// The call that the entry belongs to, if any.
     pub call: Option<CallNumber>,
-    /// The name of the step that the entry belongs to, if any. In a `labelled` entry, the term by which
-    /// [`RunFilter::label`](super::RunFilter::label) finds the run.
+    /// The name of the step that the entry belongs to, if any. In a `labelled` entry, this instead holds the index term
+    /// that [`RunFilter::label`](super::RunFilter::label) searches for.
     pub step: Option<String>,
     /// The entry, as JSON text.
     pub body: Vec<u8>,
@@ -102,9 +102,9 @@ pub enum LeaseAction {
     Keep,
     /// Releases the lease, and sets the due time.
     ///
-    /// The run is due immediately instead if its inbox has an unconsumed cancel, decision or parent's message, or a
-    /// signal or child's message above [`Append::inbox_seen`]. Messages that were already seen do not count, because a
-    /// run that waits for a different one would spin.
+    /// The run becomes due immediately if its inbox has an unconsumed cancel, decision or message from the parent. The
+    /// same applies to a signal or a child's message numbered above [`Append::inbox_seen`]. Messages that the run has
+    /// already seen do not count, because a run that waits for a different message would spin.
     Release(Due),
 }
 
@@ -175,7 +175,7 @@ pub struct InboxPost {
     pub by: String,
     /// The sender's note, which may be empty.
     pub note: String,
-    /// The deduplication ID. A second post to the run with the same ID returns the first one's number, even after the
+    /// The deduplication ID. Posting the same ID to the run again returns the original item's number, even after the
     /// run has ended.
     pub once: Option<String>,
 }
@@ -188,8 +188,8 @@ pub enum InboxKind {
         /// The signal's name.
         name: String,
     },
-    /// A cancel. Accepted while the run goes forward and is before its pivot. A second one returns the first one's
-    /// number.
+    /// A cancel. Accepted unless the run has ended, is unwinding or is past its pivot. A repeated cancel returns the
+    /// inbox number of the first.
     Cancel,
     /// A message from a child. Accepted until the run has ended.
     Child,
@@ -200,8 +200,8 @@ pub enum InboxKind {
         /// The review's number within the run.
         review: u32,
     },
-    /// A decision on a quarantine review. Accepted while that review is open and offers it. The store applies it in
-    /// this write, because no worker may be able to, and stores the item as consumed.
+    /// A decision on a quarantine review. Accepted while that review is open and offers the action. No worker may be
+    /// able to load the run, so the store applies the decision itself and stores the item as consumed.
     Aside(QuarantineDecision),
 }
 
@@ -217,7 +217,7 @@ pub enum QuarantineDecision {
     },
     /// Ends the run, even if it is leased, and settles its reviews. Refused if the note is empty.
     Abandon {
-        /// The length of the journal that this was computed from.
+        /// The journal length on which the decision is based.
         length: u64,
         /// The number of the last item in the inbox at that time.
         inbox_last: u64,
@@ -246,7 +246,7 @@ impl QuarantineDecision {
 pub struct QuarantineRequest {
     /// The ID of the run.
     pub run: RunId,
-    /// The fence under which it was claimed, if it was.
+    /// The fence under which the run was claimed, or `None` if the caller has not claimed it.
     pub fence: Option<u64>,
     /// One of `JournalBroken`, `DefinitionMissing` and `CrashLoop`.
     pub reason: Reason,

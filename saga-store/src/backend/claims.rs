@@ -10,18 +10,18 @@ pub trait DueRuns {
     /// The driver's error.
     type Error;
 
-    /// Returns up to `limit` due runs with their tenants, in ascending order of due time and ID, of one tenant or of
-    /// all. Include only runs that have one of the claim's definitions and that the claiming worker does not hold.
+    /// Returns up to `limit` due runs with their tenants, ordered by due time and ID. If `tenant` is set, only its runs
+    /// count. Skip runs whose definition is not in the claim, and runs that the claiming worker already holds.
     fn oldest(
         &mut self,
         tenant: Option<&str>,
         limit: usize,
     ) -> impl Future<Output = Result<Vec<(String, Self::Run)>, Self::Error>>;
 
-    /// Returns the first tenant after `after`, or the first of all. Tenants without due runs may be skipped.
+    /// Returns the first tenant after `after`, or the very first for `None`. It may skip tenants without due runs.
     fn next_tenant(&mut self, after: Option<&str>) -> impl Future<Output = Result<Option<String>, Self::Error>>;
 
-    /// Returns the number of runs of each tenant that have an unexpired lease.
+    /// Returns, for each tenant, the number of runs with an unexpired lease.
     fn leased(&mut self) -> impl Future<Output = Result<HashMap<String, usize>, Self::Error>>;
 }
 
@@ -46,7 +46,7 @@ pub async fn select_due<D: DueRuns>(due: &mut D, claim: &Claim, limit: usize) ->
             None if !wrapped => (next, wrapped) = (due.next_tenant(None).await?, true),
             Some(tenant) if !wrapped || tenant <= claim.after => {
                 let runs = due.oldest(Some(&tenant), capacity(&tenant)).await?;
-                // A name that is not valid UTF-8 is decoded lossily, and would be returned forever.
+                // A name that is not valid UTF-8 is decoded lossily. Without this filter, it would repeat forever.
                 next = due.next_tenant(Some(&tenant)).await?.filter(|next| *next > tenant);
                 if !runs.is_empty() {
                     waiting.insert(tenant, runs.into_iter().map(|(_, run)| run).collect());

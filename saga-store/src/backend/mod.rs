@@ -36,8 +36,7 @@ pub trait Backend: Send + Sync + 'static {
     /// Reads committed data, without taking locks.
     fn query(&self, query: Query) -> StoreFuture<'_, Rows>;
 
-    /// Applies one mutation atomically and commits it. Returns `false` where the [`Mutation`] says so, otherwise
-    /// `true`.
+    /// Applies one mutation atomically and commits it. Returns `true` unless the [`Mutation`] variant says otherwise.
     fn apply(&self, mutation: Mutation) -> StoreFuture<'_, bool>;
 
     /// Begins a [`Transaction`], passes it to [`Job::run`], and commits it.
@@ -55,8 +54,8 @@ pub trait Backend: Send + Sync + 'static {
     /// [limits](Claim::limits) must be serialized.
     fn claim(&self, claim: Claim) -> StoreFuture<'_, Vec<Claimed>>;
 
-    /// Sets `due` of the worker's runs to `lease` from now, and likewise `until` of the worker unless it has left.
-    /// Returns the leases, in any order. This must not queue behind other writes for long.
+    /// Extends the worker's leases: sets `due` of its runs to now plus `lease`. Sets the worker's `until` to the same
+    /// time, unless it has left. Returns the leases, in any order. This must not wait long for other writes.
     fn renew(&self, worker: &WorkerId, lease: Duration) -> StoreFuture<'_, Vec<Lease>>;
 
     /// Commits operations on runs, and returns their results in order. This is the hot path.
@@ -68,7 +67,7 @@ pub trait Backend: Send + Sync + 'static {
         Box::pin(kernel::commit_in_transactions(self, operations))
     }
 
-    /// Returns the channel that receives what any process passes to [`Backend::publish`]. Without one, clients poll.
+    /// Returns the channel on which every process's [`Backend::publish`] calls arrive. Without one, clients poll.
     fn updates(&self) -> Option<RunUpdates> {
         None
     }
@@ -98,7 +97,7 @@ pub trait Transaction {
     /// The driver's error. The kernel returns it unchanged, so the backend can decide whether to retry.
     type Error: From<StoreError>;
 
-    /// Returns the time on the database's clock. It may be a reading from the latest [`Load::Runs`].
+    /// Returns the time on the database's clock. It may reuse the time that the latest [`Load::Runs`] read.
     fn now(&mut self) -> impl Future<Output = Result<Timestamp, Self::Error>>;
 
     /// Reads rows that the kernel is about to change, and locks them where the [`Load`] says so.
@@ -109,7 +108,7 @@ pub trait Transaction {
 
     /// Writes runs, journal entries, inbox items and reviews. A review replaces the one with the same run and number.
     ///
-    /// Run IDs must be unique, and so must pairs of tenant and key: that detects concurrent starts.
+    /// Enforce that run IDs are unique and that keys are unique per tenant, so that concurrent starts conflict.
     fn store(&mut self, changes: Changes) -> impl Future<Output = Result<(), Self::Error>>;
 
     /// Applies one mutation, like [`Backend::apply`].

@@ -11,8 +11,8 @@ use uuid::Uuid;
 #[non_exhaustive]
 #[allow(missing_docs, reason = "the documentation of each variant describes its fields")]
 pub enum Mutation {
-    /// Deletes the workers whose `until` is more than `retention` ago. Then inserts or updates this worker: it has not
-    /// left, its `until` is `lease` from now, and it has exactly these definitions, which are sorted and distinct.
+    /// Deletes the workers whose `until` is more than `retention` ago. Then upserts this worker: marks it as not having
+    /// left, sets `until` to now plus `lease`, and replaces its definitions, which are sorted and distinct.
     EnrollWorker { worker: WorkerId, definitions: Vec<DefinitionRow>, lease: Duration, retention: Duration },
     /// Marks the worker as having left, and lowers its `until` to now. Its runs lose their worker and become due now.
     ReleaseWorker(WorkerId),
@@ -26,13 +26,13 @@ pub enum Mutation {
 
     /// Gives each ended turn of an endless saga its [retired key](Handover::retired_key).
     RetireKeys(Vec<Handover>),
-    /// Moves the unconsumed signals of each ended turn to the next turn. The items that stay and have a deduplication
-    /// ID are *remembered* under the tenant and key, where later turns find them.
+    /// Moves the unconsumed signals of each ended turn to the next turn. If a remaining item has a deduplication ID, it
+    /// is *remembered*: indexed by the saga's tenant and key, so that later turns can find it.
     HandOverInboxes(Vec<Handover>),
     /// Clears the deduplication IDs of these inbox items.
     ClearDeduplicationIds { run: RunId, numbers: Vec<u64> },
-    /// Deletes each run with its journal, inbox, reviews, assignments and blobs. Items remembered under its tenant and
-    /// key stop being remembered. If a second run is given, the first one's remembered items move to it beforehand.
+    /// Deletes each run with its journal, inbox, reviews, assignments and blobs. If a pair has a second run, move the
+    /// deleted run's remembered items to it first. Forget the items remembered under the deleted run's tenant and key.
     DeleteRuns(Vec<(RunId, Option<RunId>)>),
 
     /// Sets when the notices of these reviews are next due.
@@ -50,7 +50,7 @@ pub enum Mutation {
     /// Records who stopped a batch and when, unless it is already stopped. Returns whether the batch exists.
     StopBatch { batch: Uuid, by: String, at: Timestamp },
 
-    /// Inserts a schedule. Names must be unique: that detects concurrent declarations.
+    /// Inserts a schedule. Enforce that names are unique, so that concurrent declarations conflict.
     AddSchedule(ScheduleRow),
     /// Replaces the schedule with this name.
     UpdateSchedule(ScheduleRow),
@@ -105,7 +105,7 @@ pub struct Assignment {
     pub run: RunId,
     /// The review's number within the run.
     pub review: u32,
-    /// The review's opening time. It tells apart the quarantine reviews of a run, which share one number.
+    /// The review's opening time. All quarantine reviews of a run share one number, so this tells them apart.
     pub opened: Timestamp,
     /// The person that the review is assigned to.
     pub assignee: Option<String>,

@@ -24,7 +24,7 @@ pub enum Query {
     Runs(Box<RunQuery>, Page),
     /// `(State, u64)`: the number of matching runs in each state that has any.
     RunCounts(Box<RunQuery>),
-    /// [`RunId`]: those of these runs that have ended or do not exist.
+    /// [`RunId`]: the given runs that have ended or do not exist.
     EndedRuns(Vec<RunId>),
     /// [`RunId`]: the stored IDs in this range.
     RunIds(RangeInclusive<RunId>),
@@ -35,8 +35,8 @@ pub enum Query {
     OldRuns { before: Timestamp, after: (Timestamp, RunId), limit: u32 },
     /// [`Quarantined`](crate::Quarantined): a page of the quarantined runs, ordered by ID.
     Quarantined(Page),
-    /// [`RunId`]: runs that are not quarantined, have been due for `grace`, and whose definition is not among those of
-    /// [`Query::Workers`] with the same `grace`. The longest due come first.
+    /// [`RunId`]: runs that have been due for at least `grace` and are not quarantined, longest due first. Skip a
+    /// run if a worker that [`Query::Workers`] returns for the same `grace` has its definition.
     Orphans { grace: Duration, limit: u32 },
     /// `u64`: for each definition in order, the number of open runs with its saga and version but another fingerprint.
     OtherFingerprints(Vec<DefinitionRow>),
@@ -47,29 +47,29 @@ pub enum Query {
     Journals { runs: Vec<RunId>, limit: u32 },
     /// `(RunId, StoredEntry)`: the entries of these runs that have this kind.
     EntriesOfKind { runs: Vec<RunId>, kind: &'static str },
-    /// [`StoredEntry`](crate::StoredEntry): the entries of kind `uses_blobs` of all open runs. Entries whose body
-    /// contains none of these IDs may be left out.
+    /// [`StoredEntry`](crate::StoredEntry): the entries of kind `uses_blobs` of all open runs. You may omit an entry
+    /// whose body contains none of these IDs.
     BlobUses(Vec<RunId>),
 
     /// [`InboxItem`](crate::InboxItem): a run's unconsumed items with a number above `after`, in order.
     Inbox { run: RunId, after: u64, limit: u32 },
-    /// `(RunId, InboxItem)`: the item with this deduplication ID, and the run that holds it. It is in the run's own
-    /// inbox, or is [remembered](super::Mutation::HandOverInboxes) under the run's tenant and key.
+    /// `(RunId, InboxItem)`: the item with this deduplication ID, and the run that holds it. Look in the run's own
+    /// inbox, and among the items [remembered](super::Mutation::HandOverInboxes) under the run's tenant and key.
     DeduplicatedItem { run: RunId, id: String },
     /// `(RunId, Timestamp)`: for each remembered item in the inboxes of these runs, the time it was consumed.
     RememberedItems(Vec<RunId>),
 
     /// [`ReviewRow`]: a page of reviews, in ascending order of opening time, run and number.
     Reviews { only_open: bool, page: Page },
-    /// [`ListedReview`](crate::ListedReview): a page of the matching reviews in the same order, each joined with its
-    /// run and with the [`Assignment`](super::Assignment) that has the same run, number and opening time.
+    /// [`ListedReview`](crate::ListedReview): a page of the matching reviews, ordered like [`Query::Reviews`]. Join
+    /// each with its run and the [`Assignment`](super::Assignment) that has the same run, number and opening time.
     ListedReviews(ReviewFilter, Page),
     /// [`OpenReview`]: the unsettled reviews of these runs.
     OpenReviews(Vec<RunId>),
     /// `bool`: one row that says whether [`Load::DueNotices`] would find anything.
     HasDueNotices,
 
-    /// [`WorkerRow`](crate::WorkerRow): the workers whose `until` is later than `grace` ago, ordered by ID.
+    /// [`WorkerRow`](crate::WorkerRow): the workers whose `until` is after now minus `grace`, ordered by ID.
     Workers { grace: Duration },
     /// `String`: the stored description of this definition.
     Description(DefinitionRow),
@@ -80,8 +80,8 @@ pub enum Query {
     /// [`BatchRow`](crate::BatchRow): a page of batches, newest first, or only the batch `id`. `done` and `refused`
     /// count the audit records that have the batch's ID and a run.
     Batches { id: Option<Uuid>, page: Page },
-    /// [`AuditEntry`](crate::audit::AuditEntry): the matching records with a number above `after` in ascending order,
-    /// or, if the filter asks for the newest first, below `after` in descending order. Decode each one with
+    /// [`AuditEntry`](crate::audit::AuditEntry): the matching records with a number above `after`, in ascending order.
+    /// With `newest_first`, return those below `after`, in descending order. Decode each one with
     /// [`AuditEntry::from_row`](crate::audit::AuditEntry::from_row), and fail instead of leaving one out.
     Audit { filter: AuditFilter, after: u64, limit: u32 },
     /// [`UndeliveredRow`](crate::UndeliveredRow): a page of the outbox's dead letters, followed by its messages with a
@@ -90,15 +90,15 @@ pub enum Query {
 
     /// [`ScheduleRow`](crate::ScheduleRow): the schedules whose name is `from` or later, ordered by name.
     Schedules { from: String, limit: u32 },
-    /// [`ScheduleRow`](crate::ScheduleRow): the schedules of these sagas (or of all) that are due at `at` or wait for a
-    /// run that is not open, ordered by due time with nulls first.
+    /// [`ScheduleRow`](crate::ScheduleRow): the schedules that are due at `at` or wait for a run that is not open,
+    /// ordered by due time with nulls first. If `sagas` is set, return only the schedules of those sagas.
     DueSchedules { sagas: Option<Vec<String>>, at: Timestamp, limit: u32 },
     /// `(String, String)`: the names and values of the registers whose name is `from` or later, ordered by name.
     Registers { from: String, limit: u32 },
 
     /// [`Health`](crate::Health): one row of counts.
     Health,
-    /// `String`: the reason, if any, why workers cannot write until an administrator acts, such as a missing privilege.
+    /// `String`: the problem, if any, that blocks writes until an administrator acts, such as a missing privilege.
     Trouble,
     /// `String`: warnings about the database for operators, if any.
     Warnings,
@@ -116,9 +116,9 @@ pub enum Load {
     Runs(Vec<RunId>),
     /// [`LoadedRun`](crate::working::LoadedRun): the runs with these tenants and keys, without locking them.
     RunsByKey(Vec<(String, String)>),
-    /// `(RunId, LoadedItem)`: the unconsumed items and the accepted cancel of each run in `pending`, and the item that
-    /// [`Query::DeduplicatedItem`] finds for each pair in `ids`. Each row has the run that was asked for, and may
-    /// repeat.
+    /// `(RunId, LoadedItem)`: for each run in `pending`, its unconsumed items and its accepted cancel. For each pair in
+    /// `ids`, the item that [`Query::DeduplicatedItem`] finds. Each row has the ID of the requested run, even if
+    /// another turn holds the item. Duplicate rows are allowed.
     Items { pending: Vec<RunId>, ids: Vec<(RunId, String)> },
     /// `(RunId, u64)`: the highest sequence number in each of these journals.
     JournalEnds(Vec<RunId>),
@@ -131,8 +131,8 @@ pub enum Load {
     /// [`OpenReview`]: reviews whose notice is due now, ordered by that due time, run and number. Lock them, and skip
     /// those that are already locked.
     ///
-    /// The kernel cannot address a row whose run or number cannot be decoded. Leave it out, count the attempt, and
-    /// postpone its notice to [`notify_again`](crate::rules::notify_again) with this `backoff`.
+    /// The kernel cannot update a row whose run or number cannot be decoded, so handle it yourself: omit it, count the
+    /// attempt, and postpone its notice to [`notify_again`](crate::rules::notify_again) with this `backoff`.
     DueNotices { limit: u32, backoff: Duration },
     /// `(u64, String)`: the number and hash of the newest audit record, if any. Lock the end of the audit log even if
     /// it is empty, so that the records form one chain.
@@ -161,7 +161,7 @@ impl<T: Send + 'static> FromIterator<T> for Rows {
 }
 
 impl Rows {
-    /// Returns the rows, or an error if they have another type than `T`.
+    /// Returns the rows, or an error if their type is not `T`.
     pub fn into_vec<T: 'static>(self) -> Result<Vec<T>, StoreError> {
         let Some(rows) = self.0 else { return Ok(Vec::new()) };
         rows.downcast().map(|rows| *rows).map_err(|_| {

@@ -11,25 +11,24 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 use uuid::Uuid;
 
-/// How long a record outlives its run and its pieces. A worker with the wrong blob store sees no pieces either, and
-/// must leave the record to the other workers.
+/// How long an ownership record is kept after its run and pieces are gone. A worker with the wrong blob store sees no
+/// pieces either, so deleting the record at once could remove evidence that the other workers need.
 const KEEP_RECORDS: Duration = Duration::from_secs(7 * 86_400);
 
-/// The caller of a cleanup.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Caller {
     /// A worker, which may have been given any blob store.
     Worker,
-    /// An application that explicitly cleans this blob store. Unmarked pieces then need less evidence.
+    /// An application that explicitly cleans this blob store. It needs less evidence to delete unmarked pieces.
     Program,
 }
 
-/// Cleans one blob store for one store of runs.
+/// Deletes the unused pieces of one saga store from one blob store.
 pub struct Cleaner<'a> {
     blobs: &'a dyn BlobStore,
     runs: &'a dyn Store,
     caller: Caller,
-    /// A cache of the store's records. For a store without registers, it is the only copy.
+    /// A cache of the store's ownership records. For a store without registers, it is the only copy.
     records: BTreeMap<RunId, Record>,
 }
 
@@ -41,7 +40,7 @@ impl<'a> Cleaner<'a> {
     /// Removes the pieces of this store's deleted runs, unless they are younger than `grace`.
     pub async fn clean(&mut self, grace: Duration) -> Result<(), StoreError> {
         let now = self.runs.now().await?;
-        // Listed before the records are read: a record is written before its run's first piece.
+        // List the owners before reading the records. A record is written first, so no listed run's record is missed.
         let owners: BTreeSet<RunId> = self.blobs.owners().await?.into_iter().collect();
         let mut store = None;
         if let Some(records) = self.runs.registers().map(Records) {
@@ -66,13 +65,13 @@ impl<'a> Cleaner<'a> {
         Ok(())
     }
 
-    /// Adds the record and the marker for a run of this store whose writer did not.
+    /// Adds the record and the marker for a run of this store, if the writer of its pieces did not.
     async fn adopt(&mut self, run: RunId, store: Option<Uuid>) -> Result<(), StoreError> {
         if self.records.contains_key(&run) {
             return Ok(());
         }
         match Marker::read(self.blobs, run).await? {
-            // Both stores have the run, so one is a copy of the other.
+            // The marker names another store that also has this run, so one store is a copy of the other.
             Some(marker) if marker.store.is_some() && marker.store != store => Ok(()),
             Some(marker) => {
                 self.set_record(run, Some(Record::default())).await?;
@@ -88,8 +87,8 @@ impl<'a> Cleaner<'a> {
 
     /// Returns the time before which unmarked pieces count as this store's.
     fn unmarked_before(&self, owners: &BTreeSet<RunId>, now: Timestamp) -> Option<Timestamp> {
-        // The store used this blob store when its last unmarked run started. Later pieces may belong to a store from
-        // which this one was copied.
+        // This store must have used this blob store when its newest unmarked run started. Pieces written later may
+        // belong to another store, from which this one was copied.
         let last = owners.iter().filter_map(|run| self.records.get(run)?.unmarked_run_created).max();
         let was_first = owners.first().is_some_and(|run| self.records.contains_key(run));
         match self.caller {
@@ -98,7 +97,7 @@ impl<'a> Cleaner<'a> {
         }
     }
 
-    /// Returns the orphans whose pieces may be deleted, each with the cutoff for their write time.
+    /// Returns the orphans whose pieces may be deleted, each with a cutoff: only pieces written before it are deleted.
     async fn removals(
         &self,
         orphans: &[RunId],
@@ -106,7 +105,7 @@ impl<'a> Cleaner<'a> {
         before: Timestamp,
         unmarked_before: Option<Timestamp>,
     ) -> Result<Vec<(RunId, Timestamp)>, StoreError> {
-        // Unlike a worker, a one-off call does not remember the runs that a store without registers had.
+        // Without registers, records exist only in the cleaner's memory, so a one-off call has none from earlier.
         let ignores_anonymous_markers = store.is_none() && self.caller == Caller::Program;
         let (mut removals, mut unproven) = (Vec::new(), 0_usize);
         for &run in orphans {
@@ -138,8 +137,8 @@ impl<'a> Cleaner<'a> {
         Ok(removals)
     }
 
-    /// Expires the record of a run that has been deleted with its pieces: notes the time first, and deletes the record
-    /// after [`KEEP_RECORDS`].
+    /// Expires a record once both the run and its pieces are gone. The first call stores the time, and a call more
+    /// than [`KEEP_RECORDS`] later deletes the record.
     async fn expire(&mut self, run: RunId, now: Timestamp) -> Result<(), StoreError> {
         let Some(&record) = self.records.get(&run) else { return Ok(()) };
         match record.gone_since {
@@ -159,7 +158,7 @@ impl<'a> Cleaner<'a> {
     }
 }
 
-/// Returns those of `runs` that are not in the store.
+/// Returns the given runs that are not in the store.
 pub(super) async fn gone(store: &dyn Store, runs: &BTreeSet<RunId>) -> Result<BTreeSet<RunId>, StoreError> {
     let (runs, mut gone) = (Vec::from_iter(runs.iter().copied()), BTreeSet::new());
     for batch in runs.chunks(limits::LONGEST_BATCH as usize) {

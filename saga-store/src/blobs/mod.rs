@@ -35,8 +35,8 @@ pub const LARGEST_VALUE: usize = 128 << 20;
 pub trait BlobStore: Send + Sync + 'static {
     /// Stores a piece durably. If the same digest is stored again, either copy may be kept.
     ///
-    /// `digest` is the SHA-256 of `bytes`, except for one small piece of each run, which names the run's store.
-    /// Of that piece, the later copy should be kept.
+    /// `digest` is the SHA-256 of `bytes`. The exception is each run's marker, a small piece that names the run's
+    /// store. If a marker is stored again, keep the later copy.
     fn put(&self, run: RunId, digest: &str, bytes: Vec<u8>) -> StoreFuture<'_, ()>;
 
     /// Returns the piece, if it exists. The caller verifies its digest.
@@ -78,21 +78,21 @@ impl Blobs {
         Blobs { above: bytes.min(LARGEST_PAYLOAD), ..self }
     }
 
-    /// Removes the pieces of runs that `runs` had and no longer has: they were purged, or their start failed. Pieces
-    /// that are younger than `grace` stay, because the input of a run is written before the run. Each worker does this
-    /// when it starts and once an hour, with a grace of one hour.
+    /// Removes the pieces of runs that were purged from the store `runs`, or whose start failed. Pieces younger than
+    /// `grace` are kept, because a run's input is written before the run is created. Each worker does this when it
+    /// starts and once an hour, with a grace of one hour.
     ///
     /// The pieces of other stores stay. If `runs` turns out to be a restored or copied store, all pieces stay, and a
     /// warning is logged.
     ///
-    /// Releases up to 0.1.1 did not mark pieces with their store. This function removes such pieces if `runs` has the
-    /// oldest run in the blob store, or a run whose pieces were unmarked too.
+    /// Releases up to 0.1.1 did not mark pieces with their store. Unmarked pieces are removed only if `runs` contains
+    /// the blob store's oldest run, or contains a run whose pieces were also unmarked.
     ///
-    /// Pass the view of all shards to clean up after each of them.
+    /// With shards, pass the combined view of all shards to clean up for each of them.
     pub async fn clean(&self, runs: &dyn Store, grace: Duration) -> Result<(), StoreError> {
         Cleaner::new(&*self.store, runs, Caller::Program).clean(grace).await?;
-        // Only a shard has the records that prove which marked pieces are its own. It needs a worker's stricter
-        // evidence, because it cannot see the runs of the other shards.
+        // Only a shard has the records that prove which marked pieces are its own. A shard cannot see the runs of the
+        // other shards, so it uses a worker's stricter rules.
         for shard in runs.shards() {
             self.cleaner(shard).clean(grace).await?;
         }
@@ -100,8 +100,8 @@ impl Blobs {
     }
 
     /// Removes the pieces of **all** runs that are not in `runs`, whichever store wrote them, unless they are younger
-    /// than `grace`. Call it after a restore, when no other store uses the blob store. If shards share it, pass the
-    /// view of all of them.
+    /// than `grace`. Call it after a restore, when no other store uses the blob store. If shards share the blob store,
+    /// pass the combined view of all shards.
     pub async fn clean_unchecked(&self, runs: &dyn Store, grace: Duration) -> Result<(), StoreError> {
         let before = runs.now().await?.minus(grace);
         let owners = self.store.owners().await?.into_iter().collect();

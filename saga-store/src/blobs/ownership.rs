@@ -1,8 +1,7 @@
 //! The evidence that the pieces of a run belong to one store: a record in that store, and a marker among the pieces.
 //!
-//! The record is written first. So a marker that names a store which lacks the record proves that the store was copied
-//! or restored. Ownership is per run, and nothing is claimed for a whole blob store: any number of stores can share
-//! one.
+//! The record is written first. If a marker names a store that lacks the record, that store must have been copied or
+//! restored. Ownership is tracked per run, so any number of stores can share one blob store.
 
 use super::BlobStore;
 use crate::{RegisterStore, StoreError, limits};
@@ -13,7 +12,6 @@ use sha2::{Digest, Sha256};
 use std::collections::BTreeMap;
 use uuid::Uuid;
 
-/// The register with the ID of the store.
 const STORE_ID: &str = "blob-store-id";
 
 /// The prefix of a record's register name. The run ID follows it.
@@ -42,7 +40,7 @@ impl Marker {
     }
 }
 
-/// A store's record that a run with pieces is its own. It outlives the run.
+/// A record, kept in a store's registers, that a run's pieces belong to that store. It outlives the run.
 #[derive(Clone, Copy, Default, Serialize, Deserialize)]
 pub(super) struct Record {
     /// The creation time of the run, if its pieces were found without a marker.
@@ -53,7 +51,6 @@ pub(super) struct Record {
     pub(super) gone_since: Option<Timestamp>,
 }
 
-/// The records of a store that has registers.
 #[derive(Clone, Copy)]
 pub(super) struct Records<'a>(pub(super) &'a dyn RegisterStore);
 
@@ -106,7 +103,7 @@ pub(super) async fn mark(
         let recorded = async { records.swap(run, None, Some(Record::default())).await.and(records.store_id().await) };
         match recorded.await {
             Ok(store) => marker.store = Some(store),
-            // The role of a client may lack the privilege.
+            // A client's database role may not be allowed to write registers.
             Err(error) => {
                 tracing::warn!(target: "saga_core::blobs::ownership", %run, %error, "could not record the run's blobs; a worker does that later")
             }

@@ -14,8 +14,8 @@ use std::fmt;
 use std::sync::{Arc, OnceLock};
 use tokio::sync::OnceCell;
 
-/// A reference to data in the blob store. It is small, so it can be an input or an output. The data stays until the run
-/// that wrote it is purged, which does not happen while an open run has the blob.
+/// A reference to data in the blob store. It is small, so it can be an input or an output. The data is kept until the
+/// run that wrote it is purged. That run is not purged while an open run uses the blob.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Blob {
     run: RunId,
@@ -50,7 +50,7 @@ pub struct BlobAccess {
     codec: Option<Arc<dyn PayloadCodec>>,
     /// The run that owns the blobs written through this handle.
     run: RunId,
-    /// A transactional step holds a lock or a connection that another write to its store could wait for.
+    /// Set in a transactional step, whose lock or connection could block a second write to the same store.
     in_transaction: bool,
     marked: OnceCell<()>,
     failure: OnceLock<BlobError>,
@@ -122,8 +122,8 @@ impl BlobAccess {
         read.await.inspect_err(|error| self.observe(error))
     }
 
-    /// A missing bucket, a wrong prefix and an unmounted folder all report "not found". That is trusted only if the
-    /// blob's run is gone, or if the blob store has the blob's list of pieces and so is the right one.
+    /// Returns whether a "not found" points to a wrong blob store, such as a missing bucket or an unmounted folder. It
+    /// does if the blob's run still exists and even the blob's list of pieces is missing.
     async fn is_misplaced(&self, blob: &Blob) -> Result<bool, BlobError> {
         let Some(runs) = self.blobs.runs.as_ref().filter(|_| is_digest(&blob.sha256)) else { return Ok(false) };
         Ok(runs.run(blob.run).await?.is_some() && self.blobs.store.get(blob.run, &blob.sha256).await?.is_none())

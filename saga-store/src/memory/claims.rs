@@ -12,7 +12,7 @@ struct Due<'a> {
     table: &'a RunTable,
     claim: &'a Claim,
     now: Timestamp,
-    /// The time by which the leases of other workers are judged: see [`crate::Pace`].
+    /// The time to compare other workers' lease expiries with: see [`crate::Pace`].
     lease_time: Timestamp,
 }
 

@@ -40,7 +40,7 @@ impl Tables {
             Query::EndedRuns(runs) => runs.iter().copied().filter(|run| !self.is_open(*run)).collect(),
             Query::RunIds(range) => table.ids.range(range.clone()).copied().collect(),
             Query::RunKeys(ranges) => {
-                // Sorted on demand: only purges ask this, and every start would pay for an ordered index.
+                // Sorted on demand: only purges run this query, and an ordered index would slow down creating runs.
                 let sorted: BTreeMap<&(String, String), &RunId> = table.keys.iter().collect();
                 let found = ranges.iter().flat_map(|(tenant, keys)| {
                     sorted.range::<(String, String), _>(
@@ -240,7 +240,6 @@ impl Tables {
             && labels.iter().all(|label| label.ranges().iter().any(has_term))
     }
 
-    /// Returns the rows of [`Query::RememberedItems`] for one run.
     fn remembered<'a>(&'a self, record: &'a RunRecord) -> impl Iterator<Item = (RunId, Timestamp)> {
         let RunRow { run, tenant, key, .. } = &record.row;
         record.inbox.iter().filter_map(move |item| {

@@ -40,8 +40,8 @@ impl Message {
     }
 }
 
-/// One attempt to deliver a message. The relay needs it to report the result, because another relay may have taken the
-/// message since.
+/// One attempt to deliver a message. A relay reports its result for this attempt only, because another relay may have
+/// taken the message since.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Delivery {
     /// The ID of the message.

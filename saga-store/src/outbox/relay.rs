@@ -29,8 +29,8 @@ pub struct RelaySettings {
     /// messages survive a long outage of the target. An [`Undeliverable`] message becomes a dead letter immediately.
     pub attempts: Option<u32>,
     /// Whether a dead letter blocks later messages with its key until an operator retries or skips it. The default is
-    /// `true`, because they may depend on it. With `false`, they continue, and a retried dead letter arrives after
-    /// them.
+    /// `true`, because later messages may depend on it. With `false`, they are delivered, and a retried dead letter
+    /// arrives after them.
     pub hold_keys: bool,
 }
 
@@ -80,7 +80,7 @@ impl Relay {
     pub async fn stop(mut self) {
         self.stop.send_replace(true);
         if let Some(task) = self.task.take() {
-            // A relay that panicked has stopped too.
+            // Ignore a panic: the relay has stopped either way.
             drop(task.await);
         }
     }
@@ -123,7 +123,7 @@ impl<O: Outbox, P: Publish> RelayTask<O, P> {
             }
             tokio::select! {
                 Some(first) = in_flight.tasks.join_next_with_id() => {
-                    // Acknowledge all deliveries that ended while the outbox was busy in one call.
+                    // Collect all deliveries that finished while the outbox was busy, to acknowledge them at once.
                     let others: Vec<_> = std::iter::from_fn(|| in_flight.tasks.try_join_next_with_id()).collect();
                     for joined in std::iter::once(first).chain(others) {
                         let (task, outcome) =
@@ -159,7 +159,7 @@ impl<O: Outbox, P: Publish> RelayTask<O, P> {
         for message in messages.into_iter().map(Arc::new) {
             let (publisher, within, sent) = (self.publisher.clone(), self.settings.within, message.clone());
             let task = in_flight.tasks.spawn(async move {
-                // The step that wrote the message may have run in a process without this target.
+                // Validate again: the step that wrote the message may have run in a process without this target.
                 publisher.accepts(&sent.topic, &sent.key, &sent.body)?;
                 let published = tokio::time::timeout(within, publisher.publish(&sent)).await;
                 published.unwrap_or_else(|_| Err(format!("no answer within {within:?}").into()))
@@ -203,7 +203,7 @@ impl<O: Outbox, P: Publish> RelayTask<O, P> {
     }
 }
 
-/// Returns the last of the messages' keys, in the round-robin order that starts after `after`.
+/// Returns the message key that comes last in the round-robin order starting after `after`.
 fn last_served(after: &str, messages: &[Message]) -> Option<String> {
     messages.iter().map(|message| &message.key).max_by_key(|key| (key.as_str() <= after, *key)).cloned()
 }

@@ -44,8 +44,8 @@ impl Undeliverable {
 
 /// The targets of an outbox, which validate each message that a step writes.
 ///
-/// A [`Relay`](super::Relay) adds its own target when it starts. If the steps run in another process than the relay,
-/// add the target there too:
+/// A [`Relay`](super::Relay) adds its own target when it starts. If the steps and the relay run in different processes,
+/// also add the target in the steps' process:
 ///
 /// ```
 /// # use saga_store::outbox::{Outbox, Publish};

@@ -1,6 +1,6 @@
 //! Working sets: the rows that some writes touch, loaded into memory so that the rules can be applied to them.
 //!
-//! A database locks and loads the rows that [`Touched`] names, and then stores the [`Changes`]. That takes a few
+//! A backend locks and loads the rows that [`Touched`] names, and later stores the [`Changes`]. That takes a few
 //! statements for any number of writes, and gives the same results in every store.
 
 pub(crate) mod table;
@@ -25,13 +25,13 @@ use std::time::Duration;
 pub struct Touched {
     /// The runs that may change, in lock order.
     pub runs: BTreeSet<RunId>,
-    /// The tenants and keys of new runs, which may already exist.
+    /// The tenants and keys of new runs, to check whether they are taken.
     pub keys: BTreeSet<(String, String)>,
     /// The runs whose unconsumed inbox items and accepted cancel are needed.
     pub inboxes: BTreeSet<RunId>,
-    /// The deduplication IDs of new items, which may already exist.
+    /// The deduplication IDs of new items, to check whether they are taken.
     pub once: BTreeSet<(RunId, String)>,
-    /// The runs whose reviews are needed, in addition to all quarantined runs.
+    /// The runs whose reviews are needed. The reviews of a quarantined run are loaded even if it is not listed.
     pub reviews: BTreeSet<RunId>,
 }
 
@@ -177,7 +177,7 @@ pub struct Changes {
     pub created: Vec<LoadedRun>,
     /// Runs whose row has changed.
     pub changed: Vec<LoadedRun>,
-    /// New entries, those of each run in order.
+    /// New journal entries, in order within each run.
     pub entries: Vec<(RunId, StoredEntry)>,
     /// New items.
     pub items: Vec<(RunId, NewItem)>,
@@ -260,8 +260,8 @@ impl WorkingSet {
         true
     }
 
-    /// Ends a turn: see [`crate::Store::begin_again`]. Also returns the changes that create the next turn. Retire the
-    /// ended turn's key, then store these changes, and then move the signals.
+    /// Ends a turn: see [`crate::Store::begin_again`]. Also returns the changes that create the next turn. The caller
+    /// must retire the ended turn's key, then store these changes, and then move the signals.
     pub fn end_turn(&mut self, append: Append, next: NewRun, now: Timestamp) -> Result<(Written, Changes), Refused> {
         let ended = &self.table.runs.get(&append.run).ok_or(Refused::NoSuchRun(append.run))?.row;
         let mut own = WorkingSet::default();

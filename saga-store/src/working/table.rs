@@ -14,7 +14,7 @@ pub(crate) struct RunTable {
     pub(crate) runs: HashMap<RunId, RunRecord>,
     /// Indexed by tenant and key.
     pub(crate) keys: HashMap<(String, String), RunId>,
-    /// Only runs that have a due time, so that claims never scan the others.
+    /// The runs that have a due time. Claims scan only this index.
     pub(crate) due: BTreeSet<(Timestamp, RunId)>,
     pub(crate) due_by_tenant: BTreeMap<String, BTreeSet<(Timestamp, RunId)>>,
     pub(crate) created: BTreeSet<(Timestamp, RunId)>,
@@ -47,7 +47,7 @@ pub(crate) struct Item {
     pub(crate) kind: ItemKind,
     /// The deduplication ID.
     pub(crate) once: Option<String>,
-    /// The time at which the run consumed it.
+    /// The time at which the run consumed the item.
     pub(crate) taken: Option<Timestamp>,
 }
 
@@ -74,7 +74,6 @@ impl RunRecord {
 }
 
 impl RunTable {
-    /// Adds a run to the table and its indexes.
     pub(super) fn insert(&mut self, record: RunRecord) {
         let RunRow { run, created, due, .. } = record.row;
         let worker = record.row.worker.clone();
@@ -110,7 +109,6 @@ impl RunTable {
         (record.row.worker, record.row.due) = (worker, due);
     }
 
-    /// Adds or replaces a review and its pending notice.
     pub(crate) fn put_review(&mut self, review: ReviewRow, notice: Option<ToTell>) {
         self.set_notice(review.run, review.review, notice);
         self.reviews.insert((review.run, review.review), review);

@@ -42,7 +42,7 @@ pub(super) async fn perform<T: Transaction>(
     record: &AuditRecord,
 ) -> Attempt<T, Changed> {
     if let Some(filter) = rules::done_once(record) {
-        // The lock waits for a concurrent attempt at the same item of the batch.
+        // Taking this lock waits for any concurrent attempt at the same batch item.
         tx.load(&Load::AuditEnd).await?;
         if let Some(first) = tx.rows::<AuditEntry>(Query::Audit { filter, after: 0, limit: 1 }).await?.pop() {
             return Ok(first.answered());
@@ -80,7 +80,7 @@ impl<T: Transaction> Context<'_, T> {
             expected: expected.clone(),
             value: value.clone(),
         };
-        // An absent register cannot be locked, so the swap comes first, and is reverted if the action is refused.
+        // An absent register cannot be locked. Swap it first instead, and swap it back if the action is refused.
         if !self.tx.apply(&swap(expected, value)).await? {
             return Ok(Err(Refused::StateChanged));
         }
@@ -169,7 +169,7 @@ impl<T: Transaction> Context<'_, T> {
         store_set(self.tx, set).await.map(Ok)
     }
 
-    /// Call this before the review is stored as settled.
+    /// Deletes the review's proposal. Call this before the review is stored as settled.
     async fn clear_proposal(&mut self, run: RunId, review: u32) -> Result<(), T::Error> {
         if let Some(listed) = self.open_review(run, review).await?.filter(|listed| listed.proposal.is_some()) {
             self.tx.apply(&Mutation::PutAssignment(Assignment { proposal: None, ..assignment_of(listed) })).await?;
@@ -177,8 +177,8 @@ impl<T: Transaction> Context<'_, T> {
         Ok(())
     }
 
-    /// Locks the run, and returns the assignment of its review. Refuses if the review is not open, or if it must be
-    /// undecided and a decision is pending.
+    /// Locks the run, and returns the assignment of its review. Refuses if the review is not open. With
+    /// `must_be_undecided`, also refuses if a decision is pending.
     async fn assignment(&mut self, run: RunId, review: u32, must_be_undecided: bool) -> Attempt<T, Assignment> {
         let (set, _) = load_set(self.tx, Touched { runs: [run].into(), ..Touched::default() }).await?;
         let standing = accept!(set.get(run)).standing();

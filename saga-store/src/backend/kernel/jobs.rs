@@ -38,10 +38,8 @@ impl Job {
         matches!(*self.0, Work::TakeNotices { .. } | Work::FinishNotice { .. })
     }
 
-    /// Does the job's reads and writes. The caller commits.
-    ///
-    /// # Errors
-    /// Returns the transaction's first error. The caller must then roll back, and may run the job again.
+    /// Performs the job's reads and writes, and leaves the commit to the caller. Returns the transaction's first error,
+    /// after which the caller must roll back and may run the job again.
     pub async fn run<T: Transaction>(&self, tx: &mut T) -> Result<JobOutput, T::Error> {
         Ok(JobOutput(match &*self.0 {
             Work::Operations(operations) => execute(tx, operations).await?.into(),
@@ -122,7 +120,7 @@ async fn take_notices<T: Transaction>(tx: &mut T, backoff: Duration, limit: u32)
 
 /// Records that a notice was sent, unless the review has since been settled, reopened or escalated.
 ///
-/// The notice need not be pending any more: a reminder is scheduled even if another worker has reported the delivery.
+/// A reminder is scheduled even if another worker has already reported the delivery.
 async fn finish_notice<T: Transaction>(tx: &mut T, notice: &Notice, due: Option<Timestamp>) -> Result<(), T::Error> {
     let (run, review) = (notice.run, notice.review);
     if let Some(OpenReview { row: Some(row), attempts, .. }) = load(tx, Load::OpenReview { run, review }).await?.pop()

@@ -26,7 +26,7 @@ pub(super) enum Kind {
     /// Ends a turn of an endless saga and starts the next one.
     NextTurn(Box<(Append, NewRun)>),
     Quarantine(QuarantineRequest, Duration),
-    /// Quarantines a run if no worker has had its definition for this long.
+    /// Quarantines a run if its definition has had no live worker for this long.
     Orphan(RunId, Duration),
 }
 
@@ -68,9 +68,9 @@ impl Operation {
     /// Returns the write if a backend may try it as one conditional statement, without loading its run.
     ///
     /// - A [`Write::Create`] inserts the run, leased under fence 1 with one claim, unless its ID or key exists.
-    /// - A [`Write::Append`] sets the run's summary, `length` and `updated`, and resets `claims`; a terminal state also
-    ///   clears `worker` and `due`. The run must be open, leased and not quarantined, have the append's fence and
-    ///   length, have no item above `inbox_seen`, and have been updated no later than now.
+    /// - A [`Write::Append`] sets the run's summary, `length` and `updated`, and resets `claims`. A terminal state also
+    ///   clears `worker` and `due`. The run must be open, leased and not quarantined. Its fence and length must match
+    ///   the append, its inbox must have no item above `inbox_seen`, and `updated` must not be in the future.
     ///
     /// Both also insert their entries. If the condition fails, write nothing and pass the operation to [`execute`].
     pub fn fast_path(&self) -> Option<&Write> {
@@ -90,7 +90,7 @@ impl Operation {
         self.as_write().filter(is_simple).filter(|write| limits::check(write).is_ok())
     }
 
-    /// Returns the write if a working set alone is enough to apply it, and otherwise the operation.
+    /// Returns the write if applying it needs only a working set. Otherwise returns the operation unchanged.
     #[allow(clippy::result_large_err, reason = "the error returns the argument to the caller")]
     pub(crate) fn into_self_contained_write(self) -> Result<Write, Operation> {
         match self.0 {
@@ -170,7 +170,7 @@ pub async fn execute<T: Transaction>(
     Ok(results)
 }
 
-/// Checks again under the run's lock: a worker may have enrolled, or another sweep may have been faster.
+/// Checks again under the run's lock: a worker may have enrolled, or another sweep may have quarantined the run.
 fn quarantine_orphan(
     set: &mut WorkingSet,
     run: RunId,
@@ -186,7 +186,7 @@ fn quarantine_orphan(
     Err(Refused::Rejected(format!("run {run} no longer lacks a worker")))
 }
 
-/// The turns that start in one transaction. They are stored last, once their keys are free.
+/// The turns that start in one transaction. They are stored last, after the ended turns have released their keys.
 #[derive(Default)]
 struct NextTurns {
     handovers: Vec<Handover>,
@@ -203,7 +203,7 @@ impl NextTurns {
     ) -> Result<Written, Refused> {
         let ended = &set.get(append.run)?.row;
         let (tenant, key) = (ended.tenant.clone(), ended.key.clone());
-        // A repeated request finds its next turn, and must learn that this turn has ended.
+        // On a retry the next turn already exists. `end_turn` must then report that this turn has ended.
         if set.get(next.run).is_ok() && !ended.state.is_terminal() {
             return Err(rules::identity_taken(next.run));
         }

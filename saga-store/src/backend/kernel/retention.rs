@@ -1,5 +1,4 @@
-//! The rule for which ended runs may be deleted. [`OperatorStore::removable`](crate::OperatorStore::removable) states
-//! it.
+//! Retention: deletes ended runs by the rule that [`OperatorStore::removable`](crate::OperatorStore::removable) states.
 
 use super::{Reader, load};
 use crate::backend::{Load, Mutation, OpenReview, Query, Transaction};
@@ -23,7 +22,7 @@ pub(super) async fn purge<T: Transaction>(tx: &mut T, before: Timestamp, limit: 
         let page: Vec<RunRow> = tx.rows(Query::OldRuns { before, after, limit: LONGEST_BATCH }).await?;
         let mut candidates = ids(&removable(tx, &page).await?);
         let remaining = limit - locked.len();
-        // Candidates beyond the limit stay ahead of the cursor, in case some of the others are locked.
+        // Stop the cursor at the last candidate tried. If some are locked, the next page still has the untried ones.
         let last_used = candidates.get(remaining - 1).and_then(|last| page.iter().find(|row| row.run == *last));
         let Some(last) = last_used.or(page.last()) else { break };
         after = (last.created, last.run);
@@ -33,7 +32,7 @@ pub(super) async fn purge<T: Transaction>(tx: &mut T, before: Timestamp, limit: 
     delete(tx, locked).await
 }
 
-/// Deletes those of `runs` that are removable.
+/// Deletes the removable runs among `runs`.
 pub(super) async fn remove<T: Transaction>(tx: &mut T, runs: &[RunId]) -> Result<Vec<RunId>, T::Error> {
     let (candidates, mut locked) = (forecast(tx, runs).await?, Vec::new());
     for chunk in candidates.chunks(LONGEST_BATCH as usize) {
@@ -42,7 +41,7 @@ pub(super) async fn remove<T: Transaction>(tx: &mut T, runs: &[RunId]) -> Result
     delete(tx, locked).await
 }
 
-/// Returns those of `runs` that are removable at the moment, in the same order.
+/// Returns the runs in `runs` that are removable at the moment, in the same order.
 pub(super) async fn forecast<R: Reader>(reader: &mut R, runs: &[RunId]) -> Result<Vec<RunId>, R::Error> {
     let rows = in_order(reader.rows_for(runs, Query::RunsById).await?, runs);
     Ok(ids(&removable(reader, &rows).await?))
@@ -75,12 +74,12 @@ fn in_order(rows: Vec<RunRow>, order: &[RunId]) -> Vec<RunRow> {
     order.iter().filter_map(|run| rows.remove(run)).filter(|row| row.state.is_terminal()).collect()
 }
 
-/// Returns those of these ended runs that nothing needs.
+/// Returns the runs in `ended` that are no longer needed.
 async fn removable<R: Reader>(reader: &mut R, ended: &[RunRow]) -> Result<Vec<Removable>, R::Error> {
     let runs: Vec<RunId> = ended.iter().map(|row| row.run).collect();
     let mut needed = HashSet::new();
     for review in reader.rows_for::<_, OpenReview>(&runs, Query::OpenReviews).await? {
-        // A review that cannot be decoded may be a discrepancy.
+        // A review that cannot be decoded may be about a discrepancy, so keep its run.
         needed.extend(review.row.is_none_or(|row| row.reason == Reason::Discrepancy).then_some(review.run));
     }
     for entry in reader.rows_for::<_, StoredEntry>(&runs, Query::BlobUses).await? {
@@ -92,16 +91,16 @@ async fn removable<R: Reader>(reader: &mut R, ended: &[RunRow]) -> Result<Vec<Re
     Ok(runs.into_iter().filter(|run| !needed.contains(run)).map(|run| (run, heirs.get(&run).copied())).collect())
 }
 
-/// Returns those of `runs` that are open. A run whose row cannot be decoded counts as open.
+/// Returns the open runs among `runs`. A run whose row cannot be decoded counts as open.
 async fn open_among<R: Reader>(reader: &mut R, runs: Vec<RunId>) -> Result<HashSet<RunId>, R::Error> {
     let ended: HashSet<RunId> = HashSet::from_iter(reader.rows_for(&runs, Query::EndedRuns).await?);
     Ok(runs.into_iter().filter(|run| !ended.contains(run)).collect())
 }
 
-/// Returns a set that includes those of `ended` that have an open ancestor or descendant.
+/// Returns the runs in `ended` that have an open ancestor or descendant. The set may also contain other runs.
 ///
-/// The key of a child starts with its parent's ID and a colon. So does the key of a detached run, which is not family:
-/// only the first journal entry tells the two apart.
+/// A child's key starts with its parent's ID and a colon. A detached run has the same kind of key, but is not part of
+/// the family. Only the first journal entry tells the two apart.
 async fn in_open_families<R: Reader>(reader: &mut R, ended: &[RunRow]) -> Result<HashSet<RunId>, R::Error> {
     let mut parents: HashMap<RunId, RunId> = HashMap::new();
     let may_be_child = |row: &&RunRow| row.key.split_once(':').is_some_and(|(id, _)| id.parse::<RunId>().is_ok());
@@ -132,7 +131,7 @@ async fn in_open_families<R: Reader>(reader: &mut R, ended: &[RunRow]) -> Result
     Ok(open.iter().flat_map(ancestors).chain(descendants_of_open).copied().collect())
 }
 
-/// Maps those of `runs` that are children to their parents.
+/// Maps each child among `runs` to its parent.
 async fn read_parents<R: Reader>(reader: &mut R, runs: &[RunId]) -> Result<HashMap<RunId, RunId>, R::Error> {
     let mut parents = HashMap::new();
     // Small chunks, because a first entry holds the run's input.
@@ -144,7 +143,7 @@ async fn read_parents<R: Reader>(reader: &mut R, runs: &[RunId]) -> Result<HashM
     Ok(parents)
 }
 
-/// No payload can contain this text, because its quotes would be escaped.
+/// Finds the parent's ID by text search. A payload cannot match, because its quotes are escaped.
 fn parent_in(first: &StoredEntry) -> Option<RunId> {
     String::from_utf8_lossy(&first.body).split_once(r#""parent":{"run":""#)?.1.split('"').next()?.parse().ok()
 }
@@ -178,7 +177,7 @@ async fn holding_answers<R: Reader>(
     let created: HashMap<RunId, Timestamp> = ended.iter().map(|row| (row.run, row.created)).collect();
     let turns: Vec<RunId> = heirs.keys().copied().collect();
     let mut items: Vec<(RunId, Timestamp)> = reader.rows_for(&turns, Query::RememberedItems).await?;
-    // An item that was consumed before its turn was created is inherited.
+    // Ignore items consumed before the turn was created: it inherited them from a deleted turn.
     items.retain(|(run, consumed)| created.get(run).is_some_and(|created| consumed >= created));
     let receivers = Vec::from_iter(items.into_iter().map(|(run, _)| run).collect::<HashSet<_>>());
     let answers: Vec<(RunId, StoredEntry)> =

@@ -24,7 +24,7 @@ use uuid::Uuid;
 
 type Acted<'a> = StoreFuture<'a, Result<Changed, Refused>>;
 
-/// Transforms a result. The backend is called before this, so one that answers synchronously needs no poll to act.
+/// Maps a future's result. The backend is called eagerly, so a synchronous one acts even if this is never polled.
 fn then<'a, T: 'a, U>(
     future: StoreFuture<'a, T>,
     map: impl FnOnce(T) -> Result<U, StoreError> + Send + 'a,
@@ -44,7 +44,6 @@ fn capped_page(page: Page) -> Page {
     Page { limit: capped(page.limit), ..page }
 }
 
-/// Sorts definitions, and removes duplicates.
 fn distinct(mut definitions: Vec<DefinitionRow>) -> Vec<DefinitionRow> {
     definitions.sort_by(|left, right| left.sort_key().cmp(&right.sort_key()));
     definitions.dedup();
