@@ -29,7 +29,7 @@ pub(crate) struct SqliteBackend {
 }
 
 impl SqliteBackend {
-    /// Runs `work` on the writer thread, with the time at which its transaction holds the lock.
+    /// Runs `work` on the writer thread, and passes it a time that was read while holding the write lock.
     pub(crate) fn write<T: Send + 'static>(
         &self,
         priority: Priority,
@@ -108,7 +108,7 @@ impl Backend for SqliteBackend {
 
     fn commit(&self, operations: Vec<Operation>) -> StoreFuture<'_, Vec<Result<Outcome, Refused>>> {
         Box::pin(async move {
-            // This reference outlives the job, so the operations are freed here and not on the writer thread.
+            // Keep a reference until the job is done, so that this task frees the operations, not the writer thread.
             let operations = Arc::new(operations);
             let shared = Arc::clone(&operations);
             self.write_in_parts(Priority::Normal, move |connection, now, savepoints| {

@@ -1,7 +1,7 @@
 //! Online backup and restore.
 //!
 //! SQLite applies a write-ahead log to whatever file has the matching name, so a restore moves the old log out of the
-//! way. It keeps the replaced store.
+//! way. The replaced store is kept under another name.
 
 use crate::connection::{Purpose, connect, with_path};
 use crate::fault::{retry_while_busy, store_error};
@@ -86,7 +86,7 @@ fn open_read_only(path: &Path) -> Result<Connection, StoreError> {
 fn ensure_replaceable(path: &Path) -> Result<(), StoreError> {
     let connection = open_read_only(path)?;
     let tables = connection.query_row("SELECT count(*) FROM sqlite_schema", [], |row| row.get::<_, i64>(0));
-    // An unreadable file is the usual reason for a restore, so it may be replaced.
+    // A damaged store is the usual reason for a restore, so allow replacing an unreadable file.
     if tables.is_err()
         || schema::identify(&connection).map_err(|error| with_path(&Location::File(path.to_owned()), error))? == 0
     {

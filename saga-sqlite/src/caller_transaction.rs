@@ -110,7 +110,7 @@ impl OpenTransaction for CallerTransaction<'_> {
     async fn post(&mut self, tenant: &str, key: &str, post: InboxPost) -> Result<(), ClientError> {
         let found = read::find(self.connection, tenant, key).map_err(Fault::into_store_error)?;
         let row = found.ok_or(Refused::NoSuchRun(post.run))?;
-        // The row of a run in review does not say whether it was unwinding before.
+        // The state `Review` hides whether the run is unwinding, so check the journal.
         if matches!(post.kind, InboxKind::Cancel) && row.state == State::Review {
             let sql = "SELECT EXISTS (SELECT 1 FROM saga_journal WHERE run = ?1 AND kind = 'unwind_started')";
             if self.connection.query_row(sql, [row.run.to_string()], |row| row.get(0)).map_err(store_error)? {

@@ -11,8 +11,8 @@ use saga_store::backend::{DueRuns, run_blocking, select_due};
 use saga_store::{Claim, Claimed, DefinitionRow, ReviewRow, RunRow, rules};
 use std::collections::{HashMap, HashSet};
 
-/// The due runs of one definition, as a range of a partial index. It excludes the runs of the worker `?6`, and leases
-/// that have not expired by `?7`.
+/// Selects the due runs of one definition from a partial index. It skips runs that the worker `?6` holds, and runs
+/// whose lease has not expired by `?7`.
 pub(crate) const OLDEST: &str = "SELECT r.due, r.run, r.rowid, r.tenant FROM saga_runs r INDEXED BY saga_runs_open \
      WHERE r.saga = ?1 AND r.version = ?2 AND r.fingerprint = ?3 AND r.due <= ?4 \
      AND r.ended = 0 AND (r.worker IS NULL OR r.worker <> ?6 AND r.due <= ?7) ORDER BY r.due, r.run LIMIT ?5";
@@ -29,7 +29,6 @@ pub(crate) const NEXT_TENANT: &str = "SELECT tenant FROM saga_runs INDEXED BY sa
 const FIRST_TENANT: &str = "SELECT tenant FROM saga_runs INDEXED BY saga_runs_turns \
      WHERE saga = ?1 AND version = ?2 AND fingerprint = ?3 AND due IS NOT NULL ORDER BY tenant LIMIT 1";
 
-/// The number of leased runs of each tenant.
 const LEASED: &str = "SELECT tenant, count(*) FROM saga_runs INDEXED BY saga_runs_leased \
      WHERE worker IS NOT NULL AND due > ?1 GROUP BY tenant";
 
@@ -42,10 +41,10 @@ pub(crate) fn claim(
 ) -> Result<Vec<Claimed>, Fault> {
     let due = &mut Due { connection, definitions: &claim.definitions, worker: &claim.worker.0, now, lease_time };
     let (limit, mut claimed, mut seen) = (claim.limit as usize, Vec::new(), HashSet::new());
-    // An undecodable row must not use up the limit.
+    // Repeat the lookup, so that undecodable rows do not count towards the limit.
     while claimed.len() < limit {
         let mut found = run_blocking(select_due(due, claim, limit - claimed.len()))?;
-        // At the latest representable time, a quarantined row is due again at once.
+        // Skip rows seen before: at the latest representable time, a quarantined row is due again at once.
         found.retain(|row| seen.insert(*row));
         if found.is_empty() {
             break;
@@ -60,7 +59,6 @@ pub(crate) fn claim(
     Ok(claimed)
 }
 
-/// Reads the run with this row ID.
 pub(crate) fn summary(connection: &Connection, row: i64) -> Result<Result<RunRow, Unreadable>, Fault> {
     let mut statement = connection.prepare_cached(&format!("SELECT {RUN} FROM saga_runs r WHERE r.rowid = ?1"))?;
     Ok(statement.query_row([row], |row| Ok(rows::run(&mut Columns::new(row))))?)
@@ -77,7 +75,7 @@ fn lease(connection: &Connection, row: i64, mut run: RunRow, claim: &Claim, now:
     Ok(Claimed { row: run, at: now, due, lost_by })
 }
 
-/// Quarantines a run whose row cannot be decoded, which the kernel cannot load. The damaged columns stay as they are.
+/// Quarantines a run that the kernel cannot load because its row cannot be decoded. Damaged columns are not changed.
 pub(crate) fn quarantine_unreadable(
     connection: &Connection,
     row: i64,
@@ -97,7 +95,7 @@ pub(crate) fn quarantine_unreadable(
     })?;
     // A run whose ID is damaged gets no review, but is still listed as quarantined.
     let (Ok(run), saga, owner) = names else { return Ok(()) };
-    // No decision can be applied until the row is repaired.
+    // Offer no actions, because no decision can be applied until the row is repaired.
     let review =
         ReviewRow { actions: Vec::new(), ..rules::set_aside_review(run, &saga, &owner, reason, &message, now) };
     let last = serde_json::to_string(&review.last).unwrap_or(message);

@@ -27,7 +27,6 @@ impl<'r> Columns<'r> {
         Columns { row, next: 0 }
     }
 
-    /// Returns another cursor, which starts at this column.
     pub(crate) fn at(&self, index: usize) -> Columns<'r> {
         Columns { row: self.row, next: index }
     }

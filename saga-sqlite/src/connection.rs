@@ -11,17 +11,14 @@ use rusqlite::{Connection, OpenFlags};
 use saga_store::StoreError;
 use std::path::Path;
 
-/// The capacity of each connection's prepared statement cache.
 const CACHED_STATEMENTS: usize = 64;
 
-/// The page cache of a reader.
 const READER_CACHE_KIB: i64 = 16 * 1_024;
 
-/// The page cache of a writer: just enough for a batch. After a commit that rebalanced a B-tree, SQLite may scan its
-/// whole cache.
+/// Just enough for a batch. A larger cache is slower: after a commit that rebalanced a B-tree, SQLite may scan all of
+/// it.
 const WRITER_CACHE_KIB: i64 = 4 * 1_024;
 
-/// The role of a connection.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Purpose {
     /// The first connection, which creates the file if it is missing.

@@ -1,6 +1,6 @@
 //! The database that a store opened, and the check that its file was not removed or replaced since.
 //!
-//! On Unix such a file stays writable through open handles, so commits to it would be acknowledged and then lost.
+//! On Unix, a removed file stays writable through open handles, so commits to it would be acknowledged and then lost.
 
 use crate::connection::{Purpose, connect};
 use crate::options::{Location, LockTimeouts};

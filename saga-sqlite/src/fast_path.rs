@@ -90,14 +90,14 @@ fn create(path: &mut FastPath<'_>, new: &NewRun, now: Timestamp) -> Result<Optio
     Ok(Some(Written::Created { at }))
 }
 
-/// For a run that keeps its state and lease. Indexed columns are left out, because SQLite rewrites an index whenever
-/// one of its columns is set, even to the same value.
+/// The update for a run that keeps its state and lease. It omits indexed columns, because SQLite rewrites an index
+/// whenever one of its columns is set, even to the same value.
 const CONTINUE: &str = "
     UPDATE saga_runs SET step = ?5, why = ?6, error = ?7, past_pivot = ?8, length = length + ?9, updated = ?10, claims = 0
     WHERE run = ?1 AND fence = ?2 AND length = ?3 AND state = ?4 AND worker IS NOT NULL AND quarantined IS NULL
         AND updated <= ?10 AND inbox_last <= ?11";
 
-/// For a run that ends. It avoids `IN`, for which SQLite would build a temporary table each time.
+/// The update for a run that ends. It avoids `IN`, for which SQLite would build a temporary table each time.
 const END: &str = "
     UPDATE saga_runs SET state = ?4, step = ?5, why = ?6, error = ?7, past_pivot = ?8, length = length + ?9, updated = ?10, claims = 0,
                          worker = NULL, due = NULL
@@ -132,7 +132,7 @@ fn append_entries(path: &mut FastPath<'_>, append: &Append, now: Timestamp) -> R
     Ok(Some(Written::Appended { at, told: Vec::new() }))
 }
 
-/// Inserts entries after the first `length` ones.
+/// Appends entries to a journal that has `length` entries.
 fn add_entries(
     path: &mut FastPath<'_>,
     run: &str,

@@ -16,7 +16,7 @@ impl RunCondition {
     pub(crate) fn new(RunQuery { filter, labels, after, .. }: &RunQuery) -> RunCondition {
         let RunFilter { states, saga, version, tenant, key, step, text, reason, reference, .. } = filter;
         let only_open = !states.is_empty() && states.iter().all(|state| !state.is_terminal());
-        // Keys and labels have selective indexes, and open runs are few enough to sort. Otherwise scan, newest first.
+        // Keys and labels have selective indexes, and open runs are few enough to sort. Other queries scan by age.
         let index = match (key, only_open) {
             (Some(_), _) if tenant.is_some() => "",
             _ if !labels.is_empty() => "",

@@ -9,7 +9,7 @@ use crate::writer::{Priority, atomically};
 use rusqlite::{Connection, OptionalExtension, params};
 use saga_store::{ExportedRun, InboxItem, Refused, StoreError};
 
-/// Triggers bind every program that opens the file, including versions that do not know about imports.
+/// Makes the file view-only. Triggers apply to every program, including versions that do not know about imports.
 const FOR_VIEWING: &str = "
     CREATE TRIGGER saga_viewing_has_no_workers BEFORE INSERT ON saga_workers
     BEGIN SELECT raise(ABORT, 'this file has imported runs, for viewing only: no worker can use it'); END;
@@ -73,7 +73,7 @@ fn import(connection: &Connection, runs: &[ExportedRun]) -> Result<usize, Fault>
     Ok(new)
 }
 
-/// Returns whether the file lacks the run, or has an earlier copy of it.
+/// Returns whether `run` is missing from the file, or is newer than the stored copy.
 fn is_newer(connection: &Connection, run: &ExportedRun) -> Result<bool, Fault> {
     let sql = "SELECT length, count(review), count(settled_at) FROM saga_runs LEFT JOIN saga_reviews USING (run)
                WHERE run = ?1 GROUP BY run";

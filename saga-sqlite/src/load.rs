@@ -1,4 +1,4 @@
-//! The SQL for each [`Load`]. A run whose row cannot be decoded makes the write fail with the reason.
+//! The SQL for each [`Load`]. If a run's row cannot be decoded, the write is refused with the decoding error.
 
 use crate::columns::{Columns, Unreadable};
 use crate::fault::Fault;
@@ -15,7 +15,7 @@ use std::time::Duration;
 
 const ITEM: &str = "SELECT ?1, number, at, kind, name, once, taken FROM saga_inbox";
 
-/// Takes the run as bytes, because a damaged ID need not be UTF-8.
+/// Takes the run ID as bytes, because a damaged ID may not be valid UTF-8.
 const POSTPONE_NOTICE: &str =
     "UPDATE saga_reviews SET notify_at = ?3, notify_tries = ?4 WHERE run = CAST(?1 AS TEXT) AND review = ?2";
 
@@ -112,7 +112,7 @@ fn due_notices(
     Ok(reviews)
 }
 
-/// Loads one run. If its row cannot be decoded, the refusal starts with `subject`.
+/// Loads one run. If its row cannot be decoded, returns a refusal whose message starts with `subject`.
 fn run(
     connection: &Connection,
     condition: &str,

@@ -11,7 +11,7 @@ use saga_store::{BatchRow, DefinitionRow, Lease, PausedRow, ScheduleRow, WorkerI
 /// Deletes the message `?1`, unless a relay has taken it again since the attempt `?2`.
 pub(crate) const DELETE_MESSAGE: &str = "DELETE FROM saga_outbox WHERE id = ?1 AND attempts = ?2";
 
-/// The number of the next message with the key `?2`. A dead letter that holds its key keeps its number.
+/// The number of the next message with the key `?2`. It also counts dead letters that block the key.
 pub(crate) const NEXT_NUMBER: &str = "1 + max(
     coalesce((SELECT max(number) FROM saga_outbox WHERE key = ?2), 0),
     coalesce((SELECT max(number) FROM saga_dead_letters WHERE key = ?2 AND holds_key = 1), 0))";

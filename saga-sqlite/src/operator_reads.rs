@@ -126,7 +126,7 @@ pub(crate) fn audit(
              AND (?4 IS NULL OR actor = ?4) AND (?5 IS NULL OR action = ?5)
          ORDER BY number {order} LIMIT ?6"
     );
-    // The planner uses an index only for a plain comparison.
+    // The planner cannot use an index for `? IS NULL OR ..`, so replace one such condition with a comparison.
     let sql = match filter {
         AuditFilter { run: Some(_), .. } => sql.replace("(?2 IS NULL OR run = ?2)", "run = ?2"),
         AuditFilter { batch: Some(_), .. } => sql.replace("(?3 IS NULL OR batch = ?3)", "batch = ?3"),

@@ -16,7 +16,6 @@ pub struct SqliteOptions {
     pub(crate) clock: Arc<dyn Clock>,
 }
 
-/// The location of the database.
 #[derive(Debug, Clone)]
 pub(crate) enum Location {
     File(PathBuf),
@@ -32,7 +31,7 @@ impl Location {
     }
 }
 
-/// Makes the path absolute, because later connections are opened after the working directory may have changed.
+/// Makes the path absolute, because the working directory may change before later connections are opened.
 pub(crate) fn absolute_path(path: &Path) -> Result<PathBuf, StoreError> {
     let cannot_open = |error| StoreError::Unavailable(format!("cannot open {}: {error}", path.display()));
     // These names are special in SQLite's own API, so a file with such a name is almost certainly a mistake.

@@ -30,7 +30,7 @@ pub(crate) fn find(connection: &Connection, before: Timestamp, limit: u32) -> Re
     Ok((runs, has_unreadable))
 }
 
-/// Quarantines the orphans whose rows cannot be decoded. No claim would ever find them.
+/// Quarantines the orphans whose rows cannot be decoded. Claims do that for other runs, but never read an orphan.
 pub(crate) fn quarantine_undecodable(
     connection: &Connection,
     before: Timestamp,

@@ -10,8 +10,8 @@ use uuid::Uuid;
 
 /// Deduplicates requests and messages in the service's own database.
 ///
-/// Pass the service's connection, inside a transaction that started with `BEGIN IMMEDIATE`. A result holds only if that
-/// transaction commits.
+/// Pass the service's connection, inside a transaction that started with `BEGIN IMMEDIATE`. A result is valid only if
+/// that transaction commits.
 ///
 /// ```
 /// # use saga_core::participant::{Action, Undo};
@@ -73,8 +73,8 @@ impl Participant {
         Ok(inserted == 1)
     }
 
-    /// Records a message, and returns whether this consumer sees it for the first time: an outbox delivers at least
-    /// once. If so, write the message's effects in the same transaction. Otherwise skip it.
+    /// Records a message, and returns whether this consumer sees it for the first time. An outbox delivers at least
+    /// once, so write the message's effects in the same transaction, and only if it is new.
     pub fn is_new(tx: &Connection, consumer: &str, message: Uuid) -> rusqlite::Result<bool> {
         let inserted = tx.execute(
             "INSERT INTO saga_messages (consumer, id, at) VALUES (?1, ?2, ?3) ON CONFLICT (consumer, id) DO NOTHING",
@@ -84,7 +84,7 @@ impl Participant {
     }
 
     /// Deletes the records older than `older_than`, and returns their number. Choose a duration longer than any request
-    /// or message can be in flight: a duplicate of a deleted record counts as new.
+    /// or message can be in flight: once a record is deleted, a duplicate counts as new.
     pub fn forget(connection: &Connection, older_than: Duration) -> rusqlite::Result<usize> {
         let before = SystemClock.reading().minus(older_than).0;
         let requests = connection.execute("DELETE FROM saga_requests WHERE at < ?1", [before])?;

@@ -9,7 +9,6 @@ use saga_store::StoreError;
 use std::sync::{Arc, Mutex, PoisonError};
 use tokio::sync::Semaphore;
 
-/// The connections that serve reads.
 #[derive(Clone)]
 pub(crate) enum Readers {
     Pool(Arc<Pool>),

@@ -13,7 +13,6 @@ pub(crate) const RUN: &str = "r.run, r.tenant, r.key, r.saga, r.version, r.finge
      (SELECT count(*) FROM saga_inbox i WHERE i.run = r.run AND i.taken IS NULL AND i.kind = 'signal'), \
      r.fence, r.worker, r.due, r.claims, r.quarantined, r.created, r.updated";
 
-/// The number of columns in [`RUN`].
 pub(crate) const RUN_COLUMNS: usize = 23;
 
 pub(crate) fn run(columns: &mut Columns<'_>) -> Result<RunRow, Unreadable> {

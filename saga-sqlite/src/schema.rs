@@ -54,7 +54,7 @@ fn identify_up_to(connection: &Connection, newest: u32) -> Result<u32, StoreErro
         )));
     };
     match (application, version, objects) {
-        // The tables and the version are written in one commit, so the version was changed by hand.
+        // The tables and the version are committed together, so someone must have reset the version by hand.
         (APPLICATION_ID, 0, _) => {
             let message =
                 "the SQLite database has the tables of a store, but user_version 0: restore that number, or the file";
@@ -110,8 +110,8 @@ pub(crate) fn migrate(connection: &Connection, timeouts: &LockTimeouts, now: Tim
     migrate_with(connection, timeouts, now, MIGRATIONS)
 }
 
-/// Gives an empty in-memory database the newest schema. A simulation opens one for each schedule, so only the first in
-/// a process is migrated, and the others are copies of it.
+/// Creates the newest schema in an empty in-memory database. A simulation opens many such databases, so only the first
+/// in a process is migrated. The others are copied from it.
 pub(crate) fn create_in_memory(
     empty: &mut Connection,
     timeouts: &LockTimeouts,
@@ -162,7 +162,6 @@ fn apply(connection: &Connection, version: u32, now: Timestamp, migrations: Migr
     Ok(())
 }
 
-/// Returns an in-memory database with the newest schema.
 #[cfg(test)]
 pub(crate) fn fresh() -> Connection {
     let connection = Connection::open_in_memory().unwrap();

@@ -47,8 +47,8 @@ impl StepConnections {
     }
 }
 
-/// Returns an authorizer that denies `COMMIT`, which would persist the step's writes without a journal entry. It allows
-/// savepoints, and `ROLLBACK`, after which it denies all writes.
+/// Returns an authorizer that denies `COMMIT`, which would persist the step's writes without a journal entry.
+/// Savepoints and `ROLLBACK` are allowed. After a `ROLLBACK`, all writes are denied.
 fn deny_commit() -> impl FnMut(AuthContext<'_>) -> Authorization + Send + 'static {
     let mut rolled_back = false;
     move |context| match context.action {
@@ -70,7 +70,7 @@ fn deny_commit() -> impl FnMut(AuthContext<'_>) -> Authorization + Send + 'stati
 /// step fails, times out or is lost. SQLite rejects your own `COMMIT` as "not authorized".
 ///
 /// While the transaction is open, no other connection can write to the file, and no worker can renew its leases. Keep
-/// such a step to database writes.
+/// such a step short: do nothing in it but database work.
 pub struct SqliteTransaction {
     connection: Connection,
     pub(crate) clock: Arc<dyn Clock>,
@@ -141,7 +141,7 @@ fn append_and_commit(
     };
     match connection.execute_batch("COMMIT") {
         Ok(()) => Ok(Ok(written)),
-        // A deferred constraint or a disk failure. Either nothing was committed, or the journal has the outcome.
+        // A deferred constraint or the disk failed. If the commit did succeed, the journal shows it.
         Err(error) => Fault::Sql(error).into_refusal().map(Err),
     }
 }

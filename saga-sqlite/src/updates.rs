@@ -1,7 +1,7 @@
 //! Notifies other processes of updated runs, through an empty file next to the database: `<file>-news`.
 //!
-//! Watching the database's own files would not work: a commit becomes visible in shared memory, after the last write
-//! that a watcher can see. The first process that waits for a run creates the file. Notifications are only hints.
+//! Watching the database's own files would not work: a commit becomes visible through shared memory, only after its
+//! last write to a file. The first process that waits for a run creates `<file>-news`. Notifications are only hints.
 
 use crate::options::{Location, with_suffix};
 use notify::{RecommendedWatcher, RecursiveMode, Watcher};
@@ -28,7 +28,7 @@ pub(crate) struct SharedUpdates {
 
 impl SharedUpdates {
     pub(crate) fn new(location: &Location) -> SharedUpdates {
-        // Processes may reach the database through different links.
+        // Canonicalize the path, because processes may reach the database through different symbolic links.
         let database = location.path().map(|path| path.canonicalize().unwrap_or_else(|_| path.to_owned()));
         let file = database.map(|database| with_suffix(&database, "-news"));
         SharedUpdates { updates: RunUpdates::default(), file, touch: OnceLock::new(), watcher: OnceLock::new() }

@@ -1,8 +1,8 @@
 //! Bounds the size of the write-ahead log.
 //!
 //! SQLite checkpoints the log by itself, but can reset it only when no reader uses it. With overlapping readers that
-//! never happens. So when the log is large, the writer pauses briefly until the current readers have finished. Readers
-//! that start during the pause do not need the log.
+//! never happens. When the log is large, the writer therefore pauses briefly until the current readers have finished.
+//! Readers that start during the pause do not need the log.
 
 use crate::options::{Location, LockTimeouts, with_suffix};
 use rusqlite::Connection;
@@ -17,31 +17,28 @@ const TRUNCATE_ABOVE: u64 = 16 << 20;
 /// The size above which operators get a warning.
 const WARN_ABOVE: u64 = 4 * TRUNCATE_ABOVE;
 
-/// The first and the longest pause of the writer. They are short, because the same thread renews leases.
+/// The initial and the maximum pause of the writer. They are short, because the same thread renews leases.
 const PAUSES: (Duration, Duration) = (Duration::from_millis(250), Duration::from_secs(1));
 
-/// The busy timeout of one checkpoint attempt. SQLite waits for a reader slot, which a new reader may take over at
-/// once. Only the next attempt notices that the old reader has finished.
+/// The busy timeout of one checkpoint attempt. It is short because SQLite waits for a reader's slot, not for the
+/// reader. If a new reader reuses the slot at once, only a new attempt notices that the old reader has finished.
 const ATTEMPT_TIMEOUT: Duration = Duration::from_millis(20);
 
-/// After a failed pause, the writer works for this many times as long before it pauses again.
+/// The ratio of working time to pause time, after a pause that failed to truncate the log.
 const WORK_PER_PAUSE: u32 = 10;
 
-/// The interval between repeated warnings.
 const WARNING_INTERVAL: Duration = Duration::from_secs(60);
 
 /// The writer's state for truncating the log.
 pub(crate) struct Wal {
     path: Option<PathBuf>,
-    /// SQLite holds no locks on this file, so closing it releases none.
+    /// The open log file. SQLite holds no POSIX locks on it, so closing this handle cannot release any.
     file: Option<File>,
-    /// The length of the next pause.
     pause: Duration,
     /// The earliest time of the next pause, after a failed one.
     next_attempt: Option<Instant>,
     /// The number of checkpointed frames at the last attempt. It stops growing if a reader never finishes.
     copied: Option<i64>,
-    /// The earliest time of the next warning.
     next_warning: Option<Instant>,
 }
 
@@ -71,13 +68,13 @@ impl Wal {
         }
     }
 
-    /// Call it when the writer has closed its connection, because SQLite may then delete and recreate the log.
+    /// Closes the log file. Call it after the writer closes its connection, because SQLite may then recreate the log.
     pub(crate) fn close(&mut self) {
         self.file = None;
     }
 
-    /// Uses a seek instead of `stat`. After a file's timestamps have been read, Linux updates them on the next write,
-    /// and `fsync` must then write the inode too.
+    /// Returns the log's size, using a seek because `stat` would slow down commits. `stat` reads the file's timestamps,
+    /// so Linux would update them on the next write, and `fsync` would have to write the inode too.
     fn size(&mut self) -> u64 {
         if self.file.is_none() {
             self.file = self.path.as_ref().and_then(|path| File::open(path).ok());

@@ -111,7 +111,6 @@ fn add_item(connection: &Connection, run: RunId, new: &NewItem) -> Result<(), Fa
     ])?)
 }
 
-/// Inserts or replaces a review.
 pub(crate) fn put_review(connection: &Connection, review: &ReviewRow, notice: Option<ToTell>) -> Result<(), Fault> {
     let json = |value: serde_json::Result<String>| value.unwrap_or_else(|error| error.to_string());
     let mut statement = connection.prepare_cached(

@@ -42,7 +42,7 @@ async fn the_old_write_ahead_log_does_not_overwrite_a_restore() {
     assert!(late.to_string().contains("replaced by another file"), "{late}");
     drop(store);
 
-    // Restore a second time, and then with only a log left.
+    // Restore a second time. Then restore when the database is gone and only its log is left.
     assert_ne!(restore(&copy, &path).unwrap().unwrap(), kept);
     std::fs::remove_file(&path).unwrap();
     std::fs::write(folder.path().join("sagas.db-wal"), "an old log").unwrap();

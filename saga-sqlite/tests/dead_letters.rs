@@ -58,7 +58,7 @@ fn anna(store: &SqliteStore) -> Operator {
     OperatorClient::new(Arc::new(store.clone())).operator(principal)
 }
 
-/// Waits until `count` undelivered messages are listed, and all of them are dead letters, or none is.
+/// Waits until `count` undelivered messages are listed. All must be dead letters if `dead` is set, and none otherwise.
 async fn wait_for_undelivered(anna: &Operator, count: usize, dead: bool) -> Vec<UndeliveredRow> {
     let rows = async || anna.undelivered(Page::first(9)).await.unwrap();
     let is_expected = |row: &UndeliveredRow| row.dead_since.is_some() == dead;

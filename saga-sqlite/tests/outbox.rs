@@ -21,7 +21,8 @@ async fn the_outbox_passes_the_conformance_suite() {
     conformance::dead_letters(&db.store, async |key: &str| write(&db.store, key, "body").await).await.unwrap();
 }
 
-/// Records messages in order of delivery. `slow` completes only after `before_slow` others, and `failing` never does.
+/// Records messages in order of delivery. The message `slow` waits for `before_slow` others, and `failing` always
+/// fails.
 #[derive(Clone)]
 struct Broker {
     received: watch::Sender<Vec<String>>,

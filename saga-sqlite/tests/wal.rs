@@ -57,7 +57,7 @@ async fn the_log_stays_bounded_with_overlapping_readers() {
         })
         .collect();
     fill(&db, "a", 200).await;
-    // After a failed attempt, as on a slow disk, the writer backs off for some seconds. It only tries between commits.
+    // A truncation can fail on a slow disk. The writer retries some seconds later, but only if it has commits.
     let mut keys = (0..100).map(|number| number.to_string());
     while fill(&db, &keys.next().expect("the log stays long"), 1).await > 32 * MIB {
         tokio::time::sleep(Duration::from_millis(300)).await;
