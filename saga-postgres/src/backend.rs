@@ -29,11 +29,11 @@ pub(crate) struct PgBackend {
     pub(crate) pool: Pool,
     pub(crate) claims: Arc<Mutex<DedicatedConnection>>,
     pub(crate) cursor: ClaimCursor,
-    /// For renewals and everything that precedes one, which must not wait for a full pool.
+    /// For lease renewals and the requests that a worker makes before one. They must not wait for an exhausted pool.
     pub(crate) leases: Arc<Mutex<DedicatedConnection>>,
     /// For reads of many runs at once. Its plans use the indexes, whatever the table statistics say.
     pub(crate) journals: Arc<Mutex<DedicatedConnection>>,
-    /// For operator actions, so that a large batch does not delay runs. It looks up a commit whose response was lost.
+    /// For operator actions, so that a large batch does not delay runs. It looks up the outcome of in-doubt commits.
     pub(crate) operators: Arc<Mutex<DedicatedConnection>>,
     pub(crate) statements: Arc<Statements>,
     /// An injected clock, which replaces the server's.
@@ -103,7 +103,7 @@ impl Backend for PgBackend {
         let dedicated = match query {
             Query::Warnings => return Box::pin(self.warnings()),
             Query::Trouble => return Box::pin(self.trouble()),
-            // After a clock jump, every worker would seem to have been gone for a long time.
+            // After a clock jump, every worker would appear to be long gone, so report no orphans.
             Query::Orphans { .. } if self.lease_clock.has_jumped() => return Box::pin(async { Ok(Rows::default()) }),
             Query::Journals { .. } | Query::EndedRuns(_) => Some(&self.journals),
             Query::Pauses | Query::OtherFingerprints(_) => Some(&self.leases),

@@ -7,7 +7,7 @@ use saga_model::run::{RunId, Timestamp};
 use saga_store::StoreFuture;
 use saga_store::blobs::BlobStore;
 
-/// Turns `synchronous_commit` on, because the pool may be the application's, whose sessions may commit asynchronously.
+/// Turns `synchronous_commit` on, because sessions from the application's pool may commit asynchronously.
 const PUT: &str = "
     WITH durable AS (SELECT CASE WHEN current_setting('synchronous_commit') <> 'remote_apply' THEN set_config('synchronous_commit', 'on', true) END)
     INSERT INTO {schema}.saga_blobs SELECT $1, $2, coalesce($3, now()), $4 FROM durable ON CONFLICT DO NOTHING";

@@ -66,7 +66,7 @@ impl JoinsTransactions for PgStore {
         let notifier = self.backend().notifier.clone();
         Box::pin(async move {
             let mut transaction = transaction;
-            // After a failed statement, `COMMIT` rolls back without an error. This query fails instead.
+            // After a failed statement, `COMMIT` silently rolls back. Run a query first, which fails in that case.
             sqlx::query("SELECT").execute(&mut *transaction).await?;
             transaction.commit().await?;
             notifier.inspect(|notifier| notifier.notify_due());
@@ -170,7 +170,7 @@ impl OpenTransaction for CallerTransaction<'_> {
     async fn sent_once(&mut self, tenant: &str, key: &str, once: &str) -> Result<Option<InboxItem>, StoreError> {
         let query = sqlx::query_scalar(self.statements.get(SENT_ONCE)).bind(tenant).bind(key).bind(once);
         let body: Option<Vec<u8>> = query.fetch_one(&mut *self.connection).await.map_err(store_error)?;
-        // An item of this transaction has no number and no time yet.
+        // An item posted in this transaction has no number or time yet, so return placeholders.
         Ok(body.map(|body| InboxItem { number: 0, at: Timestamp(0), body, by: String::new(), note: String::new() }))
     }
 }

@@ -27,11 +27,11 @@ const LOCK_CLAIMS: &str = "
 
 /// Selects and leases due runs.
 ///
-/// `front` reads one range of a partial index per definition. Only if more runs are due than requested does the
-/// statement skip-scan the tenants: one index lookup each, starting after the last tenant served, until it has enough.
+/// `front` reads one range of a partial index per definition. If more runs are due than requested, the statement also
+/// skip-scans the tenants, one index lookup each, from the last tenant served until it has enough runs.
 ///
-/// It first computes each tenant's share, then locks that many rows. Rows that are already locked are left for the next
-/// claim.
+/// The statement computes each tenant's share, and then locks that many rows. Rows that are already locked are left for
+/// the next claim.
 static CLAIM: LazyLock<String> = LazyLock::new(|| {
     format!(
         "WITH RECURSIVE clock AS MATERIALIZED (SELECT coalesce($1::timestamptz, clock_timestamp()) AS at),
@@ -121,7 +121,7 @@ const DUE: &str = "r.due <= clock.at AND (r.due, r.run) >= ($13, $14)
 const CAPACITY: &str = "CASE WHEN tenant = '' OR coalesce(limits.most, $12::bigint) IS NULL THEN $5
                          ELSE greatest(least($5, coalesce(limits.most, $12::bigint) - coalesce(held.runs, 0)), 0) END";
 
-/// Claims runs at or after `from`, and also returns the input for the cursor. With tenant limits, call it in a
+/// Claims runs at or after `from`. Also returns the [`Scan`] for updating the cursor. With tenant limits, call it in a
 /// transaction.
 pub(crate) async fn claim(
     connection: &mut PgConnection,
@@ -191,7 +191,7 @@ fn decode_claimed(found: &PgRow) -> Result<Claimed, sqlx::Error> {
     Ok(Claimed { row, at, due: Columns::of(found).timestamp()?, lost_by })
 }
 
-/// Constraints reject most undecodable rows, but they can be dropped.
+/// Quarantines a run whose row cannot be decoded. Constraints prevent most such rows, but a user can drop them.
 const QUARANTINE_UNREADABLE: &str = "
     UPDATE {schema}.saga_runs
     SET quarantined = $2, quarantined_as = $3, worker = NULL, due = clock_timestamp() + $4 WHERE run = $1";

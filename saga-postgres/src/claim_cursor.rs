@@ -10,23 +10,22 @@ use std::collections::HashMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
-/// The interval between full scans, unless they are slow. In between, a claim can miss a run whose due time is before
-/// the cursor, because its commit was slow or because it was edited by hand.
+/// The minimum interval between full scans. Only a full scan finds a run whose due time is before the cursor, which
+/// happens if its commit was slow or its row was edited by hand.
 const FULL_SCAN_INTERVAL: Duration = Duration::from_secs(1);
 
-/// Full scans take at most 1/50 of the time.
+/// Slow full scans are spaced out, so that they take at most 1/50 of the time.
 const FULL_SCAN_RATIO: u32 = 50;
 
 /// A due time is computed before it is committed, so every claim scans at least this far into the past.
 const LOOKBACK: Duration = Duration::from_millis(500);
 
-/// The maximum number of cached cursors. Pausing or resuming a saga changes the list of definitions, which adds one.
+/// The maximum number of cached cursors. Pausing or resuming a saga changes the definitions, and so adds a cursor.
 const MAX_FLOORS: usize = 16;
 
 /// A position in the claim order: by due time, then by ID.
 pub(crate) type Position = (Timestamp, RunId);
 
-/// The result of a claim's scan.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Scan {
     /// The time of the scan, by the store's clock.
@@ -77,10 +76,10 @@ impl ClaimCursor {
         let mut floors = self.floors();
         let until = match (from, floors.remove(definitions)) {
             (None, _) => Instant::now() + FULL_SCAN_INTERVAL.max(scan.took * FULL_SCAN_RATIO),
-            // The server's clock was set back, so runs may become due before the floor.
+            // The server's clock was set back, so runs may become due before the floor. Discard the floor.
             (Some(_), Some(floor)) if scan.at < floor.at => return,
             (Some(_), Some(floor)) => floor.until,
-            // An earlier run became due during the claim.
+            // The floor was discarded during the claim, for example because an earlier run became due.
             (Some(_), None) => return,
         };
         let lookback = i64::try_from(LOOKBACK.as_micros()).unwrap_or_default();

@@ -45,7 +45,7 @@ pub(crate) struct DedicatedConnection {
     session: Session,
     servers: Servers,
     connection: Option<Open>,
-    /// Set during a request. If it is set before one, the previous future was dropped halfway.
+    /// Set during a request. If it is still set when the next request starts, the previous one was cancelled halfway.
     in_use: bool,
     /// Present if a commit whose response was lost must not be retried blindly.
     counter: Option<CommitCounter>,
@@ -65,8 +65,8 @@ impl DedicatedConnection {
         DedicatedConnection { session, servers: servers.clone(), connection: None, in_use: false, counter: None }
     }
 
-    /// Like [`DedicatedConnection::to`], for transactions that are not idempotent: the outcome of a commit whose
-    /// response is lost is looked up.
+    /// Like [`DedicatedConnection::to`], for transactions that are not idempotent. If the response to a commit is lost,
+    /// this connection looks up whether the commit succeeded.
     pub(crate) fn counting(servers: &Servers, schema: &str) -> DedicatedConnection {
         DedicatedConnection { counter: Some(CommitCounter::new(schema)), ..DedicatedConnection::to(servers) }
     }
@@ -96,8 +96,8 @@ impl DedicatedConnection {
         self.connection = None;
     }
 
-    /// Starts to count commits, so that one whose response is lost can be looked up. Deletes the counters of old
-    /// writers.
+    /// Starts to count commits, so that the outcome of a commit can be looked up if its response is lost. Also deletes
+    /// the counters of old writers.
     pub(crate) async fn count_commits(&mut self, schema: &str) -> Result<(), Fault> {
         let delete = format!("DELETE FROM {schema}.saga_writers WHERE seen < clock_timestamp() - interval '7 days'");
         self.transact(work!(connection, [delete] connection.execute(AssertSqlSafe(delete)))).await?;
@@ -109,7 +109,7 @@ impl DedicatedConnection {
         Ok(&mut self.open(false).await?.connection)
     }
 
-    /// Connects if necessary. `starts_request` marks the start of a request, but only if connecting succeeds.
+    /// Connects if necessary. If that succeeds and `starts_request` is set, marks the connection as in use.
     async fn open(&mut self, starts_request: bool) -> Result<&mut Open, Fault> {
         let open = match self.connection.take().filter(|open| !open.primary.is_abandoned()) {
             Some(open) => Open { last_used: Instant::now(), ..open },
@@ -205,8 +205,8 @@ impl DedicatedConnection {
         self.connection = None;
     }
 
-    /// Looks up whether the last transaction, whose response was lost, committed. Without a counter it returns `false`,
-    /// because a retry is harmless. After an error the outcome is unknown, and the transaction must not be retried.
+    /// Looks up whether the last transaction committed, after its response was lost. Without a counter, a retry is
+    /// harmless, so this returns `false`. After an error the outcome is unknown: do not retry the transaction.
     async fn was_committed(&mut self) -> Result<bool, Fault> {
         let Some(counter) = self.counter.clone() else { return Ok(false) };
         let until = Instant::now() + LOOKUP_TIMEOUT;
@@ -225,7 +225,7 @@ impl DedicatedConnection {
         }
     }
 
-    /// Returns the number of the last commit. The row lock waits for our old session, which may still be committing.
+    /// Returns the number of the last commit. Locking the row waits for the old session, which may still be committing.
     /// The lookup is a write so that it waits for the standby: a read could see a commit that a failover then loses.
     async fn last_commit(&mut self, counter: &CommitCounter) -> Result<i64, Fault> {
         let Open { connection, primary, .. } = self.open(false).await?;

@@ -2,12 +2,12 @@
 
 use std::borrow::Cow;
 
-/// The escape character. It precedes an escaped NUL or itself, and is rare in ordinary text.
+/// The escape character, which is rare in ordinary text. NUL is stored as `\u{1}0`, and `\u{1}` as `\u{1}1`.
 const ESCAPE: char = '\u{1}';
 
 /// Escapes NUL and the escape character.
 pub(crate) fn escape(text: &str) -> Cow<'_, str> {
-    // NUL and the escape are the two lowest bytes. A minimum is vectorized; a search is not.
+    // NUL and `ESCAPE` are the two lowest bytes, so test the minimum. Unlike a search, that loop is vectorized.
     if text.bytes().fold(u8::MAX, u8::min) <= ESCAPE as u8 {
         Cow::Owned(text.replace(ESCAPE, "\u{1}1").replace('\0', "\u{1}0"))
     } else {

@@ -110,8 +110,8 @@ impl Fault {
         matches!(self, Fault::Sql(error) if classify(error) == ErrorClass::Schema)
     }
 
-    /// Returns a refusal if the data caused the fault. A unique violation that outlasts the retries counts; a lock
-    /// timeout does not.
+    /// Returns a refusal if the data caused the fault. That includes a unique violation that persists after the
+    /// retries, but not a lock timeout.
     pub(crate) fn refusal(&self) -> Option<Refused> {
         match self {
             Fault::Sql(error) if classify(error) == ErrorClass::Content || code(error) == DUPLICATE => {

@@ -21,8 +21,8 @@ const CONDITION: &str = r#"
     AND ($12::timestamptz IS NULL OR r.updated < $12)
     AND ($16::timestamptz IS NULL OR (r.created, r.run) < ($16, $17::uuid))"#;
 
-/// The rest of the condition, without and with labels. A single plan for both would not use the index. The parameters
-/// are the first and last term of each range, and the number of its label.
+/// The label condition, in two variants: without and with labels. A single plan for both would not use the index. For
+/// each range, the parameters hold its first term, its last term and the number of its label.
 const LABELS: [&str; 2] = [
     "$13::text[] = $14::text[] AND cardinality($15::bigint[]) = 0",
     r#"r.run = ANY(ARRAY(

@@ -4,8 +4,8 @@ use crate::fault::Fault;
 use crate::statements::Statements;
 use sqlx::PgConnection;
 
-/// Checks the tables, and the privileges that workers need on them. It checks the roles that are currently listening
-/// for notifications and, if `$1` is true, the current role: a read-only client needs fewer privileges. A column-level
+/// Finds missing tables, and privileges that workers lack. It checks the roles that are listening for notifications. It
+/// checks the current role only if `$1` is true, because a read-only client needs fewer privileges. A column-level
 /// privilege is accepted, because it may be enough.
 const MISSING: &str = "
     WITH needed (name, privileges) AS (VALUES

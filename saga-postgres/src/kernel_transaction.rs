@@ -14,7 +14,7 @@ pub(crate) struct Tx<'c> {
     statements: &'c Statements,
     /// The reading of an injected clock, which replaces the server's.
     clock: Option<Timestamp>,
-    /// The latest time read. Loading runs also reads it, which saves a round trip.
+    /// The cached time. Loading runs also reads the time, which saves a round trip.
     now: Option<Timestamp>,
     /// The earliest due time among the stored runs that are due and not leased. Idle workers are woken for them.
     pub(crate) due: Option<Timestamp>,

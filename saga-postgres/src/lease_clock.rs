@@ -14,9 +14,9 @@ const VALID_FOR: Duration = Duration::from_secs(1);
 #[derive(Debug, Default)]
 pub(crate) struct LeaseClock {
     jumps: Pace,
-    /// The last result, and when it was computed.
+    /// The last time that [`LeaseClock::observe`] returned, and when it was computed.
     last: Mutex<Option<(Timestamp, Instant)>>,
-    /// Whether the server's clock is ahead of that result.
+    /// Whether the server's clock was ahead of that time, because it had jumped.
     ahead: AtomicBool,
 }
 

@@ -27,7 +27,7 @@ const MAX_RUNS: usize = 200;
 #[derive(Default)]
 struct Pending {
     due: bool,
-    /// More than [`MAX_RUNS`] entries means all runs.
+    /// The updated runs. With more than [`MAX_RUNS`] entries, the notification covers all runs.
     runs: Vec<RunId>,
 }
 
@@ -50,8 +50,8 @@ const PAUSE: Duration = Duration::from_millis(50);
 
 /// Returns whether the run started less than two pauses ago, by the timestamp in its ID.
 ///
-/// A client that waits for such a run is still polling faster than a notification is sure to arrive. Skipping these
-/// runs means that a worker with only short sagas sends no notifications, each of which costs a WAL flush.
+/// Such a run is not announced: a waiting client still polls so often that a notification may not be faster. A worker
+/// with only short sagas therefore sends no notifications, each of which would cost a WAL flush.
 fn is_young(run: RunId, now: SystemTime) -> bool {
     let Some((seconds, nanos)) = run.0.get_timestamp().map(|started| started.to_unix()) else { return false };
     now.duration_since(SystemTime::UNIX_EPOCH + Duration::new(seconds, nanos)).is_ok_and(|age| age < 2 * PAUSE)
@@ -157,7 +157,7 @@ impl Task {
                 tokio::time::sleep(NO_PRIMARY_DELAY).await;
                 continue;
             };
-            // The watcher logs why the store left the primary.
+            // Ignore the error: the watcher already logs why the store left the primary.
             drop(primary.until_abandoned(self.run_on(&primary)).await);
         }
     }

@@ -7,8 +7,8 @@ use sqlx::Executor;
 use std::io;
 use std::time::{Duration, Instant};
 
-/// Without this, the server finishes a statement and keeps its locks after the client has gone. Not every platform
-/// supports the setting.
+/// Makes the server abort a statement and release its locks when the client disconnects. Not every platform supports
+/// the setting, so errors are ignored.
 const END_WITH_CLIENT: &str = "DO $$ BEGIN PERFORM set_config('client_connection_check_interval', '1s', true); EXCEPTION WHEN OTHERS THEN NULL; END $$";
 
 const IS_BUSY: &str = "SELECT EXISTS (SELECT FROM pg_stat_activity WHERE pid = $1 AND state IS DISTINCT FROM 'idle')";
@@ -56,7 +56,7 @@ async fn attempt(
     }
 }
 
-/// Resolves when two consecutive checks do not find the server process busy.
+/// Resolves when the migration's server process is idle, missing or unreachable in two consecutive checks.
 async fn until_lost(observer: &mut DedicatedConnection, process: i32, interval: Duration) -> Fault {
     let (started, mut misses) = (Instant::now(), 0);
     while misses < 2 {

@@ -13,10 +13,10 @@ use saga_store::backend::{Assignment, Mutation, unsupported};
 use saga_store::{BatchRow, PausedRow, ScheduleRow};
 use sqlx::PgConnection;
 
-/// Deletes messages whose current attempt is the given one. If another relay has taken a message since, deleting it
-/// would let the next message of its key overtake it.
+/// Deletes delivered messages, unless another relay has taken them since. Deleting such a message would let the next
+/// one with its key overtake the delivery in flight.
 ///
-/// A key is deleted with its last message, unless an open transaction is writing another one.
+/// A key's counter is deleted with its last message, unless an open transaction is writing another message for it.
 pub(crate) const DELIVERED: &str = "
     WITH gone AS (
         DELETE FROM {schema}.saga_outbox
@@ -172,7 +172,7 @@ fn statement(statements: &Statements, mutation: &Mutation) -> Result<Statement, 
             INSERT INTO {schema}.saga_outbox (id, key, number, topic, body, attempts, written, error, failed)
             SELECT id, key, last, topic, body, attempts, written, error, attempts FROM dead, numbered")
         .bind(*message),
-        // As in `DELIVERED`, a key is deleted with its last message.
+        // As in `DELIVERED`, a key's counter is deleted with its last message.
         Mutation::DeleteDeadLetter(message) => sql("
             WITH gone AS (DELETE FROM {schema}.saga_dead_letters WHERE id = $1 RETURNING key, number, holds_key),
             last AS (

@@ -111,7 +111,7 @@ fn batch_row(from: &mut Columns<'_>) -> Result<BatchRow, sqlx::Error> {
     })
 }
 
-/// Oldest first, and newest first.
+/// The audit query in two variants: oldest first and newest first.
 static AUDIT: LazyLock<[String; 2]> = LazyLock::new(|| {
     [(">", "ASC"), ("<", "DESC")].map(|(comparison, order)| {
         format!(
@@ -142,7 +142,7 @@ fn audit_entry(row: &PgRow) -> Result<AuditEntry, Fault> {
     Ok(AuditEntry::from_row(text, hash, (number, &actor, &action, run, from.next()?))?)
 }
 
-/// The starts of two statements whose rows [`undelivered`] decodes: for dead letters, and for messages being retried.
+/// The prefixes of two statements whose rows [`undelivered`] decodes: for dead letters, and for messages being retried.
 pub(crate) const UNDELIVERED: [&str; 2] = [
     "SELECT id, key, topic, length(body)::bigint, written, attempts::bigint, error, at, holds_key, false
      FROM {schema}.saga_dead_letters WHERE true",

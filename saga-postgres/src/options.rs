@@ -49,8 +49,8 @@ impl PgOptions {
     /// uses the primary with the highest timeline, follows each failover, and never returns to an older primary.
     /// Combine this with [`PgOptions::replicated`].
     ///
-    /// The parameters and `PG*` variables are those of libpq. [`PgOptions::open`] warns about each one that it does not
-    /// support, and fails if libpq would use it to secure the connection. The password file and the certificates are
+    /// The parameters and `PG*` variables are those of libpq. [`PgOptions::open`] warns about an unsupported parameter,
+    /// or fails if libpq would use that parameter to secure the connection. The password file and the certificates are
     /// reread for each new connection.
     pub fn url(url: &str) -> PgOptions {
         PgOptions::new(Pool::Own(connect::parse(url)))
@@ -90,8 +90,8 @@ impl PgOptions {
     }
 
     /// Sets whether processes notify each other of due runs, ended runs and answers, with `NOTIFY` and `LISTEN` on a
-    /// dedicated connection. The default is `true`. Without it, or behind a pooler that does not support it, workers
-    /// find these runs at their next poll: see `Settings::poll`.
+    /// dedicated connection. The default is `true`. If it is off, or a pooler does not support `LISTEN`, workers find
+    /// these runs at their next poll: see `Settings::poll`.
     #[must_use]
     pub fn listen(mut self, listen: bool) -> PgOptions {
         self.listen = listen;
@@ -107,8 +107,8 @@ impl PgOptions {
     }
 
     /// Requires every acknowledged commit to survive the loss of the primary. The store refuses a primary whose
-    /// `synchronous_standby_names` is empty, both when it opens and later. It also watches the timeline behind a single
-    /// address, such as HAProxy's.
+    /// `synchronous_standby_names` is empty, both when it opens and later. It also watches the server's timeline if the
+    /// URL has a single host, such as HAProxy.
     ///
     /// Give the workers [`Settings::replicated`](saga_engine::Settings::replicated), whose leases outlast a failover.
     #[must_use]
@@ -158,7 +158,7 @@ impl PgOptions {
     ///
     /// After a timeout the store reconnects, because a failed machine or network does not close its connections. Keep
     /// the timeout shorter than a lease, so that a retry can still renew the lease. If large commits take longer on a
-    /// slow network, raise both.
+    /// slow network, raise both the timeout and the lease.
     #[must_use]
     pub fn answer_within(mut self, limit: Duration) -> PgOptions {
         self.answer_within = limit;

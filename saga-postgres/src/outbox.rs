@@ -48,8 +48,8 @@ const FAILED: &str = "
     UPDATE {schema}.saga_outbox SET held_until = clock_timestamp() + $3, error = $4, failed = attempts
     WHERE id = $1 AND attempts = $2";
 
-/// Moves a message to the dead letters. If it blocks its key, the key's counter stays. Otherwise the key is released as
-/// after a delivery.
+/// Moves a message to the dead letters. If the dead letter blocks its key, the key's counter is kept. Otherwise the
+/// counter is deleted with the key's last message, as after a delivery.
 const GIVE_UP: &str = "
     WITH gone AS (DELETE FROM {schema}.saga_outbox WHERE id = $1 AND attempts = $2 RETURNING *),
     last AS (
@@ -81,7 +81,7 @@ impl PgTransaction {
     }
 }
 
-/// The error recorded by [`Outbox::failed`], which takes none.
+/// The error that is recorded when a relay calls [`Outbox::failed`], which takes no reason.
 const NO_REASON: &str = "the relay gave no reason";
 
 impl Outbox for PgStore {

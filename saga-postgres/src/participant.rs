@@ -76,7 +76,7 @@ impl Participant {
         if self.insert_request(tx, key, false).await? {
             return Ok(Action::Act);
         }
-        // The lock waits for an undo that is in flight.
+        // `FOR UPDATE` waits for an undo that is in flight.
         let known = format!("SELECT undone FROM {}.saga_requests WHERE key = $1 FOR UPDATE", self.schema);
         let row = sqlx::query(AssertSqlSafe(known)).bind(key).fetch_one(tx).await?;
         Ok(if row.try_get(0)? { Action::Undone } else { Action::Done })

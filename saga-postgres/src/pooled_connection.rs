@@ -11,14 +11,13 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
-/// How often a caller that waits for a new connection checks whether an existing one was returned. sqlx does not check:
-/// while the server refuses new connections, it only retries.
+/// How often a caller that waits for a new connection checks the pool for an idle one. sqlx does not do this: while the
+/// server refuses new connections, it only keeps trying to connect.
 const IDLE_CHECK_INTERVAL: Duration = Duration::from_millis(100);
 
 /// The maximum backoff after borrowing an unusable connection.
 const MAX_BACKOFF: Duration = Duration::from_secs(1);
 
-/// A connection borrowed from the pool.
 pub(crate) struct Borrowed {
     pub(crate) connection: PoolConnection<Postgres>,
     pub(crate) primary: Arc<Primary>,
@@ -26,8 +25,8 @@ pub(crate) struct Borrowed {
     pub(crate) is_broken: bool,
 }
 
-/// sqlx pings each returned connection without a timeout. This adds one, after which the connection is closed and the
-/// pool can replace it.
+/// sqlx pings each returned connection without a timeout. This adds a timeout, after which the connection is closed and
+/// the pool can replace it.
 impl Drop for Borrowed {
     fn drop(&mut self) {
         if let Ok(runtime) = tokio::runtime::Handle::try_current() {
@@ -74,7 +73,7 @@ impl Pool {
             // The store's own pool checks a connection in `acquire`, but not in `try_acquire`.
             let polled = tokio::time::timeout(IDLE_CHECK_INTERVAL, &mut acquired).await;
             let (connection, is_checked) = match polled {
-                // The credentials, or the server behind a name, may have changed since the pool got its options.
+                // The credentials, or the server behind the host name, may have changed since the last renewal.
                 Ok(Err(error)) if primary.has_own_pool && !is_renewed => {
                     primary.renew_pool(Duration::ZERO).await;
                     if matches!(error, sqlx::Error::PoolTimedOut) {

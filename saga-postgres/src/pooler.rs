@@ -3,13 +3,13 @@
 use saga_store::StoreError;
 use sqlx::{AssertSqlSafe, Executor, PgConnection, Row};
 
-/// One probe can miss a pooler that other clients are using too.
+/// The number of probes. A single probe can miss a pooler that other clients are also using.
 const PROBES: u32 = 2;
 
 const PROCESS: &str = "SELECT pg_backend_pid()";
 
 /// Returns whether two connections share server sessions. Without pooling, each keeps its own server process. With
-/// transaction pooling, they get the same process in turn, or a different one when theirs is busy.
+/// transaction pooling, both use the same process in turn, and a connection gets another one while that is busy.
 pub(crate) async fn shares_sessions(one: &mut PgConnection, two: &mut PgConnection) -> Result<bool, sqlx::Error> {
     let own = process(one, PROCESS).await?;
     // Probe without a transaction first, because statement pooling rejects transactions.

@@ -116,7 +116,7 @@ fn select(statements: &Statements, query: &Query, clock: Option<Timestamptz>) ->
             strict(select, |from| Ok((from.run()?, from.text()?, from.text()?)))
         }
         Query::OldRuns { before, after: (created, run), limit } => {
-            // The condition on `created` is implied, but only that column is indexed.
+            // `updated < $1` implies `created < $1`, but only `created` is indexed.
             let select = sql!(
                 statements,
                 "SELECT {RUN}, {UNCONSUMED} FROM {{schema}}.saga_runs r
@@ -143,7 +143,7 @@ fn select(statements: &Statements, query: &Query, clock: Option<Timestamptz>) ->
             strict(select.bind(ids(runs)).bind(*kind), |from| Ok((from.run()?, rows::entry(from)?)))
         }
         Query::BlobUses(owners) => {
-            // The GIN index has the texts between the quotes of a body, which include the owners' IDs.
+            // The GIN index holds the quoted strings of each body, which include the IDs of the blobs' owners.
             let select = sql!(
                 statements,
                 "SELECT {ENTRY} FROM {{schema}}.saga_journal e

@@ -43,7 +43,7 @@ const MIGRATIONS: &[(&str, &str)] = &[
 const NEWEST: u32 = MIGRATIONS.len() as u32;
 
 /// The locks that migrations need on busy tables: migration number, table and mode. They are taken up front, in the
-/// order that workers use. If taken after building an index, they would deadlock with the workers on every attempt.
+/// order that workers use. Taking them after building an index would deadlock with the workers on every attempt.
 const LOCKS: &[(u32, &str, &str)] = &[
     (5, "saga_outbox", "ACCESS EXCLUSIVE"),
     (7, "saga_runs", "ACCESS EXCLUSIVE"),

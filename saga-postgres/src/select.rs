@@ -9,7 +9,7 @@ use sqlx::postgres::PgRow;
 
 type ResultDecoder = Box<dyn FnOnce(&[PgRow]) -> Result<Rows, Fault> + Send>;
 
-/// A read that is ready to run. Choosing one is synchronous, which keeps the futures of queries and loads small.
+/// A read that is ready to run. It is built synchronously, which keeps the futures of queries and loads small.
 pub(crate) struct Select(pub(crate) Statement, pub(crate) ResultDecoder);
 
 impl Select {

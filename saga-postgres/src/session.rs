@@ -12,7 +12,7 @@ use std::time::Duration;
 pub(crate) const DURABLE_STORAGE: &str = "If the storage itself makes commits durable and replicates them, as with Neon and Aurora, \
                                           use `PgOptions::durable_storage()` or `--durable-storage`";
 
-/// Awaits a request with a timeout. Without one, a server that vanishes would block it until TCP gives up, which takes
+/// Awaits a request with a timeout. Without one, a lost server would block the request until TCP gives up, which takes
 /// 15 minutes to hours. A timeout counts as a connection failure, so the caller must then close the connection.
 pub(crate) async fn with_timeout<T>(
     limit: Duration,
@@ -27,7 +27,7 @@ pub(crate) async fn with_timeout<T>(
     }
 }
 
-/// Like `statement_timeout`, this limit must not end a commit or a migration. It exists from PostgreSQL 17 on.
+/// Disables `transaction_timeout` (PostgreSQL 17 and later), which must not abort a commit or a migration.
 const NO_TRANSACTION_TIMEOUT: &str = ", CASE WHEN current_setting('transaction_timeout', true) <> '0' THEN set_config('transaction_timeout', '0', false) END";
 
 /// The application name and the settings of a session.
@@ -47,8 +47,8 @@ impl Session {
     pub(crate) fn new(timeout: Duration) -> Session {
         let lock = format!("{}ms", (timeout * 2 / 3).as_millis().max(1));
         Session { name: "typed-sagas", settings: Vec::new() }.with(&[
-            // The server must time out first, so that an abandoned session does not stay in a lock queue. The store
-            // retries.
+            // The server must time out before the client, or an abandoned session would stay in a lock queue. The store
+            // retries after a lock timeout.
             ("lock_timeout", lock.as_str()),
             // A plan cached while a table was small would keep its sequential scan.
             ("plan_cache_mode", "force_custom_plan"),
@@ -91,8 +91,8 @@ impl Session {
     }
 }
 
-/// Checks that the server accepts writes. After a failover, connections and the address may still lead to the old
-/// primary.
+/// Checks that the server accepts writes. After a failover, open connections and the host name may still lead to the
+/// old primary.
 pub(crate) async fn check_writable(connection: &mut PgConnection) -> Result<(), sqlx::Error> {
     check_and_select(connection, "").await
 }

@@ -17,11 +17,11 @@ use std::ops::{Deref, DerefMut};
 use std::sync::Arc;
 use std::time::Duration;
 
-/// The writer's settings, whatever the session's defaults are. The user's `statement_timeout` stays, because the
-/// statements are the user's.
+/// Applies the writer's settings, overriding the session's defaults. `statement_timeout` is not changed, because the
+/// transaction runs the user's own statements.
 const SETTINGS: &str = "SET LOCAL plan_cache_mode = force_custom_plan; SET LOCAL synchronous_commit = on";
 
-/// The extra time for committing a step that used its whole timeout. It may wait for other writes to its run.
+/// Extra time to commit a step that used its whole timeout. The commit may wait for other writes to its run.
 const COMMIT_ALLOWANCE: Duration = Duration::from_secs(10);
 
 /// Returns the settings for a step with this timeout. A transaction that idles for longer belongs to a lost worker, and

@@ -63,7 +63,7 @@ impl PgStore {
     /// Returns an error if no server is safe to use at the moment.
     pub async fn pool(&self) -> Result<PgPool, StoreError> {
         let primary = self.backend().servers.primary().await.map_err(Fault::into_store_error)?;
-        // Users call this for each transaction, which must not cost a handshake.
+        // Accept a recent certificate check: users call this for each transaction, so it must avoid a TLS handshake.
         primary.renew_pool(Duration::from_secs(10)).await;
         Ok(primary.pool.clone())
     }

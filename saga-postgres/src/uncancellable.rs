@@ -20,7 +20,7 @@ impl Future for Uncancellable<'_> {
     type Output = ();
 
     fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<()> {
-        // Taken out, so that work which panics is not polled again.
+        // Take the future out of `self`, so that it is not polled again after a panic.
         let Some(mut work) = self.work.take() else { return Poll::Ready(()) };
         let polled = work.as_mut().poll(context);
         self.work = polled.is_pending().then_some(work);

@@ -36,8 +36,8 @@ const RENEW_WORKER: &str = "
     UPDATE {schema}.saga_workers SET until = least(coalesce($2::timestamptz, clock_timestamp()) + $3, $4)
     WHERE worker = $1 AND NOT gone";
 
-/// Locks in the same order as the writer. The condition on the worker is not repeated for `r`, because the planner
-/// would then search all of the worker's runs for each one.
+/// Locks rows in the same order as the writer. The `UPDATE` does not repeat the condition on `worker`, because the
+/// planner would then search all of the worker's runs for each row.
 const RENEW_RUNS: &str = "
     WITH held AS MATERIALIZED (SELECT run FROM {schema}.saga_runs WHERE worker = $1 ORDER BY run FOR UPDATE)
     UPDATE {schema}.saga_runs r SET due = least(coalesce($2::timestamptz, clock_timestamp()) + $3, $4)

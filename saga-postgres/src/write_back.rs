@@ -11,7 +11,7 @@ use saga_store::{ReviewRow, StoredEntry};
 use sqlx::PgConnection;
 use std::borrow::Cow;
 
-/// If another transaction has taken a key or an ID meanwhile, the conflict makes the kernel decide again.
+/// If another transaction has taken a key or an ID meanwhile, this conflicts, and the kernel's transaction is retried.
 const CREATE_RUNS: &str = "
     INSERT INTO {schema}.saga_runs (run, state, step, why, error, past_pivot, cancel, length, inbox_last, fence, worker, due, claims,
                                     quarantined, quarantined_as, updated, key, saga, version, fingerprint, input_digest, owner, created,

@@ -1,4 +1,4 @@
-//! Group commit on two connections: while one waits for the disk, the server works for the other.
+//! Group commit on two connections: while one waits for the disk, the server executes the other's statements.
 //!
 //! If the database rejects a group, it is bisected, so that only the offending write is refused. Results are returned
 //! only after the commit.
@@ -108,8 +108,8 @@ async fn serve(connections: WriteConnections, first: Committer<Job>) {
 
 /// Locks the first connection, or the second if the first is busy or disconnected.
 ///
-/// The second takes work only once it is connected, and connects in the background when work is waiting. That way, a
-/// server that refuses or ignores new connections cannot fail a write that the first could do.
+/// The second connection takes work only once it is open. It connects in the background when work is waiting. A server
+/// that refuses or ignores new connections therefore cannot fail a write that the first connection could commit.
 async fn lock_connection([first, second]: &WriteConnections) -> OwnedMutexGuard<WriteConnection> {
     let connected = async {
         loop {
@@ -171,8 +171,8 @@ impl WriteConnection {
         self.in_doubt.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Handles a failure in the middle of a job. Acknowledges the completed prefix; the caller retries the rest, so
-    /// later writes that did commit are marked as in doubt.
+    /// Handles a failure in the middle of a job, by acknowledging the writes before the first one without a result. The
+    /// caller retries all others, so any of those that did commit are marked as in doubt.
     fn partial_results(
         &mut self,
         operations: &[SharedOperation],
@@ -287,7 +287,7 @@ impl WriteConnection {
             Err(fault) if fault.is_lost() => {
                 sent.iter().filter_map(|operation| operation.as_write()).for_each(|write| self.in_doubt().add(write));
             }
-            // The ordinary path finds out which write is at fault.
+            // The fallback to a transaction finds out which write is at fault.
             Err(_) => {}
         }
         results

@@ -8,7 +8,7 @@ use saga_core::Timestamp;
 use saga_core::schedule::{Cron, Repeated, Skipped};
 use sqlx::{Connection, PgConnection};
 
-/// Zones with changes at midnight, of half an hour, of two hours, four times a year, and of a whole day.
+/// Zones with unusual clock changes: at midnight, by half an hour, by two hours, by a whole day, or four times a year.
 const ZONES: [&str; 10] = [
     "Europe/Berlin",
     "America/New_York",
@@ -36,8 +36,8 @@ const PATTERNS: [Pattern; 5] = [
     ("45 1,2 * * FRI,SUN", |wall| matches!(wall % DAY, 6_300 | 9_900) && matches!(wall / DAY % 7, 1 | 3)),
 ];
 
-/// Selects, for each day with a change, the instant half a day earlier and the wall-clock times of the following two
-/// days.
+/// For each day with a clock change, selects a start time half a day earlier, and the wall-clock time every 15 minutes
+/// for two days from then.
 const CLOCKS: &str = "
     SELECT day - 43200, ARRAY(SELECT extract(epoch FROM to_timestamp(at) AT TIME ZONE $1)::bigint FROM generate_series(day - 43200, day + 129600, 900) at)
     FROM generate_series(extract(epoch FROM date '2006-01-01')::bigint, extract(epoch FROM date '2025-12-31')::bigint, 86400) day

@@ -30,7 +30,7 @@ async fn all_connections_are_encrypted_and_verify_the_server() {
 }
 
 /// The server's certificate changes while the store is open. The test reruns itself in a child process, because it
-/// cannot set the system's roots for its own.
+/// cannot change the system's root certificates in its own process.
 #[cfg(feature = "tls")]
 #[tokio::test(flavor = "multi_thread")]
 async fn verify_ca_holds_for_later_connections() {

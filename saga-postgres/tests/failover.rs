@@ -52,7 +52,7 @@ pub async fn unannounce(_cx: &StepCx<Arc<Gate>>, _output: Option<&()>) -> Result
     Ok(())
 }
 
-/// Has only two attempts, so a failover that counted would exhaust them.
+/// Has only two attempts, so the step would fail if a failover used them up.
 #[step(transactional, irreversible, retry(times = 2, base = "1ms"))]
 pub async fn sell(_cx: &StepCx<PgStore>, tx: &mut PgTransaction) -> Result<(), Shop> {
     tx.execute("UPDATE stock SET amount = amount - 1").await?;
@@ -115,8 +115,8 @@ const STOCK: &str = "CREATE TABLE stock (amount int NOT NULL); INSERT INTO stock
 const FAILED: &str =
     "SELECT count(*) FROM saga.saga_journal WHERE kind IN ('attempt_failed', 'attempt_lost', 'unwind_started')";
 
-/// The old primary comes back as a standby, and the address still points to it for a while. Connections opened then
-/// stay open.
+/// The old primary comes back as a standby, and the URL still leads to it for a while. Connections opened during that
+/// time stay open.
 async fn fail_over(open: impl AsyncFn(String) -> PgStore) {
     let mut old = Cluster::start().unwrap();
     common::run_sql(&old.url(), STOCK).await;

@@ -30,8 +30,8 @@ async fn killed_connections_are_reopened() {
     }
 }
 
-/// The response to a successful commit is lost. A retry would refuse an append and duplicate a signal, so the store
-/// looks up the transaction's outcome instead.
+/// The response to a successful commit is lost. On a retry, an append would be refused and a signal duplicated, so the
+/// store looks up the transaction's outcome instead.
 #[tokio::test(flavor = "multi_thread")]
 async fn commit_with_a_lost_response_is_acknowledged_and_not_repeated() {
     let cluster = Cluster::start().unwrap();
@@ -399,8 +399,8 @@ async fn write_completes_after_its_future_is_dropped() {
     wait_until!(store.run(run).await.unwrap().unwrap().inbox_last == 1);
 }
 
-/// The store falls back to a transaction if the fast path fails, so only the number of transactions reveals a bug in
-/// it.
+/// The store falls back to a transaction if the fast path fails, so a bug in the fast path shows only in the number of
+/// transactions.
 #[tokio::test(flavor = "multi_thread")]
 async fn fast_path_batches_any_mix_and_isolates_a_stale_append() {
     let cluster = Cluster::start().unwrap();

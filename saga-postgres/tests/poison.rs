@@ -58,7 +58,7 @@ async fn write_rejected_by_a_trigger_fails_alone() {
 }
 
 /// The first write is rejected, so the batch is bisected. The server terminates the connection whenever it reaches the
-/// third.
+/// third write.
 #[tokio::test(flavor = "multi_thread")]
 async fn writes_after_a_server_failure_are_not_reported_as_refused() {
     let cluster = Cluster::start().unwrap();

@@ -7,7 +7,7 @@ use saga_postgres::{PgOptions, PgStore, PgTransaction};
 use sqlx::Executor;
 use std::time::Duration;
 
-/// The usual workaround when PgBouncer rejects a client. It then silently drops these parameters.
+/// The usual workaround when PgBouncer rejects a client. PgBouncer then silently drops these parameters.
 const IGNORES: &str = "ignore_startup_parameters = extra_float_digits, options";
 
 /// The server's defaults would abort a commit that waits for a lock, and would commit asynchronously.

@@ -22,7 +22,7 @@ enum Outcome {
 ///
 /// The settings are a query string and upper-case environment variables. `{own}` is the server's certificate, issued
 /// for 127.0.0.1, and `{other}` is an unrelated one. The prefix `N+` means that `psql` behaves this way from version N
-/// on, and `?+` that it depends on its version or on OpenSSL.
+/// on. The prefix `?+` means that its behaviour depends on its version or on OpenSSL.
 type Case = (&'static str, bool, Outcome);
 
 const CONNECTS: &str = "the store connected";

@@ -54,7 +54,7 @@ async fn primary_is_refused_while_replication_is_asynchronous() {
     let store = open(&cluster.url()).await;
     let run = leased_run(&store, "a").await;
     block_in_place(|| cluster.servers[0].set("synchronous_standby_names", "").unwrap());
-    // Wait with a read: a commit in flight when the store leaves would wait for a primary, to look up its outcome.
+    // Poll with a read. An interrupted commit would block until there is a primary on which to look up its outcome.
     wait_until!(matches!(store.run(run).await, Err(StoreError::Unsafe(_))));
     assert!(matches!(store.commit(vec![signal(run)]).await, Err(StoreError::Unsafe(_))));
     block_in_place(|| cluster.servers[0].wait_for(&cluster.servers[1]).unwrap());

@@ -149,7 +149,7 @@ async fn no_sequential_scans_after_the_tables_grow() {
     let old = (1..=1_000).map(|n| format!("00000000-0000-7000-8000-{n:012x}").parse().unwrap()).collect();
     let before = scans().await;
     use_all(2).await;
-    // As after a restart.
+    // Read many old journals at once, as a worker does after a restart.
     assert_eq!(store.journals(old, 64).await.unwrap().concat().len(), 1_000);
     assert_eq!(scans().await - before, 0);
 }

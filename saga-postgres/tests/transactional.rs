@@ -209,7 +209,7 @@ async fn worker() {
     std::future::pending::<()>().await;
 }
 
-/// Each order takes one item. Half are declined and return it. Neither the step nor its undo deduplicates.
+/// Each order deducts one item; half are declined and restock it. Neither the step nor its undo deduplicates.
 #[tokio::test(flavor = "multi_thread")]
 async fn worker_kills_and_a_server_crash_lose_and_repeat_nothing() {
     let (mut cluster, url) = shop().await;

@@ -41,7 +41,7 @@ async fn every_unresponsive_connection_is_replaced() {
         };
         let (_, _, leases, _) = eventually(all).await;
         assert_eq!(leases.len(), 1);
-        // Each of them has an open connection now.
+        // Every kind of request has an open connection now.
         proxy.fall_silent();
         eventually(commit_one(&store, other)).await;
     }
@@ -59,7 +59,7 @@ async fn unresponsive_connection_frees_its_pool_slot() {
     let run = leased_run(&store, "order-1").await;
     let mut step: PgTransaction = store.begin(LEASE).await.unwrap();
     proxy.fall_silent();
-    // As the engine does with a step that takes too long.
+    // Cancel the statement, as the engine does with a step that times out.
     tokio::time::timeout(Duration::from_millis(200), step.execute("SELECT 1")).await.unwrap_err();
     drop(step);
     assert_eq!(eventually(store.run(run)).await.unwrap().unwrap().length, 1);

@@ -71,13 +71,13 @@ async fn migration_fails_if_the_server_stops_responding() {
     opening.await.unwrap().unwrap_err();
 }
 
-/// Appends an entry to the run with the key `{key}` in one statement, as the fast path of both releases does.
+/// Appends an entry to the run with the key `{key}` in one statement, as the fast path of both old releases does.
 const APPEND: &str = "
     WITH done AS (UPDATE saga.saga_runs SET length = length + 1, claims = 0, updated = now() WHERE tenant = '' AND key = '{key}' RETURNING run, length)
     INSERT INTO saga.saga_journal (run, sequence, kind, call, step, body, at) SELECT run, length, 'step_done', 0, 'old', '{}', now() FROM done";
 
-/// The statements that workers of both releases run before an append in the same transaction: none, consuming a signal,
-/// or publishing in a transactional step.
+/// The statements that an old worker runs before an append in the same transaction. The three cases are a plain append,
+/// consuming a signal, and publishing in a transactional step.
 const BEFORE_APPEND: [&str; 3] = [
     "",
     "SELECT FROM saga.saga_runs WHERE tenant = '' AND key = '{key}' FOR UPDATE;

@@ -11,8 +11,8 @@ use std::net::IpAddr;
 use std::path::PathBuf;
 use std::time::Duration;
 
-/// libpq parameters and the matching server settings. sqlx sets no socket options, so they are applied on the server's
-/// end.
+/// libpq's keepalive parameters and the matching server settings. sqlx sets no socket options, so the store configures
+/// keepalives on the server side.
 const KEEPALIVES: [(&str, &str); 4] = [
     ("keepalives_idle", "tcp_keepalives_idle"),
     ("keepalives_interval", "tcp_keepalives_interval"),
@@ -20,7 +20,7 @@ const KEEPALIVES: [(&str, &str); 4] = [
     ("tcp_user_timeout", "tcp_user_timeout"),
 ];
 
-/// One server of an address.
+/// One of the servers in a connection URL.
 #[derive(Clone)]
 pub(crate) struct Address {
     /// The options that do not depend on files.
@@ -84,13 +84,13 @@ fn decode(text: &str) -> Result<String, String> {
     percent_decode_str(text).decode_utf8().map(String::from).map_err(|_| "its percent-encoding is not UTF-8".to_owned())
 }
 
-/// Splits a URL into its parameters and the `options` pairs of its query, which sqlx parses.
+/// Splits a URL into its parameters and the raw `options` pairs of its query. sqlx parses those pairs.
 fn split(url: &str) -> Result<(Parameters, Vec<&str>), String> {
     let Some(("postgres" | "postgresql", rest)) = url.trim_end().split_once("://") else {
         return Err("it must start with `postgres://`".to_owned());
     };
     let (mut parameters, mut options) = (Parameters::default(), Vec::new());
-    // libpq has no fragments, and sqlx drops them. Keep one that may hold a parameter or part of a password.
+    // sqlx drops a `#` fragment, but libpq does not. Keep it if it may hold a parameter or part of a password.
     let rest = match rest.rsplit_once('#') {
         Some((rest, fragment)) if !fragment.contains(['=', '&', '@']) => {
             parameters
@@ -117,7 +117,7 @@ fn split(url: &str) -> Result<(Parameters, Vec<&str>), String> {
             parameters.set(name, &decode(value)?);
         }
     }
-    // A password with an unescaped `?` or `&` looks like a parameter.
+    // Part of a password with an unescaped `?` or `&` parses as a parameter, so messages must not quote its name.
     let mut may_be_secret = query.contains('@');
     for (number, parameter) in (1..).zip(query.split('&').filter(|parameter| !parameter.is_empty())) {
         let (name, value) = parameter.split_once('=').unwrap_or((parameter, ""));
@@ -146,7 +146,7 @@ fn split(url: &str) -> Result<(Parameters, Vec<&str>), String> {
 
 /// Returns the options that all servers share.
 fn base(parameters: &Parameters, options: &[&str]) -> Result<PgConnectOptions, String> {
-    // Even an empty password keeps sqlx from reading the password file.
+    // Always set a password, even an empty one, so that sqlx does not read the password file itself.
     let mut url = format!("postgres:///?{}", options.join("&").replace('#', "%23"));
     let application = parameters.get("application_name").or(parameters.get("fallback_application_name"));
     let given = ["user", "dbname"].map(|name| (name, parameters.get(name)));
@@ -182,7 +182,7 @@ impl Address {
             .filter(|_| parameters.number("keepalives") != Some(0))
             .filter_map(|(name, setting)| Some(format!("SET {setting} = {};", parameters.number(name)?)));
         let timeout = parameters.number("connect_timeout").filter(|seconds| *seconds > 0);
-        // Like sqlx, and unlike libpq, this tries the default file too.
+        // Like sqlx, and unlike libpq, try the default file even if `passfile` is set.
         let passfiles = parameters.get("passfile").map(PathBuf::from).into_iter().chain(passfile::default_path());
         Ok(Address {
             tls,

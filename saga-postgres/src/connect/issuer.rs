@@ -1,8 +1,8 @@
 //! Verifies the server's certificate against `sslrootcert` alone, in a separate handshake.
 //!
-//! sqlx always trusts the system's roots too, and accepts neither a custom verifier nor a socket. With its `verify-ca`,
-//! any publicly issued certificate would pass. So sqlx is configured to require a host name from the certificate that
-//! was verified here.
+//! sqlx always trusts the system's roots too, and accepts neither a custom verifier nor a socket. Its `verify-ca` mode
+//! would therefore accept any publicly issued certificate. To prevent that, this module verifies the certificate first,
+//! and then makes sqlx require a host name from that certificate.
 
 use sqlx::postgres::{PgConnectOptions, PgSslMode};
 use std::io;
@@ -51,8 +51,8 @@ impl IssuerCheck {
         IssuerCheck { last: Mutex::new(None), warned: Once::new() }
     }
 
-    /// Verifies the server, unless it passed less than `max_age` ago. Returns options that require its certificate's
-    /// name.
+    /// Verifies the server's certificate, unless that succeeded less than `max_age` ago. Returns options that make sqlx
+    /// require a host name from the certificate.
     pub(super) async fn bind(
         &self,
         options: PgConnectOptions,
@@ -109,7 +109,7 @@ async fn check(root: &[u8], server: (String, u16), hostaddr: Option<IpAddr>) -> 
     }
     let host = ServerName::try_from(server.0.clone()).map_err(io::Error::other)?;
     match TlsConnector::from(Arc::new(config)).connect(host, socket).await {
-        // This only keeps the server's log quiet.
+        // A clean shutdown only avoids an error in the server's log.
         Ok(mut stream) => drop(stream.shutdown().await),
         // A server that requires a client certificate sends an alert. By then, rustls has verified both the server's
         // certificate and its signature.
@@ -139,7 +139,7 @@ fn name_of(certificate: &ParsedCertificate<'_>, host: &ServerName<'_>) -> Name {
     names.find(|name| is_valid(name)).map_or(Name::None, Name::Other)
 }
 
-/// Verifies the chain, and records the name instead of verifying it.
+/// Verifies the certificate chain. It records the certificate's name, and does not require it to match.
 #[derive(Debug)]
 struct Verifier {
     roots: RootCertStore,

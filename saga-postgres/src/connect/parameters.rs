@@ -1,7 +1,7 @@
 //! The connection parameters of libpq 18 and their environment variables.
 //!
-//! Each one is honoured, ignored with a warning, or rejected because libpq would use it to secure the connection. sqlx
-//! reads `options` and `PGOPTIONS` itself. Messages never quote a value, which may be a secret.
+//! Each parameter is honoured or ignored with a warning, but an unsupported security parameter is rejected. sqlx reads
+//! `options` and `PGOPTIONS` itself. Messages never quote a value, which may be a secret.
 
 use super::service;
 use Scope::{Always, Encrypted, Socket, Verified};
@@ -9,7 +9,7 @@ use Support::{Any, Harmless, List, Number, Protects};
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 
-/// The connections to which libpq applies a protection.
+/// The connections to which libpq applies a security parameter.
 #[derive(PartialEq)]
 pub(super) enum Scope {
     Always,
@@ -24,9 +24,9 @@ enum Support {
     Number,
     /// Comma-separated values, and the validator for each.
     List(fn(&str) -> bool),
-    /// The supported values, and the reason to ignore the others.
+    /// The supported values. Other values are ignored, with a warning that gives this reason.
     Harmless(&'static [&'static str], &'static str),
-    /// The supported values. Within the scope, others are rejected with this advice.
+    /// The supported values. For connections in the scope, other values are rejected with this advice.
     Protects(&'static [&'static str], Scope, &'static str),
 }
 
@@ -133,7 +133,6 @@ struct Given {
     value: String,
 }
 
-/// The parameters by name.
 #[derive(Default)]
 pub(super) struct Parameters {
     given: BTreeMap<&'static str, Given>,
@@ -141,10 +140,10 @@ pub(super) struct Parameters {
 }
 
 impl Parameters {
-    /// Sets a parameter of the address, and returns whether the name is known.
+    /// Sets a parameter from the connection string, and returns whether the name is known.
     pub(super) fn set(&mut self, name: &str, value: &str) -> bool {
         if matches!((name, value), ("ssl" | "requiressl", "true" | "1")) {
-            // In libpq, these older spellings also lower a stricter mode.
+            // libpq lets these older spellings downgrade `verify-ca` or `verify-full`. Keep the stricter mode instead.
             let mode = self.get("sslmode").map(str::to_owned).or_else(|| std::env::var("PGSSLMODE").ok());
             return mode.is_some_and(|mode| mode.to_ascii_lowercase().starts_with("verify"))
                 || self.insert(name, "sslmode", "require");
@@ -159,8 +158,8 @@ impl Parameters {
         true
     }
 
-    /// Fills in missing parameters from the service file and the environment, and warns about harmless unsupported
-    /// ones.
+    /// Fills in missing parameters from the service file and the environment. Warns about unsupported parameters that
+    /// are safe to ignore.
     pub(super) fn complete(&mut self) -> Result<(), String> {
         let service = self.get("service").map(str::to_owned).or_else(|| std::env::var("PGSERVICE").ok());
         for (name, value) in service.as_deref().map(service::settings).unwrap_or_default() {
@@ -200,7 +199,7 @@ impl Parameters {
         Ok(())
     }
 
-    /// Rejects each unsupported protection that libpq would apply in one of these scopes, and warns about the others.
+    /// Rejects unsupported security parameters that libpq would apply in one of `scopes`, and warns about the others.
     pub(super) fn check_protections(&mut self, scopes: &[Scope]) -> Result<(), String> {
         for (name, _, support) in PARAMETERS {
             let (Protects(values, scope, advice), Some(value)) = (support, self.get(name)) else { continue };
@@ -240,7 +239,7 @@ impl Parameters {
         self.get(name).is_some_and(|given| given.eq_ignore_ascii_case(value))
     }
 
-    /// As in libpq, a negative number means the default.
+    /// Returns a numeric parameter. As in libpq, a negative number means the default.
     pub(super) fn number(&self, name: &str) -> Option<u32> {
         self.get(name)?.parse::<i32>().ok()?.try_into().ok()
     }

@@ -12,11 +12,11 @@ pub(super) fn default_path() -> Option<PathBuf> {
     }
 }
 
-/// Like libpq, this ignores a file that is missing or that other users can access.
+/// Looks up the server's password. Like libpq, it ignores a file that is missing or that other users can access.
 pub(super) fn password(path: &Path, server: &PgConnectOptions) -> Option<String> {
     #[cfg(unix)]
     if std::os::unix::fs::MetadataExt::mode(&path.metadata().ok()?) & 0o77 != 0 {
-        // The file is read for each connection.
+        // Warn only once, because the file is read for each connection.
         static WARNED: std::sync::Once = std::sync::Once::new();
         WARNED.call_once(|| {
             tracing::warn!(path = %path.display(), "the password file is ignored: its permissions must be 0600 or less");

@@ -24,7 +24,6 @@ impl fmt::Debug for BeforeConnect {
     }
 }
 
-/// The source of the connection options.
 pub(crate) enum Source {
     Address(Box<Address>),
     /// The application's pool.
@@ -72,7 +71,7 @@ impl Server {
         }
     }
 
-    /// Returns the options for a new pool. [`Server::options`] has run by then, or runs before the pool is used.
+    /// Returns the options for a new pool. [`Server::options`] must be called before that pool is used.
     pub(crate) fn latest_options(&self) -> PgConnectOptions {
         self.latest.lock().unwrap_or_else(PoisonError::into_inner).clone().unwrap_or_else(|| self.configured())
     }
@@ -83,14 +82,15 @@ impl Server {
             Source::Address(address) => address.options(),
             Source::Pool(pool) => {
                 let options = pool.connect_options();
-                // Any TLS setter drops the certificates that sqlx has cached.
+                // Set the mode to its current value, because any TLS setter clears the certificates that sqlx has
+                // cached.
                 PgConnectOptions::clone(&options).ssl_mode(options.get_ssl_mode())
             }
         })
     }
 
-    /// Returns the options for a new connection. Verifies the server's certificate against `sslrootcert`, unless it
-    /// passed less than `max_age` ago.
+    /// Returns the options for a new connection. Verifies the server's certificate against `sslrootcert`, unless that
+    /// succeeded less than `max_age` ago.
     #[cfg_attr(not(feature = "tls"), allow(unused_variables, reason = "there is no check without the feature"))]
     pub(crate) async fn options(&self, max_age: Duration) -> Result<PgConnectOptions, Fault> {
         let mut options = self.configured();
@@ -121,7 +121,7 @@ impl Server {
         }
     }
 
-    /// Applies the keepalive parameters of the address.
+    /// Applies the keepalive parameters of the connection URL.
     pub(crate) async fn set_up(&self, connection: &mut PgConnection) -> Result<(), sqlx::Error> {
         match &self.source {
             Source::Address(address) if !address.keepalives.is_empty() => {

@@ -4,7 +4,7 @@ use super::parameters::{Parameters, Scope};
 use sqlx::postgres::{PgConnectOptions, PgSslMode};
 use std::path::Path;
 
-/// Each certificate or key is a path or inline PEM text, which sqlx accepts in environment variables.
+/// TLS settings. Each certificate or key is a path or inline PEM text, because sqlx accepts both in the environment.
 #[derive(Clone)]
 pub(super) struct Tls {
     mode: PgSslMode,
@@ -175,7 +175,7 @@ impl Tls {
         let unreadable = files.into_iter().find_map(|(name, path)| {
             let path = path.as_ref().filter(|path| !is_inline(path))?;
             let cause = std::fs::File::open(path).err()?;
-            // Unrecognized inline PEM text is treated as a path, so the path of a key may be the key itself.
+            // Do not print the key's path: unrecognized inline PEM text counts as a path, so it may be the key.
             let location = if name == "sslkey" { String::new() } else { format!(" at {path}") };
             text.contains(&cause.to_string()).then(|| format!("cannot read `{name}`{location}"))
         });

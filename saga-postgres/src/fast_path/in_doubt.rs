@@ -44,8 +44,8 @@ const WRITTEN: &str = "
     SELECT e.at FROM {schema}.saga_runs r JOIN {schema}.saga_journal e ON e.run = r.run AND e.sequence = r.length
     WHERE r.run = $1 AND r.fence = $2 AND r.length = $3";
 
-/// Returns the result of an in-doubt write if `result`, the result of its retry, shows that the first attempt
-/// succeeded. This is sound because only one worker writes to a run under a given fence.
+/// Checks whether the first attempt of an in-doubt write succeeded, given the `result` of its retry. If so, returns the
+/// first attempt's result. This is sound because only one worker writes to a run under a given fence.
 pub(crate) async fn earlier_result(
     connection: &mut PgConnection,
     statements: &Statements,

@@ -1,4 +1,4 @@
-//! The fast path: writes that need not load their runs, all in one statement instead of a transaction of several.
+//! The fast path: commits writes in a single statement, without loading their runs first.
 //!
 //! A write that the statement does not apply goes through the kernel, which also produces every refusal.
 
@@ -30,7 +30,7 @@ pub(crate) async fn write(
             Write::Post(_) => {}
         }
     }
-    // All writers lock rows and insert keys in these orders, which prevents deadlocks.
+    // All writers lock rows in ID order and insert keys in key order, which prevents deadlocks.
     appends.sort_unstable_by_key(|append| append.run);
     new.sort_unstable_by_key(|new| (&new.tenant, &new.key));
     let Some((mut runs, at)) = statement::execute(connection, statements, &appends, &new, clock).await? else {

@@ -1,7 +1,7 @@
 //! Builds and executes the fast path's single statement.
 //!
-//! The server initializes every part of a statement on each execution. So a statement includes only the parts that its
-//! writes need, and takes a single write as scalars instead of arrays.
+//! The server initializes every part of a statement on each execution. The statement therefore includes only the parts
+//! that its writes need, and takes a single write as scalars instead of arrays.
 
 use crate::escape::escape;
 use crate::fault::Fault;
@@ -28,8 +28,8 @@ const NEW_RUN: &str =
     "run tenant key saga version fingerprint input_digest owner state step why error past_pivot entries worker lease";
 const ENTRY: &str = "run sequence kind call step body";
 
-/// The conditions mirror [`saga_store::rules::Standing::append`], and exclude quarantined runs, which have a review to
-/// settle. `IS TRUE` hides them from the planner, which might otherwise scan all open runs.
+/// The conditions mirror [`saga_store::rules::Standing::append`]. They also exclude quarantined runs, whose review must
+/// be settled. `IS TRUE` hides the conditions from the planner, which might otherwise scan all open runs.
 const CHANGE: &str = "
     UPDATE {schema}.saga_runs r
     SET state = a.state, step = a.step, why = a.why, error = a.error, past_pivot = a.past_pivot, length = a.length + a.entries, claims = 0,
@@ -48,8 +48,8 @@ const CREATE: &str = "
     ON CONFLICT DO NOTHING
     RETURNING run, length AS entries";
 
-/// A trigger can silently suppress an entry, and the write would still be acknowledged. The division by zero aborts the
-/// statement in that case.
+/// Inserts the entries. If a trigger silently suppresses one, the count differs and a division by zero aborts the
+/// statement. Otherwise an incomplete write would be acknowledged.
 const JOURNAL: &str = "
     written AS (
         INSERT INTO {schema}.saga_journal (run, sequence, kind, call, step, body, at)
@@ -69,7 +69,7 @@ fn text(appends: usize, new: usize) -> String {
         let values: Vec<String> = names.split(' ').zip(&mut numbers).map(value).collect();
         part.replace("{rows}", &format!("SELECT {}", values.join(", ")))
     };
-    // This leaves the planner one way to join, however small the table is: an index lookup per append, in order.
+    // `ANY(..)` leaves the planner one way to join, even on a small table: an index lookup per append, in order.
     let change = CHANGE.replace("{run}", if appends > 1 { "ANY(ARRAY[a.run])" } else { "a.run" });
     let done = match (appends, new) {
         (_, 0) => format!("done AS ({})", with_rows(&change, APPEND, appends)),
@@ -133,7 +133,7 @@ pub(super) async fn execute(
         .bind(column(&entries, |(.., entry)| entry.call.map(|call| i64::from(call.0))))
         .bind(column(&entries, |(.., entry)| escape_optional(entry.step.as_ref())))
         .bind(column(&entries, |(.., entry)| entry.body.as_slice()));
-    // `fetch_all` waits for the commit. The row arrives before it.
+    // The server sends the row before it commits, so use `fetch_all`, which waits for the commit.
     let Some(row) = query.fetch_all(connection).await?.pop() else { return Ok(None) };
     let from = &mut Columns::of(&row);
     Ok(from.next::<Option<Vec<Uuid>>>()?.zip(Some(from.timestamp()?)))

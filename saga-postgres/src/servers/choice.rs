@@ -53,7 +53,7 @@ impl Chooser {
                 self.newest = Some(choice);
                 self.check_safety(choice, &report).map(|()| choice)
             }
-            // A single probe may have failed. Connections that still work can continue.
+            // Keep the current primary if its probe failed: the failure may be transient, and connections may work.
             (None, Some(newest)) if !self.is_refused && self.answers[newest.index].report.is_err() => Ok(newest),
             (None, _) => Err(StoreError::Unavailable(self.no_primary_message())),
         });

@@ -1,8 +1,8 @@
 //! Tracks which of the store's servers is the primary. An external tool such as Patroni elects it; the store only
 //! follows.
 //!
-//! A single address is watched only with `replicated()`, because other databases that speak the PostgreSQL protocol
-//! have no timelines.
+//! If the URL has a single host, that host is watched only with `replicated()`, because other databases that speak the
+//! PostgreSQL protocol have no timelines.
 
 mod choice;
 mod primary;
@@ -43,8 +43,8 @@ impl Servers {
         Ok(Servers { current, watcher: Some(watcher), timeout })
     }
 
-    /// Returns the primary, or an error if no server is safe to use. During a failover, waits for one for up to the
-    /// response timeout.
+    /// Returns the primary, or an error if no server is safe to use. During a failover, waits up to the response
+    /// timeout for a new primary.
     pub(crate) async fn primary(&self) -> Result<Arc<Primary>, Fault> {
         let is_decided = |current: &Current| !matches!(current, Err(StoreError::Unavailable(_)));
         if !is_decided(&self.current.borrow()) {

@@ -1,7 +1,7 @@
 //! The current primary, from the time it is chosen until the store leaves it.
 //!
-//! Leaving a primary interrupts every request to it. A deposed primary never acknowledges a commit, and a failed
-//! machine never closes its connections.
+//! Leaving a primary interrupts every request to it. The requests would otherwise hang: a deposed primary never
+//! acknowledges a commit, and a failed machine never closes its connections.
 
 use super::choice::Choice;
 use super::report::Report;
@@ -20,7 +20,7 @@ pub(crate) struct Primary {
     pub(crate) pool: PgPool,
     /// Whether the store created the pool. Such a pool checks each connection itself.
     pub(crate) has_own_pool: bool,
-    /// `None` for a single unwatched address, which the store never leaves.
+    /// `None` for a single host that is not watched. The store never leaves such a host.
     pub(super) choice: Option<Choice>,
     /// The timeout for one response.
     pub(crate) timeout: Duration,
@@ -79,8 +79,8 @@ impl Primary {
         self.abandoned.initialized()
     }
 
-    /// Awaits a request until the store leaves this server. That counts as a lost connection, so the outcome is
-    /// unknown.
+    /// Awaits a request, but gives up if the store leaves this server. That counts as a lost connection, so the
+    /// request's outcome is unknown.
     pub(crate) async fn until_abandoned<T>(
         &self,
         request: impl Future<Output = Result<T, impl Into<Fault>>>,

@@ -18,7 +18,7 @@ pub(super) struct Report {
     pub(super) system: i64,
     /// `None` on a standby. Each promotion increments it.
     pub(super) timeline: Option<i64>,
-    /// The server's start time, which distinguishes two servers from two addresses of one server.
+    /// The server's start time. It shows whether two hosts in the URL are the same server.
     pub(super) started: String,
     /// Whether its commits wait for a standby.
     pub(super) is_synchronous: bool,

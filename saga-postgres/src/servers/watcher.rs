@@ -16,14 +16,14 @@ use tokio::sync::watch;
 use tokio::task::JoinSet;
 use tokio::time::Instant;
 
-/// The polling interval with several addresses.
+/// The polling interval if the URL has several hosts.
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
-/// The polling interval with a single address. That is a proxy or a DNS name, so each poll needs a new connection to
-/// see where it points.
+/// The polling interval if the URL has a single host. That host is a proxy or a DNS name, so each poll needs a new
+/// connection to see which server it leads to.
 const SINGLE_POLL_INTERVAL: Duration = Duration::from_secs(2);
 
-/// How long opening waits for the other servers after a primary has responded. One of them may have a higher timeline.
+/// How long to wait for the other servers at startup, once a primary has responded. One may have a higher timeline.
 const GRACE: Duration = Duration::from_secs(2);
 
 /// The primary, or the reason that there is none.
