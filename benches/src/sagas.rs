@@ -76,7 +76,7 @@ pub async fn waits(cx: &mut Saga) -> Result<(), StepError<Never>> {
     Ok(())
 }
 
-/// The sleep time of [`sleeps`].
+/// The sleep time of [`sleeps`](enum@sleeps).
 pub(crate) const SLEEP_TIME: Duration = Duration::from_secs(5);
 
 /// The number of sleeping runs that have woken up.
