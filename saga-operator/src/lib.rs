@@ -5,6 +5,7 @@
 //! - `actions` changes state. Each [`OperatorAction`] goes through [`Operator::plan`] and [`Operator::apply`].
 //! - `views` only reads.
 //! - `rules` has the checks that actions and views share, such as the two-person rule.
+//! - `run_state` stores what an action keeps for a run between requests.
 //! - `text` has the wording and the formats that the front ends share.
 //! - `legacy` has the deprecated names. Old stored forms are decoded in `actions::legacy`.
 
@@ -15,6 +16,7 @@ mod legacy;
 mod refusal;
 mod role;
 mod rules;
+mod run_state;
 pub mod shards;
 #[cfg(feature = "text")]
 pub mod text;

@@ -86,7 +86,7 @@ async fn a_proposal_is_stored_until_it_is_withdrawn_or_approved() {
     let json =
         format!(r#"{{"to":{to},"step":"charge","calls":{calls},"by":"anna","at":"{at}","reason":"wrong card"}}"#);
     let expected =
-        (format!("operator-state rewind-proposals {run}"), format!(r#"{{"run":"{run}","proposals":[{json}]}}"#));
+        (format!("operator-state run {run}"), format!(r#"{{"run":"{run}","states":{{"rewind_proposals":[{json}]}}}}"#));
     assert_eq!(stored(&store).await, [expected]);
     assert_eq!((listed(&anna).await, listed(&bert).await), (vec![], vec![run]));
 

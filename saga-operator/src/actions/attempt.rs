@@ -9,7 +9,7 @@ use saga_engine::{ClientError, storage::codec};
 use saga_model::decide::Command;
 use saga_model::run::{RunId, Timestamp};
 use saga_store::audit::AuditRecord;
-use saga_store::{Change, Changed, InboxKind, InboxPost, Refused, StoreError};
+use saga_store::{Change, Changed, InboxKind, InboxPost, Refused, StateChange, StoreError};
 
 #[derive(Clone, Copy)]
 pub(super) enum Mode<'a> {
@@ -110,6 +110,21 @@ impl Operator {
 
     pub(super) async fn commit(&self, change: Change, record: AuditRecord) -> Step<Timestamp> {
         self.write(change, record).await?.map_err(Stop::by_store)
+    }
+
+    /// Commits `change` and a change of the run's state in one transaction. First removes the states of ended runs, so
+    /// that they cannot accumulate.
+    pub(super) async fn commit_with_state(
+        &self,
+        change: Change,
+        state: Option<StateChange>,
+        record: AuditRecord,
+    ) -> Step<Timestamp> {
+        let Some((store, state)) = self.client.store.operator_state().zip(state) else {
+            return self.commit(change, record).await;
+        };
+        self.expire_run_states().await;
+        completed_at(store.act_with_state(change, state, record).await?).map_err(Stop::by_store)
     }
 
     /// Calls [`Attempt::proceed`], and then commits `change`.

@@ -47,7 +47,6 @@ impl Operator {
     async fn propose_rewind(&self, attempt: &mut Attempt<'_>, preview: &RewindPreview, state: &ProposalState) -> Step {
         attempt.details.proposes = true;
         let record = AuditRecord { action: PROPOSE_REWIND.to_owned(), ..attempt.proceed()? };
-        self.expire_rewind_proposals().await;
         let now = self.client.now().await?;
         let proposal = RewindProposal { by: self.id(), at: now, why: record.why.clone() };
         let state = state.set(&preview.target(), Some(proposal)).or_else(refuse)?;

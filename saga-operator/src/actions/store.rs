@@ -71,13 +71,13 @@ impl Operator {
 
     pub(super) async fn purge_runs(&self, attempt: &Attempt<'_>, ended_for: Duration) -> Step {
         let (record, now) = (attempt.proceed()?, self.client.now().await?);
-        self.expire_rewind_proposals().await;
+        self.expire_run_states().await;
         removed(self.client.store.act(Change::Purge { ended_for, limit: limits::LONGEST_BATCH }, record).await?, now)
     }
 
     pub(super) async fn remove_runs(&self, attempt: &Attempt<'_>, runs: &[RunId]) -> Step {
         let (record, now) = (attempt.proceed()?, self.client.now().await?);
-        self.expire_rewind_proposals().await;
+        self.expire_run_states().await;
         removed(self.client.store.remove(runs.to_vec(), record).await?, now)
     }
 

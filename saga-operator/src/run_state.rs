@@ -1,0 +1,159 @@
+//! State that actions keep for an open run, such as its rewind proposals.
+//!
+//! All states of a run share one [`OperatorState`], so a single cleanup removes every kind after the run has ended.
+
+use crate::Operator;
+use saga_model::run::RunId;
+use saga_store::audit::{Actor, ActorKind, AuditRecord};
+use saga_store::limits::LONGEST_BATCH;
+use saga_store::{Change, OperatorState, Refused, StateChange, StoreError, StoredState};
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
+use serde_json::value::{RawValue, to_raw_value};
+use std::collections::BTreeMap;
+
+/// The audit action that removes the states of a run that has ended.
+const EXPIRE: &str = "expire_run_state";
+
+/// A value that an action keeps for a run until the run ends. Its JSON is a stored format.
+pub(crate) trait RunState: Serialize + DeserializeOwned {
+    /// The name under which the value is stored. It must never change.
+    const NAME: &'static str;
+}
+
+/// The states of one run by name, stored under the run's ID. Raw JSON preserves the states of newer releases.
+#[derive(Serialize, Deserialize)]
+struct RunStates {
+    run: RunId,
+    states: BTreeMap<String, Box<RawValue>>,
+}
+
+impl OperatorState for RunStates {
+    const KIND: &'static str = "run";
+}
+
+impl RunStates {
+    fn get<T: RunState>(&self) -> Result<Option<T>, StoreError> {
+        self.states.get(T::NAME).map(|json| serde_json::from_str(json.get())).transpose().map_err(|error| {
+            StoreError::NotAStore(format!("cannot deserialize `{}` of run {}: {error}", T::NAME, self.run))
+        })
+    }
+}
+
+/// One state of a run as it was read.
+pub(crate) struct StateSlot<T> {
+    /// `None` if the run has no state of this type.
+    pub(crate) value: Option<T>,
+    run: RunId,
+    stored: Option<StoredState<RunStates>>,
+}
+
+impl<T: RunState> StateSlot<T> {
+    /// Returns the change that stores or removes the value, or `None` if there is nothing to remove. The store refuses
+    /// the change if any state of the run has changed since it was read.
+    pub(crate) fn set(&self, value: Option<&T>) -> Result<Option<StateChange>, Refused> {
+        let mut states = self.stored.as_ref().map(|stored| stored.value.states.clone()).unwrap_or_default();
+        states.remove(T::NAME);
+        if let Some(value) = value {
+            let json = to_raw_value(value)
+                .map_err(|error| Refused::Rejected(format!("cannot serialize `{}`: {error}", T::NAME)))?;
+            states.insert(T::NAME.to_owned(), json);
+        }
+        let value = RunStates { run: self.run, states };
+        match &self.stored {
+            stored if value.states.is_empty() => Ok(stored.as_ref().map(StateChange::delete)),
+            Some(stored) => StateChange::replace(stored, &value).map(Some),
+            None => StateChange::create(&self.run.to_string(), &value).map(Some),
+        }
+    }
+}
+
+impl Operator {
+    /// Reads one state of a run. Returns `None` if the store cannot keep operator state, or if a shard is down: the
+    /// read queries every shard, and another shard's outage must not block the run's page.
+    pub(crate) async fn run_state<T: RunState>(&self, run: RunId) -> Result<Option<StateSlot<T>>, StoreError> {
+        let Some(store) = self.client.store.operator_state() else { return Ok(None) };
+        let stored = match store.get::<RunStates>(&run.to_string()).await {
+            Err(StoreError::Unavailable(_)) if !self.client.store.shards().is_empty() => return Ok(None),
+            found => found?,
+        };
+        let value = stored.as_ref().map_or(Ok(None), |stored| stored.value.get())?;
+        Ok(Some(StateSlot { value, run, stored }))
+    }
+
+    /// Returns every run's state of type `T`. Some of the runs may have ended.
+    pub(crate) async fn run_states<T: RunState>(&self) -> Result<Vec<(RunId, T)>, StoreError> {
+        let Some(store) = self.client.store.operator_state() else { return Ok(Vec::new()) };
+        let mut found = Vec::new();
+        for stored in store.list::<RunStates>().await? {
+            found.extend(stored.value.get()?.map(|value| (stored.value.run, value)));
+        }
+        Ok(found)
+    }
+
+    /// Removes the states of runs that have ended or were purged. A failure is only logged, because the next call
+    /// removes them.
+    pub(crate) async fn expire_run_states(&self) {
+        if let Err(error) = self.try_expire_run_states().await {
+            tracing::warn!(target: "saga_core::operator", %error, "could not remove the operator state of ended runs");
+        }
+    }
+
+    async fn try_expire_run_states(&self) -> Result<(), StoreError> {
+        let Some(store) = self.client.store.operator_state() else { return Ok(()) };
+        let actor = Actor { id: "typed-sagas".to_owned(), name: "typed-sagas".to_owned(), kind: ActorKind::System };
+        for page in store.list::<RunStates>().await?.chunks(LONGEST_BATCH as usize) {
+            let ended = self.client.store.ended(page.iter().map(|stored| stored.value.run).collect()).await?;
+            for stored in page.iter().filter(|stored| ended.contains(&stored.value.run)) {
+                let record = self.principal.audit_record(EXPIRE, Some(stored.value.run), "the run has ended");
+                let record = AuditRecord { actor: actor.clone(), ..record };
+                // A refusal means that another operator has just removed it.
+                drop(store.act_with_state(Change::Record, StateChange::delete(stored), record).await?);
+            }
+        }
+        Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::{OperatorClient, Principal, Role};
+    use saga_store::MemoryStore;
+    use std::sync::Arc;
+
+    impl RunState for u32 {
+        const NAME: &'static str = "count";
+    }
+
+    impl RunState for String {
+        const NAME: &'static str = "text";
+    }
+
+    async fn write<T: RunState>(operator: &Operator, slot: &StateSlot<T>, value: Option<T>) -> bool {
+        let change = slot.set(value.as_ref()).unwrap().unwrap();
+        let record = operator.principal.audit_record("test", Some(slot.run), "");
+        let store = operator.client.store.operator_state().unwrap();
+        store.act_with_state(Change::Record, change, record).await.unwrap().is_ok()
+    }
+
+    async fn read<T: RunState>(operator: &Operator, run: RunId) -> StateSlot<T> {
+        operator.run_state(run).await.unwrap().unwrap()
+    }
+
+    #[tokio::test]
+    async fn the_states_of_a_run_are_independent_and_a_stale_write_is_refused() {
+        let actor = Actor { id: "anna".to_owned(), name: "Anna".to_owned(), kind: ActorKind::Person };
+        let principal = Principal { actor, role: Role::Admin, payloads: true, origin: "test".to_owned() };
+        let (anna, run) = (OperatorClient::new(Arc::new(MemoryStore::new())).operator(principal), RunId::fresh());
+        let stale = read::<String>(&anna, run).await;
+        assert!(write(&anna, &read(&anna, run).await, Some(7_u32)).await);
+        assert!(!write(&anna, &stale, Some("lost".to_owned())).await);
+        assert!(write(&anna, &read(&anna, run).await, Some("kept".to_owned())).await);
+        assert_eq!(anna.run_states::<u32>().await.unwrap(), [(run, 7)]);
+
+        assert!(write::<u32>(&anna, &read(&anna, run).await, None).await);
+        assert_eq!(anna.run_states::<u32>().await.unwrap(), []);
+        assert_eq!(read::<String>(&anna, run).await.value.as_deref(), Some("kept"));
+    }
+}
