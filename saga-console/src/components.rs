@@ -52,7 +52,7 @@ impl FormError {
     }
 }
 
-/// Performs the action of a form, with the reason from its `reason` field. `confirmation` is the text that the user
+/// Performs the action of a form, with the reason from its `why` field. `confirmation` is the text that the user
 /// must have typed, if any.
 pub(crate) async fn submit(
     context: &RequestContext,

@@ -1,20 +1,18 @@
 //! The monetary value of effects, and their links into remote systems. Lists read journals only for sagas that declare
 //! an amount.
 
-use super::history::PREVIEW_BYTES;
-use super::run::{RunPage, StepPage};
+use super::run::StepPage;
 use crate::client::if_readable;
 use crate::{Amounts, Operator, ReviewView};
 use saga_engine::{ClientError, Status, client::amounts, storage::codec};
 use saga_model::decide::State;
 use saga_model::definition::Values;
-use saga_model::journal::{Amount, Entry, Run};
+use saga_model::journal::{Amount, Run};
 use saga_model::key::KeyForm;
 use saga_model::run::{CallNumber, RunId};
 use saga_store::RunFilter;
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
-use std::fmt;
 
 /// The amount and the link of a step, which supplement its [`StepPage`].
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
@@ -27,55 +25,6 @@ pub struct StepFacts {
     /// The amount above which a decision about the step needs two people.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub two_people_above: Option<Amount>,
-}
-
-/// A [`RunPage`] together with the run's amounts, trace and related runs. See [`Operator::run_details`].
-#[derive(Debug, Clone, Serialize)]
-#[non_exhaustive]
-pub struct RunDetails {
-    /// The state, steps, reviews and history of the run.
-    #[serde(flatten)]
-    pub page: RunPage,
-    /// The amounts that the run holds, has in doubt or has left behind.
-    #[serde(skip_serializing_if = "Amounts::is_empty")]
-    pub amounts: Amounts,
-    /// The amounts and links of the steps. Steps with neither are omitted.
-    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
-    pub step_facts: BTreeMap<CallNumber, StepFacts>,
-    /// The ID of the run's trace, if it has one.
-    #[serde(skip)]
-    pub trace_id: Option<String>,
-    /// The related runs other than the parent and the children, in journal order.
-    #[serde(skip)]
-    pub related: Vec<(Relation, RunId)>,
-    /// Whether [`RunPage::inputs`] is the input itself, and not a placeholder.
-    #[serde(skip)]
-    pub shows_input: bool,
-    /// Whether the input, the result or a value of a step is truncated.
-    #[serde(skip)]
-    pub is_truncated: bool,
-}
-
-/// The relation of another run to this one. `Display` describes it for people.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
-pub enum Relation {
-    /// The turn before this one, in an endless saga.
-    PreviousTurn,
-    /// The turn after this one.
-    NextTurn,
-    /// A detached run that this run started.
-    Detached,
-}
-
-impl fmt::Display for Relation {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(match self {
-            Relation::PreviousTurn => "previous turn",
-            Relation::NextTurn => "next turn",
-            Relation::Detached => "started by this run",
-        })
-    }
 }
 
 /// Returns whether a run in this state can hold an amount, have one in doubt, or have left one behind.
@@ -151,43 +100,9 @@ impl Operator {
         let folded = if values.step_notes.is_empty() { None } else { self.engine().inspect(run).await.ok() };
         Ok(step_facts(&values, run, folded.as_ref(), steps))
     }
-
-    /// Like [`Operator::run`], but adds amounts and links without reading the journal again.
-    ///
-    /// # Errors
-    /// Fails if the run does not exist or the store is unavailable.
-    pub async fn run_details(&self, run: RunId, whole: bool) -> Result<RunDetails, ClientError> {
-        let (page, folded, entries) = self.load_run(run, whole).await?;
-        let mut amounts = Amounts::default();
-        folded.iter().for_each(|run| amounts.add(run));
-        let step_facts = step_facts(&self.client.values_of(run).await?, run, folded.as_ref(), &page.steps);
-        // Decode each entry by itself, so that a damaged journal still shows its links.
-        let (mut trace_id, mut related) = (None, Vec::new());
-        for entry in entries.iter().filter_map(|stored| codec::decode(stored, self.encoding()).ok()) {
-            match entry {
-                Entry::Traced { context } if trace_id.is_none() => trace_id = Some(context.trace_id().to_owned()),
-                Entry::TurnBegan { previous, .. } => related.push((Relation::PreviousTurn, previous)),
-                Entry::BeganAgain { next, .. } => related.push((Relation::NextTurn, next)),
-                Entry::Detached { run, .. } => related.push((Relation::Detached, run)),
-                _ => {}
-            }
-        }
-        let shows_input = self.principal.payloads
-            && page.blueprint.as_ref().is_some_and(|definition| !definition.redacts)
-            && folded.is_some_and(|run| run.inputs.plain().is_ok());
-        // Truncation appends the original size, so a truncated value is still longer than the limit.
-        let is_truncated = !whole && values(&page).any(|text| text.len() > PREVIEW_BYTES);
-        Ok(RunDetails { page, amounts, step_facts, trace_id, related, shows_input, is_truncated })
-    }
 }
 
-fn values(page: &RunPage) -> impl Iterator<Item = &String> {
-    let steps = page.steps.iter().map(|step| &step.view);
-    let of_steps = steps.flat_map(|step| step.inputs.iter().map(|(_, text)| text).chain(&step.output));
-    of_steps.chain(&page.inputs).chain(&page.result)
-}
-
-fn step_facts(
+pub(super) fn step_facts(
     values: &Values,
     run: RunId,
     folded: Option<&Run>,

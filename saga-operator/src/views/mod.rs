@@ -2,6 +2,7 @@
 
 mod amounts;
 mod audit;
+mod details;
 mod effects;
 mod export;
 mod forms;
@@ -15,8 +16,9 @@ mod run;
 mod schedules;
 mod search;
 
-pub use amounts::{Relation, RunDetails, StepFacts, can_have_amounts};
+pub use amounts::{StepFacts, can_have_amounts};
 pub use audit::AuditVerifier;
+pub use details::{Relation, RunDetails};
 pub use effects::{Effect, EffectDetails, EffectState, Effects};
 pub use export::{Export, KeepReason, ended_before};
 pub use forms::Expected;
