@@ -106,14 +106,14 @@ fn select(statements: &Statements, query: &Query, clock: Option<Timestamptz>) ->
         Query::RunKeys(ranges) => {
             // `OFFSET 0` forces one index lookup for each range.
             let text = "SELECT r.* FROM unnest($1::text[], $2::text[], $3::text[]) k (tenant, first, last), LATERAL (
-                            SELECT run, tenant, key FROM {schema}.saga_runs
+                            SELECT run, tenant, key, NOT ended FROM {schema}.saga_runs
                             WHERE tenant = k.tenant AND key BETWEEN k.first AND k.last OFFSET 0) r";
             let select = statements
                 .query(text)
                 .bind(column(ranges, |(tenant, _)| escape(tenant)))
                 .bind(column(ranges, |(_, keys)| escape(keys.start())))
                 .bind(column(ranges, |(_, keys)| escape(keys.end())));
-            strict(select, |from| Ok((from.run()?, from.text()?, from.text()?)))
+            strict(select, |from| Ok((from.run()?, from.text()?, from.text()?, from.next::<bool>()?)))
         }
         Query::OldRuns { before, after: (created, run), limit } => {
             // `updated < $1` implies `created < $1`, but only `created` is indexed.

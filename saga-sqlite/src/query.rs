@@ -35,8 +35,10 @@ pub(crate) fn query(connection: &Connection, query: &Query, now: Timestamp) -> R
             page(connection, "SELECT run FROM saga_runs WHERE run BETWEEN ?1 AND ?2", bounds, ALL, run_id)?.into()
         }
         Query::RunKeys(ranges) => {
-            let sql = "SELECT run, tenant, key FROM saga_runs WHERE tenant = ?1 AND key BETWEEN ?2 AND ?3";
-            let read = |columns: &mut Columns<'_>| Ok((columns.run()?, columns.text()?, columns.text_or_empty()));
+            let sql = "SELECT run, tenant, key, ended = 0 FROM saga_runs WHERE tenant = ?1 AND key BETWEEN ?2 AND ?3";
+            let read = |columns: &mut Columns<'_>| {
+                Ok((columns.run()?, columns.text()?, columns.text_or_empty(), columns.flag()?))
+            };
             let mut found = Vec::new();
             for (tenant, keys) in ranges {
                 found.extend(page(connection, sql, [tenant, keys.start(), keys.end()], ALL, read)?);

@@ -6,15 +6,17 @@ use saga_model::run::{RunId, Timestamp};
 use saga_store::audit::{AuditFilter, AuditRecord};
 use saga_store::backend::{Backend, Job, JobOutput, Kernel, Mutation, Query, Rows};
 use saga_store::{
-    Capability, Change, Changed, Claim, Claimed, Lease, ManualClock, MemoryBackend, MemoryStore, NewRun, OperatorStore,
-    Refused, RunFilter, RunPages, Store, StoreFuture, WorkerId, Write,
+    Append, Capability, Change, Changed, Claim, Claimed, InboxPost, Lease, ManualClock, MemoryBackend, MemoryStore,
+    NewRun, OperatorStore, Refused, RunFilter, RunPages, Store, StoreFuture, WorkerId, Write,
 };
-use saga_store_suite::requests::{append, audit_record, head_in, new_run};
+use saga_store_suite::requests::{append, audit_record, head_in, new_run, signal};
 use saga_store_suite::{Fresh, MinimalStore, run};
 use std::sync::Arc;
 use std::time::Duration;
 
 /// A backend without fast paths. Like a constraint, it rejects every transaction that mentions the key `poison`.
+///
+/// If a run has the key `endless`, its next turn starts after every query, as it might on a busy worker.
 struct Plain(MemoryBackend);
 
 impl Backend for Plain {
@@ -23,7 +25,13 @@ impl Backend for Plain {
     }
 
     fn query(&self, query: Query) -> StoreFuture<'_, Rows> {
-        self.0.query(query)
+        Box::pin(async move {
+            let (rows, worker) = (self.0.query(query).await, Kernel::new(self.0.clone()));
+            if let Some(turn) = worker.find("", "endless").await? {
+                next_turn(&worker, append(turn.run, 1)).await;
+            }
+            rows
+        })
     }
 
     fn apply(&self, mutation: Mutation) -> StoreFuture<'_, bool> {
@@ -47,6 +55,15 @@ impl Backend for Plain {
     fn renew(&self, worker: &WorkerId, lease: Duration) -> StoreFuture<'_, Vec<Lease>> {
         self.0.renew(worker, lease)
     }
+}
+
+fn leased(key: &str) -> NewRun {
+    NewRun { claim: Some((WorkerId("w".to_owned()), Duration::MAX)), ..new_run(key) }
+}
+
+async fn next_turn(store: &dyn Store, last: Append) {
+    let last = Append { head: head_in(State::Completed), ..last };
+    store.begin_again(last, leased("endless")).await.unwrap().unwrap();
 }
 
 fn plain() -> (Kernel<Plain>, ManualClock) {
@@ -134,7 +151,7 @@ async fn undeclared_capabilities_are_detected() {
 async fn a_purge_pages_past_needed_runs() {
     let (store, clock) = memory();
     create(&store, 1, 2_500).await;
-    let user = NewRun { claim: Some((WorkerId("w".to_owned()), Duration::MAX)), ..new_run("user") };
+    let user = leased("user");
     let owners: Vec<RunId> = (1..=1_700).map(|id| RunId(uuid::Uuid::from_u128(id))).collect();
     let mut uses = append(user.run, 1);
     (uses.entries[0].kind, uses.entries[0].body) = ("uses_blobs", serde_json::to_vec(&owners).unwrap());
@@ -142,6 +159,18 @@ async fn a_purge_pages_past_needed_runs() {
     clock.advance(Duration::from_secs(2));
     let purged = store.act(Change::Purge { ended_for: Duration::from_secs(1), limit: 500 }, record()).await.unwrap();
     assert_eq!(purged, Ok(Changed::Purged((1_701..=2_200).map(|id| RunId(uuid::Uuid::from_u128(id))).collect())));
+}
+
+#[tokio::test]
+async fn a_turn_with_an_answer_is_kept_while_new_turns_start() {
+    let (store, _) = plain();
+    let first = leased("endless");
+    let request = InboxPost { once: Some("request".to_owned()), ..signal(first.run) };
+    let (run, mut last) = (first.run, append(first.run, 1));
+    (last.entries[0].kind, last.inbox_taken) = ("request_answered", vec![1]);
+    store.commit(vec![Write::Create(first), Write::Post(request)]).await.unwrap();
+    next_turn(&store, last).await;
+    assert_eq!(store.removable(vec![run]).await.unwrap(), []);
 }
 
 #[tokio::test]

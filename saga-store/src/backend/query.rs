@@ -28,7 +28,8 @@ pub enum Query {
     EndedRuns(Vec<RunId>),
     /// [`RunId`]: the stored IDs in this range.
     RunIds(RangeInclusive<RunId>),
-    /// `(RunId, String, String)`: the ID, tenant and key of each run whose key is in one of these ranges of a tenant.
+    /// `(RunId, String, String, bool)`: the ID, tenant and key of each run whose key is in one of these ranges of a
+    /// tenant, and whether the run is open. Read each range in a single statement.
     RunKeys(Vec<(String, RangeInclusive<String>)>),
     /// [`RunRow`](crate::RunRow): ended runs that were created and last updated before `before`, in ascending order of
     /// creation time and ID, starting after the position `after`.

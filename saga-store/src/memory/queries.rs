@@ -47,7 +47,7 @@ impl Tables {
                         (tenant.clone(), keys.start().clone())..=(tenant.clone(), keys.end().clone()),
                     )
                 });
-                found.map(|((tenant, key), run)| (**run, tenant.clone(), key.clone())).collect()
+                found.map(|((tenant, key), run)| (**run, tenant.clone(), key.clone(), self.is_open(**run))).collect()
             }
             Query::OldRuns { before, after, limit } => {
                 let later = table.created.range((Bound::Excluded(*after), Bound::Unbounded)).map(|(_, run)| run);

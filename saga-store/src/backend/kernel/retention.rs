@@ -11,8 +11,8 @@ use std::collections::{HashMap, HashSet};
 /// A run that may be deleted, and the open turn that inherits its deduplication IDs.
 type Removable = (RunId, Option<RunId>);
 
-/// A run's ID, tenant and key.
-type RunKey = (RunId, String, String);
+/// A run's ID, tenant and key, and whether it is open.
+type RunKey = (RunId, String, String, bool);
 
 /// Deletes up to `limit` removable runs that ended before `before`, oldest first.
 pub(super) async fn purge<T: Transaction>(tx: &mut T, before: Timestamp, limit: u32) -> Result<Vec<RunId>, T::Error> {
@@ -91,12 +91,6 @@ async fn removable<R: Reader>(reader: &mut R, ended: &[RunRow]) -> Result<Vec<Re
     Ok(runs.into_iter().filter(|run| !needed.contains(run)).map(|run| (run, heirs.get(&run).copied())).collect())
 }
 
-/// Returns the open runs among `runs`. A run whose row cannot be decoded counts as open.
-async fn open_among<R: Reader>(reader: &mut R, runs: Vec<RunId>) -> Result<HashSet<RunId>, R::Error> {
-    let ended: HashSet<RunId> = HashSet::from_iter(reader.rows_for(&runs, Query::EndedRuns).await?);
-    Ok(runs.into_iter().filter(|run| !ended.contains(run)).collect())
-}
-
 /// Returns the runs in `ended` that have an open ancestor or descendant. The set may also contain other runs.
 ///
 /// A child's key starts with its parent's ID and a colon. A detached run has the same kind of key, but is not part of
@@ -110,6 +104,9 @@ async fn in_open_families<R: Reader>(reader: &mut R, ended: &[RunRow]) -> Result
         parents.extend(&found);
         upwards = Vec::from_iter(found.into_values().filter(|run| !parents.contains_key(run)).collect::<HashSet<_>>());
     }
+    let ancestors = Vec::from_iter(parents.values().copied().collect::<HashSet<_>>());
+    let ended_ancestors: HashSet<RunId> = HashSet::from_iter(reader.rows_for(&ancestors, Query::EndedRuns).await?);
+    let mut open: HashSet<RunId> = ancestors.into_iter().filter(|run| !ended_ancestors.contains(run)).collect();
     let mut visited: HashSet<RunId> = ended.iter().map(|row| row.run).collect();
     let mut downwards: Vec<(RunId, String)> = ended.iter().map(|row| (row.run, row.tenant.clone())).collect();
     while !downwards.is_empty() {
@@ -119,12 +116,12 @@ async fn in_open_families<R: Reader>(reader: &mut R, ended: &[RunRow]) -> Result
         started.retain(|(run, ..)| visited.insert(*run));
         let runs: Vec<RunId> = started.iter().map(|(run, ..)| *run).collect();
         parents.extend(read_parents(reader, &runs).await?);
-        downwards.extend(
-            started.into_iter().filter(|(run, ..)| parents.contains_key(run)).map(|(run, tenant, _)| (run, tenant)),
-        );
+        for (run, tenant, _, is_open) in started.into_iter().filter(|(run, ..)| parents.contains_key(run)) {
+            // Use the state from before its children are read. A run that had ended by then cannot start another.
+            open.extend(is_open.then_some(run));
+            downwards.push((run, tenant));
+        }
     }
-    let family: HashSet<RunId> = parents.iter().flat_map(|(child, parent)| [*child, *parent]).collect();
-    let open = open_among(reader, Vec::from_iter(family)).await?;
     // The bound matters only if damaged journals form a cycle.
     let ancestors = |run: &RunId| std::iter::successors(parents.get(run), |run| parents.get(run)).take(parents.len());
     let descendants_of_open = parents.keys().filter(|run| ancestors(run).any(|ancestor| open.contains(ancestor)));
@@ -158,11 +155,11 @@ async fn open_turns<R: Reader>(reader: &mut R, ended: &[RunRow]) -> Result<HashM
         }
     }
     let ranges: Vec<_> = turns.keys().map(|(tenant, key)| (tenant.clone(), key.clone()..=key.clone())).collect();
+    // The holder and its state must come from one read. If the next turn started between two reads, the saga would
+    // appear to have ended.
     let holders: Vec<RunKey> = reader.rows_for(&ranges, Query::RunKeys).await?;
-    let runs: Vec<RunId> = holders.iter().map(|(run, ..)| *run).collect();
-    let open = open_among(reader, runs).await?;
     let mut heirs = HashMap::new();
-    for (holder, tenant, key) in holders.into_iter().filter(|(run, ..)| open.contains(run)) {
+    for (holder, tenant, key, _) in holders.into_iter().filter(|(.., is_open)| *is_open) {
         heirs.extend(turns.remove(&(tenant, key)).into_iter().flatten().map(|turn| (turn, holder)));
     }
     Ok(heirs)
