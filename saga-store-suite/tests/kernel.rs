@@ -6,10 +6,11 @@ use saga_model::run::{RunId, Timestamp};
 use saga_store::audit::{AuditFilter, AuditRecord};
 use saga_store::backend::{Backend, Job, JobOutput, Kernel, Mutation, Query, Rows};
 use saga_store::{
-    Append, Capability, Change, Changed, Claim, Claimed, InboxPost, Lease, ManualClock, MemoryBackend, MemoryStore,
-    NewRun, OperatorStore, Refused, RunFilter, RunPages, Store, StoreFuture, WorkerId, Write,
+    Append, Capability, Change, Changed, Claim, Claimed, InboxPost, LabelFilter, Lease, ManualClock, MemoryBackend,
+    MemoryStore, NewEntry, NewRun, OperatorStore, Refused, RunFilter, RunPages, RunQuery, Store, StoreFuture, WorkerId,
+    Write,
 };
-use saga_store_suite::requests::{append, audit_record, head_in, new_run, signal};
+use saga_store_suite::requests::{append, audit_record, entry, head_in, new_run, signal};
 use saga_store_suite::{Fresh, MinimalStore, run};
 use std::sync::Arc;
 use std::time::Duration;
@@ -171,6 +172,18 @@ async fn a_turn_with_an_answer_is_kept_while_new_turns_start() {
     store.commit(vec![Write::Create(first), Write::Post(request)]).await.unwrap();
     next_turn(&store, last).await;
     assert_eq!(store.removable(vec![run]).await.unwrap(), []);
+}
+
+#[tokio::test]
+async fn a_label_in_the_filter_of_a_query_is_applied() {
+    let ((store, _), label) = (memory(), "cents=5".parse::<LabelFilter>().unwrap());
+    let mut labelled = new_run("labelled");
+    labelled.entries.push(NewEntry { kind: "labelled", step: Some(label.ranges()[0].0.clone()), ..entry("{}") });
+    store.commit(vec![Write::Create(labelled), Write::Create(new_run("other"))]).await.unwrap();
+    let mut query = RunQuery::default();
+    query.filter = RunFilter::default().label(label);
+    let found = store.query_runs(query, 9).await.unwrap();
+    assert_eq!(Vec::from_iter(found.iter().map(|row| row.key.as_str())), ["labelled"]);
 }
 
 #[tokio::test]

@@ -169,7 +169,10 @@ impl<B: Backend> Store for Kernel<B> {
     }
 
     fn query_runs(&self, query: RunQuery, limit: u32) -> StoreFuture<'_, Vec<RunRow>> {
-        self.all(Query::Runs(Box::new(query), Page::first(capped(limit))))
+        // Backends see only typed labels, so move any out of the filter.
+        let mut decoded = RunQuery { after: query.after, ..query.filter.into() };
+        decoded.labels.extend(query.labels);
+        self.all(Query::Runs(Box::new(decoded), Page::first(capped(limit))))
     }
 
     fn reviews(&self, only_open: bool, page: Page) -> StoreFuture<'_, Vec<ReviewRow>> {
