@@ -73,4 +73,5 @@ pub use saga_store::backend::{
     Assignment, Backend, DueRuns, Handover, Job, JobOutput, Kernel, Load, Mutation, NoticeSchedule, OpenReview,
     Operation, Outcome, Query, Rows, Transaction, execute, fast_path_candidates, run_blocking, select_due, unsupported,
 };
+pub use saga_store::rules::{UNREADABLE_RETRY, unreadable_row};
 pub use saga_store::{MemoryBackend, impl_store};

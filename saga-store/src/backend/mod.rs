@@ -42,9 +42,9 @@ pub trait Backend: Send + Sync + 'static {
     /// Begins a [`Transaction`], passes it to [`Job::run`], and commits it.
     ///
     /// After a deadlock, or a conflict on a unique key, roll back and run the job again. If the database rejects the
-    /// data itself (a constraint or a trigger), roll back and return [`Refused::Rejected`]. If the connection is lost
-    /// during the commit, run the job again only if it [is repeatable](Job::is_repeatable) or is known not to have
-    /// committed.
+    /// data itself (a constraint or a trigger), or a row cannot be decoded, roll back and return [`Refused::Rejected`].
+    /// The kernel then retries the job's other writes. If the connection is lost during the commit, run the job again
+    /// only if it [is repeatable](Job::is_repeatable) or is known not to have committed.
     fn transact(&self, job: Job) -> StoreFuture<'_, Result<JobOutput, Refused>>;
 
     /// Leases due runs to a worker, as [`Store::claim`](crate::Store::claim) describes. [`select_due`] chooses them.
@@ -52,6 +52,10 @@ pub trait Backend: Send + Sync + 'static {
     /// The claim's definitions are sorted and distinct. For each run, increment `fence` and `claims`, set `worker`, and
     /// set `due` to the end of the lease. Concurrent claims must get different runs, and claims with
     /// [limits](Claim::limits) must be serialized.
+    ///
+    /// A row that cannot be decoded must not fail the claim. Quarantine its run as `JournalBroken`, with a
+    /// [review](crate::rules::set_aside_review), [this cause](crate::rules::unreadable_row) and
+    /// [this delay](crate::rules::UNREADABLE_RETRY).
     fn claim(&self, claim: Claim) -> StoreFuture<'_, Vec<Claimed>>;
 
     /// Extends the worker's leases: sets `due` of its runs to now plus `lease`. Sets the worker's `until` to the same

@@ -113,7 +113,8 @@ pub enum Query {
 #[allow(missing_docs, reason = "the documentation of each variant describes its fields")]
 pub enum Load {
     /// [`LoadedRun`](crate::working::LoadedRun): the runs with these IDs. Lock them in the order of their IDs; that
-    /// also protects their journals, inboxes and reviews. Fail if a row cannot be decoded.
+    /// also protects their journals, inboxes and reviews. If a row cannot be decoded, return an error that makes
+    /// [`Backend::transact`](super::Backend::transact) refuse the job.
     Runs(Vec<RunId>),
     /// [`LoadedRun`](crate::working::LoadedRun): the runs with these tenants and keys, without locking them.
     RunsByKey(Vec<(String, String)>),
