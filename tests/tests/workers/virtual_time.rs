@@ -2,7 +2,7 @@
 //! clock, the worker must not poll in a busy loop.
 
 use saga_core::store::{MemoryStore, Store, StoreFuture, SystemClock, VirtualClock};
-use saga_core::time::days;
+use saga_core::time::{days, seconds};
 use saga_core::{Engine, PlainFailure, RunOutcome, Saga, saga, sleep};
 use saga_faults::intercept::{InterceptedStore, Interceptor};
 use std::sync::Arc;
@@ -23,7 +23,7 @@ async fn a_day_passes_instantly_on_a_virtual_clock() {
     let started = tokio::time::Instant::now();
     assert_eq!(engine.start(napping()).await.unwrap().outcome().await.unwrap(), RunOutcome::Completed(7));
     assert!(started.elapsed() >= days(1));
-    engine.stop(Duration::from_secs(1)).await;
+    engine.stop(seconds(1)).await;
 }
 // ANCHOR_END: day
 
