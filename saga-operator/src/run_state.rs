@@ -119,7 +119,9 @@ impl Operator {
 mod tests {
     use super::*;
     use crate::{OperatorClient, Principal, Role};
-    use saga_store::MemoryStore;
+    use saga_model::decide::State;
+    use saga_store::{MemoryStore, NewRun, Write};
+    use saga_store_suite::requests::{head_in, new_run};
     use std::sync::Arc;
 
     impl RunState for u32 {
@@ -141,11 +143,27 @@ mod tests {
         operator.run_state(run).await.unwrap().unwrap()
     }
 
-    #[tokio::test]
-    async fn the_states_of_a_run_are_independent_and_a_stale_write_is_refused() {
+    fn admin() -> Operator {
         let actor = Actor { id: "anna".to_owned(), name: "Anna".to_owned(), kind: ActorKind::Person };
         let principal = Principal { actor, role: Role::Admin, payloads: true, origin: "test".to_owned() };
-        let (anna, run) = (OperatorClient::new(Arc::new(MemoryStore::new())).operator(principal), RunId::fresh());
+        OperatorClient::new(Arc::new(MemoryStore::new())).operator(principal)
+    }
+
+    #[tokio::test]
+    async fn the_cleanup_keeps_only_the_states_of_open_runs() {
+        let (anna, open, ended) = (admin(), new_run("a"), NewRun { head: head_in(State::Completed), ..new_run("b") });
+        let runs = [open.run, ended.run, RunId::fresh()];
+        anna.client.store.commit(vec![Write::Create(open), Write::Create(ended)]).await.unwrap();
+        for run in runs {
+            assert!(write(&anna, &read(&anna, run).await, Some(7_u32)).await);
+        }
+        anna.expire_run_states().await;
+        assert_eq!(anna.run_states::<u32>().await.unwrap(), [(runs[0], 7)]);
+    }
+
+    #[tokio::test]
+    async fn the_states_of_a_run_are_independent_and_a_stale_write_is_refused() {
+        let (anna, run) = (admin(), RunId::fresh());
         let stale = read::<String>(&anna, run).await;
         assert!(write(&anna, &read(&anna, run).await, Some(7_u32)).await);
         assert!(!write(&anna, &stale, Some("lost".to_owned())).await);
