@@ -52,7 +52,8 @@ impl StoreAddress {
         // The message omits the address, which may contain a password.
         if looks_like_address(address) {
             return Err(Exit::Usage(format!(
-                "{subject} must be the path of a SQLite file, or an address that starts with `postgres://` in lower case"
+                "{subject} must be the path of a SQLite file, or a connection URL that starts with `postgres://` in \
+                 lower case"
             )));
         }
         Ok(StoreAddress::File(address.to_owned()))

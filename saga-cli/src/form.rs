@@ -103,7 +103,7 @@ fn prompt_field(field: &Field, texts: &mut Texts) -> Result<(), Exit> {
                     _ if text.is_empty() && field.optional => return Ok(()),
                     _ if !text.is_empty() && field.takes(&text) => break text,
                     Some(choice) => break choice.name.clone(),
-                    None => print_message(&format!("This has to be {}.", field.expected())),
+                    None => print_message(&format!("This must be {}.", field.expected())),
                 }
             };
             let chosen = field.chosen(&text);

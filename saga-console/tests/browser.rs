@@ -281,7 +281,7 @@ async fn check_forms(browser: &Browser, scene: &Scene) {
     browser.click("[name='value.Accepted.rents_ovens'][value=yes]").await;
     browser.write("#answer [name=why]", "The chef says so").await;
     browser.click("#answer button").await;
-    browser.wait_for_text("This has to be a whole number").await;
+    browser.wait_for_text("This must be a whole number").await;
     browser.take_screenshot("mistake", 1280, false).await;
     browser.run("document.querySelector('[aria-invalid]').value = ''").await;
     browser.write("[aria-invalid]", "3\n").await;

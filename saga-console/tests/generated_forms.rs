@@ -44,7 +44,7 @@ async fn an_answer_is_validated_per_field_and_reaches_the_run() {
     for kept in [
         "marked 2 fields",
         "from 0 to 255",
-        "has to be yes or no",
+        "must be yes or no",
         "value=\"300\"",
         "value=\"Accepted\" checked",
         "&lt;script&gt;",

@@ -52,7 +52,7 @@ async fn approving_a_result_requires_the_right_to_read_it() {
     let form = [("proposed", &*seen.hidden("proposed")), ("confirm", "agree")];
     let blind = post(&app, "carl approver", &path(&review, "/approve"), &form).await;
     assert_eq!(blind.status, StatusCode::CONFLICT, "the server decides, not the page");
-    assert!(blind.text.contains("requires the right to read payloads"), "{}", blind.text);
+    assert!(blind.text.contains("requires permission to read payloads"), "{}", blind.text);
     post(&shop.app, "carl approver", &path(&review, "/approve"), &form).await.location();
 }
 

@@ -99,10 +99,10 @@ impl<S: SagaType> Replay<'_, S> {
         }
         match body.next_call() {
             next if (next.0 as usize) < run.calls.len() => {
-                Err(format!("the journal has call {next}, and the body does not come to it"))
+                Err(format!("the journal has call {next}, but the body does not reach that call"))
             }
             _ if run.version == S::DEFINITION.version && run.fingerprint != S::DEFINITION.fingerprint() => {
-                Err("the body has changed and its version has not, so a worker would refuse to start: raise `version`"
+                Err("the body has changed but its version has not, so a worker would refuse to start: raise `version`"
                     .to_owned())
             }
             _ => Ok(()),

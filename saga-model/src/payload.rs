@@ -141,7 +141,7 @@ impl Payload {
     pub fn plain(&self) -> Result<&[u8], PayloadError> {
         let why = match self.coded {
             Some(_) => "it was written with a codec, and none is set here",
-            None => "it is in a blob store, and none is set here",
+            None => "it is in a blob store, but no blob store is configured",
         };
         self.plain.as_deref().ok_or_else(|| PayloadError::Undecodable { why: why.to_owned() })
     }
@@ -195,8 +195,8 @@ pub fn unreadable(error: &serde_json::Error) -> String {
         Category::Data => {
             if let Some(field) = field_after(error, "missing field `") {
                 return format!(
-                    "it has no field `{field}`: write it, without `skip_serializing` and under the name by which it is read; if it may be missing, \
-                     `#[serde(default)]`"
+                    "it has no field `{field}`: remove `skip_serializing`, and serialize and deserialize the field \
+                     under the same name; if it is optional, add `#[serde(default)]`"
                 );
             }
             if let Some(field) = field_after(error, "duplicate field `") {
@@ -217,7 +217,7 @@ pub fn unreadable(error: &serde_json::Error) -> String {
 
 /// The error for a `ScheduledTime` that is not a string. It quotes no value, so it is passed on unchanged.
 pub(crate) const NO_SCHEDULE: &str =
-    "expected a time such as `2026-04-01T00:00:00+02:00`, and only a schedule replaces `ScheduledTime::EACH`";
+    "expected a time such as `2026-04-01T00:00:00+02:00`; only a schedule replaces `ScheduledTime::EACH`";
 
 /// Extracts the field name that follows `prefix` in serde's message. The name belongs to the type, not to the value.
 fn field_after(error: &serde_json::Error, prefix: &str) -> Option<String> {

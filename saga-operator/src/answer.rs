@@ -60,7 +60,7 @@ impl fmt::Display for Answer {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Answer::Done { .. } => f.write_str("done"),
-            Answer::Proposed { .. } => f.write_str("proposed: a second person has to agree"),
+            Answer::Proposed { .. } => f.write_str("proposed: a second person must approve"),
             Answer::Already { by, at, what } => write!(f, "already: {what} by {by} at {at}"),
             Answer::Refused { why } => write!(f, "refused: {why}"),
         }

@@ -26,7 +26,7 @@ pub enum Refusal {
         operation: String,
     },
     /// The action exposes or confirms payloads, and the principal may not read them.
-    #[error("this action requires the right to read payloads")]
+    #[error("this action requires permission to read payloads")]
     PayloadAccessRequired,
     /// Only a program may report an effect.
     #[error("only a program can report an effect: a person decides the review instead")]
@@ -36,11 +36,11 @@ pub enum Refusal {
     ReasonRequired,
     /// The run's payloads are encoded, and this client has no codec to encode another one.
     #[error(
-        "the payloads of this run are encoded, and the codec is not set here: the value would be stored as plain text"
+        "the payloads of this run are encoded, but the codec is not set here: the value would be stored as plain text"
     )]
     CodecRequired,
     /// The principal tried to approve their own proposal.
-    #[error("you proposed it: a second person has to agree")]
+    #[error("you proposed it: a second person must approve")]
     OwnProposal,
     /// Someone acted first.
     #[error("already: {what} by {by} at {at}")]

@@ -137,9 +137,8 @@ impl Fault {
             Fault::WrongRowCount(message) => StoreError::Unavailable(message),
             // The application may enable TLS in sqlx without our feature, so only sqlx can detect that it is missing.
             Fault::Sql(sqlx::Error::Tls(error)) if error.to_string().contains("without TLS support") => {
-                let message = "the address asks for an encrypted connection: \
-                             in Cargo.toml, add the feature `postgres-tls` to `typed-sagas`, \
-                             or the feature `tls` to `saga-postgres`";
+                let message = "the connection URL asks for an encrypted connection: in Cargo.toml, add the feature \
+                     `postgres-tls` to `typed-sagas`, or the feature `tls` to `saga-postgres`";
                 StoreError::Unavailable(message.to_owned())
             }
             Fault::Sql(error) => StoreError::Unavailable(error.to_string()),

@@ -182,11 +182,11 @@ impl PgOptions {
                 servers.into_iter().map(|server| Source::Address(Box::new(server))).collect()
             }
             Pool::Own(Err(error)) => {
-                return Err(StoreError::NotAStore(format!("the address of the database is not valid: {error}")));
+                return Err(StoreError::NotAStore(format!("the connection URL of the database is not valid: {error}")));
             }
         };
         if self.durable_storage && sources.len() > 1 {
-            let advice = "with `durable_storage`, the address must name one host: the service's endpoint for writes";
+            let advice = "with `durable_storage`, the URL must name one host: the service's endpoint for writes";
             return Err(StoreError::NotAStore(advice.to_owned()));
         }
         let server = |source| Server::new(source, self.before_connect.clone(), self.answer_within);

@@ -38,7 +38,8 @@ async fn process(connection: &mut PgConnection, sql: &str) -> Result<i32, sqlx::
 
 /// Returns the error for such a pooler, with advice.
 pub(crate) fn refusal() -> StoreError {
-    let message = "the address points to a transaction pooler, but the store needs a session for each connection: \
-                 set `pool_mode = session` for this database in PgBouncer, or connect to the server directly";
+    let message = "the connection URL points to a transaction pooler, but the store needs a session for each \
+                   connection: set `pool_mode = session` for this database in PgBouncer, or connect to the server \
+                   directly";
     StoreError::Unsafe(message.to_owned())
 }

@@ -100,7 +100,7 @@ pub(crate) async fn check_writable(connection: &mut PgConnection) -> Result<(), 
 async fn check_and_select(connection: &mut PgConnection, more_columns: &str) -> Result<(), sqlx::Error> {
     let sql = format!("SELECT pg_is_in_recovery(){more_columns}");
     if sqlx::raw_sql(AssertSqlSafe(sql)).fetch_one(connection).await?.try_get(0)? {
-        let message = "the server is a standby, which takes no writes. After a failover, wait until the address points to the new primary";
+        let message = "the server is a standby, which takes no writes. After a failover, wait until the URL points to the new primary";
         return Err(sqlx::Error::Io(io::Error::other(message)));
     }
     Ok(())

@@ -126,7 +126,7 @@ async fn invalid_schema_names_and_urls_are_reported() {
         assert!(PgStore::migrations(schema).is_err());
     }
     let error = refused(PgOptions::url("sqlite://sagas.db")).await;
-    assert!(matches!(error, StoreError::NotAStore(_)) && error.to_string().contains("address"), "{error}");
+    assert!(matches!(error, StoreError::NotAStore(_)) && error.to_string().contains("connection URL"), "{error}");
     let error = refused(PgOptions::url("postgres://postgres@127.0.0.1:1/postgres")).await;
     assert!(matches!(error, StoreError::Unavailable(_)), "{error}");
 }

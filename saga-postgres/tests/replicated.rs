@@ -40,7 +40,7 @@ async fn open_finds_the_primary_and_refuses_invalid_clusters() {
     };
     let message = refusal(&[second, third]).await;
     assert!(
-        message.contains("no server takes writes") && message.contains(&format!("{third} is a standby")),
+        message.contains("no server accepts writes") && message.contains(&format!("{third} is a standby")),
         "{message}"
     );
     let standalone = Cluster::start().unwrap();

@@ -44,7 +44,7 @@ impl DateOrder {
     }
 }
 
-/// The value that identifies the effect of a line without an effect key.
+/// How to match a statement line to an effect when the line has no effect key.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) enum Match {
     #[default]

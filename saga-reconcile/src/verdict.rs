@@ -125,7 +125,7 @@ impl Case<'_> {
 
     /// Describes what the statement and the journal each record.
     pub(crate) fn describe(&self, kind: Kind) -> String {
-        let amount = self.effect.amount.as_ref().map_or_else(|| "it".to_owned(), ToString::to_string);
+        let amount = self.effect.amount.as_ref().map_or_else(|| "the effect".to_owned(), ToString::to_string);
         let day = |at: Timestamp| format!("{:.10}", at.to_string());
         let journal = match (self.effect.state, self.undone_at) {
             (EffectState::Undone, _) if self.is_undone_later() => {

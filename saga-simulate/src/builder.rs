@@ -124,7 +124,7 @@ impl<S: SagaType, P> Explore<S, P> {
         let (old, new) = (Old::DEFINITION.name, S::DEFINITION.name);
         if old != new {
             self.config_error =
-                Some(format!("`.deploy_from(..)` expects an earlier version of `{new}`, and got `{old}`"));
+                Some(format!("`.deploy_from(..)` expects an earlier version of `{new}`, but got `{old}`"));
         } else if self.others.old_start.is_some() {
             self.config_error =
                 Some("`.deploy_from(..)` is called twice: an exploration has one old version".to_owned());
@@ -296,7 +296,7 @@ impl<S: SagaType, P: Send + Sync + 'static> Explore<S, P> {
         let sent = |name: &&str| self.setup.messages.iter().any(|message| message.name == *name);
         if let Some(name) = S::DEFINITION.signals().iter().find(|name| !sent(name)) {
             panic!(
-                "the saga waits for `{name}`, and this test never sends one, so the code after that wait is not \
+                "the saga waits for `{name}`, but this test never sends one, so the code after that wait is not \
                  tested: add `.signal(..)`"
             );
         }

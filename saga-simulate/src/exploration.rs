@@ -140,7 +140,7 @@ impl Simulation {
             if matches!(execution.end, ScheduleEnd::Endless) {
                 let (name, number) = (message.name, number + 1);
                 return Err(Counterexample::without_schedule(format!(
-                    "`{name}`, message {number}, may come any number of times, and the saga waits for it each time: \
+                    "`{name}`, message {number}, may arrive any number of times, and the saga waits for it each time: \
                      set a bound, such as `.times(2)`, after that `.signal(..)`"
                 )));
             }

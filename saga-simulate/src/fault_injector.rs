@@ -29,10 +29,10 @@ const SLOW: Duration = Duration::from_millis(1);
 /// The delay of a late effect if the step has no check.
 const LATE: Duration = Duration::from_secs(1);
 
-/// How long an attempt occupies a limit while other runs compete for it, so that they have to wait.
+/// How long an attempt holds its permit when other runs compete for the same limit. Long enough to make them wait.
 const CONGESTED: Duration = Duration::from_secs(10);
 
-const OTHER_FORM: &str = ": check that it does not use the key in another form than the step";
+const OTHER_FORM: &str = ": make sure that it uses the same key format (long, short or UUID) as the step";
 
 /// Produces the output of a modelled step.
 pub(crate) type Declared = Arc<dyn Fn() -> Result<Payload, DecodeError> + Send + Sync>;
@@ -192,7 +192,8 @@ impl FaultInjector {
         let (contract, context) = (self.contract(), &self.context);
         let (Phase::Check, Some(verification)) = (phase, contract.verification) else { return false };
         let since = context.with_run(cx.run, |run| run.step(cx.call).and_then(|step| step.doubt)).await.ok().flatten();
-        // Ignore a doubt recorded at a clock jump: it has the new time, but its request was sent long before.
+        // Ignore an unknown outcome recorded at or before the last clock jump: its timestamp may be the time after the
+        // jump, although the request was sent much earlier.
         let since = since.filter(|since| Some(*since) > context.record().jumped_to);
         let in_time = || since.is_some_and(|since| context.now() < since.plus(verification.settle));
         let is_unbounded = !verification.declares_settle() && contract.idempotency == Idempotency::NotIdempotent;
@@ -205,7 +206,7 @@ impl FaultInjector {
         self.context.chooser.report_violation(message + &location);
     }
 
-    /// Executes the request, and records it for the provider.
+    /// Executes the request, and records its outcome so that the simulated provider can report it later.
     async fn deliver(&self, phase: Phase, cx: AttemptCx, input: AttemptInput) -> Result<AttemptResult, DecodeError> {
         let (call, key) = ((cx.run, cx.call), cx.effect_key.clone());
         let attempted = self.take_effect(phase, cx, input).await?;
@@ -279,8 +280,9 @@ impl FaultInjector {
         }
         if phase == Phase::Forward && had_no_overlap && world.sent(&key) > sent + 1 {
             self.report_bug(format!(
-                "{label} sends {} requests in one attempt: if a later one fails, the earlier ones stay, and the \
-                     remote service may drop requests that share a key; make each a separate step",
+                "{label} sends {} requests in one attempt. If a later request fails, the effects of the earlier ones \
+                 remain. The remote service may also drop requests that share a key. Make each request a separate \
+                 step",
                 world.sent(&key) - sent
             ));
         }
@@ -299,22 +301,22 @@ impl FaultInjector {
             (Outcome::Undone, Phase::Undo) if !uses_world => world.revert_any_form(&key),
             (Outcome::Undone, Phase::Undo) if world.has_effect(&key) => {
                 let hint = if world.was_reverted(&own_key) {
-                    ": it undoes what was sent under its own key; name the effect by `cx.effect_key()`"
+                    ": the undo used its own key; use `cx.effect_key()` to identify the effect"
                 } else if world.has_alias(&key) {
                     OTHER_FORM
                 } else if !has_output {
-                    ": it was called without an output, because the outcome was unknown"
+                    ": the undo was called without an output, because the outcome was unknown"
                 } else {
                     ""
                 };
                 self.report_bug(format!(
-                    "the undo of {label} says that it is undone, and the effect is still there{hint}"
+                    "the undo of {label} says that it is undone, and returned `Ok`, but the effect still exists{hint}"
                 ));
             }
             (Outcome::Failed(report, _), Phase::Undo) if report.class == Class::Refused && !existed => {
                 self.report_bug(format!(
-                    "the undo of {label} refuses although there is nothing to undo ({}): an undo may come twice, \
-                         or for a request that had no effect",
+                    "the undo of {label} returned a `refused` error when there was nothing to undo ({}): it must \
+                     succeed in that case, because an undo may come twice, or after a request that had no effect",
                     report.message
                 ));
             }
@@ -322,8 +324,8 @@ impl FaultInjector {
                 if report.class == Class::Refused && existed && contract.idempotency != Idempotency::NotIdempotent =>
             {
                 self.report_bug(format!(
-                    "{label} refuses what it has done itself ({}): it is retried after a lost reply, and must then \
-                     return the same result as the first time",
+                    "{label} returned a `refused` error on a retry, although its earlier attempt took effect ({}): an \
+                     idempotent step must return the original result when it is retried after a lost reply",
                     report.message
                 ));
             }
@@ -331,12 +333,15 @@ impl FaultInjector {
             (Outcome::Found(Found::NotApplied), Phase::Check) if existed && !may_lag => {
                 let form = if world.has_alias(&key) { OTHER_FORM } else { "" };
                 self.report_bug(format!(
-                    "the check of {label} says that it is not there, and it is{form}; if the check can lag, declare \
-                     for how long: `settle = \"..\"`"
+                    "the check of {label} returned `NotApplied`, but the effect exists (the check says that it is not \
+                     there, and it is){form}; if the check can lag, declare the maximum lag with `settle = \"..\"`"
                 ));
             }
             (Outcome::Found(Found::Applied(_)), Phase::Check) if !existed && !contract.is_read_only() => {
-                self.report_bug(format!("the check of {label} says that it is there, and it is not"));
+                self.report_bug(format!(
+                    "the check of {label} returned `Applied`, but the effect does not exist (the check says that it \
+                     is there, and it is not)"
+                ));
             }
             _ => {}
         }
@@ -349,7 +354,7 @@ impl FaultInjector {
         let Some(output) = &self.declared else {
             let name = self.contract().name;
             self.context.chooser.report_violation(format!(
-                "`{name}` is transactional, and the simulator has no database: add `.output::<{name}>(..)`"
+                "`{name}` is transactional, but the simulator has no database: add `.output::<{name}>(..)`"
             ));
             return Ok(Outcome::Interrupted.into());
         };

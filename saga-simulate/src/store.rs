@@ -306,8 +306,8 @@ impl Store for SimulatedStore {
                 self.context.chooser.report_violation(match request.cause.split_once(": run the code that fits") {
                     // The code has not changed, so the body must be nondeterministic.
                     Some((difference, _)) => format!(
-                        "the run was quarantined, because its body did something else when it ran again: {difference}. \
-                         It reads something that changes, like a counter or a setting: read that in a step"
+                        "the run was quarantined, because its body behaved differently on replay: {difference}. The \
+                         body reads something that changes, like a counter or a setting: read that in a step"
                     ),
                     None => format!("the run was quarantined: {}", request.cause),
                 });

@@ -34,7 +34,7 @@ async fn commit(context: &Context, delay: Option<Duration>, extra: Choice) -> Re
     let fresh = new.run;
     let run = match context.store.commit(vec![Write::Create(new)]).await.unwrap_or_default().pop() {
         Some(Ok(Written::Existing(row))) => row.run,
-        Some(Err(refused)) => return Err(format!("the caller cannot repeat its start: {refused}")),
+        Some(Err(refused)) => return Err(format!("the caller cannot retry its start: {refused}")),
         _ => fresh,
     };
     if let Some(item) = context.item(run, extra) {

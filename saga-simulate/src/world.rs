@@ -1,7 +1,7 @@
 //! The simulated remote services: a ledger of effects by idempotency key.
 //!
 //! Like a well-behaved service, the world can deduplicate by key, and refuses a request that arrives after its undo. It
-//! treats two forms of a key (`KeyForm`) as different keys.
+//! treats two formats of a key (`KeyForm`) as different keys.
 //!
 //! The public methods take the key as a step sends it. The crate-private methods take a request's *name*, which is
 //! [`World::sent_as`] applied to its long key, and cover all forms of that key.
@@ -59,7 +59,7 @@ struct Ledger {
 }
 
 impl Ledger {
-    /// Returns the name of a request, and the other forms of its key that steps have used.
+    /// Returns the name of a request, and the other formats of its key that steps have used.
     fn key_forms<'a>(&'a self, name: &'a str) -> impl Iterator<Item = &'a str> {
         let aliases = self.aliases.iter().filter(move |(_, (request, _))| request == name);
         std::iter::once(name).chain(aliases.map(|(text, _)| text.as_str()))
@@ -205,12 +205,12 @@ impl World {
         self.ledger().effects.iter().filter_map(existing).collect()
     }
 
-    /// Whether the effect of a request exists, under any form of its key.
+    /// Whether the effect of a request exists, under any format of its key.
     pub(crate) fn has_effect(&self, name: &str) -> bool {
         self.count(name) > 0
     }
 
-    /// Counts the effects of a request, under all forms of its key.
+    /// Counts the effects of a request, under all formats of its key.
     pub(crate) fn count(&self, name: &str) -> u32 {
         self.0.locked().effects_of(name).map(|effect| effect.count).sum()
     }

@@ -98,7 +98,7 @@ fn ensure_replaceable(path: &Path) -> Result<(), StoreError> {
         return Ok(());
     }
     let message = format!(
-        "{}: {live} workers use it. Stop them first; one that was killed counts until its lease has ended, after 15 seconds by default",
+        "{}: {live} workers use it. Stop them first; a killed worker counts until its lease expires, 15 s by default",
         path.display()
     );
     Err(StoreError::Unavailable(message))

@@ -149,7 +149,7 @@ pub(crate) fn verify(connection: &Connection, location: &Location, timeouts: &Lo
             _ => String::new(),
         };
         if found != expected {
-            return Err(StoreError::Unsafe(format!("{pragma} is {found}, and must be {expected}")));
+            return Err(StoreError::Unsafe(format!("{pragma} is {found}, but must be {expected}")));
         }
     }
     Ok(())

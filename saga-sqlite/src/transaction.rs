@@ -38,7 +38,7 @@ impl StepConnections {
     fn open(&self) -> Result<Connection, StoreError> {
         if self.database.location.path().is_none() {
             let message =
-                "an in-memory database has one connection, and a transactional step needs its own: open a file";
+                "an in-memory database has one connection, but a transactional step needs its own: open a file";
             return Err(StoreError::NotAStore(message.to_owned()));
         }
         let connection = self.database.connect_for_writing()?;

@@ -84,7 +84,7 @@ fn names(runs: &[(RunId, &str)], changed: Result<Changed, Refused>) -> String {
     join(runs.iter().filter(|(run, _)| removed.contains(run)).map(|(_, name)| name), " ")
 }
 
-/// Tries to remove these runs, and returns the names of the removed ones. Also checks the forecast of `removable`.
+/// Tries to remove these runs, and returns the names of those removed. Also checks that `removable` predicted them.
 async fn remove(bench: &Bench, runs: &[(RunId, &str)]) -> Result<String> {
     let ids: Vec<RunId> = runs.iter().map(|(run, _)| *run).collect();
     let forecast = names(runs, Ok(Changed::Purged(bench.operators()?.removable(ids.clone()).await?)));

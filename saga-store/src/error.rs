@@ -13,7 +13,8 @@ pub enum StoreError {
     Unavailable(String),
     /// A newer version of this library has upgraded the store.
     #[error(
-        "the store has schema {found}, and this library supports schemas up to {known}: upgrade the library, or use the store that belongs to it"
+        "the store has schema {found}, but this library supports schemas up to {known}: upgrade the library, or use \
+         another store"
     )]
     NewerSchema {
         /// The store's schema version.
@@ -23,7 +24,8 @@ pub enum StoreError {
     },
     /// The store has an older schema, and was opened with `existing`, which does not migrate it.
     #[error(
-        "the store has schema {found}, and this program needs schema {known}: upgrade the store, but only when no worker with an older version uses it any more"
+        "the store has schema {found}, but this program needs schema {known}: upgrade the store, but only when no \
+         worker with an older version uses it any more"
     )]
     OlderSchema {
         /// The store's schema version.

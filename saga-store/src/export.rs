@@ -234,7 +234,7 @@ impl ExportedRun {
         let unreadable = |error| format!("not an exported run: {}", saga_model::payload::unreadable(&error));
         let Versioned { format } = serde_json::from_str(text).map_err(unreadable)?;
         if format != FORMAT {
-            return Err(format!("it has the format {format}, and this version of the library reads format {FORMAT}"));
+            return Err(format!("it has the format {format}, but this version of the library reads format {FORMAT}"));
         }
         let line: Line = serde_json::from_str(text).map_err(unreadable)?;
         let Line {

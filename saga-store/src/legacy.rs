@@ -70,7 +70,7 @@ pub(crate) async fn query_runs<S: Store + ?Sized>(
 
 /// The result of the default [`Store::begin_again`].
 pub(crate) fn endless_sagas_unsupported() -> Refused {
-    Refused::Rejected("this store cannot run endless sagas: it has to implement `Store::begin_again`".to_owned())
+    Refused::Rejected("this store cannot run endless sagas: it must implement `Store::begin_again`".to_owned())
 }
 
 /// Detects a capability of a store that does not declare any.

@@ -81,7 +81,7 @@ pub trait OperatorStore: Store {
         record: AuditRecord,
     ) -> StoreFuture<'_, Result<Changed, Refused>> {
         drop((run, change));
-        refuse(self, Refused::Rejected("this store has to implement `OperatorStore::change_review`".to_owned()), record)
+        refuse(self, Refused::Rejected("this store must implement `OperatorStore::change_review`".to_owned()), record)
     }
 
     /// Returns the given runs that are no longer needed. A run is needed:
@@ -99,7 +99,7 @@ pub trait OperatorStore: Store {
     /// Like [`Change::Purge`], but deletes the given runs if they are [removable](OperatorStore::removable).
     fn remove(&self, runs: Vec<RunId>, record: AuditRecord) -> StoreFuture<'_, Result<Changed, Refused>> {
         drop(runs);
-        refuse(self, Refused::Rejected("this store has to implement `OperatorStore::remove`".to_owned()), record)
+        refuse(self, Refused::Rejected("this store must implement `OperatorStore::remove`".to_owned()), record)
     }
 
     /// Returns the part of the store that keeps the state of operator actions, if it has one.

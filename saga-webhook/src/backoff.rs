@@ -30,8 +30,8 @@ impl Backoff {
                 (!left.is_zero()).then(|| format!("the webhook's Retry-After has {} seconds left", left.as_secs() + 1))
             }
             State::Gone => Some(
-                "the webhook responded with 410 Gone and is disabled: restart the engine with another address to \
-                 notify the owners"
+                "the webhook responded with 410 Gone and is disabled: restart the engine with another URL to notify \
+                 the owners"
                     .to_owned(),
             ),
         }

@@ -117,7 +117,7 @@ impl Recipient {
             Format::Slack if is_empty => (Recipient::Slack, address),
             Format::Teams if is_empty => (Recipient::Teams, address),
             Format::Slack | Format::Teams => {
-                return Err(WebhookError::Key("must be empty: the address itself is the secret"));
+                return Err(WebhookError::Key("must be empty: the URL itself is the secret"));
             }
             Format::PagerDuty => {
                 let key = key.ok_or(WebhookError::Key("must be the integration key of a PagerDuty service"))?;
@@ -333,7 +333,7 @@ fn string_fields(notice: &Notice) -> Value {
     fields
 }
 
-/// Truncates a text to `max_chars` characters, including the ellipsis.
+/// Truncates a string to `max_chars` characters, including the ellipsis.
 fn truncate(text: &str, max_chars: usize) -> String {
     if text.chars().count() <= max_chars {
         return text.to_owned();

@@ -82,11 +82,12 @@ const REQUEST_TIMEOUT: Duration = Duration::from_secs(20);
 #[non_exhaustive]
 pub enum WebhookError {
     /// The URL is invalid, or uses plain HTTP for a remote host.
-    #[error("the address of a webhook must start with https://; http:// is allowed only for localhost")]
+    #[error("the URL of a webhook must start with https://; http:// is allowed only for localhost")]
     Address,
     /// The URL does not end with an ntfy topic.
     #[error(
-        "the address must end with the name of a topic, as in https://ntfy.sh/my-topic: 1 to 64 letters, digits, `-` and `_`"
+        "the URL must end with the name of a topic, as in https://ntfy.sh/my-topic: 1 to 64 letters, digits, `-` and \
+         `_`"
     )]
     Topic,
     /// The format name is unknown.
@@ -196,8 +197,7 @@ impl Webhook {
                 let status = response.status();
                 let retry_after = response.headers().get("retry-after").and_then(|value| value.to_str().ok());
                 self.backoff.record_failure(status.as_u16(), retry_after);
-                let hint =
-                    if matches!(status.as_u16(), 400..=404) { ": check its address, secret and format" } else { "" };
+                let hint = if matches!(status.as_u16(), 400..=404) { ": check its URL, secret and format" } else { "" };
                 Err(format!("the webhook responded with {status}{hint}").into())
             }
             Err(ureq::Error::Timeout(_)) => Err("the webhook request timed out".into()),
@@ -272,7 +272,7 @@ mod tests {
         };
         for (format, url, secret, expected) in [
             ("pager", "https://a.example", "", "must be one of standard, slack, teams, pagerduty, jira and ntfy"),
-            ("slack", "https://a.example", "xoxb", "must be empty: the address itself is the secret"),
+            ("slack", "https://a.example", "xoxb", "must be empty: the URL itself is the secret"),
             ("pagerduty", "https://a.example", " ", "must be the integration key"),
             ("jira", "https://a.example", "a\r\nb", "must be the API key"),
             ("ntfy", "https://a.example", "", "must end with the name of a topic"),

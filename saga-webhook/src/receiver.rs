@@ -79,7 +79,7 @@ impl fmt::Display for Receipt {
             Receipt::Reported(Reported::Agrees) => "agrees with the journal",
             Receipt::Reported(Reported::Settles { .. }) => "settles an open step",
             Receipt::Reported(Reported::Contradicts { .. }) => "contradicts the journal: a review has it",
-            Receipt::Reported(Reported::Inconclusive { .. }) => "does not show which attempt failed: the run has it",
+            Receipt::Reported(Reported::Inconclusive { .. }) => "does not show which attempt failed: sent to the run",
             Receipt::Reported(Reported::UnknownKey) => "no run has this key",
             Receipt::Reported(Reported::Refused { .. }) => "the report was refused: see the receiver's log",
             Receipt::Reported(_) => "accepted",

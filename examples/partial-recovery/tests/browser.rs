@@ -100,7 +100,7 @@ async fn the_invoices_are_settled_in_the_console_and_the_statement_agrees() {
     browser.write("#answer [name='value.Reduce.cents']", "30,00").await;
     browser.write("#answer [name=why]", "one box was damaged").await;
     browser.click("#answer button").await;
-    browser.wait_for_text("has to be a whole number").await;
+    browser.wait_for_text("must be a whole number").await;
     browser.assert_fits("i02-answer").await;
     browser.write("#answer [name='value.Reduce.cents']", "3000").await;
     browser.click("#answer button").await;

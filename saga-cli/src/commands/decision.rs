@@ -85,7 +85,7 @@ pub(super) async fn consequences(
 pub(super) async fn cancelled(operator: &Operator, run: RunId) -> Result<Option<&'static str>, Exit> {
     let row = operator.client().store().run(run).await?;
     let is_cancelled = row.is_some_and(|row| row.cancel_requested && !row.state.is_terminal());
-    Ok(is_cancelled.then_some("Somebody cancelled this run: whatever is there after the decision will be undone."))
+    Ok(is_cancelled.then_some("Somebody cancelled this run: any effect that exists after the decision will be undone."))
 }
 
 #[derive(Serialize)]

@@ -20,7 +20,7 @@ pub(super) async fn perform(arguments: &Arguments, command: &OutboxCommand, scre
             screen.list(&rows, &names, "no undelivered messages", |row| {
                 let state = match (row.dead_since, row.holds_key) {
                     (None, _) => "a relay tries again".to_owned(),
-                    (Some(at), true) => format!("dead for {}, and its key waits", age(now, at)),
+                    (Some(at), true) => format!("dead for {}; blocks later messages with its key", age(now, at)),
                     (Some(at), false) => format!("dead for {}", age(now, at)),
                 };
                 let (topic, key) = (screen.cell(&row.topic, 40), screen.cell(&row.key, 40));

@@ -37,7 +37,7 @@ pub(super) async fn perform(arguments: &Arguments, command: &ScheduleCommand, sc
         ScheduleAction::RunNow => (format!("start one run of the schedule {name}"), Confirm::No),
         ScheduleAction::Delete => (format!("delete the schedule {name} and its backlog"), Confirm::Yes),
         _ if request.refusal().is_some() => (format!("backfill the schedule {name}"), Confirm::Yes),
-        _ => (format!("backfill {times} times of the schedule {name}, except those that have a run"), Confirm::Yes),
+        _ => (format!("backfill {times} occurrences of the schedule {name}, except those with a run"), Confirm::Yes),
     };
     (request.intent, request.confirm) = (intent.into(), confirm);
     request.run(screen).await

@@ -66,7 +66,7 @@ async fn check_validation(store: Arc<dyn Store>, url: String, folder: &Path) {
         for (input, fragment) in [
             (r#"{"rec":1}"#, "`record` is missing. An input of this saga looks like {\"record\":{\"id\":\"...\"}}"),
             (r#"{"record":{"note":"x"}}"#, "`record.id` is missing"),
-            (r#"{"record":{"id":1}}"#, "`record.id` has to be a text in quotes"),
+            (r#"{"record":{"id":1}}"#, "`record.id` must be a quoted string"),
         ] {
             for more in [&[][..], &["--dry-run"]] {
                 let (code, _, stderr) = again(input, more);
@@ -95,7 +95,7 @@ async fn check_validation(store: Arc<dyn Store>, url: String, folder: &Path) {
         };
         let (code, _, stderr) = resolve("17");
         assert!(
-            code == 3 && stderr.contains("the result of `register` has to be a text in quotes, such as `\"...\"`"),
+            code == 3 && stderr.contains("the result of `register` must be a quoted string, such as `\"...\"`"),
             "{stderr}"
         );
         assert_eq!(resolve("R-r03").0, 2);
@@ -104,7 +104,7 @@ async fn check_validation(store: Arc<dyn Store>, url: String, folder: &Path) {
         assert_eq!((&shown["proposed"], &shown["result"]["example"]), (&Value::Null, &Value::from("\"...\"")));
         assert_eq!(shown["notes"][0]["deed"]["why"], "they call back");
         let (_, shown, _) = saga.run(&["review", "show", "r0"]);
-        for fragment in ["they call back", "Retries the step under the same key", "must be a text in quotes"] {
+        for fragment in ["they call back", "Retries the step under the same key", "must be a quoted string"] {
             assert!(shown.contains(fragment), "{fragment}: {shown}");
         }
         // A refused action needs no confirmation.

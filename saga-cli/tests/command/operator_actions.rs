@@ -20,9 +20,9 @@ async fn an_answer_is_validated_and_recorded_with_actor_and_reason() {
         &["asks        May the goods", "`saga run answer`", "--field Hold.days=..", "For how long."],
     );
     for (flags, code, fragment) in [
-        ("--yes", 2, "the value is empty, and has to be one of Ship, Hold"),
-        ("--value Maybe --field Hold.days=1", 2, "the value has to be one of Ship, Hold"),
-        ("--field Hold.days=300", 2, "`Hold.days` has to be a whole number from 0 to 255"),
+        ("--yes", 2, "the value is empty, but must be one of Ship, Hold"),
+        ("--value Maybe --field Hold.days=1", 2, "the value must be one of Ship, Hold"),
+        ("--field Hold.days=300", 2, "`Hold.days` must be a whole number from 0 to 255"),
         ("--field Hold.days=1 --field Hold.nose=x", 2, "the field `Hold.nose` is not part of this value"),
         ("--value Ship --field Hold.days=1", 2, "the field `Hold.days` is not part of this value"),
         ("--field Hold.days=1 --field Hold.days=2", 2, "given twice"),
@@ -63,7 +63,7 @@ async fn a_terminal_prompts_for_each_field_and_repeats_after_mistakes() {
         (output.status.code().unwrap(), String::from_utf8(output.stdout).unwrap())
     };
     let (code, output) = run_in_terminal("run start sale --key a", "Ida\n12,50\n1250\nby phone\nyes\n");
-    assert!(code == 0 && output.contains("This has to be a whole number"), "{output}");
+    assert!(code == 0 && output.contains("This must be a whole number"), "{output}");
     wait_until!(shop.open_reviews().await == 1);
 
     for keys in ["2\n", "1\nfine\nno\n"] {
@@ -71,8 +71,7 @@ async fn a_terminal_prompts_for_each_field_and_repeats_after_mistakes() {
         assert!(code == 3 && output.contains("so nothing was done"), "{output}");
     }
     let (code, output) = run_in_terminal("run answer a", "3\nhold\n\n7\n\nunpaid\nyes\n");
-    for fragment in
-        ["May the goods go out?", "2  Hold  Keep them.", "This has to be one of Ship, Hold", "For how long."]
+    for fragment in ["May the goods go out?", "2  Hold  Keep them.", "This must be one of Ship, Hold", "For how long."]
     {
         assert!(code == 0 && output.contains(fragment), "{fragment}: {output}");
     }

@@ -15,7 +15,7 @@ async fn a_schedule_is_listed_paused_backfilled_and_deleted() {
     for (line, code, fragment, count) in [
         ("schedule list", 0, "T02:30:00+09:00", 5),
         ("schedule list --after night", 0, "no schedules", 1),
-        ("schedule show day", 3, "there is none with this name", 1),
+        ("schedule show day", 3, "there is no schedule with this name", 1),
         ("schedule pause night", 3, "say why", 1),
         ("schedule pause night --reason x --role operator", 3, "takes the role admin", 1),
         ("schedule pause night --reason stocktaking", 0, "done", 1),
@@ -24,7 +24,7 @@ async fn a_schedule_is_listed_paused_backfilled_and_deleted() {
         ("schedule backfill night --reason x --from 2020-03-01 --to 2020-03-03", 2, "backfill 3 times", 1),
         ("schedule backfill night --reason x --from 2020-03-01 --to 2020-03-03 --yes", 0, "done", 1),
         ("schedule delete night --reason x --dry-run", 0, "This would delete", 1),
-        ("schedule show night", 0, "paused by anna: stocktaking; 4 times wait", 1),
+        ("schedule show night", 0, "paused by anna: stocktaking; 4 occurrences wait", 1),
         ("schedule resume night --reason x", 0, "done", 1),
         ("schedule show night --output json", 0, r#""paused":null"#, 1),
         ("schedule delete night --reason x --yes", 0, "done", 1),

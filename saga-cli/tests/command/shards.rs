@@ -108,7 +108,7 @@ async fn reviews_batches_pauses_and_purges_reach_every_shard() {
             && two.stores.of("").paused().await.unwrap().len() == 1
     );
     two.json("--shard one definition resume order --version 1 --reason x --yes");
-    assert!(two.run("store check").1.contains("shard `one`: order v1 runs here and is paused on another shard"));
+    assert!(two.run("store check").1.contains("shard `one`: order v1 runs here but is paused on another shard"));
     two.json("definition resume order --version 1 --reason x --yes");
     assert_eq!(view.paused().await.unwrap(), []);
 

@@ -330,7 +330,7 @@ async fn batch_page(context: &RequestContext, batch: Uuid, form_error: Option<Fo
                         form method="post" action=(to("resume")) { (components::form_key()) button.grave type="submit" { "Resume with the remaining " (left) " runs" } }
                     }
                 }
-                @if !is_running_here(context, &row) { p.hint { "This server does not work on it. If no other server does, resume the batch: no run is handled twice." } }
+                @if !is_running_here(context, &row) { p.hint { "The batch is unfinished. This server does not work on it. If no other server does, resume it: no run is handled twice." } }
             }
         }
         section #refused data-live { @if let Some(results) = results { (results) } }

@@ -110,12 +110,12 @@ fn proposal(forms: &ReviewForms<'_>, proposed: &Proposed) -> Markup {
 
 /// Explains why this person cannot approve a proposal.
 pub(crate) fn approval_refusal(refusal: &Refusal) -> Markup {
-    html! { p.hint { "A second person must agree. " @if *refusal == Refusal::OwnProposal { "This proposal is yours." } @else { (refusal) } } }
+    html! { p.hint { "A second person must approve. " @if *refusal == Refusal::OwnProposal { "This proposal is yours." } @else { (refusal) } } }
 }
 
 fn decision_form(forms: &ReviewForms<'_>, offer: &Offer) -> Markup {
     let DecisionText { label: name, description, .. } = text::decision(forms.review, offer.action, forms.cancelled);
-    let approval_hint = if offer.two_people { " A second person must agree." } else { "" };
+    let approval_hint = if offer.two_people { " A second person must approve." } else { "" };
     if let Some(reason) = &offer.refused {
         return components::disabled_action(name, reason);
     }
@@ -166,7 +166,7 @@ fn answer_form(forms: &ReviewForms<'_>, offer: &Offer, form: &Form) -> Markup {
             input type="hidden" name="seen" value=(forms.review.length);
             (value_form::controls(form, submitted))
             (components::reason_field("Reason (recorded with your name)", true, submitted.and_then(|submitted| submitted.get("why"))))
-            @if offer.two_people { p.hint { "A second person must agree." } }
+            @if offer.two_people { p.hint { "A second person must approve." } }
             button type="submit" { @if offer.two_people { "Propose this answer" } @else { "Send the answer" } }
         }
     };

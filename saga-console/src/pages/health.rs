@@ -63,7 +63,7 @@ async fn page(context: &RequestContext, form_error: Option<FormError>) -> PageRe
         section #figures data-live {
             div.figures {
                 (figure("workers", health.workers, health.workers == 0, "alive and claiming runs"))
-                (figure("without a worker", health.without_worker, health.without_worker > 0, "open runs whose code no worker has"))
+                (figure("without a worker", health.without_worker, health.without_worker > 0, "open runs whose saga no worker has registered"))
                 (figure("quarantined", health.quarantined, health.quarantined > 0, "runs that no worker can continue"))
                 (figure("reviews", health.open_reviews, false, "open, waiting for a person"))
                 (figure("due", health.due, health.due > 0 && health.workers == 0, "runs waiting for a free worker"))

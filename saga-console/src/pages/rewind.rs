@@ -100,7 +100,7 @@ fn preview_form(
                 Some(refusal) if preview.two_people => (approval_refusal(refusal)),
                 Some(refusal) => p.hint { (refusal) }
                 None => {
-                    @if preview.two_people { p.hint { "A second person must agree." } }
+                    @if preview.two_people { p.hint { "A second person must approve." } }
                     (components::form_key())
                     input type="hidden" name="to" value=(preview.to.0);
                     input type="hidden" name="seen" value=(preview.calls);

@@ -82,7 +82,7 @@ pub(crate) fn other_key_forms(run: RunId, step: &StepPage) -> Markup {
     html! {
         @if short != step.key {
             details {
-                summary { small { "other forms of the key" } }
+                summary { small { "other key formats" } }
                 div { span { "short " } code.break { (short) } }
                 div { span { "UUID " } code.break { (uuid) } }
             }

@@ -270,7 +270,7 @@ fn an_undo_that_undoes_nothing_is_found() {
 fn an_undo_that_reverts_its_own_key_is_found_and_located() {
     assert_finds(
         || explorer(undo_of_its_own_key::order),
-        "name the effect by `cx.effect_key()`\n  --> saga-core/tests/simulate/broken.rs:",
+        "use `cx.effect_key()` to identify the effect\n  --> saga-core/tests/simulate/broken.rs:",
     );
 }
 
@@ -281,7 +281,7 @@ fn two_requests_in_one_step_are_found() {
 
 #[test]
 fn a_lookup_that_may_lag_needs_a_settle_window() {
-    assert_finds(|| explorer(no_settle_window::order), "say for how long: `settle = \"..\"`");
+    assert_finds(|| explorer(no_settle_window::order), "declare the maximum lag with `settle = \"..\"`");
 }
 
 #[test]
@@ -291,7 +291,10 @@ fn an_undo_that_works_only_once_is_found() {
 
 #[test]
 fn a_step_that_refuses_its_own_request_is_found() {
-    assert_finds(|| explorer(refuses_its_own_request::order), "act (0) refuses what it has done itself (refused)");
+    assert_finds(
+        || explorer(refuses_its_own_request::order),
+        "act (0) returned a `refused` error on a retry, although its earlier attempt took effect (refused)",
+    );
 }
 
 #[test]
@@ -371,7 +374,7 @@ pub async fn numbered(cx: &mut Saga) -> Result<f64, StepError<RemoteError>> {
 #[test]
 fn a_nondeterministic_body_is_found() {
     let found = explorer(numbered).run().expect_err("the step gets a different input on each replay");
-    assert!(found.fault.contains("its body did something else when it ran again: at call 0"), "{found}");
+    assert!(found.fault.contains("its body behaved differently on replay: at call 0"), "{found}");
 }
 
 /// serde cannot serialize an internally tagged variant that wraps a string.
@@ -422,7 +425,8 @@ pub async fn choice(cx: &mut Saga) -> Result<usize, StepError<RemoteError>> {
 fn a_skipped_field_is_reported_by_name() {
     assert_finds(
         || explorer(choice),
-        "it has no field `extras`: write it, without `skip_serializing` and under the name by which it is read",
+        "it has no field `extras`: remove `skip_serializing`, and serialize and deserialize the field under the same \
+         name",
     );
 }
 
@@ -492,7 +496,7 @@ fn an_output_that_does_not_round_trip_is_found() {
     explorer(|| division(2)).run().unwrap_or_else(|found| panic!("{found}"));
     assert_finds(
         || explorer(|| division(0)),
-        "divide (0) can never complete: the step answered, but its output cannot be read back",
+        "divide (0) can never complete: the step returned, but its output cannot be read back",
     );
 }
 

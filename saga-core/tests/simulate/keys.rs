@@ -55,6 +55,6 @@ fn a_check_or_undo_with_a_different_key_form_is_reported() {
         [([Short, Long, Short], "the check"), ([Short, Short, Uuid], "the undo"), ([Long, Long, Short], "the undo")]
     {
         let fault = explore_with(forms).run().unwrap_err().fault;
-        assert!(fault.starts_with(culprit) && fault.contains("another form"), "{fault}");
+        assert!(fault.starts_with(culprit) && fault.contains("the same key format"), "{fault}");
     }
 }

@@ -95,7 +95,7 @@ pub async fn waits_for_approval(cx: &mut Saga) -> Result<u64, ApprovalError> {
 fn an_unbounded_signal_is_reported_and_can_be_bounded() {
     let exploration = || explore(waits_for_approval).signal(Decision(true)).signal(Decision(false));
     let found = exploration().run().expect_err("the signal can arrive without limit");
-    assert!(found.fault.starts_with("`Decision`, message 2, may come any number of times"), "{found}");
+    assert!(found.fault.starts_with("`Decision`, message 2, may arrive any number of times"), "{found}");
     let summary = exploration().times(3).faults(0).prove();
     assert_eq!(summary.ends.values().sum::<usize>(), summary.schedules);
     assert!(summary.schedules >= 4, "{summary}");
@@ -133,7 +133,7 @@ fn a_failed_custom_check_reports_the_shortest_schedule() {
 }
 
 #[test]
-#[should_panic(expected = "the saga waits for `Decision`, and this test never sends one")]
+#[should_panic(expected = "the saga waits for `Decision`, but this test never sends one")]
 fn prove_fails_if_an_awaited_signal_is_never_sent() {
     explore(approval).environment(World::clone).prove();
 }

@@ -31,7 +31,7 @@ fn an_input_that_changes_between_transaction_retries_is_found() {
     let count = AtomicU32::new(0);
     let changing = explore(move || numbered(count.fetch_add(1, Ordering::Relaxed))).environment(World::clone);
     let found = changing.in_a_transaction().faults(1).run().unwrap_err().to_string();
-    assert!(found.contains("cannot repeat its start") && found.contains("another input"), "{found}");
+    assert!(found.contains("cannot retry its start") && found.contains("another input"), "{found}");
 }
 
 #[test]

@@ -48,8 +48,10 @@ impl<T> Copy for Made<'_, T> {}
 /// A type that an undo may take as its context.
 #[diagnostic::on_unimplemented(
     message = "an undo cannot take `{Self}` as its context",
-    label = "this undo has another context",
-    note = "an undo is a plain `async fn`, not a step: write `async fn undo(cx: &UndoCx<{E}>, ..)`, with what the step takes, and then `made: Made<'_, Output>`; an undo and its step work in the same environment, so if it needs more, let both take the engine's whole one"
+    label = "this undo has the wrong context type",
+    note = "an undo is a plain `async fn`, not a step: write `async fn undo(cx: &UndoCx<{E}>, ..)`, with the step's \
+         parameters, and then `made: Made<'_, Output>`; an undo and its step share one environment, so if either \
+         needs more, let both take the engine's whole environment"
 )]
 pub trait UndoContext<'a, E> {
     /// Converts the attempt's context to this type.
@@ -71,8 +73,10 @@ impl<'a, E> UndoContext<'a, E> for &'a UndoCx<E> {
 /// A type that a check may take as its context.
 #[diagnostic::on_unimplemented(
     message = "a check cannot take `{Self}` as its context",
-    label = "this check is no plain function with the context of its step",
-    note = "a check is a plain `async fn`, not a step: write `async fn find(cx: &StepCx<{E}>, ..) -> Result<Found<Output>, Error>`, with what the step takes; a check and its step work in the same environment, so if it needs more, let both take the engine's whole one"
+    label = "this check is not a plain function with the context of its step",
+    note = "a check is a plain `async fn`, not a step: write `async fn find(cx: &StepCx<{E}>, ..) -> \
+         Result<Found<Output>, Error>`, with the step's parameters; a check and its step share one environment, so if \
+         either needs more, let both take the engine's whole environment"
 )]
 pub trait CheckContext<'a, E> {
     /// Converts the attempt's context to this type.
@@ -221,14 +225,14 @@ impl<E> UndoCx<E> {
         &self.attempt.key
     }
 
-    /// Returns [`UndoCx::effect_key`] in another form. Use the form in which the step sent it.
+    /// Returns [`UndoCx::effect_key`] in another key format. Use the format in which the step sent it.
     ///
     /// The key of an adopted effect is returned unchanged.
     pub fn effect_key_in(&self, form: KeyForm) -> String {
         self.attempt.effect_target().key_in(&self.attempt.effect_key, form)
     }
 
-    /// Returns [`UndoCx::undo_key`] in another form, for a service that does not accept the default form.
+    /// Returns [`UndoCx::undo_key`] in another key format, for a service that does not accept the default.
     pub fn undo_key_in(&self, form: KeyForm) -> String {
         self.attempt.target().key_in(&self.attempt.key, form)
     }
@@ -306,7 +310,7 @@ impl<E> StepCx<E> {
         &self.undo.attempt.effect_key
     }
 
-    /// Returns [`StepCx::key`] in another form, for a service that does not accept the default form.
+    /// Returns [`StepCx::key`] in another key format, for a service that does not accept the default.
     ///
     /// Use this instead of truncating or hashing the key yourself. The result is distinct for every call and undo, and
     /// provider reports, reconciliation and search all recognize it. The key of an adopted effect is returned
@@ -315,7 +319,7 @@ impl<E> StepCx<E> {
         self.undo.undo_key_in(form)
     }
 
-    /// Returns [`StepCx::effect_key`] in another form. Use the form in which the step sent it.
+    /// Returns [`StepCx::effect_key`] in another key format. Use the format in which the step sent it.
     pub fn effect_key_in(&self, form: KeyForm) -> String {
         self.undo.effect_key_in(form)
     }

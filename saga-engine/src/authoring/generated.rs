@@ -65,7 +65,7 @@ by_number_of_inputs! {
 
 /// Extracts the two types of a `Result`, even through a type alias.
 #[diagnostic::on_unimplemented(
-    message = "`{Self}` is no `Result`: write `-> Result<Output, Error>`",
+    message = "`{Self}` is not a `Result`: write `-> Result<Output, Error>`",
     label = "says how it ends"
 )]
 pub trait Ended {

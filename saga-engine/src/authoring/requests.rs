@@ -11,7 +11,7 @@ use std::marker::PhantomData;
 
 /// A signal that gets an answer. Derive it with the signal: `#[signal(answer = Quote)]`.
 #[diagnostic::on_unimplemented(
-    message = "`{Self}` does not say what it is answered with",
+    message = "`{Self}` does not declare an answer type",
     label = "add `#[signal(answer = YourAnswer)]` to it"
 )]
 pub trait Request: Signal {
@@ -40,7 +40,7 @@ impl<S: Answers<M>, M: Request> AskedOf<S> for M {}
 pub trait Shows<State>: SagaType {}
 
 /// The obligation to answer one request. Pass it to [`answer_request`](crate::authoring::answer_request()).
-#[must_use = "somebody waits for the answer: pass this to `answer_request`"]
+#[must_use = "a caller is waiting for the answer: pass this to `answer_request`"]
 #[derive(Debug)]
 pub struct Reply<M> {
     request: CallNumber,

@@ -37,7 +37,7 @@ pub struct SignalForm {
     pub ask: Option<&'static str>,
     /// The interval between reminders.
     pub remind: Option<Duration>,
-    /// Whether a second person has to agree.
+    /// Whether a second person must approve.
     pub two_people: bool,
     /// The field that waits match on.
     pub matching: Option<&'static str>,
@@ -55,7 +55,7 @@ impl SignalForm {
 ///
 /// Derive it with the signal: `#[signal(matching = approver)]`.
 #[diagnostic::on_unimplemented(
-    message = "`{Self}` does not say by which field a wait can choose",
+    message = "`{Self}` does not declare a field for a wait to match on",
     label = "add `#[signal(matching = field)]` to it, with one of its fields"
 )]
 pub trait Matching: Signal {

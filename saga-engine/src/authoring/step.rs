@@ -19,7 +19,7 @@ use std::pin::Pin;
 #[diagnostic::on_unimplemented(
     message = "`{Self}` is not a step",
     label = "declare it with `#[step(..)]`",
-    note = "a saga leaves no evidence: where `{Self}` is one, take what the child gives, its output"
+    note = "a saga leaves no evidence: if `{Self}` is a saga, take the child's output instead"
 )]
 pub trait Step: Sized + 'static {
     /// The compact encoding of the contract.
@@ -147,10 +147,10 @@ pub(crate) fn unrecordable(error: &PayloadError) -> Outcome {
         // The usual cause is an infinite number or a NaN, which JSON cannot represent.
         PayloadError::Decode { .. } => {
             let has_other_cause = ["field `", "variant"].iter().any(|word| error.to_string().contains(word));
-            let hint = if has_other_cause { "" } else { ", as an infinite number or a NaN cannot" };
-            format!("the step answered, but its output cannot be read back{hint}: {error}")
+            let hint = if has_other_cause { "" } else { " (JSON has no infinity or NaN)" };
+            format!("the step returned, but its output cannot be read back{hint}: {error}")
         }
-        _ => format!("the step answered, but {error}"),
+        _ => format!("the step returned, but {error}"),
     };
     Outcome::Failed(FailureReport::internal(Class::Unknown, UNRECORDABLE, message), None)
 }

@@ -62,7 +62,7 @@ where
         // A timeout here counts as a failure of the store, not of the step.
         let begun = tokio::time::timeout(cx.time_left(), cx.env().begin_for_a_step(cx.time_left())).await;
         let timed_out =
-            |_| Err(StoreError::Unavailable("it began no transaction in the time that the step has".to_owned()));
+            |_| Err(StoreError::Unavailable("no transaction could be started within the step's timeout".to_owned()));
         let transaction = begun.unwrap_or_else(timed_out).map_err(NoTransaction::Store)?;
         let (store, rollback_store) = (cx.env().clone(), cx.env().clone());
         let finish: Finish<T> =
@@ -84,7 +84,7 @@ fn adapt_transactional_step<'a, S: Step, T: Send + 'static>(
             Ok((open, Ok(output))) => match Payload::round_tripped(&output) {
                 Ok(output) => Ok(with_commit(open, Outcome::Done(output))),
                 Err(error) => {
-                    let message = format!("the step answered, but {error}");
+                    let message = format!("the step returned, but {error}");
                     Ok(Outcome::Failed(FailureReport::internal(Class::Refused, UNRECORDABLE, message), None).into())
                 }
             },

@@ -36,7 +36,7 @@ impl Client {
 }
 
 /// A lookup of a run by its key, returned by [`Client::find`]. It does nothing until it is awaited.
-#[must_use = "nothing is looked for until this is awaited"]
+#[must_use = "this does nothing until it is awaited"]
 pub struct FindRun<'a, S> {
     pub(crate) client: &'a Client,
     pub(crate) tenant: &'a str,

@@ -13,7 +13,7 @@ use saga_model::definition::Definition;
 use saga_store::RunRow;
 
 /// The result of [`Handle::outcome_or_review`].
-#[must_use = "a run that needs a person does not go on by itself"]
+#[must_use = "a run that needs a person does not continue by itself"]
 #[derive(Debug, Clone, PartialEq)]
 pub enum OutcomeOrReview<T, E> {
     /// The run has ended.

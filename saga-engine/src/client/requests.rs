@@ -172,7 +172,7 @@ impl RequestTracker {
             if is_last {
                 let is_lost = was_taken && self.received.is_none();
                 let lost =
-                    is_lost.then_some(RequestResult::Unanswered("the turn that received it has ended, and is removed"));
+                    is_lost.then_some(RequestResult::Unanswered("the turn that received it has ended and was removed"));
                 let answered = self.answer.take().map(|(_, answer)| RequestResult::Answered(answer));
                 return Ok(answered.or(self.end.take()).or(lost));
             }

@@ -63,10 +63,10 @@ pub(crate) fn validate(
     let Some(signals) = signals else { return Ok(()) };
     let DefinitionRow { saga, version, .. } = definition;
     let why = match signals.get(signal) {
-        None => format!("the run is of `{saga}` version {version}, which does not wait for it"),
+        None => format!("the run uses `{saga}` version {version}, which does not wait for this signal"),
         Some(shape) => {
             let Some(reason) = payload.plain().ok().and_then(|json| shape.refusal(json, "it")) else { return Ok(()) };
-            format!("{reason}. The workers were built with another version of the signal's type than this program")
+            format!("{reason}. The workers and this program were built with different versions of the signal's type")
         }
     };
     Err(ClientError::Signal { signal: signal.to_owned(), why })

@@ -139,9 +139,10 @@ fn external_reason(row: &RunRow, context: Option<&StatusContext>) -> Option<Stri
     }
     Some(match &row.worker {
         Some(worker) => format!("its worker {worker} is gone; another one takes over"),
-        None if row.tenant.is_empty() => "is due, and no worker has taken it up yet".to_owned(),
+        None if row.tenant.is_empty() => "is due, but no worker has claimed it yet".to_owned(),
         None => format!(
-            "is due, and no worker has taken it up yet: none has room, or {} has as many runs under way as it may",
+            "is due, but no worker has claimed it yet: all workers are busy, or the tenant {} has as many runs under \
+             way as it may",
             row.tenant
         ),
     })
@@ -165,7 +166,7 @@ impl fmt::Display for Status {
             write!(f, " (until {until})")?;
         }
         if self.unconsumed_signals > 0 && self.state.is_terminal() {
-            write!(f, "; {} signals were never taken up", self.unconsumed_signals)?;
+            write!(f, "; {} signals were never consumed", self.unconsumed_signals)?;
         }
         Ok(())
     }

@@ -47,7 +47,7 @@ impl Origin {
 }
 
 /// The result of a request to cancel a run.
-#[must_use = "a run past its pivot is not cancelled: look at the answer"]
+#[must_use = "a run past its pivot is not cancelled: check the result"]
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum CancelAnswer {
     /// The run will stop and undo its effects. It can no longer complete.
@@ -310,8 +310,8 @@ impl UntypedHandle {
         let Some(ids) = client.store.deduplication() else { return Ok(Some(run)) };
         if client.is_about_to_be_rewound(run, number).await? {
             return Err(Refused::Rejected(format!(
-                "run {run} has received the message with the ID `{once}`, and an accepted rewind is about to take it \
-                 back: send it again when a worker has begun the rewind"
+                "run {run} has received the message with the ID `{once}`, but an accepted rewind is about to discard \
+                 it: send it again when a worker has begun the rewind"
             ))
             .into());
         }

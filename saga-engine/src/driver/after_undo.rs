@@ -22,7 +22,7 @@ impl RunDriver {
             shared.encoding.encode("its input", &mut inputs)?;
             Ok(Entry::Detached { call: None, saga: next.saga.to_owned(), run: RunId(shared.random.uuid()), inputs })
         };
-        let cause = |error| format!("all is undone, but the saga of `after_undo` cannot start: {error}");
+        let cause = |error| format!("all effects are undone, but the `after_undo` saga cannot start: {error}");
         entries.insert(0, entry().map_err(|error| Stop::Broken(Reason::JournalBroken, cause(error)))?);
         Ok(())
     }

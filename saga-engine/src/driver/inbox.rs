@@ -43,7 +43,7 @@ impl Inbox {
                 Command::Signal { name: signal, payload } if signal == name => {
                     let Err(error) = reads.0(payload) else { return true };
                     metrics::counter!("saga_signals_skipped_total", "signal" => *name).increment(1);
-                    warn!(%run, signal = name, number = item.number, %error, "skipped a signal that the saga cannot read: send it again in the right form");
+                    warn!(%run, signal = name, number = item.number, %error, "skipped a signal that the saga cannot deserialize: send it again with the expected type");
                     false
                 }
                 _ => true,

@@ -195,7 +195,7 @@ impl RunDriver {
                     return false;
                 }
                 Stop::Store(error) => {
-                    warn!(run = %self.id(), %error, "the store does not answer: the worker leaves the run, and gives its lease back or lets it end");
+                    warn!(run = %self.id(), %error, "the store does not answer: the worker stops the run, and releases its lease or lets it expire");
                     return false;
                 }
             };
@@ -394,7 +394,7 @@ impl RunDriver {
             terminal::print_review(owner, self.id(), &format!("{}, {:?}", reason.name(), last.message));
         }
         if self.run.length == JOURNAL_NOTICE {
-            warn!(run = %self.id(), saga = self.run.saga, limit = JOURNAL_LIMIT, "a quarter of the journal is used: a saga without an end has to call `again`");
+            warn!(run = %self.id(), saga = self.run.saga, limit = JOURNAL_LIMIT, "a quarter of the journal is used: an endless saga must call `again`");
         }
         if self.run.length == JOURNAL_WARNING {
             metrics::counter!("saga_journals_nearly_full_total", "saga" => self.run.saga.clone()).increment(1);

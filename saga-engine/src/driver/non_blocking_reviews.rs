@@ -120,7 +120,7 @@ impl RunDriver {
         };
         match signal.reads.0(answer) {
             Ok(chosen) if wait == signal.name || WaitName::encode(signal.name, chosen.as_deref()) == wait => None,
-            Ok(_) => Some(format!("the run waits for {wait}, and the answer is for another one")),
+            Ok(_) => Some(format!("the run waits for {wait}, but the answer is for another wait")),
             Err(error) => Some(error.to_string()),
         }
     }

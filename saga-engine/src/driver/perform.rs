@@ -230,7 +230,7 @@ impl RunDriver {
             return self.record(shared, &ended, Outcome::Interrupted);
         }
         if let Outcome::Failed(report, _) = &failed {
-            warn!(run = %self.id(), call = call.0, error = report.message, "the store failed, and not the step: the worker makes the same attempt again");
+            warn!(run = %self.id(), call = call.0, error = report.message, "the store failed, not the step: the worker repeats the same attempt");
         }
         ended.spans.fail("store_failed");
         self.begin_one(shared, AttemptStart { call, phase, attempt }, failures)
@@ -284,7 +284,7 @@ impl RunDriver {
             Ok(written) => self.handle_append_result(shared, written),
             Err(error) if !self.lease.may_act() => Err(Stop::Store(error)),
             Err(error) => {
-                warn!(run = %self.id(), %error, "the store did not answer the commit of a step's transaction: the engine reads the journal to see whether it is there");
+                warn!(run = %self.id(), %error, "the store did not acknowledge the commit of a step's transaction: the engine reads the journal to see whether it committed");
                 Err(Stop::Reload(facts))
             }
         }

@@ -203,7 +203,7 @@ impl UntypedAdoption {
         self.known = self.known.and_then(|mut known| {
             limits::name("the key under which a step was sent", &key)?;
             if evidence.trim().is_empty() {
-                let message = format!("say how `{step}` is known: its evidence is empty");
+                let message = format!("the evidence is empty: say how the outcome of `{step}` is known");
                 return Err(Refused::Rejected(message).into());
             }
             known.push(StepEvidence { step, output: output?, key, evidence });
@@ -345,7 +345,7 @@ async fn await_replay(
         });
         if let Some((called, known)) = called.zip(known).find(|(called, known)| *called != known.step) {
             return Err(ClientError::Journal(format!(
-                "the saga calls `{called}` where the evidence is about `{}`: say what is known in the order of the calls",
+                "the saga calls `{called}` where the evidence is about `{}`: list the evidence in call order",
                 known.step
             )));
         }
@@ -358,7 +358,7 @@ async fn await_replay(
             _ => None,
         });
         if let Some(failed) = failed {
-            return Err(ClientError::Journal(format!("what is known does not fit the saga: {failed}")));
+            return Err(ClientError::Journal(format!("the evidence does not fit the saga: {failed}")));
         }
         let all = count(&|entry| matches!(entry, Entry::StepDone { .. })) == applied
             && count(&|entry| matches!(entry, Entry::StepIntended { .. })) >= known.len()

@@ -59,7 +59,7 @@ pub enum BuildError {
     },
     /// A registered saga starts a child whose saga is not registered.
     #[error(
-        "`{parent}` starts `{child}` v{version} as a child, and that saga is not registered: add `.saga::<{child}>()`"
+        "`{parent}` starts `{child}` v{version} as a child, but that saga is not registered: add `.saga::<{child}>()`"
     )]
     ChildMissing {
         /// The name of the registered saga.

@@ -36,7 +36,7 @@ impl<P: Send + Sync + 'static> Engine<P> {
     #[cfg(feature = "simulate")]
     #[doc(hidden)]
     pub async fn begin(&self, prepared: PreparedRun) -> Result<CreateResult, StoreError> {
-        let missing = || StoreError::Unavailable("this worker has no room, or does not know the saga".to_owned());
+        let missing = || StoreError::Unavailable("this worker is at capacity, or does not have the saga".to_owned());
         let registered = self.worker.shared.registry.get(&prepared.new.definition).cloned().ok_or_else(missing)?;
         let slot = self.worker.shared.slots.acquire_for_start().ok_or_else(missing)?;
         spawn_driver(&self.worker, prepared, registered, slot).await

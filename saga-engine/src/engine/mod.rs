@@ -71,7 +71,7 @@ impl<P: Send + Sync + 'static> Engine<P> {
         self.worker.shared.stop(Instant::now() + grace);
         let handed_over = drained(&self.worker.shared, Instant::now() + grace + Duration::from_secs(5)).await;
         if let Err(error) = self.worker.shared.store.leave(&self.worker.shared.worker).await {
-            warn!(%error, "the worker could not sign off from the store: other workers take over when its leases end");
+            warn!(%error, "the worker could not deregister from the store: other workers take over when its leases expire");
         }
         self.abort_loops();
         crate::worker::release_shares(&self.worker.shared).await;

@@ -159,5 +159,5 @@ pub fn catch_async_panic<F: Future + Unpin>(mut future: F) -> impl Future<Output
 
 fn panic_message(panic: &(dyn std::any::Any + Send)) -> String {
     let text = panic.downcast_ref::<&str>().copied().or_else(|| panic.downcast_ref::<String>().map(String::as_str));
-    cut(text.unwrap_or("a panic without words"))
+    cut(text.unwrap_or("a panic without a message"))
 }

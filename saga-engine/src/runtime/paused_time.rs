@@ -69,7 +69,8 @@ impl ClockMonitor {
         }
         if !std::mem::replace(&mut self.has_warned, true) {
             warn!(
-                "the time of this tokio runtime is paused, and the store's clock is not, so that waits end no sooner: give a memory store a `VirtualClock`"
+                "the time of this tokio runtime is paused, but the store's clock is not, so waits still take real \
+                 time: give a memory store a `VirtualClock`"
             );
         }
         // The runtime does not skip time while a blocking task runs.

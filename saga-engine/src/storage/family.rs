@@ -22,7 +22,7 @@ pub(crate) fn related_write(
 ) -> Result<RelatedWrite, String> {
     Ok(match effect {
         ChildEffect::Begin { child, key, saga, inputs, parent } => {
-            let definition = definition.child(&saga).ok_or_else(|| format!("`{saga}` is no child of this saga"))?;
+            let definition = definition.child(&saga).ok_or_else(|| format!("`{saga}` is not a child of this saga"))?;
             let names = RunNames { run: child, tenant: tenant.to_owned(), key };
             let prepared = prepare_run(definition, row_of(definition), names, &inputs, parent, encoding, Timestamp(0))?;
             let labels = labels_of(&prepared.new.definition);

@@ -95,7 +95,7 @@ async fn commit(store: &dyn Store, writes: Vec<Write>, replies: Vec<oneshot::Sen
     if let Err(error) = &results {
         warn!(%error, writes = replies.len(), "a commit failed");
     }
-    let missing_result = || StoreError::Unavailable("it failed before this write".to_owned());
+    let missing_result = || StoreError::Unavailable("the commit failed before this write".to_owned());
     for reply in replies {
         // The caller may no longer be waiting.
         let _ = reply.send(match &mut results {

@@ -75,7 +75,8 @@ impl StepPolls {
 
 fn message(poll: &Poll) -> String {
     format!(
-        "`{}` has blocked its thread for {} s: no time limit can end it, and nothing else runs there. Put what blocks into `tokio::task::spawn_blocking`",
+        "`{}` has blocked its thread for {} s: no timeout can interrupt it, and no other task can run on that thread. \
+         Move the blocking code into `tokio::task::spawn_blocking`",
         poll.step,
         poll.since.elapsed().as_secs()
     )

@@ -7,7 +7,7 @@ const COUNTERS: &[(&str, &str)] = &[
     ("saga_attempts_total", "Attempts of steps, checks and undos."),
     ("saga_blob_store_failures_total", "Attempts that failed because the blob store was unavailable or the wrong one."),
     ("saga_commits_total", "Commits to the store."),
-    ("saga_effects_reported_total", "Reports of effects by the other side."),
+    ("saga_effects_reported_total", "Reports of effects by remote services."),
     ("saga_journals_nearly_full_total", "Runs whose journal reached 80% of its limit."),
     ("saga_leases_lost_total", "Runs that this worker left because their lease had expired."),
     ("saga_notifications_total", "Attempts to notify the owner of a review."),

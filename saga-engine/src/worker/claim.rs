@@ -19,8 +19,8 @@ use tokio::time::Instant;
 /// The most runs in one claim.
 const MAX_CLAIM: usize = limits::LONGEST_BATCH as usize;
 
-/// After a claim that was kept small in favour of new runs, the worker pauses for this multiple of the claim's
-/// duration, to leave the store to those runs.
+/// A worker shrinks its claims to give newly started runs priority. After such a claim, it pauses for this multiple of
+/// the time that the claim took, to reduce load on the store.
 const PAUSE_FACTOR: u32 = 3;
 const MAX_PAUSE: Duration = Duration::from_millis(20);
 
@@ -141,7 +141,8 @@ const PREFIX_LEN: u32 = 64;
 
 /// Returns whether the run's previous worker was lost before the run made progress.
 fn is_stuck(row: &RunRow) -> bool {
-    // Creating a run counts as its first claim. That claim is no sign of trouble if the run reached its first step.
+    // Creating a run counts as its first claim. If only the creating worker was lost, and the run had reached its
+    // first step, the run made progress and is not stuck.
     let was_with_creator = row.fence == 2 && row.length > 1;
     row.claims > 1 && !was_with_creator
 }
@@ -204,11 +205,11 @@ async fn load(shared: &Shared, run: ClaimedRun) -> Option<(Box<RunDriver>, Lease
     slot.into_iter().for_each(|slot| lease.hold_slot(slot));
     let loaded = match (shared.registry.get(&row.definition).cloned(), cached) {
         (None, _) => {
-            let cause = format!("this worker does not have {} v{}", row.definition.saga, row.definition.version);
+            let cause = format!("this worker has not registered {} v{}", row.definition.saga, row.definition.version);
             Err((Reason::DefinitionMissing, cause))
         }
         _ if row.claims > CRASH_LIMIT => {
-            let cause = format!("claimed {} times without any progress: its workers are lost each time", row.claims);
+            let cause = format!("claimed {} times without any progress: the worker was lost each time", row.claims);
             Err((Reason::CrashLoop, cause))
         }
         (Some(registered), cached) => {
@@ -217,7 +218,7 @@ async fn load(shared: &Shared, run: ClaimedRun) -> Option<(Box<RunDriver>, Lease
                 None => RunDriver::load(shared, registered, &row, lease, prefix).await.map(Box::new),
             };
             if let Err(LoadError::Store(error)) = &loaded {
-                warn!(run = %row.run, %error, "could not read the run; the worker gives its lease back");
+                warn!(run = %row.run, %error, "could not read the run; releasing its lease");
                 return None;
             }
             loaded.map_err(|error| (Reason::JournalBroken, error.to_string()))

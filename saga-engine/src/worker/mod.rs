@@ -79,8 +79,7 @@ pub(super) async fn drive_run(worker: &Worker, driver: Box<RunDriver>, key: Stri
 /// Limits a lease request to the length of a lease. A later response would be worthless, and may never come.
 async fn with_lease_timeout<T>(shared: &Shared, request: StoreFuture<'_, T>) -> Result<T, StoreError> {
     let lease = shared.settings.lease;
-    let timed_out =
-        |_| Err(StoreError::Unavailable(format!("it did not answer within the length of a lease, {lease:?}")));
+    let timed_out = |_| Err(StoreError::Unavailable(format!("no response within the lease duration, {lease:?}")));
     tokio::time::timeout(lease, request).await.unwrap_or_else(timed_out)
 }
 

@@ -52,7 +52,7 @@ pub(crate) async fn renew_loop(shared: Arc<Shared>) {
                 shared.renews.store(false, Ordering::Release);
                 if warned.is_none_or(|warned| warned.elapsed() >= shared.settings.renew) {
                     warned = Some(Instant::now());
-                    warn!(%error, "could not renew the leases; the worker takes no more runs until it can");
+                    warn!(%error, "could not renew the leases; the worker claims no more runs until it can");
                 }
             }
         }
@@ -99,7 +99,7 @@ pub(crate) async fn read_paused(shared: &Shared) {
 
 async fn report_claims(shared: Arc<Shared>, claims: ClaimFigures) {
     if let Err(error) = shared.store.report(&shared.worker, claims).await {
-        debug!(%error, "could not store the worker's figures; the worker tries again");
+        debug!(%error, "could not store the worker's statistics; the worker tries again");
         shared.claims.report_failed();
     }
 }
@@ -110,7 +110,7 @@ async fn release_unheld(shared: Arc<Shared>, id: RunId, fence: u64) {
     let run = match codec::load(&*shared.store, &shared.encoding, id).await {
         Ok(run) => run,
         Err(LoadError::Store(error)) => {
-            return warn!(run = %id, %error, "could not give a lease back; the worker tries again");
+            return warn!(run = %id, %error, "could not release a lease; the worker tries again");
         }
         Err(broken) => return shared.quarantine(id, Some(fence), Reason::JournalBroken, broken.to_string()).await,
     };
@@ -129,8 +129,8 @@ async fn release_unheld(shared: Arc<Shared>, id: RunId, fence: u64) {
     match shared.writer.write(Write::Append(append)).await {
         Ok(Ok(_)) => shared.due.notify_one(),
         Ok(Err(refused)) => {
-            debug!(run = %id, %refused, "did not give a lease back: another worker has the run")
+            debug!(run = %id, %refused, "did not release a lease: another worker has the run")
         }
-        Err(error) => warn!(run = %id, %error, "could not give a lease back; the worker tries again"),
+        Err(error) => warn!(run = %id, %error, "could not release a lease; the worker tries again"),
     }
 }

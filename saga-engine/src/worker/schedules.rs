@@ -34,7 +34,7 @@ pub(crate) async fn schedule_loop(shared: Arc<Shared>) {
         if let Err(error) = &result
             && !is_failing
         {
-            warn!(%error, "could not start the runs of schedules; the worker goes on trying");
+            warn!(%error, "could not start the runs of schedules; the worker keeps trying");
         }
         is_failing = result.is_err();
         // Check again soon after a start, because the next occurrence in a backlog may be waiting for a short run.

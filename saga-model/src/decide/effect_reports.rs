@@ -127,7 +127,7 @@ pub fn judge_abandoned(report: &EffectReport, in_parent: Option<&StepState>) -> 
 
 /// Returns the message for the review that follows from [`judge_abandoned`].
 pub fn abandoned_report(step: &str, kind: Discrepancy, by: &str) -> FailureReport {
-    let state = if kind == Discrepancy::OnlyHere { "is not there" } else { "is there" };
+    let state = if kind == Discrepancy::OnlyHere { "does not exist" } else { "exists" };
     let message =
         format!("{by} reports that the effect of `{step}` {state}. It was in doubt when the run was abandoned");
     FailureReport::internal(Class::Unknown, kind.name(), message)
@@ -136,10 +136,10 @@ pub fn abandoned_report(step: &str, kind: Discrepancy, by: &str) -> FailureRepor
 /// Returns the message for the review of a contradiction.
 pub fn contradiction(step: &str, kind: Discrepancy, by: &str) -> FailureReport {
     let claim = match kind {
-        Discrepancy::OnlyThere => "is there, and the journal says that it is undone or never took place",
-        Discrepancy::OnlyHere => "is not there, and the journal says that it is",
+        Discrepancy::OnlyThere => "exists, but the journal records it as undone or not applied",
+        Discrepancy::OnlyHere => "does not exist, but the journal records it as applied",
         Discrepancy::AmountDiffers => {
-            "has another output, or comes from another attempt, than the journal says: it may be there twice"
+            "differs from the journal in its output or attempt: it may have been applied twice"
         }
     };
     FailureReport::internal(Class::Unknown, kind.name(), format!("{by} reports that the effect of `{step}` {claim}"))
@@ -166,7 +166,7 @@ pub(super) fn take_before_abandoning(at: &Situation<'_>, item: u64, report: Effe
     Some(vec![match applied {
         Some(_) => Entry::EffectReported { call, item, applied: true, by, contradicts: Some(Discrepancy::OnlyThere) },
         None => {
-            Entry::Dismissed { item, why: format!("{by} reports that call {call} failed, and the run is abandoned") }
+            Entry::Dismissed { item, why: format!("{by} reports that call {call} failed, but the run is abandoned") }
         }
     }])
 }
@@ -193,7 +193,7 @@ pub(super) fn take(at: &Situation<'_>, item: u64, mut report: EffectReport) -> O
         }
         Verdict::Inconclusive => {
             return dismissed(format!(
-                "{by} reports that `{}` failed, without a time that tells which of its {} attempts is meant",
+                "{by} reports that `{}` failed, but has no timestamp that identifies one of its {} attempts",
                 step.step, step.forward.started
             ));
         }

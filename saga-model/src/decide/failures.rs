@@ -13,8 +13,8 @@ pub(super) fn last_failure(step: &StepState) -> FailureReport {
 /// Returns the report for a step in doubt whose idempotency key may have expired.
 pub(super) fn key_expired(last: &FailureReport) -> FailureReport {
     let message = format!(
-        "the remote service may have forgotten the key of the request and would apply it again: check there whether \
-         it took effect ({})",
+        "the remote service may have forgotten the key of the request and would apply it again: check with that \
+         service whether the request took effect ({})",
         last.message
     );
     FailureReport::internal(Class::Unknown, "key_forgotten", message)
@@ -29,7 +29,8 @@ pub(super) fn crash_loop(at: &Situation<'_>, step: &StepState, phase: Phase) -> 
         Phase::Undo => "its undo",
     };
     let message = format!(
-        "{lost} times in a row a worker was lost while {subject} was running, between {} and {last}: does `{}` end the process?",
+        "{lost} times in a row a worker was lost while {subject} was running, between {} and {last}: does `{}` crash \
+         the process?",
         step.intended, step.step
     );
     FailureReport::internal(Class::Unknown, "worker_lost", message)

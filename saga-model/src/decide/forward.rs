@@ -49,7 +49,7 @@ pub(super) fn next(at: &Situation<'_>) -> Next {
         && (next.0 as usize) < at.run.calls.len()
         && !attempting
     {
-        return Next::Diverged(format!("the journal has call {next}, and the body returns before it"));
+        return Next::Diverged(format!("the journal has call {next}, but the body returns before making that call"));
     }
     let mut branches = Branches::default();
     for (call, step) in at.run.open_steps().filter(|(call, step)| step.running().is_none() && !at.run.has_lost(*call)) {

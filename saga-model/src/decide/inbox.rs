@@ -45,13 +45,15 @@ fn take_directive(at: &Situation<'_>, item: u64, directive: Option<Directive>) -
             }
         }
         Some(Directive::EndPauses { causes, by, from }) => match pauses::end(at.run, item, &causes, &by, from) {
-            ends if ends.is_empty() => dismissed(format!("{by} ended a pause that was over in this run")),
+            ends if ends.is_empty() => dismissed(format!("{by} ended a pause that had already ended in this run")),
             ends => return Some(ends),
         },
         Some(Directive::CancelPaused { by, reason }) => return Some(pauses::cancel(at.run, item, &by, &reason)),
         Some(Directive::Rewind { to, calls, by, why }) => {
             match rewind::refusal(at.run, to, &UndoRules::of(at.definition)).or_else(|| moved(calls)) {
-                Some(reason) => dismissed(format!("{by} asked to rewind to call {to}, and the run cannot: {reason}")),
+                Some(reason) => {
+                    dismissed(format!("{by} asked to rewind to call {to}, but the run cannot be rewound: {reason}"))
+                }
                 None => Entry::WentBack { call: CallNumber(calls), to, item, by, why },
             }
         }

@@ -100,7 +100,7 @@ pub(super) fn require_key(at: &Situation<'_>, next: Next) -> Next {
 fn starvation_review(at: &Situation<'_>, holder: RunId) -> Next {
     let reason = if at.run.phase == RunPhase::Forward { Reason::ForwardExhausted } else { Reason::UndoFailed };
     let message = format!(
-        "the run needs its `alone` key, which the endless saga of run {holder} keeps from turn to turn: end that saga, \
+        "the run needs its `alone` key, which the endless saga of run {holder} holds across turns: end that saga, \
          then retry"
     );
     at.review(None, reason, FailureReport::internal(Class::Transient, "key_held", message))

@@ -67,14 +67,18 @@ fn start_call(at: &Situation<'_>, request: &Request) -> Next {
                 return Next::Diverged(format!("the body calls `{name}`, which its definition does not have"));
             };
             if let Some(step) = at.run.undone_evidence(inputs.needs.iter().chain(&inputs.consumes)) {
-                let message =
-                    format!("`{name}` is given the result of `{}`, whose effect is undone or used up", step.step);
+                let message = format!(
+                    "`{name}` was passed the result of `{}`, but that effect has been undone, is being undone, or \
+                         was consumed by another step",
+                    step.step
+                );
                 let report = FailureReport::internal(Class::Unknown, "body_stuck", message);
                 return at.review(None, Reason::ForwardExhausted, report);
             }
             if contract.is_irreversible() && at.run.parent.is_some_and(|parent| parent.holds) && !at.run.released {
                 return Next::Diverged(format!(
-                    "`{name}` is irreversible, and the parent was compiled with a version of this saga that it can undo"
+                    "`{name}` is irreversible, but the parent was compiled against a version of this saga with no \
+                     irreversible step, and expects to be able to undo this child"
                 ));
             }
             let child = at.definition.child(name).map(|_| RunId(at.fresh));
@@ -89,7 +93,7 @@ fn start_call(at: &Situation<'_>, request: &Request) -> Next {
                 transactional: contract.is_transactional(),
                 child,
                 key: None,
-                // No worker attempts a child: this entry starts it.
+                // A child call records no worker, because it has no attempts: writing this entry starts the child run.
                 worker: if child.is_none() && !is_queued { at.worker_if_changed() } else { None },
             }];
             entries.extend(is_queued.then_some(Entry::StepQueued { call }));

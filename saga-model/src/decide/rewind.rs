@@ -51,7 +51,7 @@ pub fn refusal(run: &Run, to: CallNumber, rules: &UndoRules) -> Option<String> {
         }
         step.consumed_by
             .filter(|consumer| *consumer >= to)
-            .map(|_| format!("a later step without an undo has consumed an earlier effect, that of `{}`", step.step))
+            .map(|_| format!("a later step without an undo has consumed the earlier effect of `{}`", step.step))
     });
     changed.or_else(|| duplicated_effect(&after, to, rules))
 }
@@ -78,9 +78,9 @@ fn duplicated_effect(after: &Run, from: CallNumber, rules: &UndoRules) -> Option
                 Some(format!("its child `{name}` {lasting}, which nothing undoes and which would happen twice"))
             }
             _ if step.output().is_none() || step.undone.is_some() => None,
-            Some(_) => Some(format!("the effect of `{name}` cannot be undone, and would be there twice")),
+            Some(_) => Some(format!("the effect of `{name}` cannot be undone, so it would be duplicated")),
             None => rules.compensable.contains(name).then(|| {
-                format!("a step without an undo has consumed the effect of `{name}`, which would be there twice")
+                format!("a step without an undo has consumed the effect of `{name}`, which would be duplicated")
             }),
         }
     })

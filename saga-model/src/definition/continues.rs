@@ -49,8 +49,9 @@ impl Definition {
         );
         let Comparison::Incompatible(from, to) = self.compare(old) else { return };
         if self.has_name_clash_with(to) {
-            let rest = " is another function than in the earlier version, whose open runs may have its inputs and output \
-                        in their journals: call the same step in both versions, or give the new one another name";
+            let rest = " is not the same function as in the earlier version, whose open runs may have its inputs and \
+                        output in their journals: call the same step in both versions, or give the new one another \
+                        name";
             append_name(Text::of(&[]), to).and(&[rest]).report()
         }
         let text = append_name(Text::of(&["an open run of the earlier version could not continue: after "]), from);
@@ -83,7 +84,7 @@ impl Definition {
             let new = serving(definition).filter(|_| !node.kind.is_detached())?;
             let (before, after) = (definition.family(), new.family());
             if after.has_pivot && !before.has_pivot {
-                return Some((new, "has an irreversible step, and the parent counts on undoing its child"));
+                return Some((new, "has an irreversible step, and the parent must be able to undo its child"));
             }
             let outlives = after.lasting.is_some() && Layout::of(self).revoking_scope(self, index).is_some();
             outlives.then_some((new, "has an effect without an undo, and the parent's branch may lose a race"))

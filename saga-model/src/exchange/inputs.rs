@@ -19,7 +19,7 @@ pub enum EncodeError {
     #[error(transparent)]
     Whole(#[from] PayloadError),
     /// An input is the evidence of a step that completed in another run.
-    #[error("input `{name}` is evidence from run {other}: evidence holds only in the run that made it")]
+    #[error("input `{name}` is evidence from run {other}: evidence is valid only in the run that produced it")]
     ForeignEvidence {
         /// The name of the parameter.
         name: &'static str,
@@ -48,9 +48,7 @@ pub enum DecodeError {
     },
     /// A transactional step uses a different store than the engine, so its effect and its outcome cannot share a
     /// commit.
-    #[error(
-        "the step is transactional, and its environment holds another store than the engine has: build both from the same one"
-    )]
+    #[error("the step is transactional, but its environment holds another store than the engine: share one store")]
     OtherStore,
     /// An input is the evidence of a call that has not completed.
     #[error("journaled input `{name}` refers to call {call}, which has no recorded output")]

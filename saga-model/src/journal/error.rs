@@ -18,7 +18,7 @@ pub enum Broken {
         found: u64,
     },
     /// The journal's length differs from the length that the store recorded for the run.
-    #[error("the run counts {counted} entries, and its journal has {found}")]
+    #[error("the run counts {counted} entries, but its journal has {found}")]
     Miscounted {
         /// The recorded length.
         counted: u64,

@@ -16,7 +16,7 @@ use uuid::Uuid;
 /// The form in which an idempotency key is sent. In every form, each call and each undo has a key of its own, which
 /// is the same for all attempts and workers.
 ///
-/// The remote service treats two forms of a key as different keys. A step, its check and its undo must therefore use
+/// The remote service treats two formats of a key as different keys. A step, its check and its undo must therefore use
 /// the same form, and a step must not change its form while runs that have called it are open.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 #[non_exhaustive]

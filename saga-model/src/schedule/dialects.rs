@@ -11,16 +11,16 @@ pub(super) fn foreign_syntax(text: &str) -> Option<&'static str> {
     let fields: Vec<&str> = text.split_whitespace().collect();
     let mut entries = fields.iter().flat_map(|field| field.split(','));
     if text.starts_with("TZ=") || text.starts_with("CRON_TZ=") {
-        Some("the time zone is a separate argument: remove it from the text")
+        Some("the time zone is a separate argument: remove it from the expression")
     } else if text.starts_with("CRON(") || matches!(fields[..], [_, _, "?", _, _, _] | [_, _, _, _, "?", _]) {
         Some(
-            "AWS ends a text with the year, and counts weekdays from Sunday as 1: write only the first five fields, \
-             with weekdays as names, such as `0 18 * * MON-FRI`",
+            "AWS ends an expression with the year, and counts weekdays from Sunday as 1: write only the first five \
+             fields, with weekdays as names, such as `0 18 * * MON-FRI`",
         )
     } else if fields.len() == 7 {
         Some(
-            "Quartz ends a text with the year, and counts weekdays from Sunday as 1: write only the first six fields, \
-             with weekdays as names, and limit the years with `not_before` and `not_after`",
+            "Quartz ends an expression with the year, and counts weekdays from Sunday as 1: write only the first six \
+             fields, with weekdays as names, and limit the years with `not_before` and `not_after`",
         )
     } else if entries.any(|entry| entry == "H" || entry.starts_with("H/") || entry.starts_with("H(")) {
         Some("Jenkins replaces `H` with a hash of the job's name: write a number for `H`, and `*/15` for `H/15`")
@@ -45,8 +45,8 @@ pub(super) fn ambiguity(text: &str) -> Option<String> {
         let both = with(day, &format!("+{weekday}"));
         let either = with(&day.replace(['*', '?'], "1-31"), &weekday.replace(['*', '?'], "0-7"));
         return Some(format!(
-            "Debian's cron runs this text on days that match both the day and the weekday, and here either would be \
-             enough: write {both} for both, or {either} for either"
+            "Debian's cron runs this expression on days that match both the day and the weekday, but here either \
+             would be enough: write {both} for both, or {either} for either"
         ));
     }
     // Quartz and AWS require the `?`, and have no weekday 0. `1-7` is every day in all dialects.
@@ -55,14 +55,14 @@ pub(super) fn ambiguity(text: &str) -> Option<String> {
         && let Some(quartz) = with_names(weekday, 1).filter(|quartz| quartz != weekday)
     {
         return Some(format!(
-            "Quartz and AWS count weekdays from Sunday as 1, and here Monday is 1: write {} for their meaning, or {}",
+            "Quartz and AWS count weekdays from Sunday as 1, but here Monday is 1: write {} for their meaning, or {}",
             with(day, &quartz),
             with(day, &with_names(weekday, 0)?)
         ));
     }
     if has_seconds && weekday.split(',').any(|entry| entry.strip_prefix("*/").is_some_and(|step| step != "1")) {
         return Some(format!(
-            "Spring counts a step of weekdays from Monday, and here it would start on Sunday: write {} or {}",
+            "Spring counts a step of weekdays from Monday, but here it would start on Sunday: write {} or {}",
             with(day, &weekday.replace("*/", "MON-SUN/")),
             with(day, &weekday.replace("*/", "SUN-SAT/"))
         ));

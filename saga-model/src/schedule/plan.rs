@@ -256,11 +256,11 @@ impl Plan {
                 }
                 Missed::RunLast | Missed::RunNone => Some((first, last)),
             };
-            missed.into_iter().for_each(|times| self.skip(times, "no worker was there in time"));
+            missed.into_iter().for_each(|times| self.skip(times, "no worker was available in time"));
         }
         match on_time {
             Some(times) if is_busy && self.declared.overlap == Overlap::Skip => {
-                self.skip(times, "the run before had not ended")
+                self.skip(times, "the previous run had not ended")
             }
             Some((first, last)) => self.queue(first, last),
             None => {}
@@ -319,10 +319,12 @@ impl Plan {
             ScheduleAction::Backfill { from, to } => {
                 let (from, cron) = (from.max(self.declared.from), self.declared.cron.clone());
                 let times = calendar?.between(from.minus(MICROSECOND), to.min(now).min(self.declared.until));
-                let (first, last) = times.ok_or("the schedule has no past time in this period")?;
+                let (first, last) = times.ok_or("the schedule has no past occurrence in this period")?;
                 let period = Period { cron, first, last };
                 if period.times().nth(LONGEST_BACKFILL).is_some() {
-                    return Err(format!("the period has more than {LONGEST_BACKFILL} times: backfill it in parts"));
+                    return Err(format!(
+                        "the period has more than {LONGEST_BACKFILL} occurrences: backfill it in parts"
+                    ));
                 }
                 // Never queue a time twice: its key prevents a second run only until the first one is archived.
                 let is_new = |time: &ScheduledTime| !self.backlog.iter().any(|queued| queued.contains(*time));

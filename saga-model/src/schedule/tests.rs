@@ -76,7 +76,7 @@ fn a_pause_skips_times_keeps_the_backlog_and_allows_run_now() {
     assert_eq!(started(&mut resumed, 240, false), [60, 240]);
     let backfill = |from, to| ScheduleAction::Backfill { from: minute(from), to: minute(to) };
     assert_eq!(started(&mut act(resumed.clone(), backfill(120, 180), 250).unwrap(), 250, false), [120, 180]);
-    assert!(act(resumed.clone(), backfill(241, 900), 250).unwrap_err().contains("no past time"));
+    assert!(act(resumed.clone(), backfill(241, 900), 250).unwrap_err().contains("no past occurrence"));
     assert!(act(resumed, backfill(0, 600_000), 600_000).unwrap_err().contains("in parts"));
 }
 

@@ -173,7 +173,7 @@ impl Field {
     /// Describes the input that the field expects.
     pub fn expected(&self) -> String {
         match &self.kind {
-            FieldKind::Text(Some(example)) => format!("a text such as {example}"),
+            FieldKind::Text(Some(example)) => format!("a string such as {example}"),
             FieldKind::Integer(0, u64::MAX) => "a whole number of 0 or more, without separators".to_owned(),
             FieldKind::Integer(min, max) => format!("a whole number from {min} to {max}, without separators"),
             FieldKind::Number => "a number such as 1.5, with a decimal point".to_owned(),
@@ -184,7 +184,7 @@ impl Field {
             }
             FieldKind::Json(example) if example != "null" => format!("JSON such as {example}"),
             FieldKind::Json(_) => "JSON".to_owned(),
-            _ => "a text".to_owned(),
+            _ => "a string".to_owned(),
         }
     }
 
@@ -232,7 +232,7 @@ impl Field {
             return None;
         }
         let text = input(&self.path).unwrap_or_default();
-        let (text, mut problem) = (text.trim(), "has to be");
+        let (text, mut problem) = (text.trim(), "must be");
         let value = match (&self.kind, self.chosen(text)) {
             (FieldKind::Nothing, _) => Some(Value::Null),
             (FieldKind::Group(fields), _) => {
@@ -248,7 +248,7 @@ impl Field {
                 choice.value(input, errors).unwrap_or_default(),
             )]))),
             _ if text.is_empty() => {
-                problem = "is empty, and has to be";
+                problem = "is empty, but must be";
                 None
             }
             _ => self.parse(text),

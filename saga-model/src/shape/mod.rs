@@ -72,8 +72,8 @@ impl Misfit {
     pub fn words(&self, whole: &str) -> String {
         match &self.expected {
             None => format!("`{}` is missing", self.path),
-            Some(expected) if self.path.is_empty() => format!("{whole} has to be {expected}"),
-            Some(expected) => format!("`{}` has to be {expected}", self.path),
+            Some(expected) if self.path.is_empty() => format!("{whole} must be {expected}"),
+            Some(expected) => format!("`{}` must be {expected}", self.path),
         }
     }
 }
@@ -102,7 +102,7 @@ impl JsonShape {
         let misfit = self.misfit(text).err()?;
         let message = misfit.words(whole);
         let is_whole = misfit.path.is_empty();
-        Some(if is_whole { message } else { format!("{message} in {whole}, which has to be {self}") })
+        Some(if is_whole { message } else { format!("{message} in {whole}, which must be {self}") })
     }
 
     fn fits(&self, value: &Value, path: &str) -> Result<(), Misfit> {
@@ -194,7 +194,7 @@ impl fmt::Display for JsonShape {
             JsonShape::Bool => f.write_str("`true` or `false`"),
             JsonShape::Number => f.write_str("a number, such as `1.5`"),
             JsonShape::Integer(min, max) => write!(f, "a whole number from {min} to {max}, without quotes"),
-            JsonShape::Text(_) => write!(f, "a text in quotes, such as `{}`", self.example()),
+            JsonShape::Text(_) => write!(f, "a quoted string, such as `{}`", self.example()),
             JsonShape::Maybe(shape) => write!(f, "{shape}, or `null`"),
             JsonShape::List(_) | JsonShape::Tuple(_) => write!(f, "a list, such as `{}`", self.example()),
             JsonShape::Map(_) | JsonShape::Object(_) => write!(f, "an object, such as `{}`", self.example()),

@@ -35,7 +35,7 @@ impl JsonShape {
             (JsonShape::Map(shape), Value::Object(map)) => {
                 map.values().find_map(|value| shape.find_mistake(value, subject))
             }
-            (JsonShape::Object(_), Value::Array(_)) => Some(format!("{subject} has to be {self}, and not a list")),
+            (JsonShape::Object(_), Value::Array(_)) => Some(format!("{subject} must be {self}, not a list")),
             (JsonShape::Object(Fields { known, .. }), Value::Object(map)) if !known.is_empty() => {
                 if map.keys().any(|name| !known.contains_key(name)) {
                     let names: Vec<String> = known.keys().map(|name| format!("`{name}`")).collect();

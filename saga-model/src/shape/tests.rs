@@ -320,21 +320,21 @@ fn errors_name_the_field_and_the_expected_value() {
     assert_eq!(message(&record, r#"{"record":{"id":"a","tax":1}}"#), None);
     assert_eq!(
         error(&record, r#"{"record":{"id":1,"tax":1}}"#),
-        "`record.id` has to be a text in quotes, such as `\"...\"`"
+        "`record.id` must be a quoted string, such as `\"...\"`"
     );
-    let integer_error = "`record.taxNumber` has to be a whole number from 0 to 4294967295, without quotes";
+    let integer_error = "`record.taxNumber` must be a whole number from 0 to 4294967295, without quotes";
     assert_eq!(error(&record, r#"{"record":{"id":"a","taxNumber":"1"}}"#), integer_error);
     assert_eq!(error(&record, r#"{"record":{"id":"a","taxNumber":-1}}"#), integer_error);
     assert_eq!(record.example().to_string(), r#"{"record":{"id":"...","taxNumber":17}}"#);
     let text = JsonShape::of::<String>();
-    assert_eq!(error(&text, "17"), "the value has to be a text in quotes, such as `\"...\"`");
+    assert_eq!(error(&text, "17"), "the value must be a quoted string, such as `\"...\"`");
     assert_eq!(error(&JsonShape::of::<Option<Cents>>(), "\"17\"").matches("or `null`").count(), 1);
     // A required field that follows a custom type is detected too, without passing that type an unexpected value.
     let custom = JsonShape::of::<Standard>();
     assert_eq!(error(&custom, r#"{"id":"67e55044-10b1-426f-9247-bb680e5fe0c8"}"#), "`address` is missing");
     assert_eq!(error(&JsonShape::of::<Custom>(), "{}"), "`code` is missing");
     assert!(
-        error(&JsonShape::of::<Variants>(), r#"{"Weigth":1}"#).starts_with("the value has to be one of `{\"Fields\":")
+        error(&JsonShape::of::<Variants>(), r#"{"Weigth":1}"#).starts_with("the value must be one of `{\"Fields\":")
     );
 }
 
@@ -354,6 +354,6 @@ fn strict_validation_rejects_typos() {
     assert_eq!(mistake(r#"[{"city":"Lima","city":"Oslo"}]"#), "the trip has a duplicate key at line 1 column 22");
     let unknown_field = "the trip has an unknown field: the known fields are `city`, `note`";
     assert_eq!(mistake(r#"[{"city":"Lima","Note":"late"}]"#), unknown_field);
-    assert!(mistake(r#"[["Lima"]]"#).ends_with("and not a list"));
+    assert!(mistake(r#"[["Lima"]]"#).ends_with(", not a list"));
     assert!(mistake(r#"[{"city":"\ud800"}]"#).starts_with("the trip cannot be parsed"));
 }

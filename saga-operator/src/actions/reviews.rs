@@ -84,7 +84,7 @@ impl Operator {
 
     pub(super) async fn answer_review(&self, attempt: &mut Attempt<'_>, run: RunId, review: u32, value: &str) -> Step {
         if ReviewKind::of(review).wait().is_none() {
-            return refuse(Refusal::InvalidInput(format!("review {review} asks for a decision, and not for a signal")));
+            return refuse(Refusal::InvalidInput(format!("review {review} asks for a decision, not for a signal")));
         }
         let output = Payload::from_bytes(value.trim().as_bytes());
         self.decide_review(attempt, run, review, Decision::MarkApplied { output }).await

@@ -19,7 +19,7 @@ impl Operator {
         }
         let ended = Refused::AlreadyEnded { run, state: row.state };
         match self.client.current_turn(run).await? {
-            Some(current) => refuse(Refusal::InvalidState(format!("{ended}, and its saga goes on as run {current}"))),
+            Some(current) => refuse(Refusal::InvalidState(format!("{ended}, and its saga continues as run {current}"))),
             None => refuse(ended),
         }
     }

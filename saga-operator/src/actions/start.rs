@@ -234,8 +234,8 @@ impl Operator {
         let by = origin.map_or_else(String::new, |(_, by, _)| format!(" by {by}"));
         let at = self.client.store.run(run).await?.map_or_else(String::new, |row| format!(" at {}", row.created));
         Ok(Refusal::InvalidState(format!(
-            "the key `{key}` belongs to run {run}, which was started{by}{at}: if this repeats its start, nothing is \
-             left to do; for a second run, choose another key"
+            "the key `{key}` belongs to run {run}, which was started{by}{at}: if you are retrying that start, it \
+             already succeeded; for a second run, choose another key"
         )))
     }
 

@@ -32,7 +32,7 @@ impl Operator {
         }
         let known = self.client.store.machines().await?;
         if !known.iter().any(|known| known.definition.saga == saga && known.definition.version == version) {
-            return refuse(Refusal::NotFound(format!("no worker ever had {saga} v{version}")));
+            return refuse(Refusal::NotFound(format!("no worker ever had {saga} v{version} registered")));
         }
         self.finish(attempt, Change::Pause { saga: saga.to_owned(), version }).await
     }

@@ -28,7 +28,7 @@ impl Operator {
         message(self.check_signal(run, signal, value).await)
     }
 
-    /// Returns the reason why a text is not a valid input of the run's saga, if any.
+    /// Returns the reason why a string is not a valid input of the run's saga, if any.
     #[deprecated(since = "0.1.2", note = "use `plan`")]
     pub async fn input_refused(&self, run: RunId, input: &str) -> Result<Option<String>, ClientError> {
         message(self.client.check_input(&self.client.definition_row(run).await?, input).await)

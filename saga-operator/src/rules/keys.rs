@@ -1,4 +1,4 @@
-//! Resolves an idempotency key to the call that it identifies. Keys may be in any form, and are case-insensitive.
+//! Resolves an idempotency key to its call. Accepts all three key formats (long, short and UUID), ignoring case.
 
 use crate::Operator;
 use saga_engine::ClientError;

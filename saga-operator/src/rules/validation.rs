@@ -27,7 +27,7 @@ impl OperatorClient {
     pub(crate) async fn check_input(&self, definition: &DefinitionRow, input: &str) -> Checked<()> {
         let parsed = serde_json::from_str::<std::collections::BTreeMap<String, serde::de::IgnoredAny>>(input);
         let syntax_error = parsed.err().map(|error| {
-            format!("the input is no JSON object of parameters: {}", saga_model::payload::unreadable(&error))
+            format!("found no JSON object of saga parameters: {}", saga_model::payload::unreadable(&error))
         });
         let shape = self.values(definition).await?.map(|values| values.input).unwrap_or_default();
         let mismatch = || Some(shape.misfit(input.as_bytes()).err()?.words("the input"));
@@ -82,7 +82,7 @@ impl OperatorClient {
 pub(crate) fn check_value(shape: &JsonShape, text: &[u8], name: &str) -> Result<(), Refusal> {
     let message = match (serde_json::from_slice::<serde::de::IgnoredAny>(text), shape) {
         (Err(_), JsonShape::Any) => Some(format!("{name} is not JSON: a string needs quotes, such as `\"...\"`")),
-        (Err(_), shape) => Some(format!("{name} is not JSON: it has to be {shape}")),
+        (Err(_), shape) => Some(format!("{name} is not JSON: it must be {shape}")),
         (Ok(_), shape) => shape.refusal(text, name).or_else(|| shape.mistake(text, name)),
     };
     message.map_or(Ok(()), |message| Err(Refusal::InvalidInput(message)))

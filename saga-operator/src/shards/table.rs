@@ -56,13 +56,13 @@ impl TryFrom<UncheckedTable> for ShardTable {
                 ));
             }
             if address.trim().is_empty() {
-                return invalid(format!("the shard `{name}` has no address"));
+                return invalid(format!("the shard `{name}` has no connection URL or path"));
             }
             if shards[..index].iter().any(|other| other.name == *name) {
                 return invalid(format!("two shards are called `{name}`: give each its own name"));
             }
             if let Some(other) = shards[..index].iter().find(|other| other.address == *address) {
-                return invalid(format!("the shards `{}` and `{name}` have the same address", other.name));
+                return invalid(format!("the shards `{}` and `{name}` have the same URL or path", other.name));
             }
             for tenant in tenants {
                 if limits::name("a tenant", tenant).is_err() || tenant.trim() != tenant {
@@ -91,9 +91,9 @@ impl ShardTable {
     pub fn from_json(text: &str) -> Result<ShardTable, BadShardTable> {
         serde_json::from_str(text.trim_start_matches('\u{feff}')).map_err(|error| {
             let message = error.to_string();
-            // serde quotes a misplaced string in its error, and that string may be an address with a password.
+            // serde quotes a misplaced string in its error, and that string may be a URL with a password.
             BadShardTable(match message.rsplit_once(", expected ").filter(|_| message.contains("://")) {
-                Some((_, expected)) => format!("found an address in the wrong position: expected {expected}"),
+                Some((_, expected)) => format!("found a connection URL in the wrong position: expected {expected}"),
                 None => message,
             })
         })
@@ -154,7 +154,7 @@ mod tests {
             (r#"{"name": "URL", "address": "a"}"#, "shard 1 needs a name"),
             (r#"{"name": "a", "address": "URL", "tenant": ["x"]}"#, "unknown field `tenant`"),
             (r#"{"name": "a", "address": "URL", "tenants": ["x "]}"#, "is not a valid tenant"),
-            (r#"{"name": "a", "address": "URL"}, {"name": "b", "address": "URL"}"#, "the same address"),
+            (r#"{"name": "a", "address": "URL"}, {"name": "b", "address": "URL"}"#, "the same URL or path"),
             (
                 r#"{"name": "a", "address": "1", "tenants": ["x"]}, {"name": "b", "address": "2", "tenants": ["x"]}"#,
                 "`a` and `b`",

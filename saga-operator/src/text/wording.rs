@@ -69,12 +69,12 @@ pub fn decision_name(review: &ReviewView, action: Action) -> &'static str {
 pub fn undo(plan: Plan) -> String {
     match plan {
         Plan::Undo => "is undone",
-        Plan::UndoInCase => "may be there: its undo runs in any case",
-        Plan::FindOutFirst => "may be there: a worker checks, and then undoes it",
+        Plan::UndoInCase => "may be there (outcome unknown): its undo runs in any case",
+        Plan::FindOutFirst => "may be there (outcome unknown): a worker checks, and then undoes it",
         Plan::UndoChild { child } => return format!("is undone by its child, run {child}"),
         Plan::Keep => "stays, as its step declares",
         Plan::CannotUndo => "cannot be undone",
-        Plan::NotKnown => "may be there: no worker has registered whether it can be undone",
+        Plan::NotKnown => "may be there (outcome unknown): no worker has registered whether it can be undone",
     }
     .to_owned()
 }

@@ -12,7 +12,7 @@ use serde::Serialize;
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct Expected {
-    /// A description of the type, such as ``a text in quotes, such as `"..."` ``.
+    /// A human-readable description of the type, as printed by `JsonShape`'s `Display`.
     pub words: String,
     /// An example, as JSON.
     pub example: String,

@@ -112,7 +112,7 @@ pub struct Offer {
     pub action: Action,
     /// Whether the decision is irrevocable, and therefore needs a reason.
     pub sensitive: bool,
-    /// Whether a second person has to agree.
+    /// Whether a second person must approve.
     pub two_people: bool,
     /// The message of the refusal, if the principal cannot make this decision.
     pub refused: Option<String>,

@@ -28,7 +28,7 @@ pub struct RewindPreview {
     pub plan: Vec<Planned>,
     /// The value of the effects that are undone in the run and its descendants: one sum for each currency.
     pub amounts: Vec<Amount>,
-    /// Whether a second person has to agree.
+    /// Whether a second person must approve.
     pub two_people: bool,
     /// The proposal of this rewind that waits for a second person.
     pub proposed: Option<RewindProposal>,

@@ -93,9 +93,9 @@ fn split(url: &str) -> Result<(Parameters, Vec<&str>), String> {
     // sqlx drops a `#` fragment, but libpq does not. Keep it if it may hold a parameter or part of a password.
     let rest = match rest.rsplit_once('#') {
         Some((rest, fragment)) if !fragment.contains(['=', '&', '@']) => {
-            parameters
-                .warnings
-                .insert("the end of the address is ignored from `#` on: write that character as `%23`".to_owned());
+            parameters.warnings.insert(
+                "everything after `#` in the connection URL is ignored: write that character as `%23`".to_owned(),
+            );
             rest
         }
         _ => rest,

@@ -192,7 +192,7 @@ impl Parameters {
         if self.get("service").is_some() {
             let source = self.source("service");
             if self.get("host").or(self.get("hostaddr")).is_none() {
-                return Err(format!("`{source}` cannot select the server: put the service's host into the address"));
+                return Err(format!("`{source}` cannot select the server: put the service's host into the URL"));
             }
             self.warnings.insert(format!("`{source}` is ignored, except for the service's security settings"));
         }

@@ -123,7 +123,7 @@ impl Chooser {
             Some(report @ Err(error)) if self.answers.iter().all(|answer| answer.report == *report) => {
                 format!("no server accepts a connection: {error}")
             }
-            _ => format!("no server takes writes: {}", self.describe()),
+            _ => format!("no server accepts writes: {}", self.describe()),
         }
     }
 

@@ -50,7 +50,7 @@ pub(super) fn for_servers(answers: &[Answer], primary: usize) -> Vec<String> {
 fn compare_to_primary(report: &Report, primary: &Report) -> Vec<String> {
     let drift = f64::max(report.ahead.0 - primary.ahead.1, primary.ahead.0 - report.ahead.1);
     let checks = [
-        (report.system != primary.system, "is not a copy of the primary: remove it from the address".to_owned()),
+        (report.system != primary.system, "is not a copy of the primary: remove it from the connection URL".to_owned()),
         (
             report.timeline.is_some() && report.started != primary.started,
             "accepts writes although it is not the primary: stop it, and make it a standby".to_owned(),

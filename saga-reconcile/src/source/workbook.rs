@@ -69,7 +69,7 @@ impl Workbook {
                 }
                 return Err(too_wide(line));
             }
-            // Every cell of a row can refer to the same long shared string.
+            // Limit the row's expanded size: even in a small file, every cell can refer to one long shared string.
             size += text.len() + 1;
             if size > MAX_ROW_BYTES {
                 return Err(Error::line(line, "the row exceeds the limit of 1 MiB"));

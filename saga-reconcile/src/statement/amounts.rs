@@ -77,7 +77,7 @@ impl<'a> AmountReader<'a> {
                 if *self.has_negative_debits.get_or_insert(money.units < 0) != (money.units < 0) {
                     let name = self.columns.name(column);
                     let reason =
-                        format!("column `{name}` has debits with and without a minus sign: use one form for all");
+                        format!("column `{name}` has debits with and without a minus sign: use the same sign for all");
                     return Err(Error::line(row.line, reason));
                 }
                 money.units = money.units.abs();

@@ -45,7 +45,7 @@ impl<'a> DayReader<'a> {
         let invalid = |reason: &str| columns.invalid_cell(row, column, reason);
         let parsed = date::in_date_column(cell);
         let parsed = parsed
-            .ok_or_else(|| invalid("is not a date: use a form such as 2026-03-31, or pass another `--date-column`"))?;
+            .ok_or_else(|| invalid("is not a date: use a format like 2026-03-31, or pass another `--date-column`"))?;
         if self.orders.is_none() && parsed.day.among(&DateOrder::ALL).is_none() {
             self.orders = Some(self.find_orders(column)?);
         }
@@ -56,7 +56,7 @@ impl<'a> DayReader<'a> {
             if choices.is_empty() {
                 return Err(invalid("is not a valid date in the given `--date-order`"));
             }
-            let text = format!("`{cell}` in line {} can mean several days", row.line);
+            let text = format!("`{cell}` in line {} is an ambiguous date", row.line);
             return Err(Error::ask(Setting::DateOrder, text, choices));
         };
         let Some((time, suffix)) = parsed.time.or_else(|| date::time(columns.cell(row, Role::Time))) else {

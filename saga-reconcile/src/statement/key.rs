@@ -117,7 +117,7 @@ pub(super) fn may_be_same_call(one: &Key, other: &Key) -> bool {
     one.text() == other.text() || matches!((one, other), (Key::Long { .. }, Key::Compact(_)))
 }
 
-/// Finds the prefixes of long keys in a text.
+/// Finds the prefixes of long keys in a string.
 pub(crate) fn fragments(text: &str) -> impl Iterator<Item = String> {
     (0..text.len()).filter_map(|at| {
         let rest = &text.as_bytes()[at..];
@@ -129,7 +129,7 @@ pub(crate) fn fragments(text: &str) -> impl Iterator<Item = String> {
     })
 }
 
-/// Whether a text contains a truncated long key. A complete UUID does not count, because it may be any ID.
+/// Whether a string contains a truncated long key. A complete UUID does not count, because it may be any ID.
 pub(super) fn is_truncated(text: &str) -> bool {
     fragments(text).any(|fragment| fragment.len() != RUN.len())
 }

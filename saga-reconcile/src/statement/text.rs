@@ -1,6 +1,6 @@
 //! Splits names and values into words, so that they can be compared with lists of known words.
 
-/// Splits a text into lower-case words, joined by single spaces. `SentForSettle` becomes `sent for settle`.
+/// Splits a string into lower-case words, joined by single spaces. `SentForSettle` becomes `sent for settle`.
 pub(super) fn normalize(text: &str) -> String {
     let (mut result, mut previous) = (String::with_capacity(text.len()), ' ');
     for character in text.chars() {

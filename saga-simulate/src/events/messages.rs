@@ -96,7 +96,7 @@ pub(super) async fn send(context: &Context, run: RunId, message: usize) -> Resul
     }
     if delivered == Some(false) {
         let name = context.messages[message].name;
-        let violation = format!("`{name}` was accepted and dropped as a duplicate, although the run does not have it");
+        let violation = format!("`{name}` was accepted and dropped as a duplicate, although the run never received it");
         context.chooser.report_violation(violation);
     }
     Ok(())

@@ -19,7 +19,7 @@ pub(crate) fn check_single_actor(
         (is_outstanding && !is_small && context.has_effect(owner, call)).then_some(contract.name)
     });
     if let Some(step) = needs_two {
-        let violation = format!("one person has {action} `{}`, although `{step}` needs two", run.saga);
+        let violation = format!("one person has {action} `{}`, although `{step}` needs two people", run.saga);
         context.chooser.report_violation(violation);
     }
 }

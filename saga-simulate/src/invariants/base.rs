@@ -54,12 +54,14 @@ fn attempt_violation(
     if own != current {
         return Some(format!("a worker acts after losing the run (its fence is {own}, the current one is {current})"));
     }
-    let Some(step) = run.step(cx.call) else { return Some("it is sent before its intent is durable".to_owned()) };
+    let Some(step) = run.step(cx.call) else {
+        return Some("the request is sent before its intent is durable".to_owned());
+    };
     if !step.attempts(phase).running || step.attempts(phase).started != cx.attempt {
-        return Some("it is sent before this attempt is durable".to_owned());
+        return Some("the request is sent before this attempt is durable".to_owned());
     }
     if run.delayed_until.is_some_and(|until| step.intended < until) {
-        return Some("it is sent before the start delay has passed".to_owned());
+        return Some("the request is sent before the start delay has passed".to_owned());
     }
     if run.ended().is_some() {
         return Some("the run has ended".to_owned());
@@ -67,7 +69,7 @@ fn attempt_violation(
     match phase {
         Phase::Forward if run.phase != RunPhase::Forward => Some("forward work after the unwind began".to_owned()),
         Phase::Undo if step.consumed_by.is_some() => Some("its obligation was consumed".to_owned()),
-        Phase::Undo if step.undone.is_some() => Some("it is undone already".to_owned()),
+        Phase::Undo if step.undone.is_some() => Some("the effect is already undone".to_owned()),
         Phase::Undo if contract.is_irreversible() => Some("it is irreversible".to_owned()),
         Phase::Undo if run.past_pivot() && run.phase != RunPhase::Forward => {
             Some("an unwind past the pivot".to_owned())
@@ -106,8 +108,8 @@ pub(crate) fn check_end(context: &Context, end: &End, runs: &Runs, reviews: &[Re
     }
     if let Some(stray) = end.world.keys().into_iter().find(|key| !known.contains(&end.world.name_of(key))) {
         return Some(format!(
-            "an effect exists under `{stray}`, which is no call's key: pass `cx.key()` on unchanged; if the remote \
-             service needs another form, derive it deterministically and declare it with `.keys(..)`"
+            "an effect exists under `{stray}`, which is not the key of any call: pass `cx.key()` on unchanged; if the \
+             remote service needs another key format, derive it deterministically and declare it with `.keys(..)`"
         ));
     }
     all().find_map(|run| {
@@ -206,7 +208,7 @@ fn check_detached(end: &End, others: &[End]) -> Option<String> {
     (0..).map(CallNumber).take(end.run.calls.len()).find_map(|call| {
         let (saga, run) = detached_by(&end.run, call)?;
         let is_missing = others.iter().all(|other| other.run.id != run);
-        is_missing.then(|| format!("`start {saga}` is in the journal, and that run never began"))
+        is_missing.then(|| format!("`start {saga}` is in the journal, but that run never started"))
     })
 }
 
@@ -248,7 +250,7 @@ fn check_final_state(context: &Context, end: &End, is_held: bool) -> Option<Stri
         return Some("a message was consumed twice".to_owned());
     }
     if end.cancelled && end.state == State::Completed {
-        return Some("a cancel was accepted, and the run completed".to_owned());
+        return Some("a cancel was accepted, but the run completed".to_owned());
     }
     match end.state {
         _ if is_held => None,
@@ -264,21 +266,20 @@ fn waits_for_a_recall(end: &End) -> bool {
 
 fn check_call(end: &End, contract: &StepContract, call: CallNumber, count: u32) -> Option<String> {
     if contract.is_read_only() {
-        return (count > 0).then(|| "it is declared `read_only`, and it has an effect".to_owned());
+        return (count > 0).then(|| "the step is declared `read_only`, but it has an effect".to_owned());
     }
     let step = end.run.step(call)?;
     let needs_person = end.state == State::Review || end.state == State::Abandoned;
     if count > 1 {
         let lags = contract.verification.is_some_and(|known| !known.declares_settle());
         let (class, hint) = match contract.idempotency {
-            Idempotency::NotIdempotent if lags => (
-                "must not be sent twice",
-                "; where its check may not see an effect yet, say for how long: `settle = \"..\"`",
-            ),
+            Idempotency::NotIdempotent if lags => {
+                ("must not be sent twice", "; if its check can lag, declare the maximum lag with `settle = \"..\"`")
+            }
             Idempotency::NotIdempotent => ("must not be sent twice", ""),
             _ => ("is declared idempotent", ""),
         };
-        return Some(format!("it took effect {count} times, and it {class}{hint}"));
+        return Some(format!("it took effect {count} times, but the step {class}{hint}"));
     }
     if count > 0 && contract.is_irreversible() && end.run.cause.is_some() {
         return Some("its irreversible effect exists, but the run was unwound".to_owned());
@@ -294,8 +295,8 @@ fn check_call(end: &End, contract: &StepContract, call: CallNumber, count: u32) 
         return Some("its branch lost the race, but its effect was not undone".to_owned());
     }
     if step.undone.is_some() {
-        let message = "the journal says that it is undone, and it is there: its request arrived after the undo, \
-                       and the remote service accepted it. Make the service refuse the key after an undo, or \
+        let message = "the journal records the effect as undone, but it exists: the step's request arrived after the \
+                       undo, and the remote service accepted it. Make the service refuse the key after an undo, or \
                        declare a check with a `settle` window";
         return (count > 0).then(|| message.to_owned());
     }
@@ -307,7 +308,7 @@ fn check_call(end: &End, contract: &StepContract, call: CallNumber, count: u32) 
         // Undoing the step that consumed this evidence may have removed this effect too.
         StepStatus::Done { .. } if count == 0 && is_consumer_undone => None,
         StepStatus::Done { .. } if count == 0 && step.consumed_by.is_none() => {
-            Some("the journal says that it is done, and it is not there".to_owned())
+            Some("the journal records the step as done, but its effect does not exist".to_owned())
         }
         StepStatus::Done { .. } => {
             let undone = matches!(end.state, State::Refused | State::Cancelled);
@@ -318,7 +319,7 @@ fn check_call(end: &End, contract: &StepContract, call: CallNumber, count: u32) 
         }
         // The contract may allow the effect to remain unverified.
         StepStatus::Failed { .. } if count > 0 && !contract.may_be_left_unknown() => {
-            Some("the body was told that it is not there, and it is".to_owned())
+            Some("the body was told that the step failed, but its effect exists".to_owned())
         }
         StepStatus::Open if !needs_person && end.state.is_terminal() && count > 0 && !step.kept => {
             Some("the run ended with this effect unaccounted for".to_owned())

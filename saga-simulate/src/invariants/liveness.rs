@@ -39,5 +39,5 @@ pub(super) fn check(context: &Context, runs: &Runs, reviews: &[ReviewRow]) -> Op
     }
     let stuck = open().find(|run| alive.iter().all(|other| other.id != run.id))?;
     let reason = stuck.row.why.as_deref().unwrap_or(stuck.row.state.name());
-    Some(format!("`{}` is open, and has no due time, no awaited signal and no review: {reason}", stuck.saga))
+    Some(format!("`{}` is open, but has no due time, no awaited signal and no review: {reason}", stuck.saga))
 }

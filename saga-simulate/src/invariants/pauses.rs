@@ -29,7 +29,7 @@ pub(super) fn check(context: &Context, runs: &Runs, run: &RunSnapshot, commit: &
     // A run that is already leased continues until its next wait.
     let since = [commit.previous, Some(pause.since), record.excused_until].into_iter().flatten().max()?;
     (commit.was_ready_to_send(call) && now.since(since) > TOLERANCE)
-        .then(|| format!("`{}` ({call}) has waited, and is sent while its saga is paused", step.step))
+        .then(|| format!("`{}` ({call}) is sent after a wait, although its saga is paused", step.step))
 }
 
 /// Marks all pauses as effective, and removes those that have ended.

@@ -32,8 +32,12 @@ fn check_spurious(context: &Context, run: &RunSnapshot, review: &ReviewRow) -> O
     let record = context.record();
     let is_explained = record.missing.contains(&(run.id, call)) || record.ambiguous.contains(&(run.id, call));
     let says_missing = review.last.code.as_deref() == Some(Discrepancy::OnlyHere.name());
-    (says_missing && !is_explained && context.has_effect(run, call))
-        .then(|| format!("`{step}` ({call}) is marked as missing because of a true report about an earlier attempt"))
+    (says_missing && !is_explained && context.has_effect(run, call)).then(|| {
+        format!(
+            "a review lists the effect of `{step}` ({call}) as missing, but the effect exists: the provider's failure \
+             report was about an earlier attempt"
+        )
+    })
 }
 
 fn check_missing(context: &Context, run: &RunSnapshot, open: &[&ReviewRow]) -> Option<String> {
@@ -43,6 +47,6 @@ fn check_missing(context: &Context, run: &RunSnapshot, open: &[&ReviewRow]) -> O
     signal_waits(run).find_map(|(call, name)| {
         let has_review = open.iter().any(|review| (review.run, review.call) == (run.id, Some(call)));
         (!has_review && declared.asked.iter().any(|signal| WaitName(name).is_for(signal)))
-            .then(|| format!("`{}` waits for a person to give `{name}`, and no review asks for it", run.saga))
+            .then(|| format!("`{}` waits for a person to send `{name}`, but no review asks for it", run.saga))
     })
 }

@@ -22,7 +22,7 @@ pub(super) fn check_starts(runs: &Runs, run: &RunSnapshot, commit: &Commit) -> O
 pub(super) fn check_races(runs: &Runs) -> Option<String> {
     runs.iter().find_map(|run| {
         let saga = detached(runs, run, &|call| run.has_lost(call))?;
-        Some(format!("calls of `{}` that no longer count have left a detached run of `{saga}`", run.saga))
+        Some(format!("an undone branch or block of `{}` has left behind a detached run of `{saga}`", run.saga))
     })
 }
 

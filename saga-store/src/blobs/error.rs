@@ -16,9 +16,7 @@ pub enum BlobError {
     #[error("no blob store is set: pass one to `.blobs(..)` of the engine, and to `.with_blobs(..)` of a client")]
     NotSet,
     /// A piece is missing: the run that wrote the blob was purged, or the blob store has only part of the blob.
-    #[error(
-        "the piece {0} is not in the blob store: its run was purged, or this is another blob store than the one that has it"
-    )]
+    #[error("the piece {0} is not in the blob store: its run was purged, or it was written to a different blob store")]
     Missing(String),
     /// A piece does not match its digest.
     #[error("the piece {0} in the blob store is damaged: restore it from a backup")]

@@ -190,7 +190,7 @@ impl<O: Outbox, P: Publish> RelayTask<O, P> {
         let (why, is_permanent) = (error.to_string(), Undeliverable::within(&**error).is_some());
         let next = if is_permanent || self.settings.attempts.is_some_and(|most| *attempt >= most) {
             metrics::counter!("saga_messages_dead_total").increment(1);
-            tracing::error!(target: "saga_core::outbox::relay", %id, topic, attempt, why, "a message became a dead letter: an operator has to retry or skip it, see `saga outbox list`");
+            tracing::error!(target: "saga_core::outbox::relay", %id, topic, attempt, why, "a message became a dead letter: an operator must retry or skip it, see `saga outbox list`");
             AfterFailure::Dead { holds_key: self.settings.hold_keys }
         } else {
             tracing::warn!(target: "saga_core::outbox::relay", %id, topic, attempt, why, "could not deliver a message; the relay will retry");

@@ -1,4 +1,5 @@
-//! Correct programs that return `None`, `false` or a variant that names a failure in `Ok`, or that have a fallback.
+//! Valid programs that have a fallback, or that return a failure-like value inside `Ok`, such as `Ok(None)`,
+//! `Ok(false)` or `Ok(Status::Cancelled)`.
 
 use saga_tests::prelude::*;
 use typed_sagas::{again, first, part, start_detached, undo, undo_on_error};

@@ -42,7 +42,7 @@ const OUR_TRAITS: &[&str] = &[
     "is not a saga",
     "never answers",
     "never shows a state",
-    "does not say by which field a wait can choose",
+    "does not declare a field for a wait to match on",
     "cannot be journaled",
     "does not say what its failures prove",
     "is not a step",

@@ -194,7 +194,7 @@ async fn an_output_of_the_wrong_type_is_rejected_before_approval() {
     let decide =
         async |text: &str| anna.decide(review.run, review.review, output(text), "the bank's list", seen).await.unwrap();
     for (text, fragment) in
-        [("\"seven\"", "of `pay` has to be a whole number from 0 to"), ("seven", "of `pay` is not JSON")]
+        [("\"seven\"", "of `pay` must be a whole number from 0 to"), ("seven", "of `pay` is not JSON")]
     {
         let refused = decide(text).await.to_string();
         assert!(refused.contains(fragment) && !refused.contains("seven"), "{refused}");
@@ -368,7 +368,7 @@ async fn start_again_validates_the_input_and_creates_a_new_run() {
     let no_object = anna.start_again(run.run(), "[1]", None, "x").await.unwrap().unwrap_err();
     assert!(no_object.to_string().contains("no JSON object"), "{no_object}");
     for (input, fragment) in [
-        (r#"{"card":"4222","cents":"six"}"#, "`cents` has to be a whole number"),
+        (r#"{"card":"4222","cents":"six"}"#, "`cents` must be a whole number"),
         (r#"{"card":"4222"}"#, "`cents` is missing. An input of this saga looks like {\"card\":\"...\",\"cents\":17}"),
     ] {
         let wrong = anna.start_again(run.run(), input, None, "x").await.unwrap().unwrap_err().to_string();

@@ -171,9 +171,9 @@ async fn preview(harness: &Harness, run: RunId, step: &str) -> RewindPreview {
 async fn a_rewind_that_would_miss_or_double_an_effect_is_refused() {
     let cases = [
         (Parcel::Unwrapped, "wrap", "has undone an earlier step since: rewind to that step, `reserve`"),
-        (Parcel::HandedOut, "wrap", "has consumed an earlier effect, that of `reserve`"),
-        (Parcel::HandedOut, "reserve", "has consumed the effect of `reserve`, which would be there twice"),
-        (Parcel::Wired, "wrap", "`wire` cannot be undone, and would be there twice"),
+        (Parcel::HandedOut, "wrap", "has consumed the earlier effect of `reserve`"),
+        (Parcel::HandedOut, "reserve", "has consumed the effect of `reserve`, which would be duplicated"),
+        (Parcel::Wired, "wrap", "`wire` cannot be undone, so it would be duplicated"),
     ];
     for (fate, step, reason) in cases {
         let harness = Harness::new();
@@ -193,7 +193,7 @@ async fn a_step_in_flight_counts_as_applied() {
     let rewind = preview(&harness, run.run(), "hand_out").await;
     assert_refused(
         harness.anna().rewind(&rewind, "wrong data").await.unwrap(),
-        "consumed an earlier effect, that of `wrap`",
+        "consumed the earlier effect of `wrap`",
     );
 }
 

@@ -123,7 +123,7 @@ async fn a_large_value_crosses_children_and_turns_despite_blob_store_failures() 
             .await
             .unwrap_err()
             .to_string()
-            .contains("it is in a blob store, and none is set here")
+            .contains("it is in a blob store, but no blob store is configured")
     );
     let operator = OperatorClient::new(Arc::new(store)).operator(saga_faults::person("anna", Role::Admin));
     let page = operator.run(run.run(), false).await.unwrap();

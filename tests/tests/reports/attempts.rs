@@ -86,7 +86,7 @@ async fn a_failure_that_matches_several_attempts_leaves_the_review_open() {
         assert_eq!(harness.review(run.run()).await.reason, Reason::UnknownOutcome);
     }
     let history = harness.anna().run(run.run(), false).await.unwrap().moments;
-    assert!(history.last().unwrap().words.contains("which of its 2 attempts"), "{history:?}");
+    assert!(history.last().unwrap().words.contains("one of its 2 attempts"), "{history:?}");
 }
 
 #[tokio::test(start_paused = true)]
@@ -136,7 +136,7 @@ async fn conflicting_outputs_open_a_review_even_if_both_reports_are_pending() {
     let _engine = harness.worker().saga::<sale>().start().await.unwrap();
     let_workers_run().await;
     let [review] = &harness.reviews(run.run()).await[..] else { panic!("expected one review") };
-    assert!(review.last.message.contains("may be there twice"), "{review:?}");
+    assert!(review.last.message.contains("may have been applied twice"), "{review:?}");
     assert_eq!(report(&harness, Report::applied::<debit>(&key, &1)).await, Reported::Agrees);
 }
 

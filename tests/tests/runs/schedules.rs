@@ -30,13 +30,13 @@ async fn a_schedule_without_a_compatible_worker_reports_it_and_catches_up() {
     let first = schedule.status().await.unwrap().next[0];
     let state = async || schedule.status().await.unwrap().in_words();
     sleep(minutes(2)).await;
-    assert!(state().await.contains("no worker has looked at it"));
+    assert!(state().await.contains("no worker has processed it"));
     let engine = Engine::builder(store, ()).saga::<second::report>().start().await.unwrap();
     sleep(minutes(1)).await;
     assert!(
-        state()
-            .await
-            .ends_with("v2 cannot read the input: the journaled inputs have no `region`; 3 times wait for their runs"),
+        state().await.ends_with(
+            "v2 cannot read the input: the journaled inputs have no `region`; 3 occurrences wait for their runs"
+        ),
         "{}",
         state().await
     );

@@ -33,11 +33,11 @@ async fn a_handle_to_a_purged_endless_saga_cannot_reach_its_successor() {
     let found = engine.find::<season>("anna").await.unwrap().unwrap();
     assert_refused(
         harness.anna().pause_run(started.run(), "x").await.unwrap(),
-        &format!("goes on as run {}", found.run()),
+        &format!("continues as run {}", found.run()),
     );
     assert_refused(
         harness.anna().cancel(started.run(), "x").await.unwrap(),
-        &format!("goes on as run {}", found.run()),
+        &format!("continues as run {}", found.run()),
     );
     for _ in 0..2 {
         found.send(Go).await.unwrap();

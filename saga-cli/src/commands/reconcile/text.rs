@@ -109,7 +109,7 @@ fn totals(screen: Screen, summary: &Summary) -> Result<(), Exit> {
     }
     for (reason, sums) in &summary.passed_over_totals {
         let sums: Vec<String> = sums.iter().map(|(currency, units)| Money::new(*units, currency).to_string()).collect();
-        screen.print(&one_line(&format!("Passed over as {}: {}", reason.words(), sums.join(", ")), 1_000))?;
+        screen.print(&one_line(&format!("Skipped as {}: {}", reason.words(), sums.join(", ")), 1_000))?;
     }
     if summary.in_other_currencies > 0 {
         screen.print(&format!(
@@ -119,7 +119,7 @@ fn totals(screen: Screen, summary: &Summary) -> Result<(), Exit> {
     }
     if summary.sent_earlier > 0 {
         screen.print(&format!(
-            "Effects that were sent before the statement's first day: {}. To rule out a second booking, add the previous statement.",
+            "Effects sent before the statement's first day: {}. To rule out duplicates, add the previous statement.",
             summary.sent_earlier
         ))?;
     }

@@ -151,5 +151,5 @@ fn a_deploy_without_the_old_version_is_listed_as_skipped() {
 #[test]
 fn the_old_version_must_be_of_the_same_saga() {
     let found = explore(v2::sale).deploy_from(v1::text).run().unwrap_err();
-    assert_eq!(found.fault, "`.deploy_from(..)` expects an earlier version of `sale`, and got `text`");
+    assert_eq!(found.fault, "`.deploy_from(..)` expects an earlier version of `sale`, but got `text`");
 }

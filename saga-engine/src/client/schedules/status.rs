@@ -58,7 +58,7 @@ impl ScheduleStatus {
             loaded => loaded?,
         };
         let overdue = |due: Timestamp| {
-            format!("no worker has looked at it since {due}: start one that has `{saga}` and the feature `schedules`")
+            format!("no worker has processed it since {due}: start one with `{saga}` and the feature `schedules`")
         };
         let (next, backlog) = (plan.upcoming().take(5).collect(), plan.backlog().take(Self::LONGEST_COUNT).count());
         Ok(ScheduleStatus {
@@ -88,19 +88,19 @@ impl ScheduleStatus {
         Ok(ScheduleAction::Backfill { from, to })
     }
 
-    /// Returns a short description, such as `active` or `paused by anna: stocktaking; 2 times wait for their runs`.
+    /// Returns a short description, such as `active` or `paused by anna: stock; 2 occurrences wait for their runs`.
     pub fn in_words(&self) -> String {
         let state = match (&self.problem, &self.paused) {
             (Some(problem), _) => format!("stuck: {problem}"),
             (None, Some(Pause { by, why, .. })) => format!("paused by {by}: {why}"),
-            (None, None) if self.next.is_empty() => "past its last time".to_owned(),
+            (None, None) if self.next.is_empty() => "past its last occurrence".to_owned(),
             (None, None) => "active".to_owned(),
         };
         match self.backlog {
             0 => state,
-            1 => format!("{state}; 1 time waits for its run"),
-            Self::LONGEST_COUNT => format!("{state}; at least {} times wait for their runs", self.backlog),
-            count => format!("{state}; {count} times wait for their runs"),
+            1 => format!("{state}; 1 occurrence waits for its run"),
+            Self::LONGEST_COUNT => format!("{state}; at least {} occurrences wait for their runs", self.backlog),
+            count => format!("{state}; {count} occurrences wait for their runs"),
         }
     }
 }

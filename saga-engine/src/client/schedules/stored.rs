@@ -18,7 +18,7 @@ pub(crate) fn refusal(name: &str, reason: impl ToString) -> ClientError {
 pub fn table<'a>(store: &'a dyn Store, name: &str) -> Result<&'a dyn ScheduleStore, ClientError> {
     store
         .schedules()
-        .ok_or_else(|| refusal(name, "this store keeps no schedules: it has to implement `Store::schedules`"))
+        .ok_or_else(|| refusal(name, "this store keeps no schedules: it must implement `Store::schedules`"))
 }
 
 pub(crate) async fn find(store: &dyn Store, name: &str) -> Result<Option<ScheduleRow>, ClientError> {
@@ -27,7 +27,7 @@ pub(crate) async fn find(store: &dyn Store, name: &str) -> Result<Option<Schedul
 
 /// Reads a schedule, and fails if it does not exist.
 pub async fn existing(store: &dyn Store, name: &str) -> Result<ScheduleRow, ClientError> {
-    find(store, name).await?.ok_or_else(|| refusal(name, "there is none with this name"))
+    find(store, name).await?.ok_or_else(|| refusal(name, "there is no schedule with this name"))
 }
 
 /// Returns the versions of a saga that live workers have registered.
@@ -84,7 +84,7 @@ impl LoadedSchedule {
     pub(crate) fn report(&self, name: &str) {
         if self.has_skipped {
             metrics::counter!("saga_schedule_skips_total", "saga" => self.plan.declared.saga.clone()).increment(1);
-            warn!(schedule = name, times = self.plan.skipped, "times of a schedule get no run");
+            warn!(schedule = name, times = self.plan.skipped, "occurrences of a schedule were skipped");
         }
     }
 }

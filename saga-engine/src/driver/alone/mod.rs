@@ -178,7 +178,7 @@ impl RunDriver {
             key.release(&me).await
         };
         if let Err(error) = released.await {
-            warn!(run = %self.id(), %error, "could not wake the next run with the same key; it checks by itself");
+            warn!(run = %self.id(), %error, "could not wake the next run with the same key; that run will poll for the key");
         }
         Ok(())
     }

@@ -233,7 +233,7 @@ impl Checked {
     pub(super) const fn open_undo_message(&self, call: usize) -> Text {
         let (name, is_child) =
             (self.definition.name_at(call), matches!(self.definition.nodes[call].kind, NodeKind::Child { .. }));
-        let text = Text::of(&["the effect of `", name, "` may still be there, and the next turn cannot undo it"]);
+        let text = Text::of(&["the effect of `", name, "` may still exist, but the next turn cannot undo it"]);
         if self.is_left_by_a_failure(call) {
             return text.and(&[
                 ", because a part or a branch can fail after `",

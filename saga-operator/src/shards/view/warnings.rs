@@ -27,7 +27,7 @@ impl ShardedStore {
             found.extend(self.misplaced_tenant_warnings(shard).await?);
             for row in anywhere.iter().filter(|row| !is_paused(&paused[shard], &row.saga, row.version)) {
                 found.push(format!(
-                    "{} v{} runs here and is paused on another shard: resume it, and pause it again",
+                    "{} v{} runs here but is paused on another shard: resume it, then pause it again",
                     row.saga, row.version
                 ));
             }

@@ -126,7 +126,7 @@ pub(crate) fn unconsumed_signals_are_counted_and_late_ones_are_rejected() {
         assert_eq!(run.outcome().await.unwrap(), RunOutcome::Completed(vec![1]));
         let status = run.status().await.unwrap();
         assert_eq!(status.unconsumed_signals, 2);
-        assert!(status.to_string().ends_with("2 signals were never taken up"), "{status}");
+        assert!(status.to_string().ends_with("2 signals were never consumed"), "{status}");
         let late = run.send(Note(4)).await.unwrap_err();
         assert!(matches!(late, ClientError::Refused(Refused::AlreadyEnded { .. })), "{late}");
     });
@@ -183,9 +183,12 @@ pub(crate) fn sending_the_wrong_type_reports_the_expected_one() {
         let run = client.start(reading(1)).await.unwrap();
         let other = client.run::<other_build::reading>(run.run()).await.unwrap();
         let message = other.send(other_build::Note("three".to_owned())).await.unwrap_err().to_string();
-        assert!(message.starts_with("the signal `Note` is not sent: it has to be a whole number"), "{message}");
+        assert!(message.starts_with("the signal `Note` is not sent: it must be a whole number"), "{message}");
         let message = other.send(other_build::Closing(3)).await.unwrap_err().to_string();
-        assert!(message.ends_with("the run is of `reading` version 1, which does not wait for it"), "{message}");
+        assert!(
+            message.ends_with("the run uses `reading` version 1, which does not wait for this signal"),
+            "{message}"
+        );
         run.send(Note(3)).await.unwrap();
         assert_eq!(run.outcome().await.unwrap(), RunOutcome::Completed(vec![3]));
         assert_eq!(run.status().await.unwrap().unconsumed_signals, 0);

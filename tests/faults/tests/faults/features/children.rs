@@ -401,7 +401,7 @@ fn parent_cannot_be_registered_without_its_children() {
         let error = store.try_worker(&FakeRemote::default(), without_child).await.err().unwrap();
         assert!(matches!(error, BuildError::ChildMissing { .. }));
         let message =
-            "`trip` starts `payment` v1 as a child, and that saga is not registered: add `.saga::<payment>()`";
+            "`trip` starts `payment` v1 as a child, but that saga is not registered: add `.saga::<payment>()`";
         assert_eq!(error.to_string(), message);
     });
 }
