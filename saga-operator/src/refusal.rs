@@ -52,6 +52,9 @@ pub enum Refusal {
         /// A short name of their action, such as `retry`.
         what: String,
     },
+    /// An earlier `apply` has used up this plan. If that call failed, the action may or may not have taken effect.
+    #[error("this plan has been applied already: check the audit log before you plan the action again")]
+    AlreadyApplied,
     /// The state has changed since the principal saw it. A new plan may succeed.
     #[error("{0}")]
     Stale(String),

@@ -5,6 +5,7 @@
 mod capabilities;
 mod custom_store;
 mod log_targets;
+mod plans;
 mod rewind_proposals;
 mod run_views;
 

@@ -47,12 +47,14 @@ pub(super) type Written = Result<Result<Timestamp, Refused>, ClientError>;
 
 impl Attempt<'_> {
     /// Marks the end of the checks. Returns the audit record for the write, or stops if nothing may be written.
+    /// An action calls this only once, because the call uses up the plan.
     pub(super) fn proceed(&self) -> Step<AuditRecord> {
         match self.mode {
             Mode::Plan => Err(Stop::Planned),
             Mode::Apply(plan) if plan.refusal.is_some() || plan.details != self.details => refuse(Refusal::Stale(
                 "the state has changed since this was planned: check it and try again".to_owned(),
             )),
+            Mode::Apply(plan) if !plan.use_up() => refuse(Refusal::AlreadyApplied),
             // The store compares `seen` within the transaction of the write.
             Mode::Apply(_) => {
                 Ok(AuditRecord { seen: self.record.seen.or(self.details.journal_length), ..self.record.clone() })

@@ -8,6 +8,7 @@ use crate::{Operator, Refusal};
 use saga_engine::ClientError;
 use saga_store::MessageAction;
 use std::pin::Pin;
+use std::sync::Arc;
 use uuid::Uuid;
 
 impl Operator {
@@ -45,7 +46,7 @@ impl Operator {
             Err(Stop::Refused(refusal) | Stop::Final(refusal)) => Some(refusal),
             Err(Stop::Failed(error)) => return Err(error),
         };
-        Ok(ActionPlan { action, refusal, details: attempt.details })
+        Ok(ActionPlan { action, refusal, details: attempt.details, used: Arc::default() })
     }
 
     /// Carries out a plan, and audits the action or its refusal. If the action marks an effect as applied, not applied
@@ -53,6 +54,9 @@ impl Operator {
     ///
     /// All checks run again. If they pass but the plan's details have changed, the result is [`Refusal::Stale`]. A plan
     /// that has a refusal is never carried out, so applying it only audits the attempt.
+    ///
+    /// The first call that passes the checks uses up the plan, even if its write then fails: the write may have reached
+    /// the store. Later calls that pass the checks get [`Refusal::AlreadyApplied`].
     ///
     /// # Errors
     /// Fails like [`Operator::plan`]. An action with several writes, such as pausing a family, may then be partly done.

@@ -4,12 +4,15 @@ use super::action::OperatorAction;
 use crate::{Answer, Refusal};
 use saga_model::run::{RunId, Timestamp};
 use serde::Serialize;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use uuid::Uuid;
 
 /// The result of checking an action against the current state. See [`Operator::plan`](crate::Operator::plan).
 ///
-/// A plan grants nothing: [`Operator::apply`](crate::Operator::apply) repeats every check.
-#[derive(Debug, Clone, PartialEq)]
+/// A plan grants nothing: [`Operator::apply`](crate::Operator::apply) repeats every check. A plan and its clones take
+/// effect at most once, except that a [purge](OperatorAction::Purge) continues with its next page.
+#[derive(Debug, Clone)]
 #[non_exhaustive]
 #[must_use = "a plan changes nothing until it is applied"]
 pub struct ActionPlan {
@@ -19,6 +22,8 @@ pub struct ActionPlan {
     pub refusal: Option<Refusal>,
     /// The state that the plan depends on. It may be incomplete if the action is refused.
     pub details: PlanDetails,
+    /// Set before the first write. A plan cannot leave its process, so this flag covers every `apply` and every store.
+    pub(super) used: Arc<AtomicBool>,
 }
 
 /// The state that determines what an action does. Applying a plan is refused if any of it has changed.
@@ -52,6 +57,11 @@ impl ActionPlan {
             }
             other => check_reason(&self.action, reason).and(other.clone().map_or(Ok(()), Err)),
         }
+    }
+
+    /// Returns whether the caller may write. A purge is applied once per page, and cannot remove a run twice.
+    pub(super) fn use_up(&self) -> bool {
+        matches!(self.action, OperatorAction::Purge { .. }) || !self.used.swap(true, Ordering::Relaxed)
     }
 }
 
