@@ -6,6 +6,7 @@ use saga_engine::storage::encoding::Encoding;
 use saga_engine::{Client, ClientError, PayloadCodec};
 use saga_model::definition::{StoredDefinition, Values};
 use saga_model::run::{RunId, Timestamp};
+use saga_store::audit::{AuditFilter, Recorded};
 use saga_store::{DefinitionRow, ListedReview, OperatorStore, Page, Refused, ReviewFilter, ReviewRow, Store, limits};
 use std::collections::HashMap;
 use std::fmt;
@@ -131,6 +132,26 @@ impl OperatorClient {
         let filter = ReviewFilter { settled: true, run: Some(run), ..ReviewFilter::default() };
         let rows = self.store.questions(filter, Page::first(limits::LONGEST_BATCH)).await?;
         Ok(rows.into_iter().find(|row| row.review.review == review))
+    }
+
+    /// Returns up to `limit` matching audit records that follow the record number `after`. Skips refused attempts, and
+    /// does not count them: anyone can produce enough of them to fill a page.
+    pub(crate) async fn scan_accepted(
+        &self,
+        filter: AuditFilter,
+        mut after: u64,
+        limit: usize,
+    ) -> Result<Vec<Recorded>, ClientError> {
+        let (mut records, page_size) = (Vec::new(), limit.min(limits::LONGEST_BATCH as usize));
+        while records.len() < limit {
+            let page = self.store.audit(filter.clone(), after, page_size as u32).await?;
+            let next = page.last().filter(|_| page.len() >= page_size).map(|last| last.recorded.number);
+            records.extend(page.into_iter().map(|entry| entry.recorded).filter(|recorded| recorded.refused.is_none()));
+            let Some(next) = next else { break };
+            after = next;
+        }
+        records.truncate(limit);
+        Ok(records)
     }
 }
 

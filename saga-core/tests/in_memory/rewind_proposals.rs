@@ -158,3 +158,25 @@ async fn proposals_of_ended_runs_are_removed_through_shards() {
     person("anna").perform(&OperatorAction::Purge { ended_for: Duration::ZERO }, "retention").await.unwrap().unwrap();
     assert_eq!(stored(shard).await, []);
 }
+
+#[tokio::test(start_paused = true)]
+async fn refused_attempts_do_not_hide_accepted_records() {
+    let store = Arc::new(MemoryStore::new());
+    let (_engine, runs) = start_orders(store.clone(), 1).await;
+    let (anna, bert, run) = (admin(store.clone(), "anna"), admin(store.clone(), "bert"), runs[0]);
+    let to = preview(&anna, run).await.to;
+    propose(&anna, run).await;
+    withdraw(&anna, run).await;
+    for _ in 0..100 {
+        assert!(!anna.withdraw_rewind(run, to, "").await.unwrap().is_accepted());
+    }
+    assert_eq!((preview(&bert, run).await.proposed, listed(&bert).await), (None, vec![]));
+    assert!(matches!(rewind(&bert, run).await, Answer::Proposed { .. }));
+
+    for _ in 0..1_000 {
+        anna.start_again(run, "{}", None, "").await.unwrap().unwrap_err();
+    }
+    anna.start_again(run, "{}", None, "other card").await.unwrap().unwrap();
+    assert_eq!(anna.restarts(run).await.unwrap().len(), 1);
+    assert_eq!(anna.run(run, false).await.unwrap().deeds.last().unwrap().deed.why, "other card");
+}

@@ -1,11 +1,11 @@
 //! Rewind proposals and restart links, encoded as text in the `detail` of audit records. Only this module writes and
 //! parses that text. Earlier releases, and stores without operator state, keep proposals only in this form.
 
-use crate::RewindProposal;
 use crate::views::{PendingRewind, RewindTarget};
+use crate::{OperatorClient, RewindProposal};
+use saga_engine::ClientError;
 use saga_model::run::{CallNumber, RunId};
 use saga_store::audit::{AuditFilter, AuditRecord, Recorded};
-use saga_store::{OperatorStore, StoreError};
 use std::cmp::Reverse;
 use std::collections::HashSet;
 
@@ -18,8 +18,8 @@ pub(super) const WITHDRAW_REWIND: &str = "withdraw_going_back";
 /// The audit action that starts a rewind, and so approves its proposal.
 pub(super) const REWIND: &str = "go_back";
 
-/// The number of recent records to read for each of the three actions above.
-const SCAN_LIMIT: u32 = 100;
+/// The number of recent accepted records to read for each of the three actions above, when reading about all runs.
+const SCAN_LIMIT: usize = 100;
 
 pub(super) fn encode_rewind(RewindTarget { to, step, calls, .. }: &RewindTarget) -> String {
     format!("to call {to} ({step}), of {calls} calls")
@@ -35,18 +35,19 @@ fn decode_rewind(run: RunId, detail: &str) -> Option<RewindTarget> {
 pub(super) struct RewindLog(Vec<(RewindTarget, Recorded)>);
 
 impl RewindLog {
-    /// Reads the records of one run, or of all runs.
-    pub(super) async fn read(store: &dyn OperatorStore, run: Option<RunId>) -> Result<RewindLog, StoreError> {
+    /// Reads all records of one run, or the recent records of all runs. The latter may lack the end of a proposal, so
+    /// they only yield candidates, which the caller must check against the log of their run.
+    pub(super) async fn read(client: &OperatorClient, run: Option<RunId>) -> Result<RewindLog, ClientError> {
+        let limit = if run.is_some() { usize::MAX } else { SCAN_LIMIT };
         let mut records: Vec<Recorded> = Vec::new();
         for action in [PROPOSE_REWIND, WITHDRAW_REWIND, REWIND] {
             let action = Some(action.to_owned());
             let filter = AuditFilter { run, action, newest_first: true, ..AuditFilter::default() };
-            records.extend(store.audit(filter, 0, SCAN_LIMIT).await?.into_iter().map(|entry| entry.recorded));
+            records.extend(client.scan_accepted(filter, 0, limit).await?);
             if records.is_empty() {
                 break;
             }
         }
-        records.retain(|recorded| recorded.refused.is_none());
         records.sort_by_key(|recorded| Reverse(recorded.number));
         let decode = |recorded: Recorded| Some((decode_rewind(recorded.deed.run?, &recorded.deed.detail)?, recorded));
         let mut seen = HashSet::new();

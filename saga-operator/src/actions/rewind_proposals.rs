@@ -72,7 +72,7 @@ impl Operator {
             return Ok(ProposalState(None));
         }
         let (state, target) = (ProposalState(self.run_state(preview.run).await?), preview.target());
-        let log = RewindLog::read(&*self.client.store, Some(preview.run)).await?;
+        let log = RewindLog::read(&self.client, Some(preview.run)).await?;
         let stored = state.proposals().pending(preview.run).find(|pending| pending.target == target);
         let found = stored.filter(|pending| !log.overrides(pending));
         let found = found.or_else(|| log.pending().find(|pending| pending.target == target));
@@ -86,7 +86,7 @@ impl Operator {
             Some(run) => vec![(run, ProposalState(self.run_state(run).await?).proposals())],
             None => self.run_states().await?,
         };
-        let log = RewindLog::read(&*self.client.store, run).await?;
+        let log = RewindLog::read(&self.client, run).await?;
         let stored = stored.into_iter().flat_map(|(run, proposals)| proposals.pending(run));
         let mut all: Vec<_> = log.pending().chain(stored).collect();
         all.sort_by_key(|pending| Reverse(pending.proposal.at));

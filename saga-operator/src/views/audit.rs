@@ -7,14 +7,12 @@ use crate::{Operator, OperatorClient};
 use saga_engine::ClientError;
 use saga_model::run::RunId;
 use saga_store::audit::{AuditEntry, AuditFilter, Recorded};
-use saga_store::limits::LONGEST_BATCH;
 
 impl OperatorClient {
     /// Returns the records of an action on a run, oldest first and without refused attempts.
     pub(crate) async fn accepted_records(&self, run: RunId, action: &str) -> Result<Vec<Recorded>, ClientError> {
         let filter = AuditFilter { run: Some(run), action: Some(action.to_owned()), ..AuditFilter::default() };
-        let entries = self.store.audit(filter, 0, LONGEST_BATCH).await?;
-        Ok(entries.into_iter().map(|entry| entry.recorded).filter(|recorded| recorded.refused.is_none()).collect())
+        self.scan_accepted(filter, 0, usize::MAX).await
     }
 }
 

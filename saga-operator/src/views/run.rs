@@ -44,7 +44,7 @@ pub struct RunPage {
     pub questions: Vec<ReviewView>,
     /// The journal entries, oldest first.
     pub moments: Vec<HistoryEntry>,
-    /// The audit records about the run, oldest first.
+    /// The audit records about the run, oldest first. After the first 1000 records, refused attempts are omitted.
     pub deeds: Vec<Recorded>,
 }
 
@@ -118,8 +118,12 @@ impl Operator {
         let redacts = definition.as_ref().is_none_or(|known| known.redacts);
         let value = |payload| filter.text(if redacts { MASK.to_owned() } else { readable(payload) });
         let reviews = ReviewFilter { settled: true, run: Some(run), ..ReviewFilter::default() };
-        let records = AuditFilter { run: Some(run), ..AuditFilter::default() };
-        let records = store.audit(records, 0, limits::LONGEST_BATCH).await?;
+        let of_run = AuditFilter { run: Some(run), ..AuditFilter::default() };
+        let first_page = store.audit(of_run.clone(), 0, limits::LONGEST_BATCH).await?;
+        let mut records: Vec<Recorded> = first_page.into_iter().map(|entry| entry.recorded).collect();
+        if let Some(last) = records.get(limits::LONGEST_BATCH as usize - 1).map(|recorded| recorded.number) {
+            records.extend(self.client.scan_accepted(of_run, last, usize::MAX).await?);
+        }
         let mut reviews = self.reviews(reviews, Page::first(limits::LONGEST_BATCH)).await?;
         for review in &mut reviews {
             self.disable_unsafe_retry(review).await?;
@@ -146,7 +150,7 @@ impl Operator {
             steps: folded.as_ref().map_or_else(Vec::new, |run| steps(run, &entries, encoding, filter)),
             questions: reviews,
             moments,
-            deeds: records.into_iter().map(|entry| entry.recorded).collect(),
+            deeds: records,
             blueprint: definition,
         };
         Ok((page, folded, entries))
