@@ -4,6 +4,7 @@ use crate::error::{PageError, PageResult};
 use axum::body::Bytes;
 use axum::extract::{FromRequest, Request};
 use form_urlencoded::Serializer;
+use saga_core::Timestamp;
 use std::num::ParseIntError;
 use std::str::FromStr;
 
@@ -46,6 +47,11 @@ impl Fields {
         let message = format!("Nothing was done: \u{201c}seen\u{201d} must be {expected}.");
         let seen = self.get("seen").map(str::parse).transpose();
         seen.map_err(|_: ParseIntError| PageError::invalid(message))
+    }
+
+    /// Parses the time of the proposal that the page showed. A missing or invalid time matches no proposal.
+    pub(crate) fn proposed_at(&self) -> Timestamp {
+        Timestamp(self.number("proposed").and_then(|at| i64::try_from(at).ok()).unwrap_or(0))
     }
 
     /// Returns a copy in which `name` is set to `text`, or removed if `text` is `None`.

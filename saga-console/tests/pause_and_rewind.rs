@@ -94,3 +94,33 @@ async fn a_rewind_of_a_large_amount_needs_approval() {
     assert_eq!(shop.remote.sent()[2..], ["pay_back", "take_deposit"]);
     assert!(waiting("bert approver").await.contains("Nothing is awaiting your approval"));
 }
+
+#[tokio::test]
+async fn a_rewind_form_is_refused_if_the_proposal_has_changed() {
+    let shop = shop().await;
+    let engine = events::engine(shop.store.clone(), &shop.remote).await;
+    let run = engine.start(party("Lind".to_owned(), 250_000)).await.unwrap().run();
+    shop.open_review(run).await;
+    let to = format!("/runs/{run}/back");
+    let preview = async || get(&shop.app, "bert approver", &format!("{to}?to=1")).await;
+    let seen = preview().await.hidden("seen");
+    let send = async |who, proposed: &str, button| {
+        let form = [("to", "1"), ("seen", &*seen), ("proposed", proposed), ("why", "wrong card"), button];
+        post(&shop.app, who, &to, &form).await.status
+    };
+    let (rewind, withdraw) = (("confirm", "go back"), ("withdraw", "yes"));
+    let none = preview().await.hidden("proposed");
+    assert!(send("anna approver", &none, rewind).await.is_redirection());
+    assert_eq!(send("bert approver", &none, rewind).await, StatusCode::CONFLICT);
+
+    let first = preview().await.hidden("proposed");
+    assert!(send("anna approver", &first, withdraw).await.is_redirection());
+    assert_eq!(send("bert approver", &first, rewind).await, StatusCode::CONFLICT);
+    assert!(send("anna approver", &none, rewind).await.is_redirection());
+    for button in [rewind, withdraw] {
+        assert_eq!(send("bert approver", &first, button).await, StatusCode::CONFLICT);
+    }
+    assert_eq!(shop.remote.sent().len(), 2);
+    assert!(send("bert approver", &preview().await.hidden("proposed"), rewind).await.is_redirection());
+    wait_until!(shop.remote.sent().len() == 4, seconds = 30);
+}

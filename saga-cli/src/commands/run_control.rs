@@ -31,7 +31,7 @@ pub(super) async fn perform(arguments: &Arguments, command: &ControlCommand, scr
                 return rewind(&operator, run, to, &reason.text, screen).await;
             }
             (
-                OperatorAction::WithdrawRewind { run, to },
+                OperatorAction::WithdrawRewind { run, to, seen_proposal: None },
                 reason,
                 Intent::new(
                     format!("withdraw the proposal to rewind run {run} to call {to}"),
@@ -74,8 +74,8 @@ struct DryRunDetails<'a> {
 
 async fn rewind(operator: &Operator, run: RunId, to: CallNumber, reason: &str, screen: Screen) -> Result<(), Exit> {
     // Plan before the preview: if the run changes in between, the plan is stale and is refused.
-    let mut request =
-        Request::new(operator, OperatorAction::Rewind { run, to, seen_calls: None }, reason, String::new()).await?;
+    let action = OperatorAction::Rewind { run, to, seen_calls: None, seen_proposal: None };
+    let mut request = Request::new(operator, action, reason, String::new()).await?;
     let (preview, key) = (operator.preview_rewind(run, to).await?, operator.run(run, false).await?.status.key);
     request.intent = Intent::new(
         format!("rewind run {run} ({key}) to {to} {}", preview.step),

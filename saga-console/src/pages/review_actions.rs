@@ -10,7 +10,7 @@ use crate::fields::Fields;
 use crate::value_form;
 use saga_core::journal::{Action, Decision};
 use saga_core::operator::{ActionOutcome, OperatorAction, Refusal, is_sensitive};
-use saga_core::{Payload, RunId, Timestamp};
+use saga_core::{Payload, RunId};
 
 pub(crate) async fn decide(context: RequestContext, ReviewPath(run, review): ReviewPath, form: Fields) -> PageResult {
     let Some(decision) = decision(&form) else {
@@ -44,13 +44,13 @@ pub(crate) async fn answer(
 
 pub(crate) async fn approve(context: RequestContext, ReviewPath(run, review): ReviewPath, form: Fields) -> PageResult {
     let seen = seen(&form)?;
-    let action = OperatorAction::Approve { run, review, proposed_at: proposed_at(&form), seen };
+    let action = OperatorAction::Approve { run, review, proposed_at: form.proposed_at(), seen };
     respond(&context, run, review, submit(&context, &action, Some("agree"), &form).await?, seen).await
 }
 
 pub(crate) async fn withdraw(context: RequestContext, ReviewPath(run, review): ReviewPath, form: Fields) -> PageResult {
     let action =
-        OperatorAction::Withdraw { run, review, seen_proposal: form.get("proposed").map(|_| proposed_at(&form)) };
+        OperatorAction::Withdraw { run, review, seen_proposal: form.get("proposed").map(|_| form.proposed_at()) };
     let Err(refusal) = context.operator.perform(&action, &form.text("why")).await? else {
         return Ok(redirect(&redirect_url(&context, run, review, None)));
     };
@@ -80,11 +80,6 @@ pub(crate) async fn assign(context: RequestContext, ReviewPath(run, review): Rev
 pub(crate) async fn note(context: RequestContext, ReviewPath(run, review): ReviewPath, form: Fields) -> PageResult {
     let action = OperatorAction::Note { run, review: Some(review) };
     respond(&context, run, review, submit(&context, &action, None, &form).await?, None).await
-}
-
-/// Parses the time of the proposal that the page showed. A missing or invalid time matches no proposal.
-fn proposed_at(form: &Fields) -> Timestamp {
-    Timestamp(form.number("proposed").and_then(|at| i64::try_from(at).ok()).unwrap_or(0))
 }
 
 /// Returns to the review after an action. After a refusal, the page shows the current state.

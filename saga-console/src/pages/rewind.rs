@@ -50,7 +50,7 @@ async fn page(
     let (steps, now) = (operator.rewind_targets(run).await?, operator.client().now().await?);
     let preview = match to {
         Some(to) => {
-            let plan = operator.plan(OperatorAction::Rewind { run, to, seen_calls: None }).await?;
+            let plan = operator.plan(OperatorAction::Rewind { run, to, seen_calls: None, seen_proposal: None }).await?;
             Some((operator.preview_rewind(run, to).await?, plan.refusal))
         }
         None => None,
@@ -84,6 +84,7 @@ fn preview_form(
         return html! { p.notice.warn { "Not possible: " (reason) "." } };
     }
     let operator = &context.operator;
+    let proposed_at = preview.proposed.as_ref().map(|proposal| proposal.at.0.to_string()).unwrap_or_default();
     html! {
         form.sheet #back method="post" action=(context.url(format_args!("/runs/{}/back", preview.run))) {
             h2 { "Preview: rewind to " (preview.step) }
@@ -104,6 +105,7 @@ fn preview_form(
                     (components::form_key())
                     input type="hidden" name="to" value=(preview.to.0);
                     input type="hidden" name="seen" value=(preview.calls);
+                    input type="hidden" name="proposed" value=(proposed_at);
                     (components::reason_field(if preview.proposed.is_some() { "What you verified" } else { "Reason" }, true, submitted))
                     (components::confirmation_field(CONFIRMATION))
                     button.grave type="submit" {
@@ -117,6 +119,7 @@ fn preview_form(
                 (components::form_key())
                 input type="hidden" name="to" value=(preview.to.0);
                 input type="hidden" name="seen" value=(preview.calls);
+                input type="hidden" name="proposed" value=(proposed_at);
                 button type="submit" name="withdraw" value="yes" {
                     @if operator.is_self(&proposal.by) { "Withdraw the proposal" } @else { "Reject the proposal" }
                 }
@@ -130,9 +133,11 @@ pub(crate) async fn submit(context: RequestContext, RunPath(run): RunPath, form:
     let Some((to, calls)) = to.zip(form.seen("the number of calls at the time of the preview")?) else {
         return Err(PageError::invalid("Nothing was done: choose a step and check its preview first."));
     };
+    // An empty field means that the form showed no proposal. Forms of earlier releases lack the field.
+    let seen_proposal = form.has("proposed").then(|| form.get("proposed").map(|_| form.proposed_at()));
     let (action, confirmation) = match form.get("withdraw") {
-        Some(_) => (OperatorAction::WithdrawRewind { run, to }, None),
-        None => (OperatorAction::Rewind { run, to, seen_calls: Some(calls) }, Some(CONFIRMATION)),
+        Some(_) => (OperatorAction::WithdrawRewind { run, to, seen_proposal: seen_proposal.flatten() }, None),
+        None => (OperatorAction::Rewind { run, to, seen_calls: Some(calls), seen_proposal }, Some(CONFIRMATION)),
     };
     match components::submit(&context, &action, confirmation, &form).await? {
         Ok(ActionOutcome::Proposed { .. }) => Ok(components::redirect(&link(&context, run, to))),

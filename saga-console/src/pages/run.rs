@@ -163,7 +163,7 @@ fn open_run_actions(
                 }
             }
         }
-        @if !page.steps.is_empty() { (action_link(context, &OperatorAction::Rewind { run, to: CallNumber(0), seen_calls: None }, &url("back"), rewind::TITLE, "Undo that step and all later ones, then execute them again")) }
+        @if !page.steps.is_empty() { (action_link(context, &OperatorAction::Rewind { run, to: CallNumber(0), seen_calls: None, seen_proposal: None }, &url("back"), rewind::TITLE, "Undo that step and all later ones, then execute them again")) }
     }
 }
 

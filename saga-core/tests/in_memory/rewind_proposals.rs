@@ -53,7 +53,11 @@ async fn propose(operator: &Operator, run: RunId) {
 
 async fn withdraw(operator: &Operator, run: RunId) {
     let to: CallNumber = preview(operator, run).await.to;
-    operator.perform(&OperatorAction::WithdrawRewind { run, to }, "a mistake").await.unwrap().unwrap();
+    operator
+        .perform(&OperatorAction::WithdrawRewind { run, to, seen_proposal: None }, "a mistake")
+        .await
+        .unwrap()
+        .unwrap();
 }
 
 async fn listed(operator: &Operator) -> Vec<RunId> {

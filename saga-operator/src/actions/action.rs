@@ -31,10 +31,12 @@ pub enum OperatorAction {
     ResumeRun { run: RunId },
     /// Undoes a run's effects back to the call `to`, and repeats those calls under new keys. If two people are needed,
     /// the first request is a proposal, and the same request from an approver carries it out. `seen_calls` is
-    /// [`RewindPreview::calls`](crate::RewindPreview::calls).
-    Rewind { run: RunId, to: CallNumber, seen_calls: Option<u32> },
-    /// Withdraws a proposed rewind. Only an approver may withdraw another person's proposal.
-    WithdrawRewind { run: RunId, to: CallNumber },
+    /// [`RewindPreview::calls`](crate::RewindPreview::calls). `seen_proposal` is the time of the preview's
+    /// [proposal](crate::RewindPreview::proposed), or `Some(None)` if the preview had none.
+    Rewind { run: RunId, to: CallNumber, seen_calls: Option<u32>, seen_proposal: Option<Option<Timestamp>> },
+    /// Withdraws a proposed rewind. Only an approver may withdraw another person's proposal. `seen_proposal` is
+    /// [`RewindProposal::at`](crate::RewindProposal::at).
+    WithdrawRewind { run: RunId, to: CallNumber, seen_proposal: Option<Timestamp> },
     /// Sends a signal, even if the run is not waiting for it yet. `value` is JSON.
     Signal { run: RunId, signal: String, value: String },
     /// Adds a permanent note to a run or to one of its reviews. The reason is the text of the note.
@@ -145,7 +147,7 @@ impl OperatorAction {
             Self::PauseRun { run } => of_run("pause_run", run, none),
             Self::ResumeRun { run } => of_run("resume_run", run, none),
             Self::Rewind { run, to, .. } => of_run(REWIND, run, format!("to call {to}")),
-            Self::WithdrawRewind { run, to } => of_run(WITHDRAW_REWIND, run, format!("to call {to}")),
+            Self::WithdrawRewind { run, to, .. } => of_run(WITHDRAW_REWIND, run, format!("to call {to}")),
             Self::Signal { run, signal, .. } => of_run("send", run, cut(signal)),
             Self::Note { run, review } => AuditRecord { review: *review, ..of_run("note", run, none) },
             Self::Start(start) => {

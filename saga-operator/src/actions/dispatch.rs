@@ -119,8 +119,10 @@ impl Operator {
                 A::Cancel { run } => self.cancel_run(attempt, *run).await,
                 A::PauseRun { run } => self.pause_family(attempt, *run).await,
                 A::ResumeRun { run } => self.resume_family(attempt, *run).await,
-                A::Rewind { run, to, seen_calls } => self.rewind_run(attempt, *run, *to, *seen_calls).await,
-                A::WithdrawRewind { run, to } => self.withdraw_rewind_proposal(attempt, *run, *to).await,
+                A::Rewind { run, to, seen_calls, seen_proposal } => {
+                    self.rewind_run(attempt, *run, *to, *seen_calls, *seen_proposal).await
+                }
+                A::WithdrawRewind { run, to, .. } => self.withdraw_rewind_proposal(attempt, *run, *to).await,
                 A::Signal { run, signal, value } => self.send_signal(attempt, *run, signal, value).await,
                 A::Note { run, .. } => self.add_note(attempt, *run).await,
                 A::Start(start) => self.start_run(attempt, start).await,

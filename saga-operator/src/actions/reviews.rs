@@ -141,6 +141,12 @@ impl Operator {
                     return stale("that proposal is no longer open".to_owned());
                 }
             }
+            OperatorAction::WithdrawRewind { run, to, seen_proposal: Some(seen) } => {
+                let preview = self.preview_rewind(*run, *to).await?;
+                if preview.proposed.is_none_or(|proposal| proposal.at != *seen) {
+                    return stale("that proposal is no longer open".to_owned());
+                }
+            }
             OperatorAction::Assign { run, review, seen_assignee: Some(seen), .. } => {
                 let assignee = self.client.review(*run, *review).await?.and_then(|row| row.assignee);
                 if assignee != *seen {

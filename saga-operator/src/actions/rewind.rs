@@ -7,7 +7,7 @@ use super::rewind_proposals::ProposalState;
 use crate::role::joint_name;
 use crate::{Operator, Refusal, RewindPreview, RewindProposal, Right};
 use saga_model::decide::directive::Directive;
-use saga_model::run::{CallNumber, RunId};
+use saga_model::run::{CallNumber, RunId, Timestamp};
 use saga_store::Change;
 use saga_store::audit::AuditRecord;
 
@@ -18,6 +18,7 @@ impl Operator {
         run: RunId,
         to: CallNumber,
         seen_calls: Option<u32>,
+        seen_proposal: Option<Option<Timestamp>>,
     ) -> Step {
         let (preview, state) = self.inspect_rewind(attempt, run, to).await?;
         if let Some(message) = &preview.refused {
@@ -27,6 +28,9 @@ impl Operator {
             return refuse(Refusal::Stale(
                 "the run has moved on since the preview: preview it again, or pause it first".to_owned(),
             ));
+        }
+        if seen_proposal.is_some_and(|seen| seen != attempt.details.proposal) {
+            return refuse(Refusal::Stale("the proposal has changed since the preview: check it again".to_owned()));
         }
         let (by, why) = match &preview.proposed {
             None if preview.two_people => return self.propose_rewind(attempt, &preview, &state).await,

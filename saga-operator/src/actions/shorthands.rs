@@ -50,14 +50,15 @@ impl Operator {
         self.answer_to(A::ResumeRun { run }, why).await
     }
 
-    /// Performs [`OperatorAction::Rewind`] as previewed.
+    /// Performs [`OperatorAction::Rewind`] as previewed. It does not check whether the preview's proposal has changed.
     pub async fn rewind(&self, seen: &RewindPreview, why: &str) -> Result<Answer, ClientError> {
-        self.answer_to(A::Rewind { run: seen.run, to: seen.to, seen_calls: Some(seen.calls) }, why).await
+        self.answer_to(A::Rewind { run: seen.run, to: seen.to, seen_calls: Some(seen.calls), seen_proposal: None }, why)
+            .await
     }
 
     /// Performs [`OperatorAction::WithdrawRewind`].
     pub async fn withdraw_rewind(&self, run: RunId, to: CallNumber, why: &str) -> Result<Answer, ClientError> {
-        self.answer_to(A::WithdrawRewind { run, to }, why).await
+        self.answer_to(A::WithdrawRewind { run, to, seen_proposal: None }, why).await
     }
 
     /// Performs [`OperatorAction::Signal`].
