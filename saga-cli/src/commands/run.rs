@@ -166,7 +166,8 @@ async fn cancel(operator: &Operator, selector: &RunSelector, reason: &str, scree
     let run = find_run(operator, selector).await?;
     let plan = preview(operator, run).await?;
     let request = Request::new(operator, OperatorAction::Cancel { run }, reason, format!("cancel run {run}")).await?;
-    request.confirmed(Confirm::Yes, describe_plan(&plan)).run_with(screen, plan).await
+    let notes = format!("{}\n{}", describe_plan(&plan), saga_operator::text::LATER_EFFECTS);
+    request.confirmed(Confirm::Yes, notes).run_with(screen, plan).await
 }
 
 fn describe_run(details: &RunDetails, payloads: bool, now: Timestamp) -> String {

@@ -187,12 +187,12 @@ async fn check(operator: &Operator, screen: Screen) -> Result<(), Exit> {
 }
 
 async fn purge(operator: &Operator, ended_for: Duration, reason: &str, screen: Screen) -> Result<(), Exit> {
-    let before = operator.client().store().now().await?.minus(ended_for);
+    let mut request = Request::new(operator, OperatorAction::Purge { ended_for }, reason, String::new()).await?;
+    // A refused plan has no cutoff.
+    let before = request.plan.details.cutoff.unwrap_or(operator.client().now().await?.minus(ended_for));
     let count = operator.total(ended_before(before)).await?;
-    let intent = format!("remove {count} runs that ended before {before}, and their keys with them");
-    let request = Request::new(operator, OperatorAction::Purge { ended_for }, reason, intent)
-        .await?
-        .confirmed(Confirm::Typed(count.to_string()), "");
+    request.intent = format!("remove {count} runs that ended before {before}, and their keys with them").into();
+    request.confirm = Confirm::Typed(count.to_string());
     if !request.confirm_or_dry_run(screen, json!({ "count": count }))? {
         return Ok(());
     }
@@ -201,7 +201,6 @@ async fn purge(operator: &Operator, ended_for: Duration, reason: &str, screen: S
         let runs_removed =
             if let ActionOutcome::Removed { runs, .. } = request.apply(screen).await? { runs } else { Vec::new() };
         removed += runs_removed.len() as u64;
-        // Stop at the confirmed count: runs that have ended since are left for the next purge.
         if runs_removed.is_empty() || removed >= count {
             return screen.one(&json!({ "removed": removed }), || format!("removed {removed} runs"));
         }

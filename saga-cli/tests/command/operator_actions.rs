@@ -254,3 +254,10 @@ async fn every_action_refuses_a_viewer_and_audits_the_attempt() {
     assert_eq!(shop.store.find("", "a").await.unwrap().unwrap().inbox_last, 0);
     assert!(shop.saga.column("run list --all", "/key") == ["a"] && !shop.folder.path().join("old").exists());
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_cancel_prompt_mentions_later_effects() {
+    let shop = Shop::open().await;
+    shop.sell("a", 500).await;
+    shop.saga.expect_output(2, "run cancel a --reason x", &["0 charge: is undone", "in the meantime are undone too"]);
+}

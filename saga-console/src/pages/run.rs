@@ -191,6 +191,7 @@ fn general_actions(
                     form method="post" action=(url("cancel")) {
                         (components::form_key())
                         (undo_plan(plan))
+                        p.hint { (saga_operator::text::LATER_EFFECTS) }
                         input type="hidden" name="what" value="cancel";
                         (components::reason_field("Reason", true, cancel.and_then(|submitted| submitted.get("why"))))
                         (components::confirmation_field("cancel"))

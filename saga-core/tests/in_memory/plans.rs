@@ -1,10 +1,11 @@
 //! The guarantees of `Operator::plan` and `Operator::apply`.
 
 use crate::{Go, admin, let_workers_run};
-use saga_core::operator::{BatchAction, NewStart, OperatorAction};
-use saga_core::store::{MemoryStore, Store};
+use saga_core::operator::{ActionOutcome, BatchAction, NewStart, OperatorAction};
+use saga_core::store::{MemoryStore, Store, VirtualClock};
 use saga_core::{Engine, PlainFailure, RunId, Saga, saga, signal};
 use std::sync::Arc;
+use std::time::Duration;
 
 #[saga(version = 1, owner = "shop")]
 pub async fn waiting(cx: &mut Saga) -> Result<(), PlainFailure> {
@@ -13,7 +14,7 @@ pub async fn waiting(cx: &mut Saga) -> Result<(), PlainFailure> {
 }
 
 async fn start_run() -> (Arc<MemoryStore>, Engine, RunId) {
-    let store = Arc::new(MemoryStore::new());
+    let store = Arc::new(MemoryStore::with_clock(VirtualClock::start()));
     let engine = Engine::builder(store.clone(), ()).saga::<waiting>().start().await.unwrap();
     let run = engine.start(waiting()).await.unwrap().run();
     let_workers_run().await;
@@ -51,4 +52,22 @@ async fn a_plan_stays_used_when_its_effect_is_reverted() {
     anna.apply(&pause, "test").await.unwrap().unwrap();
     assert!(anna.resume_run(run, "").await.unwrap().is_accepted());
     assert!(anna.apply(&pause, "test").await.unwrap().is_err());
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_purge_keeps_the_cutoff_of_its_plan() {
+    let (store, engine, early) = start_run().await;
+    let (anna, late) = (admin(store, "anna"), engine.start(waiting()).await.unwrap());
+    let handle = engine.run::<waiting>(early).await.unwrap();
+    handle.send(Go).await.unwrap();
+    let _ = handle.outcome().await.unwrap();
+    let_workers_run().await;
+    let plan = anna.plan(OperatorAction::Purge { ended_for: Duration::from_secs(1) }).await.unwrap();
+    late.send(Go).await.unwrap();
+    let _ = late.outcome().await.unwrap();
+    let_workers_run().await;
+    for expected in [vec![early], vec![]] {
+        let outcome = anna.apply(&plan, "retention").await.unwrap();
+        assert!(matches!(&outcome, Ok(ActionOutcome::Removed { runs, .. }) if *runs == expected), "{outcome:?}");
+    }
 }

@@ -21,7 +21,7 @@ use uuid::Uuid;
 #[non_exhaustive]
 #[allow(missing_docs, reason = "the documentation of each variant covers its fields")]
 pub enum OperatorAction {
-    /// Cancels a run: it stops and undoes its effects.
+    /// Cancels a run: it stops and undoes its effects, including those that it makes after the cancel was planned.
     Cancel { run: RunId },
     /// Pauses a run and its descendants. Attempts in flight finish, and no new attempt starts. Cancelling the run or
     /// reaching the saga's deadline ends the pause. Detached runs continue.
@@ -81,7 +81,8 @@ pub enum OperatorAction {
     /// Stops a batch. Its remaining runs are not changed.
     StopBatch { batch: Uuid },
     /// Removes up to 1000 [removable](saga_store::OperatorStore::removable) runs that ended more than `ended_for` ago,
-    /// oldest first, with their journals and keys. Audit records remain.
+    /// oldest first, with their journals and keys. Audit records remain. A plan fixes the
+    /// [cutoff](crate::PlanDetails::cutoff), which then moves only by the latency of the write.
     Purge { ended_for: Duration },
     /// Removes the given runs, except those that are not removable. `file` names the archive with their copies.
     Archive { runs: Vec<RunId>, file: String },

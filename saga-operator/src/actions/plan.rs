@@ -43,6 +43,9 @@ pub struct PlanDetails {
     pub version: Option<u32>,
     /// For a schedule: the number of scheduled times that the action adds to the schedule's backlog.
     pub schedule_times: usize,
+    /// For a purge: the time before which a run must have ended. Applying the plan does not recompute it.
+    #[serde(serialize_with = "saga_model::run::optional_as_text")]
+    pub cutoff: Option<Timestamp>,
 }
 
 impl ActionPlan {

@@ -1,6 +1,6 @@
 //! Operations that are not about one run: sagas, schedules, outbox messages, retention, and reading the audit log.
 
-use super::attempt::{Attempt, Step, Stop, completed_at, refuse};
+use super::attempt::{Attempt, Mode, Step, Stop, completed_at, refuse};
 use super::plan::ActionOutcome;
 use crate::{Answer, Operator, Refusal, Right};
 use saga_engine::ClientError;
@@ -69,9 +69,17 @@ impl Operator {
         Ok(ActionOutcome::Done { at: completed_at(changed).map_err(Stop::by_store)? })
     }
 
-    pub(super) async fn purge_runs(&self, attempt: &Attempt<'_>, ended_for: Duration) -> Step {
-        let (record, now) = (attempt.proceed()?, self.client.now().await?);
+    pub(super) async fn purge_runs(&self, attempt: &mut Attempt<'_>, ended_for: Duration) -> Step {
+        attempt.details.cutoff = match attempt.mode {
+            Mode::Plan => Some(self.client.now().await?.minus(ended_for)),
+            Mode::Apply(plan) => plan.details.cutoff,
+            Mode::Perform => None,
+        };
+        let record = attempt.proceed()?;
         self.expire_run_states().await;
+        // The store takes an age, so convert the cutoff as late as possible.
+        let now = self.client.now().await?;
+        let ended_for = attempt.details.cutoff.map_or(ended_for, |cutoff| now.since(cutoff).max(ended_for));
         removed(self.client.store.act(Change::Purge { ended_for, limit: limits::LONGEST_BATCH }, record).await?, now)
     }
 

@@ -11,6 +11,9 @@ pub use wording::{DecisionText, decision, decision_name, stall_or_error, stall_r
 
 use saga_store::audit::AuditEntry;
 
+/// The caveat below the effects that a cancel would undo. A cancel is not refused because its run has moved on.
+pub const LATER_EFFECTS: &str = "Effects that the run makes in the meantime are undone too.";
+
 /// Parses a saga version: `2`, or `v2` as lists print it.
 pub fn parse_version(text: &str) -> Option<u32> {
     text.strip_prefix(['v', 'V']).unwrap_or(text).parse().ok()
