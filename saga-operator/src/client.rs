@@ -166,8 +166,8 @@ impl Operator {
         &self.client
     }
 
-    /// Returns whether `id` names this operator's principal. Surrounding whitespace, case and Unicode normalization are
-    /// ignored, as in the two-person rule.
+    /// Returns whether `id` names this operator's principal. Surrounding whitespace, invisible characters, case and
+    /// Unicode normalization are ignored, as in the two-person rule.
     pub fn is_self(&self, id: &str) -> bool {
         is_same_person(&self.principal.actor.id, id)
     }

@@ -1,5 +1,7 @@
 //! Principals, roles and permissions, shared by the `saga` command, the console and custom tools.
 
+use icu_properties::CodePointSetData;
+use icu_properties::props::DefaultIgnorableCodePoint;
 use saga_model::decide::State;
 use saga_model::journal::Action;
 use saga_model::run::RunId;
@@ -52,10 +54,16 @@ pub fn is_joint_name(name: &str) -> bool {
 
 /// Returns whether two IDs name the same person.
 ///
-/// People often type IDs by hand, so this ignores surrounding whitespace, case, and Unicode normalization
-/// (compatibility caseless matching). Otherwise one person could approve their own proposal under a second spelling.
+/// People often type IDs by hand, so this ignores surrounding whitespace, invisible characters, case, and Unicode
+/// normalization. Otherwise one person could approve their own proposal under a second spelling.
 pub(crate) fn is_same_person(one: &str, other: &str) -> bool {
-    caseless::compatibility_caseless_match_str(one.trim(), other.trim())
+    caseless::compatibility_caseless_match_str(visible(one).trim(), visible(other).trim())
+}
+
+/// Removes invisible characters, such as a zero-width space or a byte order mark.
+pub(crate) fn visible(text: &str) -> String {
+    let ignorable = CodePointSetData::new::<DefaultIgnorableCodePoint>();
+    text.chars().filter(|character| !ignorable.contains(*character)).collect()
 }
 
 /// A role. Each role includes the permissions of the roles listed before it.
@@ -206,6 +214,8 @@ mod tests {
             ("anna", " Anna\t"),
             ("J\u{dc}RGEN", "ju\u{308}rgen"),
             ("Strau\u{df}", "STRAUSS"),
+            ("anna", "anna\u{200b}"),
+            ("\u{feff} anna", "an\u{ad}na\u{3164}\u{e0100}"),
             ("\u{ff21}nna", "anna\u{a0}"),
             ("\u{3a3}\u{3a9}\u{3a3}", "\u{3c3}\u{3c9}\u{3c2}"),
         ] {
