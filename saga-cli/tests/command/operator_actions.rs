@@ -261,3 +261,17 @@ async fn the_cancel_prompt_mentions_later_effects() {
     shop.sell("a", 500).await;
     shop.saga.expect_output(2, "run cancel a --reason x", &["0 charge: is undone", "in the meantime are undone too"]);
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_escalation_needs_an_owner() {
+    let shop = Shop::open().await;
+    shop.sell("a", 500).await;
+    for command in [&["review", "escalate", "a"][..], &["batch", "start", "escalate", "--run", "a"]] {
+        for (owner, flag) in [("", "--yes"), (" ", "--yes"), ("\u{200b}", "--yes"), ("", "--dry-run")] {
+            let (code, _, stderr) = shop.saga.run(&[command, &["--to", owner, "--reason", "x", flag]].concat());
+            assert!(code == 3 && stderr.contains("an owner is required"), "{command:?} {owner:?}: {code} {stderr}");
+        }
+    }
+    assert_eq!(shop.saga.column("review list", "/owner"), ["credit-team"]);
+    assert_eq!(shop.saga.json_line("batch list"), json!([]));
+}

@@ -6,6 +6,7 @@
 use super::action::{BatchAction, OperatorAction};
 use super::attempt::{Attempt, Step, refuse};
 use super::plan::ActionOutcome;
+use crate::rules::validation::check_owner;
 use crate::{Answer, Operator, Refusal};
 use saga_engine::ClientError;
 use saga_model::decide::State;
@@ -125,6 +126,7 @@ impl Operator {
         action: &BatchAction,
         items: &[(RunId, Option<u32>)],
     ) -> Step {
+        action.decision().iter().try_for_each(check_owner)?;
         let distinct: BTreeSet<RunId> = items.iter().map(|(run, _)| *run).collect();
         if distinct.len() != items.len() || items.len() > MAX_RUNS {
             return refuse(Refusal::InvalidInput(format!("a batch has at most {MAX_RUNS} runs, without duplicates")));

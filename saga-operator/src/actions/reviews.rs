@@ -6,6 +6,7 @@ use super::plan::ActionOutcome;
 use crate::client::if_readable;
 use crate::role::joint_name;
 use crate::rules::family::Member;
+use crate::rules::validation::check_owner;
 use crate::views::open_proposal;
 use crate::{Operator, Refusal, Right};
 use saga_engine::{ClientError, client::quarantine, storage::codec};
@@ -35,6 +36,7 @@ impl Operator {
         if !row.review.actions.contains(&action) {
             return refuse(Refused::NotOffered { run, review, action });
         }
+        check_owner(&decision)?;
         if action == Action::Retry {
             self.client.check_retry(run, row.review.call, row.review.reason).await??;
         }

@@ -2,6 +2,7 @@
 //! quote the value.
 
 use crate::refusal::Checked;
+use crate::role::visible;
 use crate::{OperatorClient, Refusal};
 use saga_engine::{ClientError, storage::codec};
 use saga_model::journal::{Decision, Reason};
@@ -75,6 +76,16 @@ impl OperatorClient {
             }
             _ => Ok(false),
         }
+    }
+}
+
+/// Refuses an escalation that would leave a review without an owner.
+pub(crate) fn check_owner(decision: &Decision) -> Result<(), Refusal> {
+    match decision {
+        Decision::Escalate { owner } if visible(owner).trim().is_empty() => {
+            Err(Refusal::InvalidInput("an owner is required: name the new owner of the review".to_owned()))
+        }
+        _ => Ok(()),
     }
 }
 
