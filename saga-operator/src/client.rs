@@ -11,6 +11,7 @@ use saga_store::{DefinitionRow, ListedReview, OperatorStore, Page, Refused, Revi
 use std::collections::HashMap;
 use std::fmt;
 use std::sync::{Arc, Mutex, PoisonError};
+use uuid::Uuid;
 
 /// The operator client of a store. Call [`OperatorClient::operator`] to act as a person. Cheap to clone.
 ///
@@ -46,6 +47,21 @@ pub(crate) fn if_readable<T>(loaded: Result<T, ClientError>) -> Result<Option<T>
     match loaded {
         Err(error @ ClientError::Store(_)) => Err(error),
         loaded => Ok(loaded.ok()),
+    }
+}
+
+/// Returns `Some` if the message is among this store's undelivered ones.
+pub(crate) async fn has_message(
+    store: &dyn OperatorStore,
+    message: Uuid,
+) -> Result<Option<()>, saga_store::StoreError> {
+    let mut page = Page::first(limits::LONGEST_BATCH);
+    loop {
+        let rows = store.undelivered_messages(page).await?;
+        if rows.is_empty() || rows.iter().any(|row| row.message == message) {
+            return Ok((!rows.is_empty()).then_some(()));
+        }
+        page.skip += u64::from(limits::LONGEST_BATCH);
     }
 }
 

@@ -38,9 +38,9 @@ pub(super) async fn perform(arguments: &Arguments, command: &BatchCommand, scree
             let ids = sample.iter().map(RunId::to_string).collect::<Vec<_>>().join("\n  ");
             let text = if sample.is_empty() { String::new() } else { format!("For example:\n  {ids}") };
             let details = json!({ "count": count, "sample": sample });
-            let create = OperatorAction::CreateBatch { action, items };
+            let create = OperatorAction::CreateBatch { action: action.clone(), items: items.clone() };
             let request = Request::new(&operator, create, &reason.text, format!("{name} {count} runs")).await?;
-            if count == 0 && (skipped > 0 || !screen.dry_run) {
+            if count == 0 {
                 let which = if runs.is_empty() { "no run matches these filters and" } else { "no chosen run" };
                 let empty = format!("{which} allows {name}");
                 return match screen.dry_run {
@@ -52,7 +52,7 @@ pub(super) async fn perform(arguments: &Arguments, command: &BatchCommand, scree
                 Some(ActionOutcome::BatchCreated { batch, .. }) => {
                     run_batch(&operator, batch, *pause, screen).await.and_then(report_skipped)
                 }
-                _ => report_skipped(()),
+                _ => predict(&operator, &action, &items).await.and_then(report_skipped),
             }
         }
         BatchCommand::List { limit, after } => {
@@ -180,6 +180,22 @@ async fn print_batch(operator: &Operator, screen: Screen, row: &BatchRow) -> Res
             row.batch, row.done, row.runs, row.refused, row.left
         )
     })
+}
+
+/// Plans the action for each run, and fails with the exit status that [`run_batch`] would have.
+async fn predict(operator: &Operator, action: &BatchAction, items: &[(RunId, Option<u32>)]) -> Result<(), Exit> {
+    let (mut proposed, mut refused) = (0, 0);
+    for item in items.iter().filter_map(|(run, review)| action.for_item(*run, *review)) {
+        let plan = operator.plan(item).await?;
+        refused += usize::from(plan.refusal.is_some());
+        proposed += usize::from(plan.refusal.is_none() && plan.details.proposes);
+    }
+    let message = format!("{refused} runs would be refused, and {proposed} would await a second person's approval");
+    match refused + proposed {
+        0 => Ok(()),
+        _ if refused == items.len() => Err(Exit::Refused(message)),
+        _ => Err(Exit::Partial(message)),
+    }
 }
 
 async fn run_batch(operator: &Operator, batch: Uuid, pause: Duration, screen: Screen) -> Result<(), Exit> {

@@ -1,11 +1,13 @@
 //! The commands that answer, signal, start, pause and rewind runs, and the roles that they require.
 
+use super::payout;
 use super::shop::Shop;
+use saga_core::Engine;
 use saga_core::journal::Discrepancy;
 use saga_core::operator::{OperatorClient, Principal, Role};
 use saga_core::store::Store;
 use saga_core::store::audit::{Actor, ActorKind};
-use saga_faults::wait_until;
+use saga_faults::{Act, wait_until};
 use serde_json::json;
 
 #[tokio::test(flavor = "multi_thread")]
@@ -274,4 +276,29 @@ async fn an_escalation_needs_an_owner() {
     }
     assert_eq!(shop.saga.column("review list", "/owner"), ["credit-team"]);
     assert_eq!(shop.saga.json_line("batch list"), json!([]));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_dry_run_exits_like_the_real_command() {
+    let shop = Shop::open().await;
+    shop.bank.script("transfer", &[Act::LoseReply]);
+    let engine = Engine::builder(shop.store.clone(), shop.bank.clone()).saga::<payout>().start().await.unwrap();
+    engine.start(payout(500)).key("a").await.unwrap();
+    wait_until!(shop.open_reviews().await == 1);
+    let message = "00000000-0000-7000-8000-000000000001";
+    for (code, line) in [
+        (3, format!("outbox retry {message}")),
+        (3, format!("outbox skip {message} --reason x")),
+        (3, "batch start cancel --saga unknown --reason x".to_owned()),
+        (3, format!("run pause a --reason {}", "x".repeat(9_000))),
+        (4, "batch start abandon --run a --reason x".to_owned()),
+        // The previous batch has left a proposal, so the only run of this batch is refused.
+        (3, "batch start abandon --run a --reason x".to_owned()),
+    ] {
+        for flag in ["--dry-run", "--yes"] {
+            shop.saga.expect_exit(code, &format!("{line} {flag}"));
+        }
+    }
+    let refusals = shop.saga.column("audit list --action pause_run", "/refused");
+    assert!(refusals.len() == 1 && refusals[0].contains("the reason"), "{refusals:?}");
 }

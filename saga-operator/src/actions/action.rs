@@ -269,6 +269,15 @@ impl BatchAction {
         }
     }
 
+    /// Returns the action for one item of a batch, or `None` if a decision lacks its review.
+    #[doc(hidden)]
+    pub fn for_item(&self, run: RunId, review: Option<u32>) -> Option<OperatorAction> {
+        match self.decision() {
+            Some(decision) => review.map(|review| OperatorAction::Decide { run, review, decision, seen: None }),
+            None => Some(OperatorAction::Cancel { run }),
+        }
+    }
+
     /// Returns the action of a stored batch, or `None` if a newer version of this library created the batch.
     #[doc(hidden)]
     pub fn of(batch: &BatchRow) -> Option<BatchAction> {

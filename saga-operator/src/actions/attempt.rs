@@ -9,7 +9,7 @@ use saga_engine::{ClientError, storage::codec};
 use saga_model::decide::Command;
 use saga_model::run::{RunId, Timestamp};
 use saga_store::audit::AuditRecord;
-use saga_store::{Change, Changed, InboxKind, InboxPost, Refused, StateChange, StoreError};
+use saga_store::{Change, Changed, InboxKind, InboxPost, Refused, StateChange, StoreError, limits};
 
 #[derive(Clone, Copy)]
 pub(super) enum Mode<'a> {
@@ -50,7 +50,7 @@ impl Attempt<'_> {
     /// An action calls this only once, because the call uses up the plan.
     pub(super) fn proceed(&self) -> Step<AuditRecord> {
         match self.mode {
-            Mode::Plan => Err(Stop::Planned),
+            Mode::Plan => limits::deed(&self.record).map_or_else(refuse, |()| Err(Stop::Planned)),
             Mode::Apply(plan) if plan.refusal.is_some() || plan.details != self.details => refuse(Refusal::Stale(
                 "the state has changed since this was planned: check it and try again".to_owned(),
             )),

@@ -3,7 +3,7 @@
 //! Each run is handled once, even if the process crashes: a resumed batch skips the runs that already have an audit
 //! record.
 
-use super::action::{BatchAction, OperatorAction};
+use super::action::BatchAction;
 use super::attempt::{Attempt, Step, refuse};
 use super::plan::ActionOutcome;
 use crate::rules::validation::check_owner;
@@ -202,11 +202,7 @@ impl Operator {
                 }
                 polled = Some(Instant::now());
             }
-            let item = match action.decision() {
-                Some(decision) => review.map(|review| OperatorAction::Decide { run, review, decision, seen: None }),
-                None => Some(OperatorAction::Cancel { run }),
-            };
-            let answer = match item {
+            let answer = match action.for_item(run, review) {
                 Some(item) => {
                     self.perform_in_batch(&item, &row.why, batch).await?.map_or_else(Answer::from, Answer::from)
                 }

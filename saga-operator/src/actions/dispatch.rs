@@ -6,7 +6,8 @@ use super::plan::{ActionOutcome, ActionPlan, PlanDetails, check_reason};
 use crate::refusal::Checked;
 use crate::{Operator, Refusal};
 use saga_engine::ClientError;
-use saga_store::MessageAction;
+use saga_model::exchange::cut;
+use saga_store::{MessageAction, limits};
 use std::pin::Pin;
 use std::sync::Arc;
 use uuid::Uuid;
@@ -35,7 +36,7 @@ impl Operator {
     /// Checks an action against the principal's role and the current state. Writes nothing, not even an audit record.
     ///
     /// The store makes the final check, so it may still refuse an action whose plan has no refusal. For example, the
-    /// store refuses to retry an outbox message that was already delivered.
+    /// store refuses to retry an outbox message while a relay is sending it.
     ///
     /// # Errors
     /// Fails if the store is unavailable, or a journal that the checks need cannot be read.
@@ -95,7 +96,13 @@ impl Operator {
     async fn execute(&self, action: &OperatorAction, mut attempt: Attempt<'_>) -> Checked<ActionOutcome> {
         match self.dispatch(action, &mut attempt).await {
             Ok(outcome) => Ok(Ok(outcome)),
-            Err(Stop::Refused(refusal)) => self.record_refusal(attempt.record, refusal).await.map(Err),
+            Err(Stop::Refused(refusal)) => {
+                // The store would reject the record of this refusal too, which would leave the attempt unaudited.
+                if matches!(attempt.mode, Mode::Apply(_)) && attempt.reason().len() > limits::LONGEST_NOTE {
+                    attempt.record.why = cut(attempt.reason());
+                }
+                self.record_refusal(attempt.record, refusal).await.map(Err)
+            }
             Err(Stop::Final(refusal)) => Ok(Err(refusal)),
             Err(Stop::Failed(error)) => Err(error),
             Err(Stop::Planned) => Ok(Err(Refusal::InvalidState("the action was only planned".to_owned()))),

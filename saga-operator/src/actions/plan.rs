@@ -3,6 +3,7 @@
 use super::action::OperatorAction;
 use crate::{Answer, Refusal};
 use saga_model::run::{RunId, Timestamp};
+use saga_store::{Refused, limits::LONGEST_NOTE};
 use serde::Serialize;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -52,7 +53,7 @@ impl ActionPlan {
     /// Predicts whether applying the plan with this reason would be accepted.
     ///
     /// # Errors
-    /// Returns the refusal. A missing permission takes precedence, followed by a missing reason.
+    /// Returns the refusal. A missing permission takes precedence, followed by a missing or oversized reason.
     pub fn check(&self, reason: &str) -> Result<(), Refusal> {
         match &self.refusal {
             Some(forbidden @ Refusal::Forbidden { right, .. }) if *right == self.action.right() => {
@@ -69,6 +70,10 @@ impl ActionPlan {
 }
 
 pub(super) fn check_reason(action: &OperatorAction, reason: &str) -> Result<(), Refusal> {
+    if reason.len() > LONGEST_NOTE {
+        let refused = Refused::TooLarge { what: "the reason", size: reason.len(), limit: LONGEST_NOTE, unit: "bytes" };
+        return Err(refused.into());
+    }
     if action.requires_reason() && reason.trim().is_empty() { Err(Refusal::ReasonRequired) } else { Ok(()) }
 }
 

@@ -2,6 +2,7 @@
 
 use super::attempt::{Attempt, Mode, Step, Stop, completed_at, refuse};
 use super::plan::ActionOutcome;
+use crate::client::has_message;
 use crate::{Answer, Operator, Refusal, Right};
 use saga_engine::ClientError;
 use saga_model::run::{RunId, Timestamp};
@@ -65,6 +66,10 @@ impl Operator {
     }
 
     pub(super) async fn settle_message(&self, attempt: &Attempt<'_>, message: Uuid, action: MessageAction) -> Step {
+        // Without a plan, the store's own check suffices.
+        if !matches!(attempt.mode, Mode::Perform) && has_message(&*self.client.store, message).await?.is_none() {
+            return refuse(saga_store::rules::no_such_message(message));
+        }
         let changed = self.client.store.settle_message(message, action, attempt.proceed()?).await?;
         Ok(ActionOutcome::Done { at: completed_at(changed).map_err(Stop::by_store)? })
     }

@@ -2,6 +2,7 @@
 
 use super::runs::{is_paused, sum_by_state};
 use super::{ShardedStore, paginate};
+use crate::client::has_message;
 use saga_model::decide::State;
 use saga_model::run::{RunId, Timestamp};
 use saga_store::audit::{AuditEntry, AuditFilter, AuditRecord};
@@ -74,18 +75,6 @@ impl ShardedStore {
             }
         }
         Ok(Ok(Changed::Purged(purged)))
-    }
-}
-
-/// Returns `Some` if the message is among this store's undelivered ones.
-async fn has_message(store: &dyn OperatorStore, message: Uuid) -> Result<Option<()>, StoreError> {
-    let mut page = Page::first(LONGEST_BATCH);
-    loop {
-        let rows = store.undelivered_messages(page).await?;
-        if rows.is_empty() || rows.iter().any(|row| row.message == message) {
-            return Ok((!rows.is_empty()).then_some(()));
-        }
-        page.skip += u64::from(LONGEST_BATCH);
     }
 }
 
