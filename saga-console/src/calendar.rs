@@ -4,6 +4,7 @@ use jiff::civil::DateTime;
 use jiff::tz::TimeZone;
 use saga_core::Timestamp;
 use saga_operator::text::{period_end, period_start};
+use std::time::Duration;
 
 /// Looks up an IANA time zone, such as `Europe/Berlin`.
 pub(crate) fn zone(name: &str) -> Option<TimeZone> {
@@ -25,20 +26,20 @@ pub(crate) fn format(local: DateTime) -> String {
     local.strftime("%Y-%m-%dT%H:%M").to_string()
 }
 
-/// Parses the start of a period: the time `2026-03-01T14:00`, or the start of the day `2026-03-01`.
-pub(crate) fn start(text: &str, zone: &TimeZone) -> Option<Timestamp> {
-    period_start(text, zone).filter(|_| fits_date_input(text))
-}
-
 /// Parses the end of a period: the time `2026-03-01T14:00`, or the end of the day `2026-03-01`.
 pub(crate) fn end(text: &str, zone: &TimeZone) -> Option<Timestamp> {
+    let (start, end) = (period_start(text, zone)?, period_end(text, zone)?);
     // An end with a time of day is exclusive, so that adjacent bars of a chart link to disjoint lists.
-    if text.contains('T') { start(text, zone) } else { period_end(text, zone).filter(|_| fits_date_input(text)) }
+    Some(if end.since(start) == Duration::from_micros(1) { start } else { end })
 }
 
-/// Returns whether a browser's date input can show the text. Browsers clear other formats, which drops the filter.
-fn fits_date_input(text: &str) -> bool {
-    text.len() == if text.contains('T') { "2026-03-01T14:00".len() } else { "2026-03-01".len() }
+/// Returns the type of input that can show the text. A date input clears other formats, which drops the filter.
+pub(crate) fn input_type(text: &str) -> &'static str {
+    match text.parse::<DateTime>() {
+        Ok(local) if local.date().to_string() == text => "date",
+        Ok(local) if format(local) == text => "datetime-local",
+        _ => "text",
+    }
 }
 
 #[cfg(test)]
@@ -48,11 +49,15 @@ mod tests {
     #[test]
     fn day_bounds_follow_daylight_saving_time() {
         let berlin = zone("Europe/Berlin").unwrap();
-        let (start_of, end_of) = (|text| start(text, &berlin), |text| end(text, &berlin));
+        let (start_of, end_of) = (|text| period_start(text, &berlin), |text| end(text, &berlin));
         assert_eq!(start_of("2026-03-29").unwrap().to_string(), "2026-03-28T23:00:00.000000Z");
         assert_eq!(end_of("2026-03-29").unwrap().to_string(), "2026-03-29T22:00:00.000000Z");
         assert_eq!(end_of("2026-03-29T14:00").unwrap().to_string(), "2026-03-29T12:00:00.000000Z");
-        for invalid in ["2026-02-30", "01.03.2026", "26-03-01", "2026-03-01T14:00+05:00", "9999-12-31"] {
+        for same in ["2026-03-29 14:00", "2026-03-29T17:00+05:00"] {
+            assert_eq!(end_of(same), end_of("2026-03-29T14:00"), "{same}");
+        }
+        assert_eq!(end_of("2026-03-29[UTC]").unwrap().to_string(), "2026-03-30T00:00:00.000000Z");
+        for invalid in ["2026-02-30", "01.03.2026", "26-03-01", "9999-12-31"] {
             assert_eq!(end_of(invalid), None, "{invalid}");
         }
     }

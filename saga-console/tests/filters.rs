@@ -16,7 +16,7 @@ async fn an_invalid_filter_shows_no_rows_and_offers_no_batch() {
         "/runs?version=two",
         "/runs?state=runing",
         "/runs?reason=unknown",
-        "/runs?older=1y",
+        "/runs?older=1x",
         "/runs?saga=reminder&saga=dinner",
         "/runs?sga=dinner",
         "/runs?page=x",
@@ -75,4 +75,20 @@ async fn a_mistyped_confirmation_keeps_the_previewed_runs() {
         get(&shop.app, "anna operator", &page).await.text.contains("Current states: 2 cancelled"),
         seconds = 10
     );
+}
+
+#[tokio::test]
+async fn the_formats_of_the_command_are_accepted_and_kept_in_the_form() {
+    let shop = shop().await;
+    for (query, field) in [
+        ("older=90+min", r#"value="90 min" selected"#),
+        ("still=1+d+2+h", r#"value="1 d 2 h" selected"#),
+        ("within=%2B5m", r#"value="+5m" selected"#),
+        ("from=2026-12-28+14:30", r#"type="text" name="from" value="2026-12-28 14:30""#),
+        ("until=2026-12-28T14:30", r#"type="datetime-local" name="until""#),
+        ("until=2026-12-28", r#"type="date" name="until""#),
+    ] {
+        let response = get(&shop.app, "anna operator", &format!("/runs?{query}")).await;
+        assert!(response.status == StatusCode::OK && response.text.contains(field), "{query}: {}", response.status);
+    }
 }

@@ -11,7 +11,7 @@ use saga_core::decide::State;
 use saga_core::journal::Reason;
 use saga_core::operator::open_states;
 use saga_core::store::RunFilter;
-use saga_operator::text::{parse_duration, parse_version};
+use saga_operator::text::{parse_duration, parse_version, period_start};
 use std::time::Duration;
 
 /// The value of `state` that matches every state.
@@ -27,11 +27,11 @@ pub(crate) fn runs(query: &mut Query<'_>, now: Timestamp) -> RunFilter {
     let states: Vec<State> = states.into_iter().flatten().collect();
     let reasons = Vec::from_iter(Reason::every().map(Reason::name)).join(", ");
     let before = |text: &str| parse_age(text).map(|age| now.minus(age));
-    const EXPECTED_DURATION: &str = "a number followed by s, m, h or d, such as 2h";
+    const EXPECTED_DURATION: &str = "a duration such as 90 min or 1 d 2 h";
     let labels = query.values("label", "a condition such as customer=C-17 or cents>=1000", |text| text.parse().ok());
     const EXPECTED_DATE: &str = "a day such as 2026-03-01, or a time such as 2026-03-01T14:00";
     let zone = query.value("zone", "a time zone such as Europe/Berlin", calendar::zone).unwrap_or(TimeZone::UTC);
-    let from = query.value("from", EXPECTED_DATE, |text| calendar::start(text, &zone));
+    let from = query.value("from", EXPECTED_DATE, |text| period_start(text, &zone));
     let not_before = |text: &str| calendar::end(text, &zone).filter(|until| from.is_none_or(|from| from < *until));
     let until = query.value("until", &format!("{EXPECTED_DATE}, and not before \u{201c}from\u{201d}"), not_before);
     let filter = RunFilter {
@@ -51,11 +51,9 @@ pub(crate) fn runs(query: &mut Query<'_>, now: Timestamp) -> RunFilter {
     labels.into_iter().fold(filter, RunFilter::label)
 }
 
-/// Parses an age such as `90s` or `7d`: one whole number followed by `s`, `m`, `h` or `d`.
+/// Parses an age such as `90 min` or `1 d 2 h` like the command does. Saved links may also have a leading `+`.
 fn parse_age(text: &str) -> Option<Duration> {
-    let text = text.strip_prefix('+').unwrap_or(text);
-    text.strip_suffix(['s', 'm', 'h', 'd'])?.parse::<u64>().ok()?;
-    parse_duration(text).ok()
+    parse_duration(text.strip_prefix('+').unwrap_or(text)).ok()
 }
 
 const AGES: [(&str, &str); 6] =
@@ -66,8 +64,14 @@ pub(crate) fn form(query: &Fields) -> Markup {
     let advanced = ["version", "tenant", "reference", "older", "within", "still", "from", "until"];
     let is_open = advanced.iter().any(|name| query.get(name).is_some());
     let date_field = |name: &str, label: &str| {
-        let kind = if query.get(name).is_some_and(|text| text.contains('T')) { "datetime-local" } else { "date" };
+        let kind = query.get(name).map_or("date", calendar::input_type);
         html! { label { span { (label) } input type=(kind) name=(name) value=[query.get(name)]; } }
+    };
+    let age_field = |name: &str, label: &str, any: &str| {
+        // Offer the age from a link too. Otherwise submitting the form would drop that filter.
+        let other =
+            query.get(name).filter(|age| parse_age(age).is_some() && AGES.iter().all(|(known, _)| known != age));
+        select(query, name, label, any, AGES.into_iter().chain(other.map(|age| (age, age))))
     };
     html! {
         form.filter data-filter {
@@ -90,9 +94,9 @@ pub(crate) fn form(query: &Fields) -> Markup {
                     (text_field(query, "version", "Version"))
                     (text_field(query, "tenant", "Tenant"))
                     (text_field(query, "reference", "Remote reference"))
-                    (select(query, "older", "Older than", "any age", AGES))
-                    (select(query, "within", "Started within", "any time", AGES))
-                    (select(query, "still", "Not updated for", "any time", AGES))
+                    (age_field("older", "Older than", "any age"))
+                    (age_field("within", "Started within", "any time"))
+                    (age_field("still", "Not updated for", "any time"))
                     (date_field("from", "Started from"))
                     (date_field("until", "Started until"))
                     label { span { "Time zone" } input name="zone" value=[query.get("zone")] placeholder="UTC" autocomplete="off"; }
@@ -118,12 +122,14 @@ mod tests {
         assert_eq!(parse("state=all").unwrap().states, []);
         assert_eq!(parse("state=completed&state=refused").unwrap().states, [State::Completed, State::Refused]);
         assert_eq!(parse("older=1h").unwrap().created_before, Some(Timestamp(82_800_000_000)));
+        for age in ["90m", "%2B90m", "90+min", "1h30m"] {
+            assert_eq!(parse(&format!("older={age}")).unwrap().created_before, Some(Timestamp(81_000_000_000)));
+        }
         for invalid in [
             "state=nonsense",
             "older=\u{fc}",
-            "older=1y",
-            "older=1h30m",
-            "older=5ms",
+            "older=1x",
+            "older=-1h",
             "still=2",
             "version=1.0",
             "reason=none",
