@@ -21,7 +21,7 @@ async fn a_schedule_is_listed_paused_backfilled_and_deleted() {
         ("schedule pause night --reason stocktaking", 0, "done", 1),
         ("schedule run-now night --reason x --role operator", 0, "done", 1),
         ("schedule backfill night --reason x --from 1.3. --to 2020-03-03", 2, "write 2026-03-01", 1),
-        ("schedule backfill night --reason x --from 2020-03-01 --to 2020-03-03", 2, "backfill 3 times", 1),
+        ("schedule backfill night --reason x --from 2020-03-01 --to 2020-03-03", 2, "backfill 3 occurrences", 1),
         ("schedule backfill night --reason x --from 2020-03-01 --to 2020-03-03 --yes", 0, "done", 1),
         ("schedule delete night --reason x --dry-run", 0, "This would delete", 1),
         ("schedule show night", 0, "paused by anna: stocktaking; 4 occurrences wait", 1),
