@@ -1,7 +1,5 @@
 //! Principals, roles and permissions, shared by the `saga` command, the console and custom tools.
 
-use icu_properties::CodePointSetData;
-use icu_properties::props::DefaultIgnorableCodePoint;
 use saga_model::decide::State;
 use saga_model::journal::Action;
 use saga_model::run::RunId;
@@ -62,8 +60,17 @@ pub(crate) fn is_same_person(one: &str, other: &str) -> bool {
 
 /// Removes invisible characters, such as a zero-width space or a byte order mark.
 pub(crate) fn visible(text: &str) -> String {
-    let ignorable = CodePointSetData::new::<DefaultIgnorableCodePoint>();
-    text.chars().filter(|character| !ignorable.contains(*character)).collect()
+    text.replace(is_invisible, "")
+}
+
+/// Returns whether a character has the Unicode property `Default_Ignorable_Code_Point`.
+fn is_invisible(character: char) -> bool {
+    matches!(
+        u32::from(character),
+        0xAD | 0x34F | 0x61C | 0x115F..=0x1160 | 0x17B4..=0x17B5 | 0x180B..=0x180F | 0x200B..=0x200F | 0x202A..=0x202E
+            | 0x2060..=0x206F | 0x3164 | 0xFE00..=0xFE0F | 0xFEFF | 0xFFA0 | 0xFFF0..=0xFFF8 | 0x1BCA0..=0x1BCA3
+            | 0x1D173..=0x1D17A | 0xE0000..=0xE0FFF
+    )
 }
 
 /// A role. Each role includes the permissions of the roles listed before it.
@@ -206,7 +213,15 @@ pub fn open_states() -> Vec<State> {
 
 #[cfg(test)]
 mod tests {
-    use super::is_same_person;
+    use super::{is_invisible, is_same_person};
+    use icu_properties::CodePointSetData;
+    use icu_properties::props::DefaultIgnorableCodePoint;
+
+    #[test]
+    fn the_invisible_characters_are_those_of_unicode() {
+        let unicode = CodePointSetData::new::<DefaultIgnorableCodePoint>();
+        assert_eq!(('\0'..=char::MAX).find(|&character| is_invisible(character) != unicode.contains(character)), None);
+    }
 
     #[test]
     fn spellings_of_one_id_are_the_same_person() {
