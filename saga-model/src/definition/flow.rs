@@ -30,6 +30,7 @@ pub enum Fault {
 }
 
 /// The index in [`Fault::Missing`] for a deadline that is missing or too long.
+#[cfg_attr(not(feature = "fuzzing"), allow(unreachable_pub, reason = "exported only for the fuzzer"))]
 pub const DEADLINE: usize = usize::MAX;
 
 /// The results of the flow analysis for every node of a body.
