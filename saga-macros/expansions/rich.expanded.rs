@@ -317,7 +317,7 @@ const _: () = {
         struct __If<const IS: bool>;
         trait Warning {
             #[deprecated(
-                note = "the answer of `check_stock` is dropped, so the saga continues whatever it is: check it, or write `let _ =` if that is intended [to allow it: `#[saga(allow(dropped_answer))]`]"
+                note = "the answer of `check_stock` is dropped, so the saga continues regardless of the answer: check it, or write `let _ =` if that is intended [to allow it: `#[saga(allow(dropped_answer))]`]"
             )]
             const dropped_answer: () = ();
         }

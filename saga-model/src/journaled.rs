@@ -12,7 +12,7 @@ use serde::{Serialize, de::DeserializeOwned};
 #[diagnostic::on_unimplemented(
     message = "`{Self}` cannot be journaled",
     label = "this is kept in the journal and read back from it",
-    note = "if it is your own type, add `#[derive(serde::Serialize, serde::Deserialize)]` to it (`cargo add serde --features derive`); otherwise convert it to one that has these"
+    note = "if it is your own type, add `#[derive(serde::Serialize, serde::Deserialize)]` to it (`cargo add serde --features derive`); otherwise convert it to a type that implements both traits"
 )]
 pub trait Journaled: Sized {
     /// Serializes the value.

@@ -98,7 +98,7 @@ impl<'a, E> CheckContext<'a, E> for &'a UndoCx<E> {
 /// A parameter type through which an undo can receive its step's output.
 #[diagnostic::on_unimplemented(
     message = "an undo cannot take `{Self}` for what its step made",
-    label = "the last parameter of this undo is not what the step made",
+    label = "the last parameter of this undo does not match the step's output",
     note = "the reply may have been lost, so write `made: Made<'_, {T}>`, or `made: Option<&{T}>`; with `needs = output` it is `made: &{T}`"
 )]
 pub trait UndoOutput<'a, T> {
@@ -189,7 +189,7 @@ pub struct Fence {
 #[doc(hidden)]
 #[diagnostic::on_unimplemented(
     message = "an undo has two keys: write `effect_key()` to name the effect of the step, or `undo_key()` for a request of the undo itself",
-    label = "which of the two?"
+    label = "ambiguous in an undo"
 )]
 pub trait HasOneKey {}
 

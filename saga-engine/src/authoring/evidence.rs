@@ -40,8 +40,8 @@ impl<S: Step> Done<S> {
 #[doc(hidden)]
 #[diagnostic::on_unimplemented(
     message = "evidence cannot be part of another type",
-    label = "evidence stands here",
-    note = "a step takes it as an input of its own, `hotel: Done<reserve>`, and a saga keeps it in a variable; to keep the data, take it out with `.into_inner()`"
+    label = "this type contains evidence",
+    note = "a step takes evidence as a separate input, as in `hotel: Done<reserve>`, and a saga keeps it in a variable; to keep only the data, call `.into_inner()`"
 )]
 pub trait Kept {}
 

@@ -66,7 +66,7 @@ by_number_of_inputs! {
 /// Extracts the two types of a `Result`, even through a type alias.
 #[diagnostic::on_unimplemented(
     message = "`{Self}` is not a `Result`: write `-> Result<Output, Error>`",
-    label = "says how it ends"
+    label = "expected a `Result`"
 )]
 pub trait Ended {
     type Output;

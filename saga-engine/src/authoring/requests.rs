@@ -22,7 +22,7 @@ pub trait Request: Signal {
 /// A saga that answers requests of type `M`. Implemented by `#[saga]` for every `request::<M>(cx)` in the body.
 #[diagnostic::on_unimplemented(
     message = "the saga `{Self}` never answers `{M}`",
-    label = "asked of a saga that has no `request::<{M}>(cx)`"
+    label = "sent to a saga that has no `request::<{M}>(cx)`"
 )]
 pub trait Answers<M>: SagaType {}
 

@@ -39,9 +39,9 @@ pub type BodyFuture<'a, T, E> = Pin<Box<dyn Future<Output = Result<T, E>> + Send
 ///
 /// The trait has no supertraits on purpose: with them, the compiler would replace this diagnostic with its own.
 #[diagnostic::on_unimplemented(
-    message = "this saga cannot move to another thread, as the engine's workers need it to",
-    label = "its body holds a value across an `.await` that is not `Send`, such as an `Rc`, a `RefCell`'s guard or a raw pointer",
-    note = "drop the value before the `.await`, in a block of its own if need be, or use one that is `Send`, such as an `Arc`"
+    message = "this saga cannot move to another thread, which the engine's workers require",
+    label = "its body holds a non-`Send` value across an `.await`, such as an `Rc`, a `RefCell`'s guard or a raw pointer",
+    note = "drop the value before the `.await`, in its own block if necessary, or use a type that is `Send`, such as an `Arc`"
 )]
 pub trait Body<'a, T, E>: Sized {
     /// Boxes the future. Used by generated code.

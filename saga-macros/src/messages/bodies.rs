@@ -23,8 +23,7 @@ pub(crate) const CHILD_WITHOUT_SAGA: &str = "the saga must be called in place: w
 pub(crate) const DETACHED_WITHOUT_SAGA: &str =
     "the saga must be called in place: write `start_detached(cx, your_saga(..))`";
 pub(crate) const CHILD_OF_ITSELF: &str = "a saga cannot be its own child, because its definition would be infinite: loop over a list of the remaining work instead";
-pub(crate) const UNDO_OF_A_CHILD: &str =
-    "a child has no evidence to undo: to undo it when later calls fail, put it and those calls into `undo_on_error!`";
+pub(crate) const UNDO_OF_A_CHILD: &str = "a child has no evidence to undo: to undo it when later calls fail, put the child and those calls into `undo_on_error!`";
 pub(crate) const CONDITIONAL_STEP: &str =
     "with `#[cfg]` on a step, two builds would have different definitions for one journal: use a plain `if`";
 pub(crate) const UNREADABLE: &str =
@@ -69,7 +68,7 @@ pub(crate) fn chained_before_await(method: &Ident) -> String {
 
 pub(crate) fn bound_inside(name: &Ident) -> String {
     format!(
-        "`{name}` is declared or imported inside the body, where its contract cannot be read: move that out of the saga"
+        "`{name}` is declared or imported inside the body, where its contract cannot be read: move the declaration or import out of the saga"
     )
 }
 
@@ -81,7 +80,9 @@ pub(crate) fn hidden_by_a_variable(name: &Ident) -> String {
 }
 
 pub(crate) fn imports_all(module: &Ident) -> String {
-    format!("`{module}::*` could hide a step, which is looked up outside of the body: move this import out of the saga")
+    format!(
+        "`{module}::*` could shadow a step, and steps are resolved outside the body: move this import out of the saga"
+    )
 }
 
 pub(crate) fn await_in_macro(path: &syn::Path, handle: &str) -> String {
@@ -140,7 +141,7 @@ pub(crate) static LIMIT: Replayed = repeats(
 // ---- branches
 
 pub(crate) const AGAIN_IN_A_BRANCH: &str =
-    "a turn cannot end inside a branch or block: return a value from it, and call `again` afterwards";
+    "a turn cannot end inside a branch or block: return a value from the branch or block, and call `again` afterwards";
 pub(crate) const RETURN_IN_A_RACE: &str = "this `return` ends the branch, not the saga: end the branch with a value that says what happened, and `match` on it after `first!`";
 
 /// Returns the message that shows the correct syntax of a branching macro.
@@ -176,14 +177,16 @@ pub(crate) fn written_in_a_branch(name: &Ident, is_race: bool) -> String {
 // ---- turns and parts
 
 pub(crate) const KEEPS_WITHOUT_AGAIN: &str =
-    "`keeps` names the effects that stay when the next turn begins, and this saga never calls `again`: remove it";
+    "`keeps` names the effects that stay when the next turn begins, but this saga never calls `again`: remove `keeps`";
 pub(crate) const AFTER_UNDO_ITSELF: &str =
     "a saga cannot follow its own undo, because it could restart for ever: name another saga";
 pub(crate) const PART_FORM: &str = "a part is an `async fn` without type parameters that returns a `Result`: write `async fn name(cx: &mut Saga, ..) -> Result<Output, Error>`";
 
 pub(crate) fn part_not_called(part: &syn::Path) -> String {
     let part = written(part);
-    format!("this body never awaits `{part}(..)`: write the same path here as in the call, or remove it")
+    format!(
+        "this body never awaits `{part}(..)`: write the same path here as in the call, or remove it from `parts(..)`"
+    )
 }
 
 // ---- states and requests
@@ -192,11 +195,13 @@ pub(crate) const STATE_WITHOUT_TYPE: &str =
     "the type of the state is required: write `show_state::<YourState>(cx, ..)`";
 pub(crate) const STATE_IN_A_PART: &str = "each saga has its own type of state, so a part cannot show one: call `show_state` in the saga, before or after the part";
 pub(crate) const REPLY_DROPPED: &str = "a caller waits for the answer to this request: bind it as `(request, reply)`, and call `answer_request(cx, reply, ..).await`";
-pub(crate) const REQUEST_AS_A_SIGNAL: &str = "this body answers that type elsewhere, and this wait would take a request without answering it: use `request` here too";
+pub(crate) const REQUEST_AS_A_SIGNAL: &str = "this body receives the same type as a request elsewhere, so this wait would consume a request without answering it: use `request` here too";
 
 pub(crate) fn second_state(first: &impl ToTokens) -> String {
     let first = first.to_token_stream();
-    format!("this saga already shows `{first}`, and a saga has one type of state: make both variants of an enum")
+    format!(
+        "this saga already shows `{first}`, and a saga has one type of state: use an enum with a variant for each state"
+    )
 }
 
 pub(crate) fn left_unanswered(reply: &Ident) -> String {
@@ -212,5 +217,5 @@ pub(crate) fn reply_in_a_race(reply: &Ident) -> String {
 }
 
 pub(crate) fn not_answered(reply: &Ident) -> String {
-    format!("the request is not answered on every path: call `answer_request(cx, {reply}, ..).await` on each")
+    format!("the request is not answered on every path: call `answer_request(cx, {reply}, ..).await` on each path")
 }

@@ -78,7 +78,7 @@ pub(crate) fn unknown_lint(name: &Ident) -> String {
     let nearest =
         Lint::ALL.iter().map(|lint| lint.name()).min_by_key(|known| table::distance(&name.to_string(), known));
     format!(
-        "there is no warning `{name}`: the name of a warning is in its first line; did you mean `{}`?",
+        "there is no warning `{name}`: each warning shows its name in its first line; did you mean `{}`?",
         nearest.unwrap_or_default()
     )
 }
@@ -88,7 +88,7 @@ pub(crate) fn how_to_allow(text: &str, attribute: &str, lint: &str) -> String {
 }
 
 pub(crate) fn one_attribute(name: &str) -> String {
-    format!("a function takes only one `#[{name}(..)]`: put all properties into it")
+    format!("a function takes only one `#[{name}(..)]`: merge the properties into one attribute")
 }
 
 pub(crate) fn duplicate(name: &Ident) -> String {
@@ -129,9 +129,10 @@ pub(crate) fn duration(text: &str, wrong: &WrongDuration) -> String {
     }
 }
 
-pub(crate) const CAP_BELOW_BASE: &str = "`cap` is shorter than `base`: the longest delay must not be below the first";
-pub(crate) const WITHIN_SHORTER_THAN_TIMEOUT: &str = "`within` bounds all attempts together and is shorter than `timeout`, which bounds one: raise `within` or lower `timeout`";
-pub(crate) const WITHIN_SHORTER_THAN_DEFAULT_TIMEOUT: &str = "`within` bounds all attempts together and is shorter than one attempt may take (30s): also write a shorter `timeout = \"..\"`";
+pub(crate) const CAP_BELOW_BASE: &str =
+    "`cap` is shorter than `base`: the maximum delay must be at least the initial delay";
+pub(crate) const WITHIN_SHORTER_THAN_TIMEOUT: &str = "`within` (for all attempts together) is shorter than `timeout` (for one attempt): raise `within` or lower `timeout`";
+pub(crate) const WITHIN_SHORTER_THAN_DEFAULT_TIMEOUT: &str = "`within` (for all attempts together) is shorter than the default timeout of one attempt (30s): also write a shorter `timeout = \"..\"`";
 
 pub(crate) fn name_too_long(longest: usize) -> String {
     format!("this name is stored in the journal, where names have at most {longest} bytes: choose a shorter one")
@@ -147,17 +148,16 @@ pub(crate) const NOT_A_FUNCTION: &str = "this attribute belongs on an `async fn`
 pub(crate) const STEP_NOT_ASYNC: &str = "a step is an `async fn`: write `async fn`";
 pub(crate) const STEP_GENERIC: &str =
     "a step has one journal name and one journaled form, so it cannot be generic: write one step per type";
-pub(crate) const STEP_LIFETIMES: &str = "the inputs of a step are read back from the journal, so it cannot have lifetime parameters: write `&str` or `&T` without one";
+pub(crate) const STEP_LIFETIMES: &str = "the inputs of a step are read back from the journal, so a step cannot have lifetime parameters: write `&str` or `&T` without a lifetime";
 pub(crate) const RECEIVER: &str =
-    "a method cannot be a step: write a free function, and take what `self` holds from `cx.env()`";
-pub(crate) const SAGA_RECEIVER: &str =
-    "a method cannot be a saga: write a free function, and take what `self` holds as a parameter, or in the steps";
-pub(crate) const STEP_ERROR_WITHOUT_A_TYPE: &str = "a step's error is stored in the journal, and this type cannot be: define your own error with \
-     `#[derive(Debug, thiserror::Error, Failure, Serialize, Deserialize)]`, or return `PlainFailure` and convert with \
-     `.map_err(|error| PlainFailure::unknown(error.to_string()))?`";
-pub(crate) const SAGA_ERROR_WITHOUT_A_TYPE: &str = "a saga's error is stored in the journal, and this type cannot be: return `PlainFailure`, or define your own \
-     error with `#[derive(Debug, thiserror::Error, Serialize, Deserialize)]` and a variant `#[from] StepError<..>` for each error type \
-     of its steps";
+    "a method cannot be a step: write a free function, and get the fields of `self` from `cx.env()`";
+pub(crate) const SAGA_RECEIVER: &str = "a method cannot be a saga: write a free function, and pass the fields of `self` as parameters, or access them in the steps";
+pub(crate) const STEP_ERROR_WITHOUT_A_TYPE: &str = "a step's error is stored in the journal, but this type cannot be \
+     stored: define your own error with `#[derive(Debug, thiserror::Error, Failure, Serialize, Deserialize)]`, or \
+     return `PlainFailure` and convert with `.map_err(|error| PlainFailure::unknown(error.to_string()))?`";
+pub(crate) const SAGA_ERROR_WITHOUT_A_TYPE: &str = "a saga's error is stored in the journal, but this type cannot be \
+     stored: return `PlainFailure`, or define your own error with `#[derive(Debug, thiserror::Error, Serialize, \
+     Deserialize)]` and a variant `#[from] StepError<..>` for each error type of its steps";
 
 pub(crate) fn step_error_of_a_step(inner: &syn::Type) -> String {
     format!("only the saga sees a `StepError`, and a step returns its own error: write `{}`", written(inner))
@@ -171,12 +171,11 @@ pub(crate) fn borrowed_output(inner: &syn::Type) -> String {
 
 pub(crate) const ENVIRONMENT_WITHOUT_A_SIZE: &str =
     "an environment must be `Sized`, and `dyn` is not: write `StepCx<Box<dyn ..>>`, and give the engine the box";
-pub(crate) const EVIDENCE_IN_AN_OUTPUT: &str =
-    "evidence is valid only while the body runs, and an output is stored: return the data, from `.into_inner()`";
+pub(crate) const EVIDENCE_IN_AN_OUTPUT: &str = "evidence is valid only while the body runs, so it cannot be stored in an output: return the data from `.into_inner()`";
 pub(crate) const EVIDENCE_PERHAPS: &str = "evidence cannot be part of another type: take the output's data, as in `Option<u64>`, which the saga gets from `.into_inner()`; or write \
      two steps, one with `Done<..>` and one without";
-pub(crate) const NOT_TRANSACTIONAL: &str = "a step that writes in the engine's transaction is `transactional`: declare that instead of `idempotent` or `not_idempotent`, and \
-     take the transaction as the second parameter";
+pub(crate) const NOT_TRANSACTIONAL: &str = "a step that writes in the engine's transaction is `transactional`: declare \
+     `transactional` instead of `idempotent` or `not_idempotent`, and take the transaction as the second parameter";
 
 pub(crate) fn evidence_of_a_child(output: &syn::Type) -> String {
     let output = written(output);
@@ -215,8 +214,8 @@ pub(crate) const TRANSACTIONAL_READ_ONLY: &str =
 pub(crate) const STEP_RESULT: &str = "a step returns a `Result`: write `-> Result<Output, Error>` with both types";
 pub(crate) const PATTERN_PARAMETER: &str =
     "an input has a name in the journal: write a plain name here, and destructure it in the body";
-pub(crate) const CONDITIONAL_INPUT: &str = "`#[cfg]` on a parameter would give builds with different inputs for the same journal: take an `Option` in all of them";
-pub(crate) const MUTABLE_INPUT: &str = "an input is read back from the journal, so changes to it are lost: take it by value or by `&`, and return the change";
+pub(crate) const CONDITIONAL_INPUT: &str = "`#[cfg]` on a parameter would let two builds store different inputs in one journal: take an `Option` in every build";
+pub(crate) const MUTABLE_INPUT: &str = "an input is read back from the journal, so changes to it are lost: take it by value or by `&`, and return the new value";
 pub(crate) const BORROWING_INPUT: &str = "an input is read back from the journal, so it must be owned or a plain reference: write `T`, `&T`, `&str` or `&[T]`";
 
 pub(crate) const SECOND_CONTEXT: &str = "a step has one context: write `cx: &StepCx<Services>` with the engine's whole environment, and get each service from `cx.env()`";
@@ -242,18 +241,18 @@ pub(crate) fn no_idempotency(name: &Ident) -> String {
 }
 
 pub(crate) fn contradiction(first: &Ident, other: &Ident) -> String {
-    format!("`{other}` contradicts `{first}`: a step has exactly one of them")
+    format!("`{other}` contradicts `{first}`: keep only one of them")
 }
 
 pub(crate) fn consumes_evidence(class: &Ident, evidence: &syn::Type) -> String {
     let evidence = written(evidence);
     format!(
-        "this `{class}` step would consume `{evidence}`, and then nothing would undo that effect: take `&{evidence}`"
+        "this `{class}` step would consume `{evidence}`, so the earlier step could no longer be undone: take `&{evidence}`"
     )
 }
 
 pub(crate) const READ_ONLY_VERIFIABLE: &str =
-    "a `read_only` step has no effect that could be looked up: remove one of them";
+    "a `read_only` step has no effect that could be looked up: remove `verifiable` or `read_only`";
 pub(crate) const READ_ONLY_APPROVAL: &str =
     "a `read_only` step has no effect that needs a second person's approval: remove `approval`";
 pub(crate) const READ_ONLY_UNKNOWN: &str =
@@ -261,8 +260,8 @@ pub(crate) const READ_ONLY_UNKNOWN: &str =
 pub(crate) const NO_UNDO: &str = "`compensable` does not name its undo: write `compensable(undo = path_of_a_function)`";
 pub(crate) const NO_CHECK: &str =
     "`verifiable` does not name its check: write `verifiable(check = path_of_a_function)`";
-pub(crate) const NEEDS_OUTPUT: &str = "this undo needs an output that is lost with the reply: add `verifiable(check = ..)`, or \
-                                       `unknown = review` so that a person decides";
+pub(crate) const NEEDS_OUTPUT: &str = "this undo needs the step's output, which is missing if the reply is lost: add \
+                                       `verifiable(check = ..)`, or `unknown = review` so that a person decides";
 pub(crate) const NOT_IDEMPOTENT_UNVERIFIED: &str = "after a lost reply nobody can tell whether this step happened: add `verifiable(check = ..)`, or `unknown = review` so \
      that a person decides";
 
@@ -275,8 +274,8 @@ pub(crate) const REMEMBERED_WITHOUT_KEY: &str =
 pub(crate) fn key_unused(context: Option<&Ident>) -> String {
     let context = context.map_or_else(|| "cx".to_owned(), ToString::to_string);
     format!(
-        "`idempotent(key)` promises that the remote service drops duplicates by the key, but the body never sends `{context}.key()`: \
-         put it into the request, or declare `idempotent` or `not_idempotent`"
+        "`idempotent(key)` promises that the remote service drops duplicates by the key, but the body never sends \
+         `{context}.key()`: put the key into the request, or declare `idempotent` or `not_idempotent`"
     )
 }
 
@@ -299,7 +298,9 @@ pub(crate) fn no_version(name: &Ident) -> String {
 }
 
 pub(crate) fn no_owner(name: &Ident) -> String {
-    format!("`{name}` has no owner for its reviews: add `owner = \"..\"`, the people who decide when the engine cannot")
+    format!(
+        "`{name}` has no owner for its reviews: add `owner = \"..\"` to name the people who decide when the engine cannot"
+    )
 }
 
 pub(crate) fn too_long(name: &Ident, states: usize) -> String {
@@ -310,8 +311,7 @@ pub(crate) fn too_long(name: &Ident, states: usize) -> String {
 
 pub(crate) const FAILURE_FORM: &str = "write `#[failure(transient)]`, `#[failure(refused)]`, `#[failure(unknown)]` or `#[failure(inner)]`, optionally with `code = \"..\"`, `reference = field` and `retry_after = field`";
 pub(crate) const WAIT_NO_DURATION: &str = "the field that `retry_after` names must be a `Duration` or an `Option<Duration>`: write `Duration::from_secs(..)` where the error is created";
-pub(crate) const WAIT_OF_REFUSED: &str =
-    "a refusal is not retried, so `retry_after` has no effect here: declare it `transient`, or leave `retry_after` out";
+pub(crate) const WAIT_OF_REFUSED: &str = "a refusal is not retried, so `retry_after` has no effect here: declare the failure `transient`, or remove `retry_after`";
 pub(crate) const FAILURE_UNION: &str = "a union cannot be a failure: use an enum or a struct";
 pub(crate) const TWO_CLASSES: &str =
     "a failure has exactly one class: keep one of `transient`, `refused`, `unknown` and `inner`";
@@ -350,6 +350,6 @@ pub(crate) fn empty_attribute(name: &str) -> String {
 
 pub(crate) fn two_fields(ty: &proc_macro2::TokenStream) -> String {
     format!(
-        "two fields have the type `{ty}`, and a step that needs one could get either: wrap one of them in a newtype"
+        "two fields have the type `{ty}`, so a step that needs this type could get either field: wrap one of them in a newtype"
     )
 }

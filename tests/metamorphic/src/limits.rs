@@ -57,7 +57,7 @@ const LIMITS: &[Limit] = &[
     },
     Limit {
         cases: &[],
-        after: "and the saga also gets here if that is refused",
+        after: "but the saga also gets here if that step is refused",
         reason: "a step's `Result` is not tracked into or out of a part, so `requires(..)` counts as unmet",
     },
 ];

@@ -39,8 +39,8 @@ pub(crate) const ONLY_COUNTED: Warning = DroppedAnswer.message(
      `.iter().filter(|answer| matches!(answer, Some(..))).count()`",
 );
 pub(crate) const TIMEOUT_IGNORED: Warning = DroppedAnswer.message(
-    "after a timeout the saga continues as if it had been approved: match the answer that it needs instead, \
-     `let Some(..) = .. else { return .. };`",
+    "after a timeout the saga continues as if it had been approved: match the required answer instead, as in `let \
+     Some(..) = .. else { return .. };`",
 );
 pub(crate) const REJECTION_IGNORED: Warning =
     DroppedAnswer.message("after this arm the saga continues as if it had been approved: `return` here");
@@ -65,7 +65,7 @@ pub(crate) fn part_ignores_a_rejection(part: &Ident) -> Warning {
 
 pub(crate) fn answer_dropped(callee: &Ident) -> Warning {
     DroppedAnswer.formatted(format!(
-        "the answer of `{callee}` is dropped, so the saga continues whatever it is: check it, or write `let _ =` if that is intended"
+        "the answer of `{callee}` is dropped, so the saga continues regardless of the answer: check it, or write `let _ =` if that is intended"
     ))
 }
 
@@ -81,7 +81,7 @@ pub(crate) const SIGNAL_UNREAD: Warning = DroppedAnswer
 // ---- refusals
 
 pub(crate) const RETRIABLE_DROPPED: Warning = DroppedRefusal.message(
-    "this `Result` is unused: write `?` after `.await`. A `retriable` step never fails, so that returns no error",
+    "this `Result` is unused: write `?` after `.await`. A `retriable` step never fails, so the `?` never returns an error",
 );
 pub(crate) const NEVER_FAILS: Warning = UnreachableError.message(
     "this step is `retriable`, so a refusal goes to a person and never to the saga: remove this pattern, or remove \

@@ -16,8 +16,8 @@ pub(crate) fn half_done(compound: &str, handle: &Ident) -> Warning {
 
 pub(crate) fn half_done_irreversibly(compound: &str) -> Warning {
     HalfDone.formatted(format!(
-        "`{compound}` can fail after a step that cannot be undone, and the saga then continues as if nothing had happened: \
-         handle the refusal of each later step inside it, or declare those steps `retriable`"
+        "`{compound}` can fail after a step that cannot be undone, and the saga then continues as if nothing had \
+         happened: inside `{compound}`, handle the refusal of each later step, or declare those steps `retriable`"
     ))
 }
 
@@ -27,13 +27,13 @@ pub(crate) const UNDOES_AN_OUTER_EFFECT: Warning = OutlivesBranch.message(
 );
 
 pub(crate) const WAITS_AFTER_A_REJECTION: Warning = EndlessBranch.message(
-    "after one branch has failed on its signal, `all!` still waits without a limit for the signals of the others: add \
-     `fail fast`, or wait with `.within(..)`",
+    "if one branch fails after receiving its signal, `all!` still waits indefinitely for the signals of the other \
+     branches: add `fail fast`, or wait with `.within(..)`",
 );
 
 pub(crate) const NEVER_UNDOES: Warning = HalfDone.message(
-    "this block returns `Ok` even if a step is refused after another one has completed, so nothing is undone: return that \
-     error from the block with `?`",
+    "this block returns `Ok` even if a step is refused after another one has completed, so nothing is undone: return \
+     the refusal from the block with `?`",
 );
 
 pub(crate) const NEVER_JOINS: Warning = EndlessBranch.message(
@@ -42,21 +42,21 @@ pub(crate) const NEVER_JOINS: Warning = EndlessBranch.message(
 );
 
 pub(crate) const WAITS_AFTER_A_FAILURE: Warning = EndlessBranch.message(
-    "if one branch of this `join!` fails, nothing is undone until the `.forever()` in another one gets its signal: wait \
-     with `.within(..)`, or after the `join!`; use `first!` if only one branch has to end",
+    "if one branch of this `join!` fails, nothing is undone until the `.forever()` wait in another branch gets its \
+     signal: wait with `.within(..)`, or after the `join!`; use `first!` if only one branch has to end",
 );
 
 pub(crate) fn gives_up(handle: &Ident) -> Warning {
     EffectLeftBehind.formatted(format!(
-        "this gives up with `Ok`, and only an error undoes the steps before it, so their effects stay: return an error, or \
-         write `undo({handle}, ..).await?` for them first"
+        "this gives up with `Ok`, so the effects of the earlier steps stay (only an error undoes them): return an \
+         error, or write `undo({handle}, ..).await?` for them first"
     ))
 }
 
 pub(crate) fn declines_a_request(handle: &Ident) -> Warning {
     EffectLeftBehind.formatted(format!(
-        "this tells the caller that its request has failed, but the effects of the earlier steps for it stay: call the steps \
-         in one `undo_on_error!({handle}, {{ .. }})`, and answer with its result"
+        "this tells the caller that its request has failed, but the steps already called for the request are not \
+         undone: call them in one `undo_on_error!({handle}, {{ .. }})`, and answer with the block's result"
     ))
 }
 
@@ -69,20 +69,20 @@ pub(crate) fn falls_back(callee: &impl ToTokens, handle: &Ident) -> Warning {
 }
 
 pub(crate) const TURN_REPEATED: Warning = RepeatedEffect.message(
-    "this does not advance the counter as another `again` does, so the next turn repeats an effect of this one: advance \
-     it here too, or handle this case in a loop within the turn",
+    "another `again` advances a counter, but this one does not, so the next turn repeats an effect: advance the \
+     counter here too, or handle this case in a loop within the turn",
 );
 
 pub(crate) fn moved_to_the_end(version: u32) -> Warning {
     RepeatedEffect.formatted(format!(
-        "open runs of this earlier version make the calls inside `if !since(..)`, and also the new ones at the end of the \
-         body: if those replace them, put the new calls inside `if since(cx, {version}).await`"
+        "open runs of this earlier version make both the old calls inside `if !since(..)` and the new calls at the end \
+         of the body: if the new calls replace the old ones, put the new calls inside `if since(cx, {version}).await`"
     ))
 }
 
 pub(crate) const SAME_MATCH_FOR_EACH_ITEM: Warning = SharedSignal.message(
-    "this waits for a signal with the same value for all items, so a branch may take the signal of another: match a value \
-     of the item, or write `.any()` if any will do",
+    "this wait matches the same value for every item, so one branch may take another branch's signal: match a value \
+     of the item, or write `.any()` if any signal will do",
 );
 
 pub(crate) const DETACHED_IN_EACH_TURN: Warning = RepeatedEffect.message(
@@ -93,21 +93,23 @@ pub(crate) const DETACHED_IN_EACH_TURN: Warning = RepeatedEffect.message(
 pub(crate) fn shared_signal(signal: &impl ToTokens) -> Warning {
     let signal = written(signal);
     SharedSignal.formatted(format!(
-        "another branch also waits for `{signal}`, and either may take the other's signal: add \
-         `#[signal(matching = field)]` to `{signal}` and `.matching(&value)` to each wait, or `.any()` if one is sent for each and any will do"
+        "another branch also waits for `{signal}`, and either may take the other's signal: add `#[signal(matching = \
+         field)]` to `{signal}` and `.matching(&value)` to each wait, or `.any()` if each wait gets a signal and any \
+         of them will do"
     ))
 }
 
 pub(crate) fn shared_signal_in_a_part(part: &str) -> Warning {
     SharedSignal.formatted(format!(
         "`{part}` waits for a signal that another branch also waits for, and either may take the other's signal: add \
-         `#[signal(matching = field)]` to the signal and `.matching(&value)` to each wait, or `.any()` if one is sent for each and any will do"
+         `#[signal(matching = field)]` to the signal and `.matching(&value)` to each wait, or `.any()` if each wait \
+         gets a signal and any of them will do"
     ))
 }
 
 pub(crate) const LOST_SIGNAL: Warning = LostSignal.message(
-    "if another branch wins while this one handles its signal, the work is undone and the signal is gone: end the \
-     branch with the signal, and handle it after `first!`",
+    "if another branch wins while this one handles its signal, the work is undone and the signal is gone: return the \
+     signal from the branch, and handle it after `first!`",
 );
 
 pub(crate) fn evidence_in_a_race(name: &Ident) -> Warning {
@@ -119,12 +121,12 @@ pub(crate) fn updated_in_a_branch(name: &Ident, is_race: bool) -> Warning {
 }
 
 pub(crate) const DETACHED_PIVOT: Warning = DetachedPivot.message(
-    "this saga can still be refused or time out after it has started this detached saga, whose effects then stay: start it \
-     after the last call that can fail, or run it as a `child`",
+    "this saga can still be refused or time out after this call, and the effects of the detached saga then stay: \
+     start the detached saga after the last call that can fail, or run it as a `child`",
 );
 
 pub(crate) const SPINS: Warning = BusyLoop.message(
-    "the next turn starts immediately, and on a path to here nothing waits: add `sleep(cx, ..).await` before `again`",
+    "the next turn starts immediately, and at least one path to this call never waits: add `sleep(cx, ..).await` before `again`",
 );
 
 pub(crate) const SINCE_ALWAYS_TRUE: Warning = SinceAlwaysTrue

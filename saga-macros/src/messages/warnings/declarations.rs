@@ -8,16 +8,16 @@ use proc_macro2::Ident;
 // ---- steps
 
 pub(crate) const MAP_KEY: Warning = MapKey.message(
-    "the journal is JSON, where the key of a map is a string or a number, so the run would stop at the first entry: use \
-     a `Vec` of pairs",
+    "the journal is JSON, where map keys must be strings or numbers, so this map fails to serialize unless it is \
+     empty: use a `Vec` of pairs",
 );
 pub(crate) const MONEY_MAY_STAY: Warning = MoneyMayStay.message(
-    "this step moves money, and `may_stay` leaves it in place without telling anybody when the saga is undone: declare \
-     it `compensable(undo = ..)` or `irreversible`",
+    "this step moves money, and with `may_stay` the money stays moved when the saga is undone, and nobody is told: \
+     declare the step `compensable(undo = ..)` or `irreversible`",
 );
 pub(crate) const SETTLE_MISSING: Warning = MissingSettle.message(
-    "after a lost reply the request may still arrive, so \"not found\" proves nothing for a while: add that time, \
-     `settle = \"30s\"`, or `settle = \"0s\"` if the check is reliable immediately",
+    "a request can arrive late, so an early \"not found\" proves nothing: declare the maximum delay, as in `settle = \
+     \"30s\"`, or write `settle = \"0s\"` if the check is reliable immediately",
 );
 pub(crate) const DELAY_OF_ONE_ATTEMPT: Warning = IneffectiveRetry.message(
     "with `times = 1` there is no second attempt, so this delay never applies: remove it, or allow more attempts",
@@ -35,8 +35,8 @@ pub(crate) const TRANSACTION_ENDED: Warning = OutsideTransaction.message(
      remove this statement",
 );
 pub(crate) const TRANSACTION_UNUSED: Warning = OutsideTransaction.message(
-    "this step never uses its transaction, so its writes are not committed with the journal: write through it, or \
-     declare `idempotent` instead of `transactional`",
+    "this step never uses its transaction, so its writes are not committed with the journal: write through the \
+     transaction, or declare `idempotent` instead of `transactional`",
 );
 pub(crate) const KEY_VARIES: Warning = MisusedKey.message(
     "this key differs from attempt to attempt, so the remote service cannot drop duplicates: send `cx.key()` unchanged",
@@ -47,12 +47,12 @@ pub(crate) const KEY_TRUNCATED: Warning = MisusedKey.message(
      an undo has `undo_key_in` and `effect_key_in`",
 );
 pub(crate) const KEY_HASHED: Warning = HashedKey.message(
-    "reports, reconciliation and search cannot resolve a hashed key: send `cx.key_in(KeyForm::Short)` (32 characters) or \
-     `cx.key_in(KeyForm::Uuid)`, but keep the hash while open runs have sent it",
+    "reports, reconciliation and search cannot resolve a hashed key: send `cx.key_in(KeyForm::Short)` (32 characters) \
+     or `cx.key_in(KeyForm::Uuid)`, but switch only after all runs that sent the hashed key have ended",
 );
 pub(crate) const KEY_FORMS_DIFFER: Warning = MisusedKey.message(
-    "this names the effect by another form of its key than the one that the step sends, so nothing is found: use the same `KeyForm` \
-     in `key_in` and `effect_key_in`",
+    "the step sends its key in another form, so this key will not find the effect: use the same `KeyForm` in `key_in` \
+     and `effect_key_in`",
 );
 pub(crate) const KEY_ON_ONE_PATH: Warning = MisusedKey.message(
     "this path sends its request without the key, so the remote service cannot drop duplicates of it: send `cx.key()` here too",
@@ -75,8 +75,8 @@ pub(crate) const VALUE_VARIES: Warning = VariesByAttempt.message(
      in from the saga, which can use `new_uuid(cx).await`",
 );
 pub(crate) const OLD_VALUE: Warning = VariesByAttempt.message(
-    "after a lost reply this reads what the first attempt has written, so the undo would not get the old value: read \
-     it in an earlier `read_only` step, and pass it in",
+    "after a lost reply, a retry reads the value that the first attempt wrote, so the undo would not get the old \
+     value: read the old value in an earlier `read_only` step, and pass it in",
 );
 pub(crate) const CHECK_THAT_SENDS: Warning = CheckWithEffect
     .message("this check makes the same call as the step, so each lookup repeats the effect: only look the effect up");
@@ -102,6 +102,5 @@ pub(crate) fn never_runs(method: &Ident) -> Warning {
 
 pub(crate) const SIGNAL_FIELD_SKIPPED: Warning = SkippedField
     .message("a signal is written to the journal and read back, so the saga never gets this field: remove the attribute, or the field");
-pub(crate) const OVERRIDDEN_CLASS: Warning = OverriddenClass.message(
-    "the error in this variant has its own classes, and this overrides all of them: write `#[failure(inner)]`",
-);
+pub(crate) const OVERRIDDEN_CLASS: Warning = OverriddenClass
+    .message("this attribute overrides the class of the wrapped error: write `#[failure(inner)]` to keep that class");

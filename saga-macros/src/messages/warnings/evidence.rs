@@ -17,22 +17,22 @@ pub(crate) const COLLECTED: Warning = EffectLeftBehind.message(
 
 pub(crate) fn left_behind(name: &str, handle: &Ident) -> Warning {
     EffectLeftBehind.formatted(format!(
-        "on a path to here, no step consumes `{name}`, so its effect stays: write `undo({handle}, {name}).await?` on that \
-         path, or return an error"
+        "on at least one code path, no step consumes `{name}`, so its effect is never undone: write `undo({handle}, \
+         {name}).await?` on that path, or return an error"
     ))
 }
 
 pub(crate) fn some_left_behind(name: &str, handle: &Ident) -> Warning {
     EffectLeftBehind.formatted(format!(
-        "on a path to here, only some of `{name}` are consumed, and the effects of the others stay: write \
-         `undo({handle}, ..).await?` for each of them before any irreversible step, or return an error"
+        "on at least one code path, only some items of `{name}` are consumed, and the effects of the others stay: \
+         write `undo({handle}, ..).await?` for each of them before any irreversible step, or return an error"
     ))
 }
 
 pub(crate) fn left_without_a_name(step: &Ident, handle: &Ident) -> Warning {
     EffectLeftBehind.formatted(format!(
-        "on a path to here, the effect of `{step}` stays, and no variable holds its evidence: bind it, as in `Ok(done)`, \
-         and write `undo({handle}, done).await?`, or return an error"
+        "on at least one code path, the effect of `{step}` stays, and no variable holds its evidence: bind the \
+         evidence, as in `Ok(done)`, and write `undo({handle}, done).await?`, or return an error"
     ))
 }
 
@@ -59,29 +59,29 @@ pub(crate) fn left_on_one_path(name: &str) -> Warning {
 
 pub(crate) fn rest_of_list_dropped(list: &str, method: &Ident) -> Warning {
     EffectLeftBehind.formatted(format!(
-        "`.{method}(..)` drops the rest of `{list}`, but their effects stay: loop over the list, and write \
+        "`.{method}(..)` drops the remaining items of `{list}`, but their effects stay: loop over the list, and write \
          `undo(cx, each).await?` for those that are not wanted"
     ))
 }
 
 pub(crate) fn dropped_by_a_condition(name: &str) -> Warning {
     EffectLeftBehind.formatted(format!(
-        "if the rest of the condition is false, `{name}` is dropped, but its effect stays: test that inside the block, \
-         and write `undo(cx, {name}).await?` if it is false"
+        "if the rest of the condition is false, `{name}` is dropped, but its effect stays: move the rest of the \
+         condition to an `if` inside the block, and write `undo(cx, {name}).await?` in its `else` branch"
     ))
 }
 
 pub(crate) fn left_after_refusal(name: &str, callee: &Ident) -> Warning {
     EffectLeftBehind.formatted(format!(
-        "if `{callee}` is refused, it does not consume `{name}`, and the saga completes with that effect in place: return \
-         the error, or let `{callee}` take `&Done<..>` and write `undo(cx, {name}).await?`"
+        "if `{callee}` is refused, it does not consume `{name}`, and the saga completes without undoing `{name}`: \
+         return the error, or let `{callee}` take `&Done<..>` and write `undo(cx, {name}).await?`"
     ))
 }
 
 pub(crate) fn left_after_failure(name: &str) -> Warning {
     EffectLeftBehind.formatted(format!(
-        "if the block or branch that takes `{name}` fails, nothing consumes it, and the saga completes with that effect in \
-         place: return the error, or create `{name}` inside the same `undo_on_error!`"
+        "if the block or branch that takes `{name}` fails, nothing consumes `{name}`, and the saga completes without \
+         undoing it: return the error, or create `{name}` inside the same `undo_on_error!`"
     ))
 }
 
@@ -113,8 +113,8 @@ pub(crate) fn evidence_removed(method: &Ident, handle: &Ident) -> Warning {
 
 pub(crate) fn dropped_for_another(method: &Ident, handle: &Ident) -> Warning {
     EffectLeftBehind.formatted(format!(
-        "if the step completes, `.{method}(..)` drops the evidence in its argument, but that effect stays: use `match`, \
-         with `undo({handle}, ..).await?` in the `Ok` arm"
+        "if the step completes, `.{method}(..)` drops the evidence passed to it, but the effect of that evidence \
+         stays: use `match`, with `undo({handle}, ..).await?` in the `Ok` arm"
     ))
 }
 
@@ -134,21 +134,21 @@ pub(crate) fn evidence_overwritten(name: &Ident, handle: &Ident) -> Warning {
 pub(crate) fn consumes_without_undo(evidence: &syn::Type) -> Warning {
     let evidence = written(evidence);
     EffectLeftBehind.formatted(format!(
-        "this step consumes `{evidence}` and has no undo, so that effect stays if the saga is refused later: take \
-         `&{evidence}`, or add `may_stay` if both effects may stay"
+        "this step consumes `{evidence}` and has no undo, so the earlier step is not undone if the saga is refused \
+         later: take `&{evidence}`, or add `may_stay` if the effects of both steps may stay"
     ))
 }
 
 pub(crate) fn depends_on_undone(step: &Ident, undone: &syn::Expr, handle: &Ident) -> Warning {
     let undone = undone.to_token_stream();
     UndoneDependency.formatted(format!(
-        "`{step}` was called with `{undone}`, and its effect stays when that is undone: keep the result of `{step}`, and \
-         write `undo({handle}, ..).await?` for it first"
+        "`{step}` depends on `{undone}`, but undoing `{undone}` does not undo `{step}`: keep the result of `{step}`, \
+         and pass it to `undo({handle}, ..).await?` first"
     ))
 }
 
 pub(crate) fn output_of_undone_step(step: &Ident) -> Warning {
     UndoneDependency.formatted(format!(
-        "this value comes from a step that is undone on a path to here: pass `{step}` the output of the step that replaces it"
+        "this value comes from a step that is undone on at least one path to this call: pass `{step}` the output of the replacement step"
     ))
 }

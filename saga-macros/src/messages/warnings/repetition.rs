@@ -18,8 +18,8 @@ pub(crate) const PIVOT_RETRIED: Warning = RepeatedEffect.message(
 );
 
 pub(crate) const NEVER_ADVANCES: Warning = RepeatedEffect.message(
-    "only the input decides whether this saga completes, and the next turn gets the same one, so the irreversible step repeats \
-     without end: advance the input",
+    "only the input decides whether this saga completes, and the next turn gets the same input, so the irreversible \
+     step repeats without end: advance the input",
 );
 
 pub(crate) const ITEMS_REPEATED: Warning = RepeatedEffect.message(
@@ -46,16 +46,17 @@ pub(crate) fn irreversible_retried(callee: &impl ToTokens) -> Warning {
 pub(crate) fn items_retried(callee: &impl ToTokens) -> Warning {
     let callee = written(callee);
     RepeatedEffect.formatted(format!(
-        "each retry of this loop calls `{callee}` again, even for the items that have completed: retry inside the branch, \
-         or only the items that have failed"
+        "each retry of this loop calls `{callee}` again, even for the items that have completed: retry inside the \
+         branch, or retry only the items that have failed"
     ))
 }
 
 pub(crate) fn kept_by_a_search(callee: &impl ToTokens, handle: &Ident) -> Warning {
     let callee = written(callee);
     RepeatedEffect.formatted(format!(
-        "when this loop continues with its next item, the effect of `{callee}` for this one stays: `undo` it first, or put it into \
-         one `undo_on_error!({handle}, {{ .. }})` that returns an error if the item is not chosen"
+        "when this loop continues with its next item, the effect of `{callee}` for the current item stays: `undo` the \
+         effect first, or put the call into one `undo_on_error!({handle}, {{ .. }})` that returns an error if the \
+         item is not chosen"
     ))
 }
 
@@ -86,16 +87,16 @@ pub(crate) fn called_in_two_versions(callee: &impl ToTokens, handle: &Ident) -> 
 pub(crate) fn also_in_a_child(step: &impl ToTokens, child: &impl ToTokens) -> Warning {
     let (step, child) = (written(step), written(child));
     RepeatedEffect.formatted(format!(
-        "this saga calls `{step}`, and passes the same inputs to `{child}`, which also calls it: make the call in only one \
-         of them on each path"
+        "this saga calls `{step}`, and passes the same inputs to `{child}`, which also calls `{step}`: on each path, \
+         make the call in only one of the two sagas"
     ))
 }
 
 pub(crate) fn refunded_again(saga: &impl ToTokens, amount: &str) -> Warning {
     let saga = written(saga);
     RepeatedEffect.formatted(format!(
-        "`{saga}` gets `{amount}` and has an irreversible step, but it starts after the engine has undone every step, even \
-         if none had completed: if it pays `{amount}` back, remove it and leave the refund to the step's undo"
+        "`{saga}` gets `{amount}` and has an irreversible step, but it starts after all undos, even if no step had \
+         completed: if `{saga}` refunds `{amount}`, remove it and leave the refund to the step's undo"
     ))
 }
 
@@ -110,16 +111,17 @@ pub(crate) fn same_for_each_item(callee: &impl ToTokens, is_part: bool) -> Warni
 pub(crate) fn search_continues(callee: &impl ToTokens, variable: &str) -> Warning {
     let callee = written(callee);
     EffectLeftBehind.formatted(format!(
-        "the loop continues after `{callee}` has completed, so its effect is repeated and `{variable}` keeps only the last \
-         one: leave every loop around it after setting `{variable}`"
+        "the loop continues after `{callee}` has completed, so its effect is repeated and `{variable}` keeps only the \
+         last result: break out of all enclosing loops after setting `{variable}`"
     ))
 }
 
 pub(crate) fn replaced_in_a_loop(callee: &impl ToTokens, variable: &str, handle: &Ident) -> Warning {
     let callee = written(callee);
     EffectLeftBehind.formatted(format!(
-        "this overwrites `{variable}`, and the effect of the earlier `{callee}` stays: keep the evidence of its steps in a \
-         variable, and pass the old one to `undo({handle}, ..)`; a child has no evidence, so make it a part"
+        "this overwrites `{variable}`, and the effect of the earlier `{callee}` stays: keep the evidence of its steps \
+         in a variable, and pass the old evidence to `undo({handle}, ..)`; if `{callee}` is a child, make it a part, \
+         because a child has no evidence"
     ))
 }
 
@@ -130,8 +132,8 @@ pub(crate) fn repeated_after_success(callee: &Ident) -> Warning {
 
 pub(crate) fn sent_again(callee: &Ident) -> Warning {
     RepeatedEffect.formatted(format!(
-        "if `{callee}` fails, its effect may still exist, and this sends it again: continue without it, or make \
-         the step `idempotent(key)` and let its `retry(..)` repeat it"
+        "if `{callee}` fails, its effect may still exist, and this sends the request again: continue without \
+         retrying, or make the step `idempotent(key)` and let its `retry(..)` repeat it"
     ))
 }
 

@@ -39,7 +39,7 @@ impl Checked {
                 "`",
                 name,
                 "` can be undone only for a limited time (`until`), and this saga may take longer: give the saga a \
-                 `deadline` that is shorter by at least the step's `timeout`",
+                 `deadline` of at most `until` minus the step's `timeout`",
             ]),
             Violation::Outlives { scope } => self.outlives(node, scope),
             Violation::PublishedBeforeUndo { scope, call } => {
@@ -49,14 +49,14 @@ impl Checked {
                     }
                     true => (
                         "if this branch loses, `",
-                        "end the branch with its signal or request, and do the work after the race",
+                        "return the signal or request from the branch, and do the work after the race",
                     ),
                     false => ("if this block fails, `", "move this call after `undo_on_error!`"),
                 };
                 Text::of(&[
                     when,
                     self.definition.name_at(call),
-                    "` is undone, but what this call reports would stay: ",
+                    "` is undone, but the state or answer that this call publishes would stay: ",
                     remedy,
                 ])
             }
@@ -100,10 +100,14 @@ impl Checked {
         let text = Text::of(&[if is_child { "the child `" } else { "`" }, name, "` may be refused "]);
         let (is_concurrent, is_in_a_loop) = (self.is_concurrent(call, pivot), call <= pivot);
         let text = match (is_concurrent, is_in_a_loop) {
-            (true, _) if call == pivot => text.and(&["for one item after its irreversible effect for another"]),
+            (true, _) if call == pivot => {
+                text.and(&["for one item after it has had its irreversible effect for another item"])
+            }
             (true, _) => text.and(&["after the irreversible `", other, "` has completed in another branch"]),
-            (_, true) => text.and(&["in a later iteration, after the irreversible `", other, "` of an earlier one"]),
-            _ if same_text(name, other) => text.and(&["after an earlier, irreversible call of it"]),
+            (_, true) => {
+                text.and(&["in a later iteration, after the irreversible `", other, "` of an earlier iteration"])
+            }
+            _ if same_text(name, other) => text.and(&["after an earlier call to it has had an irreversible effect"]),
             _ => text.and(&["after the irreversible `", other, "`"]),
         };
         let text = text.and(&[", when the saga can no longer be undone: "]);
@@ -115,7 +119,7 @@ impl Checked {
                 "(..).await.is_ok())`",
             ])
         } else if is_alternative {
-            return text.and(&["if it is an alternative, call it only where the earlier call was refused"]);
+            return text.and(&["if this call is a fallback, make it only when the earlier call was refused"]);
         } else if contract.is_compensable() && !is_in_a_loop && !self.requires(call, pivot) {
             text.and(&["call it before `", other, "`"])
         } else {
@@ -181,33 +185,33 @@ impl Checked {
             Cause::InChild(child) => {
                 text.and(&["which only the child `", child, "` calls: call it in this saga, or make the child a `#[part]`"])
             }
-            Cause::CalledLater => text.and(&["which is not called before this place: call it first"]),
+            Cause::CalledLater => text.and(&["which is not called before this point: call it first"]),
             Cause::InAnotherBranch => {
                 text.and(&["which runs in another branch, and branches have no order: call it before the branches"])
             }
-            Cause::Undone => text.and(&["which is undone on a path to here: call it again after the `undo`"]),
+            Cause::Undone => text.and(&["which is undone on at least one path to this call: call it again after the `undo`"]),
             Cause::UndoneInAnotherBranch => {
                 text.and(&["which another branch may undo at any time: move that `undo` after the branches"])
             }
             Cause::PerhapsUndone => text.and(&[
-                "and the compiler cannot tell whether an `undo` on a path to here undoes it: pass `undo` the variable \
-                 of `let x = step(..).await?`, or call `",
+                "and the compiler cannot tell whether an earlier `undo` undoes that step: pass `undo` a variable \
+                 bound directly by `let x = step(..).await?`, or call `",
                 step,
                 "` after the `undo`",
             ]),
-            Cause::BlockFailed => text.and(&["which is undone if its `undo_on_error!` block fails: return that error"]),
+            Cause::BlockFailed => text.and(&["which is undone if its `undo_on_error!` block fails: return the block's error"]),
             Cause::Refused => text.and(&[
-                "and the saga also gets here if that is refused: write `?` after its `.await`, or return where it is `Err`",
+                "but the saga also gets here if that step is refused: write `?` after its `.await`, or return if its result is `Err`",
             ]),
             Cause::Loop(head) => text.and(&[
                 "and the loop `",
                 head,
-                "` may end without calling it: call it outside of the loop, or rule out an empty list directly before it with \
-                 `if items.is_empty() { return Err(..); }`",
+                "` may end without calling it: call it outside of the loop, or rule out an empty list directly before \
+                 the loop with `if items.is_empty() { return Err(..); }`",
             ]),
             Cause::NoItems => text.and(&[
-                "which is not called if there are no items: rule that out first with \
-                 `if items.is_empty() { return Err(..); }`",
+                "which is not called if there are no items: rule out an empty list first with `if items.is_empty() { \
+                 return Err(..); }`",
             ]),
             Cause::RaceLost => {
                 text.and(&["which is undone if its branch loses the race: call it before or after the race"])
@@ -225,7 +229,7 @@ impl Checked {
                     }
                     _ => text.and(&["a condition"]),
                 };
-                text.and(&[": call it on every path, or return on the path without it"])
+                text.and(&[": call it on every path, or return early on the path that skips it"])
             }
         }
     }
