@@ -305,7 +305,7 @@ impl FaultInjector {
                 } else if world.has_alias(&key) {
                     OTHER_FORM
                 } else if !has_output {
-                    ": the undo was called without an output, because the outcome was unknown"
+                    ": the undo did not receive the step's output, because the outcome was unknown"
                 } else {
                     ""
                 };

@@ -26,7 +26,7 @@ const REPORT_AFTER: Duration = Duration::from_millis(50);
 /// The most attempts that wait in a worker's memory at one limit. Further runs wait in the store.
 const MAX_QUEUE_LEN: usize = 1_000;
 
-/// A run that waits in the store and is not woken becomes due after 50% to 100% of this time.
+/// How long a run waits in the store before it is rechecked, unless woken first. Jitter shortens this by up to half.
 const RECHECK: Duration = Duration::from_secs(10);
 
 /// How long a permit is reserved for a run that was woken and has not been claimed yet.
@@ -75,7 +75,7 @@ impl RunDriver {
         self.tickets.get_or_insert_default().woken = Some(at);
     }
 
-    /// Queues these attempts at their limits, and drops all other tickets whose attempts are not about to begin.
+    /// Queues the `blocked` attempts for permits. Drops every other unsent ticket, unless its attempt is due.
     pub(super) fn request_permits(&mut self, shared: &Shared, blocked: &[LimitedCall]) {
         if blocked.is_empty() && self.tickets.is_none() {
             return;
@@ -201,7 +201,7 @@ impl RunDriver {
         // If the tenant is busy, every claim may come after the reservation has expired. To avoid starving, a run that
         // missed its permit and is first in the queue keeps its lease indefinitely.
         let missed_its_permit = shared.clock.now().since(woken) >= RESERVED;
-        // Any other woken run keeps its lease briefly, because another worker may be about to give up the permit.
+        // Other woken runs keep the lease for `RESERVED`, because another worker may be about to release a permit.
         (!missed_its_permit || self.waiting().all(|ticket| ticket.is_preceded_by(1))).then_some(RESERVED)
     }
 
@@ -222,7 +222,7 @@ impl RunDriver {
         if let Some(reservation) = reservation {
             let (store, waker) = (shared.store.clone(), RunWaker::of(shared));
             tokio::spawn(async move {
-                // At the timeout, the run has long been due: another worker has claimed it, or no worker can.
+                // Ignore a timeout: by then the run is overdue, so another worker has claimed it or none can claim it.
                 if let Ok(Err(error)) = tokio::time::timeout(2 * RECHECK, reservation.serve(&*store, waker)).await {
                     warn!(run = %reservation.run, %error, "could not wake a run that waits at a limit");
                 }

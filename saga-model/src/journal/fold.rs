@@ -78,7 +78,8 @@ impl Run {
         Ok(())
     }
 
-    /// Updates the times from an already applied entry to its commit time `at`, so that they match a later replay.
+    /// Recomputes the timestamps that an already applied entry set, using its commit time `at`, so that a replay gives
+    /// the same values.
     pub fn written(&mut self, entry: &Entry, at: Timestamp) {
         self.updated = at;
         if let Entry::WaitStarted { call, wait } = entry
@@ -364,7 +365,7 @@ impl Run {
         let is_last = call.0 as usize + 1 == self.calls.len();
         let step = self.step_mut(call)?;
         if !is_last || step.forward.started != 1 || !step.forward.running {
-            return Err("only a step that has just been intended can be queued");
+            return Err("a step can be queued only right after its `step_intended` entry");
         }
         step.forward = Attempts::default();
         Ok(())
@@ -372,7 +373,7 @@ impl Run {
 
     fn set_amount(&mut self, call: CallNumber, amount: &Amount) -> Result<(), &'static str> {
         if call.0 as usize + 1 != self.calls.len() || self.step(call).is_none() || self.amount(call).is_some() {
-            return Err("only a step that has just begun gets an amount");
+            return Err("an amount can be recorded only once, and only for a step that is the latest call");
         }
         self.rare().amounts.push((call, amount.clone()));
         Ok(())

@@ -14,8 +14,9 @@ pub(super) fn is_amount(cell: &str) -> bool {
     number::parse(cell).is_some_and(is_number) && !date::is_date(cell)
 }
 
-/// Returns the header: of the rows above the first key, the one with the most known column names. Ties go to the row
-/// with more cells. Returns an empty row at line 0 if there is no header.
+/// Returns the header row. The candidates are the rows before the first row that contains a key. The candidate with the
+/// most known column names wins, and ties go to the row with more cells.
+/// Returns an empty row at line 0 if there is no header.
 pub(super) fn find(sample: &[Row], options: &Options) -> Result<Row, Error> {
     if let Some(line) = options.header_line {
         let row = sample.iter().find(|row| row.line == line).cloned().or((line == 0).then(Row::default));

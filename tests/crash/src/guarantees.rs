@@ -59,7 +59,7 @@ impl StartedRun {
             outcome if outcome == expected && found == effects => {
                 let expected_slots = u64::from(!self.refuse);
                 (slot.applied > 1 || slot.applied == 1 && slot.remaining != expected_slots)
-                    .then(|| format!("ended with its slot at {slot:?}"))
+                    .then(|| format!("unexpected ledger counts for the `reserve` step: {slot:?}"))
             }
             "review/unknown_outcome/clerks" if self.class == "reviewed" => None,
             outcome => Some(format!("{outcome} with {found:?}, expected {expected} with {effects:?}")),

@@ -100,7 +100,7 @@ fn a_delayed_start_repeated_after_a_deploy_finds_its_run() {
 }
 
 #[test]
-fn the_review_of_a_removed_ask_closes_with_its_wait() {
+fn an_open_review_closes_when_its_wait_ends_after_a_deploy_removes_ask() {
     assert_simulated(&explore(v2::text).deploy_from(v1::text).signal(v2::Approved).faults(0).prove(), &["deploy"]);
 }
 

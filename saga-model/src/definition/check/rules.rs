@@ -15,7 +15,7 @@ pub(in crate::definition) enum Violation {
     NotJournaled,
     /// An endless saga runs as a child, so its earlier turns could not be undone.
     EndlessChild,
-    /// An `undo` of a step that is not compensable. `is_local` is false if the evidence entered or left a part.
+    /// An `undo` of a non-compensable step. `is_local` is false if the evidence was passed to or returned from a part.
     NothingToUndo { step: usize, is_local: bool },
     /// A wait has neither `within` nor `forever`.
     EndlessWait,
@@ -23,7 +23,7 @@ pub(in crate::definition) enum Violation {
     SameName,
     /// The requirement with this index in the step's `requires` is not met.
     Unmet { requirement: usize },
-    /// The effect cannot be undone, and this race or block may undo its calls.
+    /// The call cannot be undone, but it is inside `scope`, a race or `undo_on_error!` block that may need to undo it.
     Outlives { scope: usize },
     /// The body publishes a state or answers a request after this call, which its race or block may undo.
     PublishedBeforeUndo { scope: usize, call: usize },
