@@ -305,12 +305,13 @@ impl FaultInjector {
                 } else if world.has_alias(&key) {
                     OTHER_FORM
                 } else if !has_output {
-                    ": the undo did not receive the step's output, because the outcome was unknown"
+                    ": it was called without an output, because the outcome was unknown"
                 } else {
                     ""
                 };
+                // Released programs compare the text of this finding.
                 self.report_bug(format!(
-                    "the undo of {label} says that it is undone, and returned `Ok`, but the effect still exists{hint}"
+                    "the undo of {label} says that it is undone, and the effect is still there{hint}"
                 ));
             }
             (Outcome::Failed(report, _), Phase::Undo) if report.class == Class::Refused && !existed => {
