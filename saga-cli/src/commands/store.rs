@@ -188,8 +188,11 @@ async fn check(operator: &Operator, screen: Screen) -> Result<(), Exit> {
 
 async fn purge(operator: &Operator, ended_for: Duration, reason: &str, screen: Screen) -> Result<(), Exit> {
     let mut request = Request::new(operator, OperatorAction::Purge { ended_for }, reason, String::new()).await?;
-    // A refused plan has no cutoff.
-    let before = request.plan.details.cutoff.unwrap_or(operator.client().now().await?.minus(ended_for));
+    let before = match request.plan.details.cutoff {
+        Some(cutoff) => cutoff,
+        // A refused plan has no cutoff.
+        None => operator.client().now().await?.minus(ended_for),
+    };
     let count = operator.total(ended_before(before)).await?;
     request.intent = format!("remove {count} runs that ended before {before}, and their keys with them").into();
     request.confirm = Confirm::Typed(count.to_string());
