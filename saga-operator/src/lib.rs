@@ -29,10 +29,10 @@ pub use answer::{Answer, CarriedOut, Reported};
 pub use client::{Operator, OperatorClient};
 pub use refusal::Refusal;
 pub use role::{Principal, Right, Role, is_joint_name, is_sensitive, open_states};
-pub use saga_engine::client::amounts::{Amounts, Sums};
+pub use saga_engine::client::amounts::{Amounts, Sums, can_have_amounts};
 pub use saga_model::shape::form::{Field, FieldError, FieldKind, Form};
 pub use views::{
     AttemptView, AuditVerifier, Consequences, Effect, EffectDetails, EffectState, Effects, Expected, Export,
     HistoryEntry, KeepReason, Offer, Overview, Proposed, Relation, ReviewView, RewindPreview, RewindProposal,
-    RunDetails, RunPage, SearchResult, StepFacts, StepPage, UndeliveredPlace, can_have_amounts, ended_before,
+    RunDetails, RunPage, SearchResult, StepFacts, StepPage, UndeliveredPlace, ended_before,
 };

@@ -73,9 +73,8 @@ pub async fn total(store: &dyn Store, encoding: &Encoding, filter: &RunFilter) -
     let (mut total, all) = (Amounts::default(), State::ALL.into_iter());
     let wanted = all.filter(|state| filter.states.is_empty() || filter.states.contains(state));
     // Two queries, so that each can use its index.
-    let (abandoned, open): (Vec<State>, Vec<State>) = wanted
-        .filter(|state| !state.is_terminal() || *state == State::Abandoned)
-        .partition(|state| state.is_terminal());
+    let (abandoned, open): (Vec<State>, Vec<State>) =
+        wanted.filter(|state| can_have_amounts(*state)).partition(|state| state.is_terminal());
     for states in [open, abandoned].into_iter().filter(|states| !states.is_empty()) {
         let mut walk = RunPages::new(RunFilter { states, ..filter.clone() });
         while let rows = walk.next(store).await?
@@ -87,4 +86,9 @@ pub async fn total(store: &dyn Store, encoding: &Encoding, filter: &RunFilter) -
         }
     }
     Ok(total)
+}
+
+/// Returns whether a run in this state can hold an amount, have one in doubt, or have left one behind.
+pub fn can_have_amounts(state: State) -> bool {
+    !state.is_terminal() || state == State::Abandoned
 }

@@ -156,7 +156,7 @@ pub fn encode_command(command: &mut Command, encoding: &Encoding) -> Result<Vec<
 }
 
 /// Returns the inbox post that delivers a command to `run`, without a note or a deduplication ID.
-pub(crate) fn inbox_post(
+pub fn inbox_post(
     run: RunId,
     kind: InboxKind,
     mut command: Command,

@@ -145,12 +145,12 @@ impl Operator {
         attempt: &Attempt<'_>,
         run: RunId,
         kind: InboxKind,
-        mut command: Command,
+        command: Command,
         note: &str,
     ) -> Result<InboxPost, ClientError> {
-        let body = codec::encode_command(&mut command, self.encoding())?;
+        let post = codec::inbox_post(run, kind, command, &self.id(), self.encoding())?;
         // The deduplication ID ensures that a batch item is posted only once, even if the batch runs twice.
         let once = attempt.record.batch.map(|batch| format!("batch {batch}"));
-        Ok(InboxPost { run, kind, body, by: self.id(), note: note.to_owned(), once })
+        Ok(InboxPost { note: note.to_owned(), once, ..post })
     }
 }

@@ -3,9 +3,8 @@
 
 use super::run::StepPage;
 use crate::client::if_readable;
-use crate::{Amounts, Operator, ReviewView};
+use crate::{Amounts, Operator, ReviewView, can_have_amounts};
 use saga_engine::{ClientError, Status, client::amounts, storage::codec};
-use saga_model::decide::State;
 use saga_model::definition::Values;
 use saga_model::journal::{Amount, Run};
 use saga_model::key::KeyForm;
@@ -25,11 +24,6 @@ pub struct StepFacts {
     /// The amount above which a decision about the step needs two people.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub two_people_above: Option<Amount>,
-}
-
-/// Returns whether a run in this state can hold an amount, have one in doubt, or have left one behind.
-pub fn can_have_amounts(state: State) -> bool {
-    !state.is_terminal() || state == State::Abandoned
 }
 
 impl Operator {

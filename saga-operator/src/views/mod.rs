@@ -16,7 +16,7 @@ mod run;
 mod schedules;
 mod search;
 
-pub use amounts::{StepFacts, can_have_amounts};
+pub use amounts::StepFacts;
 pub use audit::AuditVerifier;
 pub use details::{Relation, RunDetails};
 pub use effects::{Effect, EffectDetails, EffectState, Effects};
