@@ -1,14 +1,13 @@
 //! `plan` and `apply`: the one path that every action takes.
 
 use super::action::OperatorAction;
-use super::attempt::{Attempt, Mode, Step, Stop};
-use super::plan::{ActionOutcome, ActionPlan, PlanDetails, check_reason};
+use super::attempt::{Attempt, Mode, Stop};
+use super::plan::{ActionOutcome, ActionPlan, PlanDetails};
 use crate::refusal::Checked;
 use crate::{Operator, Refusal};
 use saga_engine::ClientError;
 use saga_model::exchange::cut;
-use saga_store::{MessageAction, limits};
-use std::pin::Pin;
+use saga_store::limits;
 use std::sync::Arc;
 use uuid::Uuid;
 
@@ -107,57 +106,5 @@ impl Operator {
             Err(Stop::Failed(error)) => Err(error),
             Err(Stop::Planned) => Ok(Err(Refusal::InvalidState("the action was only planned".to_owned()))),
         }
-    }
-
-    /// Boxed, so that callers do not embed and recompile the futures of all actions.
-    fn dispatch<'a>(
-        &'a self,
-        action: &'a OperatorAction,
-        attempt: &'a mut Attempt<'_>,
-    ) -> Pin<Box<dyn Future<Output = Step> + Send + 'a>> {
-        use OperatorAction as A;
-        Box::pin(async move {
-            self.check_seen(action).await?;
-            self.authorize(action)?;
-            if !matches!(attempt.mode, Mode::Plan) {
-                check_reason(action, attempt.reason())?;
-            }
-            match action {
-                A::Cancel { run } => self.cancel_run(attempt, *run).await,
-                A::PauseRun { run } => self.pause_family(attempt, *run).await,
-                A::ResumeRun { run } => self.resume_family(attempt, *run).await,
-                A::Rewind { run, to, seen_calls, seen_proposal } => {
-                    self.rewind_run(attempt, *run, *to, *seen_calls, *seen_proposal).await
-                }
-                A::WithdrawRewind { run, to, .. } => self.withdraw_rewind_proposal(attempt, *run, *to).await,
-                A::Signal { run, signal, value } => self.send_signal(attempt, *run, signal, value).await,
-                A::Note { run, .. } => self.add_note(attempt, *run).await,
-                A::Start(start) => self.start_run(attempt, start).await,
-                A::Restart { run, input, key, seen_restarts } => {
-                    self.restart_run(attempt, *run, input, key.as_deref(), *seen_restarts).await
-                }
-                A::Decide { run, review, decision, .. } => {
-                    self.decide_review(attempt, *run, *review, decision.clone()).await
-                }
-                A::Answer { run, review, value } => self.answer_review(attempt, *run, *review, value).await,
-                A::Approve { run, review, proposed_at, .. } => {
-                    self.approve_proposal(attempt, *run, *review, *proposed_at).await
-                }
-                A::Withdraw { run, review, .. } => self.withdraw_proposal(attempt, *run, *review).await,
-                A::Assign { run, review, to, .. } => self.assign_review(attempt, *run, *review, to.clone()).await,
-                A::Dispute { effect, kind, message } => self.open_dispute(attempt, effect, *kind, message).await,
-                A::PauseSaga { saga, version } => self.pause_saga(attempt, saga, *version).await,
-                A::ResumeSaga { saga, version } => self.resume_saga(attempt, saga, *version).await,
-                #[cfg(feature = "schedules")]
-                A::ChangeSchedule { name, change } => self.update_schedule(attempt, name, *change).await,
-                A::RetryMessage { message } => self.settle_message(attempt, *message, MessageAction::Retry).await,
-                A::SkipMessage { message } => self.settle_message(attempt, *message, MessageAction::Skip).await,
-                A::CreateBatch { action, items } => self.store_batch(attempt, action, items).await,
-                A::StopBatch { batch } => self.mark_batch_stopped(attempt, *batch).await,
-                A::Purge { ended_for } => self.purge_runs(attempt, *ended_for).await,
-                A::Archive { runs, .. } => self.remove_runs(attempt, runs).await,
-                A::Export { .. } => self.audit_export(attempt).await,
-            }
-        })
     }
 }
