@@ -77,6 +77,12 @@ impl Stop {
     pub(super) fn by_store(refused: Refused) -> Stop {
         Stop::Final(refused.into())
     }
+
+    /// Refuses a withdrawal or an assignment that is based on an outdated view. The refusal is not audited, because the
+    /// person did not intend to change the current state.
+    pub(super) fn outdated(message: impl Into<String>) -> Stop {
+        Stop::Final(Refusal::Stale(message.into()))
+    }
 }
 
 impl From<Refusal> for Stop {

@@ -48,7 +48,6 @@ impl Operator {
     ) -> Pin<Box<dyn Future<Output = Step> + Send + 'a>> {
         use OperatorAction as A;
         Box::pin(async move {
-            self.check_seen(action).await?;
             self.authorize(action)?;
             if !matches!(attempt.mode, Mode::Plan) {
                 check_reason(action, attempt.reason())?;
@@ -60,7 +59,9 @@ impl Operator {
                 A::Rewind { run, to, seen_calls, seen_proposal } => {
                     self.rewind_run(attempt, *run, *to, *seen_calls, *seen_proposal).await
                 }
-                A::WithdrawRewind { run, to, .. } => self.withdraw_rewind_proposal(attempt, *run, *to).await,
+                A::WithdrawRewind { run, to, seen_proposal } => {
+                    self.withdraw_rewind_proposal(attempt, *run, *to, *seen_proposal).await
+                }
                 A::Signal { run, signal, value } => self.send_signal(attempt, *run, signal, value).await,
                 A::Note { run, .. } => self.add_note(attempt, *run).await,
                 A::Start(start) => self.start_run(attempt, start).await,
@@ -74,8 +75,12 @@ impl Operator {
                 A::Approve { run, review, proposed_at, .. } => {
                     self.approve_proposal(attempt, *run, *review, *proposed_at).await
                 }
-                A::Withdraw { run, review, .. } => self.withdraw_proposal(attempt, *run, *review).await,
-                A::Assign { run, review, to, .. } => self.assign_review(attempt, *run, *review, to.clone()).await,
+                A::Withdraw { run, review, seen_proposal } => {
+                    self.withdraw_proposal(attempt, *run, *review, *seen_proposal).await
+                }
+                A::Assign { run, review, to, seen_assignee } => {
+                    self.assign_review(attempt, *run, *review, to.clone(), seen_assignee.as_ref()).await
+                }
                 A::Dispute { effect, kind, message } => self.open_dispute(attempt, effect, *kind, message).await,
                 A::PauseSaga { saga, version } => self.pause_saga(attempt, saga, *version).await,
                 A::ResumeSaga { saga, version } => self.resume_saga(attempt, saga, *version).await,

@@ -1,6 +1,6 @@
 //! Deciding and assigning reviews, and the proposals of decisions that need two people.
 
-use super::action::{OperatorAction, decision_detail, decision_name};
+use super::action::{decision_detail, decision_name};
 use super::attempt::{Attempt, Step, Stop, completed_at, refuse};
 use super::plan::ActionOutcome;
 use crate::client::if_readable;
@@ -132,38 +132,16 @@ impl Operator {
         self.submit_decision(attempt, row, &decision, &joint_name(by, &self.id()), note).await
     }
 
-    /// Refuses a withdrawal or an assignment that is based on an outdated view. The refusal is not audited, because the
-    /// person did not intend to change the current state.
-    pub(super) async fn check_seen(&self, action: &OperatorAction) -> Step<()> {
-        let stale = |message: String| Err(Stop::Final(Refusal::Stale(message)));
-        match action {
-            OperatorAction::Withdraw { run, review, seen_proposal: Some(seen) } => {
-                let row = self.client.review(*run, *review).await?;
-                if row.as_ref().and_then(open_proposal).is_none_or(|proposal| proposal.at != *seen) {
-                    return stale("that proposal is no longer open".to_owned());
-                }
-            }
-            OperatorAction::WithdrawRewind { run, to, seen_proposal: Some(seen) } => {
-                let preview = self.preview_rewind(*run, *to).await?;
-                if preview.proposed.is_none_or(|proposal| proposal.at != *seen) {
-                    return stale("that proposal is no longer open".to_owned());
-                }
-            }
-            OperatorAction::Assign { run, review, seen_assignee: Some(seen), .. } => {
-                let assignee = self.client.review(*run, *review).await?.and_then(|row| row.assignee);
-                if assignee != *seen {
-                    let name = assignee.map_or_else(|| "nobody".to_owned(), |name| format!("\u{201c}{name}\u{201d}"));
-                    return stale(format!("the assignment has changed. The review is now assigned to {name}"));
-                }
-            }
-            _ => {}
-        }
-        Ok(())
-    }
-
-    pub(super) async fn withdraw_proposal(&self, attempt: &mut Attempt<'_>, run: RunId, review: u32) -> Step {
-        let proposal = self.client.review(run, review).await?.and_then(|row| row.proposal);
-        let Some(Proposal { by, at, action, .. }) = proposal else {
+    pub(super) async fn withdraw_proposal(
+        &self,
+        attempt: &mut Attempt<'_>,
+        run: RunId,
+        review: u32,
+        seen: Option<Timestamp>,
+    ) -> Step {
+        let row = self.client.review(run, review).await?;
+        check_seen_proposal(seen, row.as_ref().and_then(open_proposal).map(|proposal| proposal.at))?;
+        let Some(Proposal { by, at, action, .. }) = row.and_then(|row| row.proposal) else {
             return refuse(Refused::NothingProposed { run, review });
         };
         // `AuditRecord::in_words` looks for "what … proposed".
@@ -183,9 +161,16 @@ impl Operator {
         run: RunId,
         review: u32,
         to: Option<String>,
+        seen: Option<&Option<String>>,
     ) -> Step {
+        let row = self.client.review(run, review).await?;
+        let assignee = row.as_ref().and_then(|row| row.assignee.as_deref());
+        if seen.is_some_and(|seen| seen.as_deref() != assignee) {
+            let name = assignee.map_or_else(|| "nobody".to_owned(), |name| format!("\u{201c}{name}\u{201d}"));
+            return Err(Stop::outdated(format!("the assignment has changed. The review is now assigned to {name}")));
+        }
         to.iter().try_for_each(|to| limits::name("the assignee", to)).or_else(refuse)?;
-        if self.client.review(run, review).await?.is_none_or(|row| row.review.settled.is_some()) {
+        if row.is_none_or(|row| row.review.settled.is_some()) {
             return refuse(Refused::ReviewNotOpen { run, review });
         }
         self.finish(attempt, Change::Assign { run, review, to }).await
@@ -281,6 +266,11 @@ impl Operator {
             left.iter().filter_map(|call| name(&folded, *call)).take(100).chain(below.take(40)).collect();
         Ok(format!("; effects left: {}", if names.is_empty() { "none".to_owned() } else { names.join(", ") }))
     }
+}
+
+/// Refuses a withdrawal if the person saw another proposal than the open one. Each is identified by its time.
+pub(super) fn check_seen_proposal(seen: Option<Timestamp>, open: Option<Timestamp>) -> Step<()> {
+    if seen.is_some() && seen != open { Err(Stop::outdated("that proposal is no longer open")) } else { Ok(()) }
 }
 
 fn check_undecided(row: &ListedReview) -> Result<(), Refusal> {

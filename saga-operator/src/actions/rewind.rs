@@ -3,6 +3,7 @@
 use super::attempt::{Attempt, Step, refuse};
 use super::legacy::{self, PROPOSE_REWIND, WITHDRAW_REWIND};
 use super::plan::ActionOutcome;
+use super::reviews::check_seen_proposal;
 use super::rewind_proposals::ProposalState;
 use crate::role::joint_name;
 use crate::{Operator, Refusal, RewindPreview, RewindProposal, Right};
@@ -60,8 +61,15 @@ impl Operator {
         Ok(ActionOutcome::Proposed { at: stored_at.unwrap_or(audited_at) })
     }
 
-    pub(super) async fn withdraw_rewind_proposal(&self, attempt: &mut Attempt<'_>, run: RunId, to: CallNumber) -> Step {
+    pub(super) async fn withdraw_rewind_proposal(
+        &self,
+        attempt: &mut Attempt<'_>,
+        run: RunId,
+        to: CallNumber,
+        seen: Option<Timestamp>,
+    ) -> Step {
         let (preview, state) = self.inspect_rewind(attempt, run, to).await?;
+        check_seen_proposal(seen, attempt.details.proposal)?;
         self.check_rewind_withdrawal(&preview)?;
         let record = AuditRecord { action: WITHDRAW_REWIND.to_owned(), ..attempt.proceed()? };
         let state = state.set(&preview.target(), None).or_else(refuse)?;

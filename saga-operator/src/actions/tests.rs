@@ -65,6 +65,10 @@ async fn an_outdated_view_is_refused_without_an_audit_record() {
     let withdraw = OperatorAction::Withdraw { run, review, seen_proposal: Some(Timestamp(1)) };
     for action in [assign(Some(Some("bert".to_owned()))), withdraw] {
         assert!(matches!(admin.perform(&action, "").await.unwrap(), Err(Refusal::Stale(_))));
+        // An outdated view must not hide a forbidden attempt from the audit log.
+        let viewer = operator(Role::Viewer);
+        assert!(matches!(viewer.perform(&action, "").await.unwrap(), Err(Refusal::Forbidden { .. })));
+        assert_eq!(audited_refusals(&viewer).await.len(), 1);
     }
     assert!(audited_refusals(&admin).await.is_empty());
     let current = admin.perform(&assign(Some(None)), "").await.unwrap();
