@@ -99,7 +99,7 @@ pub(crate) fn paginate<T>(context: &RequestContext, rows: &mut Vec<T>, cursor: i
     let url = context.url(if &*context.path == "/" { "/questions" } else { &context.path });
     html! {
         @if page > 1 || has_more {
-            nav.turn aria-label="Pagination" {
+            nav.pagination aria-label="Pagination" {
                 @if page > 1 { a rel="prev" href={ (url) (page_query(page - 1, None)) } { "Previous" } }
                 span { "Page " (page) }
                 @if has_more { a rel="next" href={ (url) (page_query(page + 1, last.as_deref())) } { "Next" } }
@@ -152,7 +152,7 @@ pub(crate) fn quote(text: &str) -> Markup {
     let end = text.char_indices().nth(MAX_QUOTE_CHARS).map(|(end, _)| end);
     html! {
         @match end.and_then(|end| text.get(..end)) {
-            Some(start) => details.said { summary { q dir="auto" { (start) "\u{2026}" } " " small { "show all" } } q dir="auto" { (text) } },
+            Some(start) => details.quote { summary { q dir="auto" { (start) "\u{2026}" } " " small { "show all" } } q dir="auto" { (text) } },
             None => q dir="auto" { (text) },
         }
     }

@@ -135,8 +135,8 @@ async fn an_operator_can_use_every_page_in_a_browser() {
     browser.wait_for_text("Decisions that wait for a person").await;
 
     let pages = [
-        ("questions", "/questions".to_owned()),
-        ("question", review_path(scene.in_review)),
+        ("reviews", "/questions".to_owned()),
+        ("review", review_path(scene.in_review)),
         ("proposal", review_path(scene.proposed)),
         ("runs", "/runs?state=all".to_owned()),
         ("run", format!("/runs/{}", scene.undone)),
@@ -147,15 +147,15 @@ async fn an_operator_can_use_every_page_in_a_browser() {
         ("health", "/health".to_owned()),
         ("record", "/record".to_owned()),
         ("rights", "/rights".to_owned()),
-        ("again", format!("/runs/{}/again", scene.undone)),
+        ("restart", format!("/runs/{}/again", scene.undone)),
         ("answer", path(&scene.parties.asking, "")),
         ("discount", path(&scene.parties.discount, "")),
         ("discrepancy", path(&scene.parties.differing, "")),
         ("party", format!("/runs/{}", scene.parties.rewinding.run)),
         ("signal", format!("/runs/{}/signal", scene.parties.asking.run)),
-        ("back", format!("/runs/{}/back?to=0", scene.parties.rewinding.run)),
+        ("rewind", format!("/runs/{}/back?to=0", scene.parties.rewinding.run)),
         ("start", "/sagas/party/1/start".to_owned()),
-        ("agreement", "/questions?agreement=yes".to_owned()),
+        ("approvals", "/questions?agreement=yes".to_owned()),
         ("amounts", "/amounts".to_owned()),
         ("failures", "/failures?by=day".to_owned()),
         ("dates", "/runs?saga=party&from=2020-01-01T08:00&until=2999-01-01".to_owned()),
@@ -168,7 +168,7 @@ async fn an_operator_can_use_every_page_in_a_browser() {
         for (name, path) in &pages {
             browser.open(path).await;
             match *name {
-                "question" => browser.click("#compensate > summary").await,
+                "review" => browser.click("#compensate > summary").await,
                 "answer" => browser.click("[value=Accepted]").await,
                 "failures" => browser.click("#numbers > summary").await,
                 _ => {}
@@ -207,7 +207,7 @@ async fn an_operator_can_use_every_page_in_a_browser() {
     tokio::time::sleep(Duration::from_millis(1_100)).await;
     browser.open(&review_path(scene.in_review)).await;
     browser.wait_for_text(arabic).await;
-    let order = "const note = [...document.querySelectorAll('.deeds li')].at(-1);
+    let order = "const note = [...document.querySelectorAll('.audit-records li')].at(-1);
         const [said, ago] = ['q', 'time'].map((name) => note.querySelector(name).getBoundingClientRect());
         return said.right <= ago.left && note.innerText";
     let order = browser.run(order).await;
@@ -226,7 +226,7 @@ async fn an_operator_can_use_every_page_in_a_browser() {
     browser.click("#retry button").await;
     browser.wait_for_text("Carried out: retry").await;
     browser.take_screenshot("settled", 1280, false).await;
-    browser.click("#handed a").await;
+    browser.click("#decision-status a").await;
     browser.wait_for_text("oldest first").await;
     let is_listed =
         browser.run(&format!("return !!document.querySelector(\"a[href='{}']\")", review_path(scene.in_review))).await;
@@ -270,7 +270,7 @@ async fn check_forms(browser: &Browser, scene: &Scene) {
     browser.click("#resume button").await;
     browser.wait_for_text("waits for the signal Verdict").await;
 
-    browser.click("#questions .what a").await;
+    browser.click("#reviews .what a").await;
     browser.wait_for_text("Your answer").await;
     assert!(
         !browser.is_visible("[name='value.Accepted.cooks']").await,
@@ -306,7 +306,7 @@ async fn check_forms(browser: &Browser, scene: &Scene) {
     browser.open("/questions").await;
     browser.click("[name=agreement]").await;
     browser.wait_for_text("proposes to rewind").await;
-    browser.click("#questions .notice a").await;
+    browser.click("#reviews .notice a").await;
     browser.wait_for_text("2600.00 EUR").await;
     browser.write("#back [name=why]", "I have their mail").await;
     browser.write("#back [name=confirm]", "go back\n").await;
@@ -337,7 +337,7 @@ async fn check_times_selection_and_printing(browser: &Browser, scene: &Scene) {
     browser.driver.cdp().send_raw("Emulation.setEmulatedMedia", json!({"media": "print"})).await.unwrap();
     assert!(
         !browser.is_visible(".top").await
-            && !browser.is_visible("#doings").await
+            && !browser.is_visible("#actions").await
             && browser.is_visible(".journal").await
     );
     if let Some(folder) = std::env::var_os("SAGA_CONSOLE_PICTURES") {

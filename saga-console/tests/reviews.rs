@@ -150,7 +150,7 @@ async fn a_long_note_is_stored_in_full_and_shown_collapsed() {
     assert!(!page.contains("maxlength"), "a browser would truncate pasted text");
     post(&shop.app, "anna operator", &format!("{run}/note"), &[("why", &text)]).await.location();
     let page = get(&shop.app, "anna operator", &run).await.text;
-    assert!(page.contains(text.trim_end()) && page.contains("<details class=\"said\">"), "{page}");
+    assert!(page.contains(text.trim_end()) && page.contains("<details class=\"quote\">"), "{page}");
     let long = "wörter ".repeat(2_000);
     let refused = post(&shop.app, "anna operator", &format!("{run}/note"), &[("why", &long), ("what", "note")]).await;
     assert_eq!(refused.status, StatusCode::CONFLICT);

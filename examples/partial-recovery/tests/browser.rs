@@ -59,7 +59,7 @@ impl Morning {
         self.browser.wait_for_text("<i>see</i> the dashboard").await;
         self.browser.write(".proposal [name=confirm]", "agree").await;
         self.browser.assert_fits(&format!("{invoice}-proposal")).await;
-        self.browser.click(".proposal button.grave").await;
+        self.browser.click(".proposal button.danger").await;
         wait_until!(!self.has_review(invoice).await);
     }
 

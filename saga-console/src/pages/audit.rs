@@ -79,7 +79,7 @@ pub(crate) async fn list(context: RequestContext) -> PageResult {
                 thead { tr { th { "When" } th { "Who" } th { "Action" } th { "Reason" } th { "Run" } th { "From" } th { "Result" } } }
                 tbody { @for entry in &entries { (row(&context, &entry.recorded, now)) } }
             } }
-            nav.turn aria-label="Pagination" {
+            nav.pagination aria-label="Pagination" {
                 @if before > 0 { a href={ (url) (query.with("before", None).query_string()) } { "Newest" } }
                 @if let Some(older) = older { a href={ (url) (query.with("before", Some(&older.to_string())).query_string()) } { "Older" } }
             }
@@ -115,7 +115,7 @@ fn result(recorded: &Recorded) -> Markup {
 /// Renders audit records as a compact list, for the page of a run or a review.
 pub(crate) fn compact_list(records: &[&Recorded], now: Timestamp) -> Markup {
     html! {
-        ol.deeds { @for recorded in records {
+        ol.audit-records { @for recorded in records {
             @let record = &recorded.deed;
             li {
                 b title=(record.actor.id) { (record.actor.name) } ": " (record.in_words()) " "

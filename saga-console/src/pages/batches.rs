@@ -223,7 +223,7 @@ async fn preview_section(
     }
     let (first, others) = shown.split_at(shown.len().min(SAMPLE));
     Ok(html! {
-        section #dry {
+        section #preview {
             h2 { "Preview: " (name) " is possible for " (count) " run" @if count != 1 { "s" } }
             @if !first.is_empty() { (super::runs::table(context, first, now).await?) }
             @if !others.is_empty() {
@@ -241,7 +241,7 @@ async fn preview_section(
                         option value="1" { "1 per second" } option value="10" selected { "10 per second" } option value="100" { "100 per second" }
                     } }
                     (components::confirmation_field(&format!("{name} {count}")))
-                    button.grave type="submit" { (name) " " (count) " run" @if count != 1 { "s" } }
+                    button.danger type="submit" { (name) " " (count) " run" @if count != 1 { "s" } }
                 }
             }
         }
@@ -310,7 +310,7 @@ async fn batch_page(context: &RequestContext, batch: Uuid, form_error: Option<Fo
     let (results, states) = (latest_results(context, batch).await?, summarize_states(context, &row).await?);
     let content = html! {
         p.crumbs { a href=(context.url("/batches")) { "Batches" } }
-        div.title { h1 { (title(&row)) } div #stands data-live { (status_badge(context, &row)) } }
+        div.title { h1 { (title(&row)) } div #status data-live { (status_badge(context, &row)) } }
         (components::form_error(form_error.as_ref()))
         section #progress data-live data-soon[left > 0 && is_running_here(context, &row)] {
             @if let Some(states) = &states { p { "Current states: " (states) "." } }
@@ -327,7 +327,7 @@ async fn batch_page(context: &RequestContext, batch: Uuid, form_error: Option<Fo
                 div.buttons {
                     form method="post" action=(to("stop")) { (components::form_key()) button type="submit" { "Stop the batch" } }
                     @if !is_running_here(context, &row) {
-                        form method="post" action=(to("resume")) { (components::form_key()) button.grave type="submit" { "Resume with the remaining " (left) " runs" } }
+                        form method="post" action=(to("resume")) { (components::form_key()) button.danger type="submit" { "Resume with the remaining " (left) " runs" } }
                     }
                 }
                 @if !is_running_here(context, &row) { p.hint { "The batch is unfinished. This server does not work on it. If no other server does, resume it: no run is handled twice." } }
@@ -358,7 +358,7 @@ async fn latest_results(context: &RequestContext, batch: Uuid) -> PageResult<Opt
     Ok(Some(html! {
         h2 { "Latest runs" }
         p.hint { "Accepted means that the request was delivered to the run. Open the run to see the outcome." }
-        ul.worked { @for recorded in entries.iter().map(|entry| &entry.recorded) {
+        ul.batch-items { @for recorded in entries.iter().map(|entry| &entry.recorded) {
             @if let Some(run) = recorded.deed.run {
                 li {
                     a href=(context.run_url(run)) { code { (run) } } " "

@@ -93,7 +93,7 @@ fn proposal(forms: &ReviewForms<'_>, proposed: &Proposed) -> Markup {
                     input type="hidden" name="proposed" value=(proposed.at.0);
                     (components::reason_field("What you verified", false, submitted(true)))
                     (components::confirmation_field("agree"))
-                    button.grave type="submit" { "Agree, and do it" }
+                    button.danger type="submit" { "Agree, and do it" }
                 }
             }
             @if forms.withdrawal.is_none() {
@@ -149,7 +149,7 @@ fn decision_form(forms: &ReviewForms<'_>, offer: &Offer) -> Markup {
                     (components::reason_field(if is_mark { "How you know this (recorded as evidence)" } else { "Reason" }, true, value("why")))
                     (components::confirmation_field(confirmation(offer.action, forms.review.reason)))
                 }
-                button.grave[offer.sensitive] type="submit" { @if offer.two_people { "Propose: " } (name) }
+                button.danger[offer.sensitive] type="submit" { @if offer.two_people { "Propose: " } (name) }
             }
         }
     }
@@ -227,7 +227,7 @@ fn assignment_and_notes(forms: &ReviewForms<'_>) -> Markup {
     html! {
         @match context.forbidden(&OperatorAction::Note { run: review.run, review: Some(review.review) }) {
             Some(reason) => (components::disabled_action("Add a note or assign the review", &reason)),
-            None => div.arrange {
+            None => div.assignment {
                 form method="post" action=(forms.url("assign")) {
                     (hidden_fields)
                     @if context.operator.is_self(assignee) {

@@ -26,7 +26,7 @@ pub(crate) fn draw(definition: &StoredDefinition, run: Option<&RunPage>) -> Mark
     let mut taken: Vec<(i32, i32, i32)> = Vec::new();
     html! {
         div.drawing tabindex="0" role="group" aria-label="The definition" {
-            svg.machine width=(size.0) height=(size.1) viewBox={ "0 0 " (size.0) " " (size.1) }
+            svg.diagram width=(size.0) height=(size.1) viewBox={ "0 0 " (size.0) " " (size.1) }
                 role="img" aria-label={ "The graph of " (definition.saga) } {
                 defs {
                     marker #arrow viewBox="0 0 8 8" refX="7" refY="4" markerWidth="7" markerHeight="7" orient="auto-start-reverse" {

@@ -47,7 +47,7 @@ async fn page(context: &RequestContext, form_error: Option<FormError>) -> PageRe
         div.title {
             h1 { "Health" }
             p { "The store's time is " (display::time(now)) "." }
-            nav.aside aria-label="More figures" {
+            nav.more-links aria-label="More figures" {
                 a href=(context.url("/failures")) data-zone { "Failures over time" }
                 @if has_amounts { a href=(context.url("/amounts")) { "Amounts" } }
             }
@@ -88,7 +88,7 @@ async fn page(context: &RequestContext, form_error: Option<FormError>) -> PageRe
                 } } }
             }
         } }
-        section #aside data-live { @if !quarantined.is_empty() {
+        section #quarantine data-live { @if !quarantined.is_empty() {
             h2 { "Quarantined runs" }
             table.lines {
                 thead { tr { th { "Since" } th { "Run" } th { "Reason" } th { "Cause" } th { "Owner" } } }
@@ -123,7 +123,7 @@ async fn page(context: &RequestContext, form_error: Option<FormError>) -> PageRe
                 } } }
             } }
         }
-        section #cleaning { (purge_form(context, form_error.as_ref())) }
+        section #purge { (purge_form(context, form_error.as_ref())) }
     };
     Ok(components::form_page(context, "Health", &content, form_error))
 }
@@ -145,7 +145,7 @@ fn purge_form(context: &RequestContext, form_error: Option<&FormError>) -> Marku
                 }
                 (components::reason_field("Reason", true, submitted("why")))
                 (components::confirmation_field("remove"))
-                button.grave type="submit" { "Remove up to " (MAX_PURGED) " runs" }
+                button.danger type="submit" { "Remove up to " (MAX_PURGED) " runs" }
             }
         }
     }

@@ -87,7 +87,7 @@ fn decision_form(context: &RequestContext, message: &UndeliveredRow) -> Markup {
                 (components::reason_field("Reason (required to skip)", false, None))
                 button type="submit" name="action" value="retry" { "Retry" }
                 " "
-                button.grave type="submit" name="action" value="skip" { "Skip: never deliver it" }
+                button.danger type="submit" name="action" value="skip" { "Skip: never deliver it" }
             }
         }
     }

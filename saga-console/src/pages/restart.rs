@@ -75,7 +75,7 @@ fn input_form(
             @if original.is_none() { p.hint { "The old run's input is hidden from you, so enter the whole input." } }
             label.wide { span { "Run key. Leave it empty to use the new run's ID." } input name="key" autocomplete="off" value=[submitted("key")]; }
             (components::reason_field("Reason", true, submitted("why").as_deref()))
-            button.grave type="submit" { "Start the new run" }
+            button.danger type="submit" { "Start the new run" }
         }
     }
 }

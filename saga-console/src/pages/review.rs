@@ -77,12 +77,12 @@ pub(crate) async fn page(
         p.crumbs { a href=(context.url("/questions")) { "Reviews" } " / " a href=(run_url) { (view.saga) " " (view.key) } }
         div.title {
             h1 { (title) }
-            div #stands data-live { (status_badge(view)) }
+            div #status data-live { (status_badge(view)) }
         }
         (components::form_error(form_error.as_ref()))
-        div #handed data-live { @if let Some(carried_out) = &carried_out { (decision_status(context, view, carried_out)) } }
+        div #decision-status data-live { @if let Some(carried_out) = &carried_out { (decision_status(context, view, carried_out)) } }
         div #outcome data-live { (outcome(step, carried_out.as_ref())) }
-        div #news data-live { (warnings(context, &run_page, view, &plan, failed, now)) }
+        div #notices data-live { (warnings(context, &run_page, view, &plan, failed, now)) }
         div.two {
             div {
                 section #evidence data-live aria-label="What is known" { (evidence(context, &run_page, view, step, &facts, run_amounts.as_ref(), now)) }

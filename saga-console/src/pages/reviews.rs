@@ -39,10 +39,10 @@ pub(crate) async fn list(context: RequestContext) -> PageResult {
         div.title {
             h1 { "Reviews" }
             p { "Decisions that wait for a person, oldest first." }
-            nav.aside aria-label="More about these reviews" { a href={ (context.url("/questions.csv")) (query.first_page().query_string()) } { "Download as CSV" } }
+            nav.more-links aria-label="More about these reviews" { a href={ (context.url("/questions.csv")) (query.first_page().query_string()) } { "Download as CSV" } }
         }
         (components::collapsible_filter(query, &form))
-        section #questions data-live {
+        section #reviews data-live {
             @if reviews.is_empty() {
                 p.empty { @if is_filtered { "No reviews match this filter." } @else { "No reviews are open." } }
             } @else {
@@ -70,11 +70,11 @@ async fn proposals(context: &RequestContext, review_filter: ReviewFilter, form: 
         div.title { h1 { "Reviews" } p { "Proposals from others that need a second person's approval." } }
         (components::collapsible_filter(&context.query, form))
         @if let Some(reason) = operator.may_not(Right::Approve) { p.hint { "You cannot approve these: " (reason) "." } }
-        section #questions data-live {
+        section #reviews data-live {
             @for notice in &notices { (notice) }
             @if !reviews.is_empty() { (table(context, &reviews, &amounts, now)) }
             @else if notices.is_empty() { p.empty { "Nothing is awaiting your approval." } }
-            @if has_more { p.turn { "These are the oldest " (PAGE_SIZE) ". More follow as these are settled." } }
+            @if has_more { p.pagination { "These are the oldest " (PAGE_SIZE) ". More follow as these are settled." } }
         }
     };
     Ok(layout::page(context, "Reviews", &content).into_response())

@@ -108,7 +108,7 @@ fn preview_form(
                     input type="hidden" name="proposed" value=(proposed_at);
                     (components::reason_field(if preview.proposed.is_some() { "What you verified" } else { "Reason" }, true, submitted))
                     (components::confirmation_field(CONFIRMATION))
-                    button.grave type="submit" {
+                    button.danger type="submit" {
                         @if preview.proposed.is_some() { "Agree, and rewind" } @else if preview.two_people { "Propose the rewind" } @else { "Rewind" }
                     }
                 }

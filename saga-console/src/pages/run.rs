@@ -56,11 +56,11 @@ pub(crate) async fn page(context: &RequestContext, run: RunId, form_error: Optio
             div #state data-live[is_open] { (display::run_state(status)) @if is_paused { " " span.state.unwinding { "paused" } } }
         }
         (components::form_error(form_error.as_ref()))
-        div #stands data-live[is_open] {
+        div #status data-live[is_open] {
             @for (_, preview) in &rewinds { (rewind::notice(context, preview, "this run")) }
             (overview(context, &details, now))
         }
-        section #questions data-live[is_open] {
+        section #reviews data-live[is_open] {
             @if !page.questions.is_empty() { h2 { "Reviews" } (reviews::table(context, &page.questions, &BTreeMap::new(), now)) }
         }
         section #steps data-live[is_open] {
@@ -73,19 +73,19 @@ pub(crate) async fn page(context: &RequestContext, run: RunId, form_error: Optio
         div.two.wide {
             div {
                 section #time data-live[is_open] { h2 { "Timeline" } (timeline::draw(page, now)) }
-                section #doings data-live[is_open] {
+                section #actions data-live[is_open] {
                     h2 { "Actions" }
                     @if is_open { (open_run_actions(context, page, has_signals, is_paused, toggle_refusal, form_error.as_ref())) }
                     (general_actions(context, page, &plan, cancel_refusal, form_error.as_ref()))
                 }
                 @if !page.deeds.is_empty() {
-                    section #deeds data-live[is_open] {
+                    section #audit-records data-live[is_open] {
                         h2 { "Notes and actions" }
                         (super::audit::compact_list(&page.deeds.iter().collect::<Vec<_>>(), now))
                     }
                 }
             }
-            section #machine data-live[is_open] {
+            section #definition data-live[is_open] {
                 h2 { "Definition" }
                 @match &page.blueprint {
                     Some(definition) => (diagram::draw(definition, Some(page))),
@@ -152,7 +152,7 @@ fn open_run_actions(
         @if has_signals { (action_link(context, &super::signal::empty_action(run), &url("signal"), "Send a signal", "Any signal that the saga can wait for")) }
         @match toggle_refusal {
             Some(reason) => (disabled_action(name, &reason)),
-            None => details.offer name="doing" id=(path) open[submitted.is_some()] {
+            None => details.offer name="action-form" id=(path) open[submitted.is_some()] {
                 summary { b { (name) } small { (description) } }
                 form method="post" action=(url(path)) {
                     (components::form_key())
@@ -186,7 +186,7 @@ fn general_actions(
         div.offers {
             @match cancel_refusal {
                 Some(reason) => (disabled_action("Cancel the run", &reason)),
-                None => details.offer name="doing" id="cancel" open[cancel.is_some()] {
+                None => details.offer name="action-form" id="cancel" open[cancel.is_some()] {
                     summary { b { "Cancel the run" } small { "The run stops and undoes its effects" } }
                     form method="post" action=(url("cancel")) {
                         (components::form_key())
@@ -195,7 +195,7 @@ fn general_actions(
                         input type="hidden" name="what" value="cancel";
                         (components::reason_field("Reason", true, cancel.and_then(|submitted| submitted.get("why"))))
                         (components::confirmation_field("cancel"))
-                        button.grave type="submit" { "Cancel the run" }
+                        button.danger type="submit" { "Cancel the run" }
                     }
                 }
             }

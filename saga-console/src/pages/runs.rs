@@ -42,7 +42,7 @@ pub(crate) async fn list(context: RequestContext) -> PageResult {
         div.title {
             h1 { "Runs" }
             p { "Newest first. The URL includes the filter, so you can share it." }
-            nav.aside aria-label="More about these runs" {
+            nav.more-links aria-label="More about these runs" {
                 a href=(related_url("/failures", query.with("state", None))) data-zone { "Failures over time" }
                 a href=(related_url("/runs.csv", query.first_page())) { "Download as CSV" }
             }

@@ -85,7 +85,7 @@ async fn page(context: &RequestContext, saga: &str, version: u32, form_error: Op
         div.title { h1 { (title) } p { a href=(runs::saga_url(context, saga, version)) { "Its open runs" } } }
         (components::form_error(form_error.as_ref()))
         (components::action_link(context, &OperatorAction::Start(NewStart::new(saga, "")), &start_url, "Start a run", "With an input that you enter"))
-        section #pausing data-live {
+        section #pause-controls data-live {
             @if let Some(paused) = paused {
                 p.notice.warn { "Paused by " (paused.by) " " (display::age(paused.at, now)) " ago: " (paused.why) ". Workers do not claim its runs." }
             }
@@ -127,7 +127,7 @@ fn pause_form(
                 input type="hidden" name="saga" value=(saga);
                 input type="hidden" name="version" value=(version);
                 @if !is_paused { (components::reason_field("Reason", true, form_error.and_then(|form_error| form_error.submitted.get("why")))) (components::confirmation_field("pause")) }
-                button.grave[!is_paused] type="submit" { (name) }
+                button.danger[!is_paused] type="submit" { (name) }
             }
         }
     }

@@ -45,7 +45,7 @@ pub(crate) async fn list(context: RequestContext) -> PageResult<Markup> {
                 }
             }
             @if let Some(last) = schedules.last().filter(|_| has_more) {
-                nav.turn aria-label="Pagination" { a rel="next" href={ (context.url("/schedules?after=")) (encode_segment(&last.name)) } { "Next" } }
+                nav.pagination aria-label="Pagination" { a rel="next" href={ (context.url("/schedules?after=")) (encode_segment(&last.name)) } { "Next" } }
             }
         }
     };
