@@ -102,7 +102,8 @@ struct HealthReport {
     runs_taken_over: u64,
     open_reviews: u64,
     oldest_review: Option<String>,
-    set_aside: Vec<QuarantinedRun>,
+    #[serde(rename = "set_aside")]
+    quarantined: Vec<QuarantinedRun>,
     workers: Vec<String>,
     runs_without_worker: u64,
     paused: Vec<String>,
@@ -131,7 +132,7 @@ async fn check(operator: &Operator, screen: Screen) -> Result<(), Exit> {
         runs_taken_over: workers.iter().map(|worker| worker.claims.taken_over).sum(),
         open_reviews: health.open_reviews,
         oldest_review: oldest.as_ref().map(|oldest| oldest.opened.to_string()),
-        set_aside: quarantined
+        quarantined: quarantined
             .into_iter()
             .map(|row| QuarantinedRun { run: row.run, reason: row.reason.name().to_owned(), cause: row.cause })
             .collect(),
@@ -158,7 +159,7 @@ async fn check(operator: &Operator, screen: Screen) -> Result<(), Exit> {
         fact("open reviews", format!("{}{age}", report.open_reviews));
         fact("workers", report.workers.len().to_string());
         fact("without worker", format!("{} runs: no worker has registered their saga", report.runs_without_worker));
-        for row in &report.set_aside {
+        for row in &report.quarantined {
             text.push_str(&format!("quarantined: {} ({}): {}\n", row.run, row.reason, row.cause));
         }
         for row in &report.paused {
@@ -175,10 +176,10 @@ async fn check(operator: &Operator, screen: Screen) -> Result<(), Exit> {
     if report.dead_letters > 0 || !report.warnings.is_empty() {
         return Err(Exit::Partial("the store needs attention: see the last lines of the report".to_owned()));
     }
-    if report.open_reviews == 0 && report.set_aside.is_empty() && report.runs_without_worker == 0 {
+    if report.open_reviews == 0 && report.quarantined.is_empty() && report.runs_without_worker == 0 {
         return Ok(());
     }
-    let hint = if report.open_reviews > 0 || !report.set_aside.is_empty() {
+    let hint = if report.open_reviews > 0 || !report.quarantined.is_empty() {
         "see `saga review list`"
     } else {
         "start a worker that registers those sagas"

@@ -37,7 +37,7 @@ async fn scan(cx: &StepCx, pages: usize) -> Result<Option<Blob>, BlobError> {
 }
 
 #[saga(version = 1, owner = "support")]
-async fn letter(cx: &mut Saga, text: String, pages: usize) -> Result<usize, StepError<BlobError>> {
+async fn contract(cx: &mut Saga, text: String, pages: usize) -> Result<usize, StepError<BlobError>> {
     scan(cx, pages).await?;
     Ok(text.len())
 }
@@ -160,10 +160,10 @@ async fn runs_with_blobs_are_kept_and_counted() {
     let folder = tempfile::tempdir().unwrap();
     let [path, old, view] = ["sagas.db", "old", "view.db"].map(|name| folder.path().join(name));
     let store = SqliteStore::open(&path).unwrap();
-    let engine = Engine::builder(Arc::new(store.clone()), ()).saga::<letter>().blobs(Blobs::new(store).above(4_096));
+    let engine = Engine::builder(Arc::new(store.clone()), ()).saga::<contract>().blobs(Blobs::new(store).above(4_096));
     let engine = engine.start().await.unwrap();
     for (key, length, pages) in [("plain", 1, 0), ("large", 10_000, 0), ("scanned", 1, 3)] {
-        drop(engine.start(letter("x".repeat(length), pages)).key(key).await.unwrap().outcome().await.unwrap());
+        drop(engine.start(contract("x".repeat(length), pages)).key(key).await.unwrap().outcome().await.unwrap());
     }
     let saga = cli_for(&path);
     let archive = format!("store archive --ended-for 0s --to {} --reason x --yes", old.display());
@@ -171,7 +171,7 @@ async fn runs_with_blobs_are_kept_and_counted() {
     assert_eq!(saga.column("run list --all", "/key"), ["scanned", "large"]);
     // The definition is archived even though the newest run, which would have carried it, stayed in the store.
     saga.expect_exit(0, &format!("run import {} --into {}", old.display(), view.display()));
-    assert_eq!(cli_for(&view).column("definition list", "/saga"), ["letter"]);
+    assert_eq!(cli_for(&view).column("definition list", "/saga"), ["contract"]);
 }
 
 struct ReversingCodec;
@@ -192,10 +192,10 @@ async fn encoded_runs_are_archived_only_with_the_codec_or_a_flag() {
     let [path, old] = ["sagas.db", "old"].map(|name| folder.path().join(name));
     let store = SqliteStore::open(&path).unwrap();
     let engine =
-        Engine::builder(Arc::new(store.clone()), ()).saga::<letter>().blobs(Blobs::new(store)).codec(ReversingCodec);
+        Engine::builder(Arc::new(store.clone()), ()).saga::<contract>().blobs(Blobs::new(store)).codec(ReversingCodec);
     let engine = engine.start().await.unwrap();
     for (key, pages) in [("plain", 0), ("scanned", 3)] {
-        drop(engine.start(letter("x".to_owned(), pages)).key(key).await.unwrap().outcome().await.unwrap());
+        drop(engine.start(contract("x".to_owned(), pages)).key(key).await.unwrap().outcome().await.unwrap());
     }
     let (saga, archive) =
         (cli_for(&path), format!("store archive --ended-for 0s --to {} --reason x --yes", old.display()));

@@ -132,9 +132,11 @@ impl Operator {
             return refuse(Refusal::InvalidInput(format!("a batch has at most {MAX_RUNS} runs, without duplicates")));
         }
         if action.offered().is_some() && items.iter().any(|(_, review)| review.is_none()) {
-            // Released programs look for "the number of the question".
-            let message =
-                format!("{} is a decision: each run needs the number of the question (its review)", action.name());
+            // Code written for earlier releases matches on "the number of the question", so the phrase must stay.
+            let message = format!(
+                "{} decides a review, so each run needs a review number (the number of the question)",
+                action.name()
+            );
             return refuse(Refusal::InvalidInput(message));
         }
         let (batch, what) = (Uuid::now_v7(), serde_json::to_string(action).unwrap_or_default());

@@ -63,12 +63,12 @@ impl Operator {
         while let Some((id, came_from)) = pending.pop() {
             let Some(run) = if_readable(client.inspect(id).await)? else { continue };
             let children = run.steps().filter_map(|(_, step)| Some(step.child?.run));
-            let relatives = children.chain(run.parent.map(|parent| parent.run));
-            for relative in relatives.filter(|relative| Some(*relative) != came_from).collect::<Vec<_>>() {
-                pending.push((relative, Some(id)));
+            let related = children.chain(run.parent.map(|parent| parent.run));
+            for other in related.filter(|other| Some(*other) != came_from).collect::<Vec<_>>() {
+                pending.push((other, Some(id)));
                 if matches!(run.ended(), Some(End::Abandoned { .. })) {
                     let end = Directive::EndPauses { causes: causes.clone(), by: self.id(), from: Some(id) };
-                    self.propagate(relative, &end).await?;
+                    self.propagate(other, &end).await?;
                 }
             }
         }
@@ -87,11 +87,11 @@ impl Operator {
     /// missing effect, or the run is paused only because an ancestor is paused.
     pub async fn resume_refusal(&self, run: RunId) -> Result<Option<String>, ClientError> {
         let causes = if_readable(self.engine().pauses(run).await)?.unwrap_or_default();
-        let relatives = causes.iter().filter_map(|cause| match *cause {
+        let related = causes.iter().filter_map(|cause| match *cause {
             PauseCause::MissingEffect { run: other, .. } if other != run => Some(other),
             _ => None,
         });
-        for owner in std::iter::once(run).chain(relatives).collect::<Vec<RunId>>() {
+        for owner in std::iter::once(run).chain(related).collect::<Vec<RunId>>() {
             let open = ReviewFilter { run: Some(owner), reason: Some(Reason::Discrepancy), ..Default::default() };
             let rows = self.client.review_rows(open).await?;
             let missing = rows.iter().find(|row| row.last.code.as_deref() == Some(Discrepancy::OnlyHere.name()));
@@ -160,7 +160,7 @@ impl Operator {
         Ok(())
     }
 
-    /// Posts a directive to a relative, without an audit record. Returns `false` if the store refuses it.
+    /// Posts a directive to a parent or child, without an audit record. Returns `false` if the store refuses it.
     async fn propagate(&self, run: RunId, directive: &Directive) -> Result<bool, ClientError> {
         match self.engine().post(self.engine().directive_item(run, directive, &self.id())?).await {
             Err(ClientError::Refused(_)) => Ok(false),

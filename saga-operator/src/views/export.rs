@@ -132,7 +132,8 @@ impl Export<'_> {
         Ok(runs.iter().map(reason).collect())
     }
 
-    /// Includes each definition again with the next run that uses it. Call this at the start of each file.
+    /// Call this at the start of each file. An export attaches a definition only to the first run that uses it, and
+    /// this makes it attach each definition once more.
     pub fn describe_again(&mut self) {
         self.described.clear();
     }
