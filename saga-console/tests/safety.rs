@@ -28,7 +28,12 @@ async fn every_action_of_a_viewer_is_refused_and_audited() {
     for suffix in ["/answer", "/approve", "/withdraw", "/assign", "/note"] {
         attempts.push((path(&review, suffix), vec![("why", "x"), ("to", "eve")]));
     }
-    for suffix in ["/cancel", "/note", "/again", "/signal", "/pause", "/resume", "/back"] {
+    // Take the forms of the run's page from the page itself, so that a new one is covered.
+    let page = get(&shop.app, "ada admin", &run).await.text;
+    let start = format!("method=\"post\" action=\"{run}");
+    let forms: Vec<&str> = page.split(&start).skip(1).filter_map(|rest| rest.split('"').next()).collect();
+    assert!(["/cancel", "/note", "/pause"].iter().all(|form| forms.contains(form)), "{forms:?}");
+    for suffix in forms.into_iter().chain(["/again", "/signal", "/resume", "/back"]) {
         attempts.push((format!("{run}{suffix}"), vec![("why", "x"), ("inputs", "{}"), ("to", "0"), ("seen", "2")]));
     }
     for saga in ["/sagas/pause", "/sagas/resume"] {

@@ -257,6 +257,27 @@ async fn every_action_refuses_a_viewer_and_audits_the_attempt() {
     assert!(shop.saga.column("run list --all", "/key") == ["a"] && !shop.folder.path().join("old").exists());
 }
 
+/// Takes the subcommands from `--help`, so that a new one is covered.
+#[tokio::test(flavor = "multi_thread")]
+async fn run_commands_that_take_a_reason_refuse_a_viewer() {
+    let shop = Shop::open().await;
+    shop.sell("a", 500).await;
+    let help = shop.saga.expect_exit(0, "run --help");
+    let listed = help.lines().skip_while(|line| *line != "Commands:").skip(1).take_while(|line| !line.is_empty());
+    let names = listed.filter_map(|line| line.strip_prefix("  ")?.split(' ').next()).filter(|name| !name.is_empty());
+    let takes_only_a_run_and_a_reason = |name: &&str| {
+        let help = shop.saga.expect_exit(0, &format!("run help {name}"));
+        help.contains(&format!("run {name} [OPTIONS] <RUN>\n")) && help.contains("--reason")
+    };
+    let names: Vec<&str> = names.filter(takes_only_a_run_and_a_reason).collect();
+    assert!(["cancel", "pause", "resume"].iter().all(|name| names.contains(name)), "{names:?}");
+    for name in names {
+        shop.saga.expect_exit(3, &format!("--as vera --role viewer run {name} a --reason x --yes"));
+    }
+    let records = shop.saga.column("audit list --by vera", "/refused");
+    assert!(records.len() >= 3 && records.iter().all(|refusal| refusal.contains("takes the role")), "{records:?}");
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn the_cancel_prompt_mentions_later_effects() {
     let shop = Shop::open().await;

@@ -1,4 +1,4 @@
-//! Handlers for the forms on a run's page: cancel, pause, resume and note.
+//! Routes and handlers for the forms on a run's page.
 
 use super::run::page;
 use crate::components::{redirect, submit};
@@ -6,22 +6,33 @@ use crate::context::RequestContext;
 use crate::error::PageResult;
 use crate::extractors::RunPath;
 use crate::fields::Fields;
+use crate::state::ConsoleState;
+use axum::Router;
+use axum::routing::post;
 use saga_core::RunId;
 use saga_core::operator::OperatorAction;
 
-pub(crate) async fn cancel(context: RequestContext, RunPath(run): RunPath, form: Fields) -> PageResult {
+pub(crate) fn routes() -> Router<ConsoleState> {
+    Router::new()
+        .route("/runs/{run}/cancel", post(cancel))
+        .route("/runs/{run}/pause", post(pause))
+        .route("/runs/{run}/resume", post(resume))
+        .route("/runs/{run}/note", post(note))
+}
+
+async fn cancel(context: RequestContext, RunPath(run): RunPath, form: Fields) -> PageResult {
     perform(&context, run, OperatorAction::Cancel { run }, Some("cancel"), &form).await
 }
 
-pub(crate) async fn pause(context: RequestContext, RunPath(run): RunPath, form: Fields) -> PageResult {
+async fn pause(context: RequestContext, RunPath(run): RunPath, form: Fields) -> PageResult {
     perform(&context, run, OperatorAction::PauseRun { run }, None, &form).await
 }
 
-pub(crate) async fn resume(context: RequestContext, RunPath(run): RunPath, form: Fields) -> PageResult {
+async fn resume(context: RequestContext, RunPath(run): RunPath, form: Fields) -> PageResult {
     perform(&context, run, OperatorAction::ResumeRun { run }, None, &form).await
 }
 
-pub(crate) async fn note(context: RequestContext, RunPath(run): RunPath, form: Fields) -> PageResult {
+async fn note(context: RequestContext, RunPath(run): RunPath, form: Fields) -> PageResult {
     perform(&context, run, OperatorAction::Note { run, review: None }, None, &form).await
 }
 
