@@ -54,6 +54,9 @@ async fn a_rewind_of_a_small_amount_follows_its_preview() {
     assert_eq!(send(&seen, "yes").await.status, StatusCode::UNPROCESSABLE_ENTITY);
     assert_eq!(send("", "go back").await.status, StatusCode::UNPROCESSABLE_ENTITY);
     assert!(send("1", "go back").await.text.contains("moved on since the preview"));
+    let proposal = [("to", "0"), ("seen", &*seen), ("two_people", "yes"), ("why", "x"), ("confirm", "go back")];
+    let refused = post(&shop.app, "anna operator", &to, &proposal).await;
+    assert_eq!(refused.status, StatusCode::CONFLICT, "a form that offered to propose must not rewind the run");
     send(&seen, "go back").await.location();
     wait_until!(shop.remote.sent().len() == 6, seconds = 30);
     assert_eq!(shop.remote.sent()[2..], ["pay_back", "free_room", "book_room", "take_deposit"]);
@@ -110,6 +113,7 @@ async fn a_rewind_form_is_refused_if_the_proposal_has_changed() {
     };
     let (rewind, withdraw) = (("confirm", "go back"), ("withdraw", "yes"));
     let none = preview().await.hidden("proposed");
+    assert_eq!(preview().await.hidden("two_people"), "yes");
     assert!(send("anna approver", &none, rewind).await.is_redirection());
     assert_eq!(send("bert approver", &none, rewind).await, StatusCode::CONFLICT);
 

@@ -30,5 +30,5 @@ pub use saga_operator::{
     EffectDetails, EffectState, Effects, Expected, Export, Field, FieldError, FieldKind, Form, HistoryEntry, NewStart,
     Offer, Operator, OperatorAction, OperatorClient, Overview, PlanDetails, Principal, Progress, Proposed, Refusal,
     Relation, Report, Reported, Restart, ReviewView, RewindPreview, RewindProposal, Right, Role, RunDetails, RunPage,
-    SearchResult, StepFacts, StepPage, Sums, UndeliveredPlace, is_sensitive, open_states,
+    SearchResult, SeenRewind, StepFacts, StepPage, Sums, UndeliveredPlace, is_sensitive, open_states,
 };

@@ -24,6 +24,7 @@ mod views;
 
 pub use actions::{
     ActionOutcome, ActionPlan, BatchAction, NewStart, OperatorAction, PlanDetails, Progress, Report, Restart,
+    SeenRewind,
 };
 pub use answer::{Answer, CarriedOut, Reported};
 pub use client::{Operator, OperatorClient};

@@ -9,7 +9,7 @@ use crate::escape::quoted;
 use crate::exit::Exit;
 use crate::screen::Screen;
 use saga_core::decide::Planned;
-use saga_core::operator::{Answer, Operator, OperatorAction, RewindProposal};
+use saga_core::operator::{Answer, Operator, OperatorAction, RewindProposal, SeenRewind};
 use saga_core::{CallNumber, RunId};
 use serde::Serialize;
 
@@ -74,7 +74,7 @@ struct DryRunDetails<'a> {
 
 async fn rewind(operator: &Operator, run: RunId, to: CallNumber, reason: &str, screen: Screen) -> Result<(), Exit> {
     // Plan before the preview: if the run changes in between, the plan is stale and is refused.
-    let action = OperatorAction::Rewind { run, to, seen_calls: None, seen_proposal: None };
+    let action = OperatorAction::Rewind { run, to, seen: SeenRewind::default() };
     let mut request = Request::new(operator, action, reason, String::new()).await?;
     let (preview, key) = (operator.preview_rewind(run, to).await?, operator.run(run, false).await?.status.key);
     request.intent = Intent::new(

@@ -10,7 +10,7 @@ use crate::fields::Fields;
 use crate::query::Query;
 use maud::{Markup, html};
 use saga_core::journal::Amount;
-use saga_core::operator::{ActionOutcome, OperatorAction, Refusal, RewindPreview, RunDetails};
+use saga_core::operator::{ActionOutcome, OperatorAction, Refusal, RewindPreview, RunDetails, SeenRewind};
 use saga_core::{CallNumber, RunId, Timestamp};
 
 pub(crate) const TITLE: &str = "Rewind to a step";
@@ -50,7 +50,7 @@ async fn page(
     let (steps, now) = (operator.rewind_targets(run).await?, operator.client().now().await?);
     let preview = match to {
         Some(to) => {
-            let plan = operator.plan(OperatorAction::Rewind { run, to, seen_calls: None, seen_proposal: None }).await?;
+            let plan = operator.plan(OperatorAction::Rewind { run, to, seen: SeenRewind::default() }).await?;
             Some((operator.preview_rewind(run, to).await?, plan.refusal))
         }
         None => None,
@@ -101,7 +101,7 @@ fn preview_form(
                 Some(refusal) if preview.two_people => (approval_refusal(refusal)),
                 Some(refusal) => p.hint { (refusal) }
                 None => {
-                    @if preview.two_people { p.hint { "A second person must approve." } }
+                    @if preview.two_people { p.hint { "A second person must approve." } input type="hidden" name="two_people" value="yes"; }
                     (components::form_key())
                     input type="hidden" name="to" value=(preview.to.0);
                     input type="hidden" name="seen" value=(preview.calls);
@@ -133,11 +133,13 @@ pub(crate) async fn submit(context: RequestContext, RunPath(run): RunPath, form:
     let Some((to, calls)) = to.zip(form.seen("the number of calls at the time of the preview")?) else {
         return Err(PageError::invalid("Nothing was done: choose a step and check its preview first."));
     };
+    let mut seen = SeenRewind::default();
+    (seen.calls, seen.two_people) = (Some(calls), form.has("two_people"));
     // An empty field means that the form showed no proposal. Forms of earlier releases lack the field.
-    let seen_proposal = form.has("proposed").then(|| form.get("proposed").map(|_| form.proposed_at()));
+    seen.proposal = form.has("proposed").then(|| form.get("proposed").map(|_| form.proposed_at()));
     let (action, confirmation) = match form.get("withdraw") {
-        Some(_) => (OperatorAction::WithdrawRewind { run, to, seen_proposal: seen_proposal.flatten() }, None),
-        None => (OperatorAction::Rewind { run, to, seen_calls: Some(calls), seen_proposal }, Some(CONFIRMATION)),
+        Some(_) => (OperatorAction::WithdrawRewind { run, to, seen_proposal: seen.proposal.flatten() }, None),
+        None => (OperatorAction::Rewind { run, to, seen }, Some(CONFIRMATION)),
     };
     match components::submit(&context, &action, confirmation, &form).await? {
         Ok(ActionOutcome::Proposed { .. }) => Ok(components::redirect(&link(&context, run, to))),

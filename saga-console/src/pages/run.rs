@@ -9,7 +9,7 @@ use crate::error::PageResult;
 use crate::extractors::RunPath;
 use maud::{Markup, html};
 use saga_core::decide::Planned;
-use saga_core::operator::{HistoryEntry, OperatorAction, RunDetails, RunPage};
+use saga_core::operator::{HistoryEntry, OperatorAction, RunDetails, RunPage, SeenRewind};
 use saga_core::store::ReviewFilter;
 use saga_core::{CallNumber, RunId, Timestamp};
 use saga_operator::text::{duration, stall_reason};
@@ -163,7 +163,7 @@ fn open_run_actions(
                 }
             }
         }
-        @if !page.steps.is_empty() { (action_link(context, &OperatorAction::Rewind { run, to: CallNumber(0), seen_calls: None, seen_proposal: None }, &url("back"), rewind::TITLE, "Undo that step and all later ones, then execute them again")) }
+        @if !page.steps.is_empty() { (action_link(context, &OperatorAction::Rewind { run, to: CallNumber(0), seen: SeenRewind::default() }, &url("back"), rewind::TITLE, "Undo that step and all later ones, then execute them again")) }
     }
 }
 

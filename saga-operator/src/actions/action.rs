@@ -30,10 +30,8 @@ pub enum OperatorAction {
     /// resumes the whole family.
     ResumeRun { run: RunId },
     /// Undoes a run's effects back to the call `to`, and repeats those calls under new keys. If two people are needed,
-    /// the first request is a proposal, and the same request from an approver carries it out. `seen_calls` is
-    /// [`RewindPreview::calls`](crate::RewindPreview::calls). `seen_proposal` is the time of the preview's
-    /// [proposal](crate::RewindPreview::proposed), or `Some(None)` if the preview had none.
-    Rewind { run: RunId, to: CallNumber, seen_calls: Option<u32>, seen_proposal: Option<Option<Timestamp>> },
+    /// the first request is a proposal, and the same request from an approver carries it out.
+    Rewind { run: RunId, to: CallNumber, seen: SeenRewind },
     /// Withdraws a proposed rewind. Only an approver may withdraw another person's proposal. `seen_proposal` is
     /// [`RewindProposal::at`](crate::RewindProposal::at).
     WithdrawRewind { run: RunId, to: CallNumber, seen_proposal: Option<Timestamp> },
@@ -211,6 +209,18 @@ pub(super) fn decision_detail(review: u32, decision: &Decision) -> String {
         Decision::Escalate { owner } => format!("escalate to {owner}"),
         other => decision_name(review, other.action()).replace('_', " "),
     }
+}
+
+/// The parts of a [`RewindPreview`](crate::RewindPreview) that a person was shown. The default skips all checks.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct SeenRewind {
+    /// The number of calls that the run had made.
+    pub calls: Option<u32>,
+    /// The time of the proposal, or `Some(None)` if the preview had none.
+    pub proposal: Option<Option<Timestamp>>,
+    /// Whether the rewind needed two people. If it did, a request that was meant as a proposal never rewinds the run.
+    pub two_people: bool,
 }
 
 /// The run that [`OperatorAction::Start`] starts.

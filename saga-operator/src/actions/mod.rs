@@ -25,7 +25,7 @@ mod tests;
 
 #[cfg(feature = "text")]
 pub(crate) use action::decision_name;
-pub use action::{BatchAction, NewStart, OperatorAction};
+pub use action::{BatchAction, NewStart, OperatorAction, SeenRewind};
 pub use batches::Progress;
 pub use plan::{ActionOutcome, ActionPlan, PlanDetails};
 pub use reports::Report;
@@ -56,9 +56,7 @@ impl Operator {
                 A::Cancel { run } => self.cancel_run(attempt, *run).await,
                 A::PauseRun { run } => self.pause_family(attempt, *run).await,
                 A::ResumeRun { run } => self.resume_family(attempt, *run).await,
-                A::Rewind { run, to, seen_calls, seen_proposal } => {
-                    self.rewind_run(attempt, *run, *to, *seen_calls, *seen_proposal).await
-                }
+                A::Rewind { run, to, seen } => self.rewind_run(attempt, *run, *to, *seen).await,
                 A::WithdrawRewind { run, to, seen_proposal } => {
                     self.withdraw_rewind_proposal(attempt, *run, *to, *seen_proposal).await
                 }

@@ -1,5 +1,6 @@
 //! Rewinding a run to a step. The run's worker carries out the rewind between two attempts.
 
+use super::action::SeenRewind;
 use super::attempt::{Attempt, Step, refuse};
 use super::legacy::{self, PROPOSE_REWIND, WITHDRAW_REWIND};
 use super::plan::ActionOutcome;
@@ -18,19 +19,18 @@ impl Operator {
         attempt: &mut Attempt<'_>,
         run: RunId,
         to: CallNumber,
-        seen_calls: Option<u32>,
-        seen_proposal: Option<Option<Timestamp>>,
+        seen: SeenRewind,
     ) -> Step {
         let (preview, state) = self.inspect_rewind(attempt, run, to).await?;
         if let Some(message) = &preview.refused {
             return refuse(Refusal::InvalidState(message.clone()));
         }
-        if seen_calls.is_some_and(|seen| seen != preview.calls) {
+        if seen.calls.is_some_and(|calls| calls != preview.calls) || (seen.two_people && !preview.two_people) {
             return refuse(Refusal::Stale(
                 "the run has moved on since the preview: preview it again, or pause it first".to_owned(),
             ));
         }
-        if seen_proposal.is_some_and(|seen| seen != attempt.details.proposal) {
+        if seen.proposal.is_some_and(|at| at != attempt.details.proposal) {
             return refuse(Refusal::Stale("the proposal has changed since the preview: check it again".to_owned()));
         }
         let (by, why) = match &preview.proposed {

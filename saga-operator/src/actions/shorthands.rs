@@ -1,6 +1,6 @@
 //! One convenience method for each action. These methods add no rules, and fail like [`Operator::apply`].
 
-use super::action::{BatchAction, NewStart, OperatorAction, OperatorAction as A};
+use super::action::{BatchAction, NewStart, OperatorAction, OperatorAction as A, SeenRewind};
 use super::plan::ActionOutcome;
 use crate::{Answer, Effect, Export, Operator, RewindPreview};
 use saga_engine::ClientError;
@@ -52,8 +52,8 @@ impl Operator {
 
     /// Performs [`OperatorAction::Rewind`] as previewed. It does not check whether the preview's proposal has changed.
     pub async fn rewind(&self, seen: &RewindPreview, why: &str) -> Result<Answer, ClientError> {
-        self.answer_to(A::Rewind { run: seen.run, to: seen.to, seen_calls: Some(seen.calls), seen_proposal: None }, why)
-            .await
+        let shown = SeenRewind { calls: Some(seen.calls), proposal: None, two_people: seen.two_people };
+        self.answer_to(A::Rewind { run: seen.run, to: seen.to, seen: shown }, why).await
     }
 
     /// Performs [`OperatorAction::WithdrawRewind`].
