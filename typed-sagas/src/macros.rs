@@ -127,7 +127,7 @@
 /// ```
 /// # use typed_sagas::{PlainFailure, StepCx, step};
 /// #[step(irreversible, not_idempotent, unknown = review)]
-/// async fn print_letter(_cx: &StepCx) -> Result<(), PlainFailure> {
+/// async fn print_invoice(_cx: &StepCx) -> Result<(), PlainFailure> {
 ///     Ok(())
 /// }
 /// ```

@@ -26,7 +26,7 @@ pub async fn cancel_order(cx: &UndoCx<Services>, record: &Record, _made: Made<'_
     verifiable(check = find_registration, settle = "10ms", retry(times = 2, base = "10ms")),
     not_idempotent,
     approval = "two",
-    owner = "registry-desk"
+    owner = "registrations"
 )]
 pub async fn register(cx: &StepCx<Services>, record: &Record) -> Result<String, ServiceError> {
     cx.env().register(record)

@@ -164,7 +164,7 @@ struct Standard {
     id: uuid::Uuid,
     address: std::net::IpAddr,
     wait: std::time::Duration,
-    letter: char,
+    character: char,
     unit: (),
     three: [u8; 3],
     set: HashSet<i8>,
@@ -271,7 +271,7 @@ fn a_shape_never_rejects_what_the_type_accepts() {
     let nested = json!({"amount": 1, "pair": [1, "a"]});
     let tree = json!({"name": "a", "left": {"name": "b", "others": []}, "others": [{"name": "c", "others": []}]});
     let standard = json!({
-        "id": "67e55044-10b1-426f-9247-bb680e5fe0c8", "address": "::1", "wait": {"secs": 1, "nanos": 2}, "letter": "x", "unit": null,
+        "id": "67e55044-10b1-426f-9247-bb680e5fe0c8", "address": "::1", "wait": {"secs": 1, "nanos": 2}, "character": "x", "unit": null,
         "three": [1, 2, 3], "set": [-1], "by_number": {"7": 1}, "result": {"Ok": 1}, "small": 1, "large": 1, "any": 1, "row": [1, "a"]
     });
     let custom = json!({"code": "P-1", "even": 2, "lenient": "7", "rounded": 1.5, "last": 1, "needed": true});

@@ -12,13 +12,13 @@ pub enum PostError {
     NoAddress,
 }
 
-/// Sends a letter.
+/// Sends a parcel.
 #[step(compensable(undo = recall), idempotent)]
-pub async fn send_letter(_cx: &StepCx, to: &str) -> Result<u64, PostError> {
+pub async fn send_parcel(_cx: &StepCx, to: &str) -> Result<u64, PostError> {
     if to.is_empty() { Err(PostError::NoAddress) } else { Ok(1) }
 }
 
-/// Recalls a letter, if it was sent.
+/// Recalls a parcel, if it was sent.
 pub async fn recall(_cx: &StepCx, _to: &str, _made: Option<&u64>) -> Result<(), PostError> {
     Ok(())
 }

@@ -4,11 +4,11 @@ use saga_tests::prelude::*;
 use steps_elsewhere::PostError;
 use typed_sagas::{RunsOn, SagaType, again};
 
-#[saga(version = 1, owner = "me", keeps(steps_elsewhere::send_letter))]
-pub async fn newsletter(cx: &mut Saga) -> Result<(), StepError<PostError>> {
-    steps_elsewhere::send_letter(cx, "you").await?;
+#[saga(version = 1, owner = "me", keeps(steps_elsewhere::send_parcel))]
+pub async fn weekly_delivery(cx: &mut Saga) -> Result<(), StepError<PostError>> {
+    steps_elsewhere::send_parcel(cx, "you").await?;
     sleep(cx, days(7)).await;
-    again(cx, newsletter()).await
+    again(cx, weekly_delivery()).await
 }
 
 #[saga(version = 1, owner = "me")]

@@ -5,9 +5,9 @@ use typed_sagas::{Saga, SagaType, StepError, saga};
 
 #[saga(version = 1, owner = "me")]
 pub async fn order(cx: &mut Saga) -> Result<(), StepError<PostError>> {
-    let letter = steps_elsewhere::send_letter(cx, "you").await?;
+    let parcel = steps_elsewhere::send_parcel(cx, "you").await?;
     burn(cx).await?;
-    let _ = letter;
+    let _ = parcel;
     announce(cx).await?;
     Ok(())
 }
@@ -17,6 +17,6 @@ fn a_step_of_another_crate_keeps_its_module() {
     let names: Vec<_> = order::DEFINITION.steps().iter().map(|step| (step.module, step.name)).collect();
     assert_eq!(
         names,
-        [("steps_elsewhere", "send_letter"), ("steps_elsewhere", "burn"), ("steps_elsewhere", "announce"),]
+        [("steps_elsewhere", "send_parcel"), ("steps_elsewhere", "burn"), ("steps_elsewhere", "announce"),]
     );
 }

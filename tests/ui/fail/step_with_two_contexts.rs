@@ -1,7 +1,7 @@
 use saga_tests::prelude::*;
 
 #[step(read_only, idempotent)]
-pub async fn letter(_cx: &StepCx<Gateway>, _printer: &StepCx<()>) -> Result<(), Refused> {
+pub async fn notify(_cx: &StepCx<Gateway>, _printer: &StepCx<()>) -> Result<(), Refused> {
     Ok(())
 }
 

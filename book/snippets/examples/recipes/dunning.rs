@@ -21,10 +21,10 @@ pub enum Ended {
 pub async fn subscription(cx: &mut Saga, customer: String, first_interval: Duration) -> Result<String, Ended> {
     open_access(cx, &customer).await?;
     let mut interval = first_interval;
-    for letter in ["invoice", "reminder", "last warning"] {
-        let _ = write(cx, &customer, letter).await; // a failed letter does not end the run
+    for notice in ["invoice", "reminder", "last warning"] {
+        let _ = send_notice(cx, &customer, notice).await; // a failed notice does not end the run
         if let Some(Paid) = signal::<Paid>(cx).within(interval).await {
-            return Ok(format!("paid after the {letter}"));
+            return Ok(format!("paid after the {notice}"));
         }
         interval *= 2;
     }
@@ -40,15 +40,15 @@ pub async fn close_access(cx: &UndoCx<Gateway>, _customer: &str, _opened: Made<'
     cx.env().revert("close access", cx.effect_key()).await
 }
 
-/// `verifiable` without `compensable`: a letter is never undone, but it can be looked up.
-#[step(verifiable(check = find_letter), idempotent(key))]
-pub async fn write(cx: &StepCx<Gateway>, _customer: &str, _letter: &str) -> Result<u64, GatewayError> {
-    cx.env().apply("letter", cx.key()).await
+/// `verifiable` without `compensable`: a notice is never undone, but it can be looked up.
+#[step(verifiable(check = find_notice), idempotent(key))]
+pub async fn send_notice(cx: &StepCx<Gateway>, _customer: &str, _notice: &str) -> Result<u64, GatewayError> {
+    cx.env().apply("notice", cx.key()).await
 }
 
-pub async fn find_letter(cx: &StepCx<Gateway>, _customer: &str, _letter: &str) -> Result<Found<u64>, GatewayError> {
-    let letter = cx.env().query("find letter").await?;
-    Ok(if cx.env().has(cx.effect_key()) { Found::Applied(letter) } else { Found::NotApplied })
+pub async fn find_notice(cx: &StepCx<Gateway>, _customer: &str, _notice: &str) -> Result<Found<u64>, GatewayError> {
+    let notice = cx.env().query("find notice").await?;
+    Ok(if cx.env().has(cx.effect_key()) { Found::Applied(notice) } else { Found::NotApplied })
 }
 // ANCHOR_END: saga
 
@@ -73,13 +73,13 @@ mod tests {
         let run = engine.start(subscription("anna".to_owned(), days(14))).key("anna/2026-05").await?;
         run.send_once("payment 4711", Paid).await?;
         assert_eq!(run.outcome().await?, RunOutcome::Completed("paid after the invoice".to_owned()));
-        assert_eq!(gateway.sent(), ["open access", "letter"]);
+        assert_eq!(gateway.sent(), ["open access", "notice"]);
 
         let run = engine.start(subscription("ben".to_owned(), millis(10))).key("ben/2026-05").await?;
         assert_eq!(run.outcome().await?, RunOutcome::Refused(Ended::Unpaid));
-        assert_eq!(gateway.sent()[2..], ["open access", "letter", "letter", "letter", "close access"]);
+        assert_eq!(gateway.sent()[2..], ["open access", "notice", "notice", "notice", "close access"]);
 
-        gateway.script("letter", &[Act::Refuse]);
+        gateway.script("notice", &[Act::Refuse]);
         let run = engine.start(subscription("cleo".to_owned(), millis(200))).await?;
         while gateway.sent().len() < 10 {
             tokio::time::sleep(millis(5)).await;

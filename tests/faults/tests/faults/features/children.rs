@@ -44,7 +44,7 @@ pub async fn waiting_payment(cx: &mut Saga, item: String) -> Result<u64, Failed>
 
 /// Has a step whose unknown outcome only a review can resolve.
 #[saga(version = 1, owner = "cashiers")]
-pub async fn letter(cx: &mut Saga, item: String) -> Result<u64, Failed> {
+pub async fn email(cx: &mut Saga, item: String) -> Result<u64, Failed> {
     Ok(send(cx, &item).await?.into_inner())
 }
 
@@ -87,7 +87,7 @@ pub async fn waiting_trip(cx: &mut Saga, item: String) -> Result<u64, TripError>
 #[saga(version = 1, owner = "support")]
 pub async fn mailing(cx: &mut Saga, item: String) -> Result<u64, TripError> {
     ship(cx, &item).await?;
-    Ok(child(cx, letter(item)).await?)
+    Ok(child(cx, email(item)).await?)
 }
 
 /// The child has a pivot, so this saga has one too.
@@ -112,7 +112,7 @@ pub async fn fleet(cx: &mut Saga, trips: Vec<String>) -> Result<Vec<u64>, TripEr
 }
 
 fn families(builder: EngineBuilder<FakeRemote>) -> EngineBuilder<FakeRemote> {
-    let children = builder.saga::<payment>().saga::<waiting_payment>().saga::<letter>().saga::<published>();
+    let children = builder.saga::<payment>().saga::<waiting_payment>().saga::<email>().saga::<published>();
     let parents = children.saga::<trip>().saga::<waiting_trip>().saga::<mailing>().saga::<announcement>();
     parents.saga::<tour>().saga::<fleet>().saga::<redacted_trip>().saga::<redacted_payment>()
 }

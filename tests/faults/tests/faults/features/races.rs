@@ -142,7 +142,7 @@ fn timestamps_pick_the_winner_and_losing_signals_stay_unconsumed() {
 #[test]
 fn unknown_outcome_in_losing_branch_opens_review_without_retry() {
     #[saga(version = 1, owner = "me")]
-    pub async fn letter(cx: &mut Saga) -> Result<u64, Failed> {
+    pub async fn email(cx: &mut Saga) -> Result<u64, Failed> {
         first!(cx, { Ok(*send(cx, "loser").await?) }, {
             signal::<Left>(cx).forever().await;
             Ok(4)
@@ -152,14 +152,14 @@ fn unknown_outcome_in_losing_branch_opens_review_without_retry() {
     with_one_worker(async |store, remote| {
         let store = store.short_leases();
         remote.script("send", &[Act::Hang]);
-        let worker = store.worker(&remote, |engine| engine.saga::<letter>()).await;
+        let worker = store.worker(&remote, |engine| engine.saga::<email>()).await;
         let client = store.client();
-        let run = client.start(letter()).await.unwrap();
+        let run = client.start(email()).await.unwrap();
         until_sent(&remote, "send", 1).await;
         run.send(Left).await.unwrap();
         wait_until!(crate::harness::count_entries(&client, run.run(), "branches_lost").await == 1);
         worker.kill();
-        let _next = store.worker(&remote, |engine| engine.saga::<letter>()).await;
+        let _next = store.worker(&remote, |engine| engine.saga::<email>()).await;
         let review = until_review(&client, run.run()).await;
         assert!(!review.actions.contains(&Action::Retry), "{:?}", review.actions);
         let output = saga_core::Payload::from_bytes(*b"1");

@@ -9,12 +9,12 @@ use saga_faults::wait_until;
 use serde::{Deserialize, Serialize};
 
 #[derive(Debug, Serialize, Deserialize, Signal)]
-pub struct Letter(Option<u32>);
+pub struct Email(Option<u32>);
 
 #[saga(version = 1, owner = "me", keeps(book))]
 pub async fn mailbox(cx: &mut Saga, read: Vec<u32>) -> Result<Vec<u32>, Failed> {
     book(cx, "turn").await?;
-    let Letter(Some(number)) = signal::<Letter>(cx).forever().await else { return Ok(read) };
+    let Email(Some(number)) = signal::<Email>(cx).forever().await else { return Ok(read) };
     again(cx, mailbox([read, vec![number]].concat())).await
 }
 
@@ -24,7 +24,7 @@ mod second {
     #[saga(version = 2, owner = "me")]
     pub async fn mailbox(cx: &mut Saga, read: Vec<u32>) -> Result<Vec<u32>, Failed> {
         book(cx, "last").await?;
-        let Letter(last) = signal::<Letter>(cx).forever().await;
+        let Email(last) = signal::<Email>(cx).forever().await;
         Ok(read.into_iter().chain(last).collect())
     }
 }
@@ -37,7 +37,7 @@ fn signals_arrive_once_and_in_order_across_turns() {
         let run = start(vec![]).await.unwrap();
         let send = async |numbers: std::ops::Range<u32>| {
             for number in numbers {
-                run.send_once(&number.to_string(), Letter(Some(number))).await.unwrap();
+                run.send_once(&number.to_string(), Email(Some(number))).await.unwrap();
             }
         };
         send(0..5).await;
@@ -47,7 +47,7 @@ fn signals_arrive_once_and_in_order_across_turns() {
             wait_until!(remote.made("book") == 21);
             send(0..20).await;
             start(vec![9]).await.unwrap_err();
-            start(vec![]).await.unwrap().send(Letter(None)).await.unwrap();
+            start(vec![]).await.unwrap().send(Email(None)).await.unwrap();
         });
         assert_eq!(outcome.unwrap(), RunOutcome::Completed((0..20).collect()));
         let turns = client.store().list(RunFilter::default(), Page::first(99)).await.unwrap();
@@ -61,7 +61,7 @@ fn next_turn_uses_newest_version_and_is_cancelled_alone() {
         let _worker = store.worker(&remote, |engine| engine.saga::<mailbox>().saga::<second::mailbox>()).await;
         let client = store.client();
         let first = client.start(mailbox(vec![])).await.unwrap();
-        first.send(Letter(Some(1))).await.unwrap();
+        first.send(Email(Some(1))).await.unwrap();
         wait_until!(remote.made("book") == 2);
         let by_id = client.run::<second::mailbox>(first.run()).await.unwrap();
         assert_eq!(by_id.status().await.unwrap().version, 2);
