@@ -76,9 +76,9 @@ impl Payload {
         let payload = Payload::of(value)?;
         if !always_round_trips::<T>() && std::mem::discriminant(&payload.read::<T>()?) != std::mem::discriminant(value)
         {
-            let why = "it is read back as another variant: the JSON must distinguish the variants, as it does without \
-                 `untagged`";
-            return Err(PayloadError::Decode { what: std::any::type_name::<T>(), why: why.to_owned() });
+            let reason = "it is read back as another variant: the JSON must distinguish the variants, as it does \
+                 without `untagged`";
+            return Err(PayloadError::Decode { what: std::any::type_name::<T>(), why: reason.to_owned() });
         }
         Ok(payload)
     }

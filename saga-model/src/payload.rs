@@ -139,11 +139,11 @@ impl Payload {
     /// Returns the JSON. Fails if the payload has not been decoded, or not been loaded from the blob store.
     #[doc(hidden)]
     pub fn plain(&self) -> Result<&[u8], PayloadError> {
-        let why = match self.coded {
+        let reason = match self.coded {
             Some(_) => "it was written with a codec, and none is set here",
             None => "it is in a blob store, but no blob store is configured",
         };
-        self.plain.as_deref().ok_or_else(|| PayloadError::Undecodable { why: why.to_owned() })
+        self.plain.as_deref().ok_or_else(|| PayloadError::Undecodable { why: reason.to_owned() })
     }
 
     /// Returns the JSON as bytes, or an empty slice if the payload has not been decoded.

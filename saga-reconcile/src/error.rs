@@ -65,8 +65,8 @@ impl Error {
     /// Prefixes the message with the name of a file or sheet.
     pub(crate) fn within(self, source: &str) -> Error {
         match self {
-            Error::Ambiguous(question) => {
-                Error::Ambiguous(Question { text: format!("{source}: {}", question.text), ..question })
+            Error::Ambiguous(ambiguity) => {
+                Error::Ambiguous(Question { text: format!("{source}: {}", ambiguity.text), ..ambiguity })
             }
             Error::Line { .. } | Error::File(_) => Error::File(format!("{source}: {self}")),
             Error::Setting(text) => Error::Setting(format!("{source}: {text}")),

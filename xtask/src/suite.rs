@@ -1,8 +1,8 @@
 //! The stages of `cargo xtask test`, their order, and the advice for each failure.
 //!
 //! The stages that fail fastest come first. Stages share one target folder and one feature set where they can, so that
-//! nothing is built twice. Stages that need a separate build come after the tests, and build in the background while
-//! the tests wait.
+//! nothing is built twice. Stages that need a separate build come after the tests. Their builds run in the background
+//! during the tests, which often leave the CPUs idle.
 
 use crate::Result;
 use crate::bodies;
@@ -375,7 +375,8 @@ fn without_tls(workspace: &Workspace) -> Result<Count, Failed> {
     tools::postgres()?;
     tools::nextest(workspace)?;
     let mut command = workspace.cargo(&["nextest", "run"]);
-    // The profile `dev` optimises nothing. The filter makes nextest fail if the feature is on after all.
+    // The profile `dev` optimises nothing. The filtered test exists only without `tls`. If `tls` is enabled by
+    // accident, no test matches and nextest fails.
     command.args(["--cargo-profile", "dev", "--package", "saga-postgres", "--test", "postgres", "without_the_feature"]);
     run_nextest(&workspace.target, command)
 }

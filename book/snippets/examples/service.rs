@@ -1,4 +1,4 @@
-//! The tutorial's saga behind an axum handler.
+//! An axum handler that starts the tutorial's saga.
 
 use book_snippets::{Decision, Gateway, Submission, approval};
 use std::{error::Error, sync::Arc};

@@ -16,7 +16,7 @@ pub(super) struct JournalBuffer {
     entries: Vec<Entry>,
     encoded: Vec<NewEntry>,
     /// The writes to other runs that accompany the entries.
-    relatives: Vec<RelatedWrite>,
+    related: Vec<RelatedWrite>,
     /// The changes to non-blocking reviews that accompany the entries.
     pub(super) review_changes: Vec<ReviewChange>,
     /// A reason for waiting that the journal does not record, such as a limit or an exclusive key.
@@ -38,14 +38,14 @@ impl JournalBuffer {
         JournalBuffer { entries: vec![first], encoded, ..JournalBuffer::default() }
     }
 
-    pub(super) fn add(&mut self, entry: Entry, encoded: NewEntry, relatives: impl IntoIterator<Item = RelatedWrite>) {
+    pub(super) fn add(&mut self, entry: Entry, encoded: NewEntry, related: impl IntoIterator<Item = RelatedWrite>) {
         // Most commits have an outcome and the next intent.
         let missing = 2_usize.saturating_sub(self.entries.len());
         self.entries.reserve_exact(missing);
         self.encoded.reserve_exact(missing);
         self.entries.push(entry);
         self.encoded.push(encoded);
-        self.relatives.extend(relatives);
+        self.related.extend(related);
     }
 
     pub(super) fn entries(&self) -> &[Entry] {
@@ -92,7 +92,7 @@ impl JournalBuffer {
             head: self.summary(run),
             inbox_seen,
             inbox_taken: self.entries.iter().filter_map(Entry::inbox_item).collect(),
-            relatives: self.relatives.clone(),
+            relatives: self.related.clone(),
             reviews,
             then,
         }

@@ -364,8 +364,8 @@ impl RunDriver {
         let effects = child_effects(&self.run, &entry).into_iter();
         let labels = |child: &_| shared.registry.get(child)?.labels;
         let (definition, tenant) = (self.registered.definition, &self.run.tenant);
-        let relative = |effect| family::related_write(definition, tenant, effect, labels, &shared.encoding);
-        let relatives: Vec<_> = effects.map(relative).collect::<Result<_, _>>().map_err(broken)?;
+        let to_write = |effect| family::related_write(definition, tenant, effect, labels, &shared.encoding);
+        let related: Vec<_> = effects.map(to_write).collect::<Result<_, _>>().map_err(broken)?;
         self.log_entry(&entry);
         if self.may_have_signal_reviews() || matches!(entry, Entry::EffectReported { .. }) {
             let changes = self.review_changes(&entry, &waits_with_reviews);
@@ -383,7 +383,7 @@ impl RunDriver {
         if let Some(number) = entry.inbox_item() {
             self.inbox.retain(|item| item.number != number);
         }
-        self.journal.add(entry, encoded, relatives);
+        self.journal.add(entry, encoded, related);
         Ok(true)
     }
 

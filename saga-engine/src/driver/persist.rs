@@ -69,14 +69,14 @@ impl RunDriver {
         result: Result<Written, Refused>,
     ) -> Result<(), Stop> {
         match result {
-            Ok(Written::Appended { at, told }) => {
+            Ok(Written::Appended { at, told: posted }) => {
                 shared.clock.observe(at);
                 self.lease.wrote.notify_one();
-                for (relative, number) in &told {
-                    shared.leases.notify_inbox(*relative, *number);
+                for (recipient, number) in &posted {
+                    shared.leases.notify_inbox(*recipient, *number);
                 }
                 let entries = self.journal.entries();
-                if !told.is_empty() || entries.iter().any(starts_run) {
+                if !posted.is_empty() || entries.iter().any(starts_run) {
                     shared.due.notify_one();
                 }
                 if entries.iter().any(notifies_owner) || !self.journal.review_changes.is_empty() {

@@ -26,8 +26,8 @@ pub(crate) struct Usage {
     pub(crate) recent: u32,
     /// The numbers of waiting undos and of other waiting attempts.
     pub(crate) waiting: [u32; 2],
-    /// When the attempts in `recent` stop counting, as ascending pairs of a time and a number of attempts. It omits
-    /// attempts that are not sent yet, and is empty for a worker that runs an earlier release.
+    /// The times at which the attempts in `recent` stop counting against the rate limit, as `(time, attempts)` pairs
+    /// sorted by time. Omits attempts that are not sent yet. Empty for a worker that runs an earlier release.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) expiries: Vec<(Timestamp, u32)>,
 }
@@ -37,7 +37,7 @@ impl Usage {
         self.waiting != [0, 0]
     }
 
-    /// Returns whether an attempt without a known send time counts against the rate.
+    /// Returns whether `recent` includes any attempt that has no entry in `expiries`, such as one that is not sent yet.
     pub(crate) fn has_unsent(&self) -> bool {
         self.expiries.iter().map(|(_, count)| *count).fold(0, u32::saturating_add) < self.recent
     }

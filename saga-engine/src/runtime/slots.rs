@@ -49,7 +49,7 @@ impl Slots {
             }
         }
         let slot = self.for_starts.clone().try_acquire_owned().ok().or_else(|| self.slot());
-        // A start that gets no slot queues behind the due runs, so small claims would only delay it.
+        // A new run that gets no slot is claimed after the runs that are already due. Small claims would only delay it.
         self.small_claims_left.store(if slot.is_some() { SMALL_CLAIMS } else { 0 }, Ordering::Relaxed);
         slot
     }

@@ -30,8 +30,8 @@ impl Encoding {
         for entry in &mut append.entries {
             Box::pin(offload(blobs, append.run, &mut entry.body, payload_of_entry)).await?;
         }
-        for relative in &mut append.relatives {
-            match relative {
+        for write in &mut append.relatives {
+            match write {
                 RelatedWrite::Begin(child) => self.offload_run(child).await?,
                 RelatedWrite::Tell(item) => Box::pin(offload(blobs, item.run, &mut item.body, payload_of_item)).await?,
             }

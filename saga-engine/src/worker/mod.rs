@@ -57,7 +57,7 @@ impl Worker {
             loops.extend(shared.encoding.blobs().map(|blobs| spawn(sweep::clean_loop(shared.clone(), blobs.clone()))));
             #[cfg(feature = "schedules")]
             loops.push(spawn(schedules::schedule_loop(shared.clone())));
-            // A simulation has every definition, so there is nothing to sweep.
+            // Only real workers look for runs whose saga is not registered. A simulation registers every saga.
             loops.push(spawn(sweep::sweep_loop(shared.clone())));
         }
         let to_wake = shared.registry.to_wake().into_iter();

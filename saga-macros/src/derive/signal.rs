@@ -86,7 +86,8 @@ pub(crate) fn expand(input: &DeriveInput, library: Library, errors: &mut Errors)
     }
 }
 
-/// Returns whether the signal may be a rejection: a variant names a failure, or a `bool` field is a verdict.
+/// Guesses from names whether the signal can carry a rejection: one of several variants has a name that suggests
+/// failure, or a `bool` field is unnamed or has a name like `approved`.
 fn may_reject(data: &Data) -> bool {
     match data {
         Data::Enum(data) => {

@@ -328,7 +328,7 @@ fn assertions(step: &StepModel) -> TokenStream {
     step.requires().into_iter().map(assertion).chain(policies).chain(limit).collect()
 }
 
-/// Returns a two-letter hash of the name.
+/// Returns a two-character hash of the name.
 fn name_hash(name: &str) -> [char; 2] {
     let digest = name.bytes().fold(7u32, |digest, byte| digest.wrapping_mul(31).wrapping_add(byte.into()));
     [digest, digest / 26].map(|part| char::from(b'a' + (part % 26) as u8))

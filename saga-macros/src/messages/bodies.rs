@@ -10,7 +10,7 @@ fn last_name(path: &syn::Path) -> String {
 
 // ---- calls
 
-pub(crate) const AWAITED_BEHIND_A_CHOICE: &str = "a call must be awaited where it is made: move `.await` into each arm";
+pub(crate) const AWAIT_AFTER_IF_OR_MATCH: &str = "a call must be awaited where it is made: move `.await` into each arm";
 pub(crate) const EVIDENCE_RETURNED: &str = "a step returns evidence, and a saga returns data: write `Ok(step(cx, ..).await?.into_inner())`; if this is a part, name it in `parts(..)`";
 pub(crate) const INSTRUMENTED: &str =
     "another attribute has rewritten this body, and `#[saga]` needs it as you wrote it: put `#[saga(..)]` first";
@@ -48,7 +48,7 @@ pub(crate) fn borrowed_again(handle: &str) -> String {
     format!("`{handle}` is already a `&mut Saga`: write `{handle}` without `&mut`")
 }
 
-pub(crate) fn question_mark_first(handle: &str) -> String {
+pub(crate) fn try_before_await(handle: &str) -> String {
     format!("`.await` comes before `?`: write `step({handle}, ..).await?`")
 }
 

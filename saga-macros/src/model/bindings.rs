@@ -128,7 +128,7 @@ pub(super) fn declared(body: &Block) -> HashSet<String> {
 /// Rejects calls of a local variable with the saga handle, and glob imports from a module. Either could make the body
 /// call a different step from the one that was checked.
 ///
-/// Glob imports from a type, recognized by its capital letter, are allowed because they import no functions.
+/// Glob imports from a type (a capitalized name) are allowed, because they import no functions.
 pub(super) fn reject_shadowed_steps(body: &Block, handle: &str, errors: &mut Errors, inline_errors: &mut InlineErrors) {
     struct Finder<'a> {
         handle: &'a str,

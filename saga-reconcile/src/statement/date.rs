@@ -5,8 +5,7 @@ use jiff::civil::{Date, Time, date};
 use jiff::tz::TimeZone;
 use jiff::{Span, Timestamp};
 
-/// The month names in English, German, French, Spanish, Italian and Dutch. A prefix of three letters is enough to
-/// match.
+/// Month names in English, German, French, Spanish, Italian and Dutch. A unique prefix of 3 or more characters matches.
 const MONTHS: [&str; 12] = [
     "january januar j\u{e4}nner janvier enero gennaio januari",
     "february februar f\u{e9}vrier fevrier febrero febbraio februari",

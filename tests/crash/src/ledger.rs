@@ -1,4 +1,4 @@
-//! A durable ledger that stands in for a remote service, and counts the requests and effects that reach it.
+//! A durable ledger that simulates a remote service, and counts the requests and effects that reach it.
 //!
 //! Like a real service, it can deduplicate by key, and it rejects requests with a stale fence.
 

@@ -1,7 +1,7 @@
 //! Limits and `alone` hold across worker processes on a real store, even when a worker is killed while it holds
 //! permits.
 //!
-//! A folder stands in for the remote service, a bank. Each counter of the bank is a file, which a request locks while
+//! A folder simulates the remote service, a bank. Each counter of the bank is a file, which a request locks while
 //! it is served. The OS releases the locks of a killed process.
 
 use saga_cluster::Cluster;

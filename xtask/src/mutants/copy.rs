@@ -1,5 +1,5 @@
-//! Creates a copy of the library that contains all mutations. Each is behind a runtime switch, so the copy is compiled
-//! once.
+//! Creates a copy of the library that contains all mutations. A runtime switch enables each one, so the copy is
+//! compiled only once.
 
 use super::list::Mutant;
 use crate::Result;
@@ -118,7 +118,7 @@ mod tests {
         Mutant { name: "m", saga: "s", breaks: "b", file: "f.rs", right: "if a {", wrong: "if a && !MUTANT {" };
 
     #[test]
-    fn a_mutation_is_applied_behind_its_switch() {
+    fn a_mutation_is_guarded_by_its_switch() {
         assert_eq!(mutate("x if a { } y", &MUTANT).unwrap(), "x if a && !crate::mutant::is(\"m\") { } y");
     }
 

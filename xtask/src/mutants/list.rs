@@ -60,7 +60,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
         wrong: "        if !MUTANT {\n            self.held(append.fence)?;\n        }\n        if self.length != append.length && !MUTANT {",
     },
     Mutant {
-        name: "append_forgets_relatives",
+        name: "append_forgets_related_writes",
         saga: "trip",
         breaks: "an append is written without its related writes to other runs",
         file: "saga-store/src/working/writes.rs",

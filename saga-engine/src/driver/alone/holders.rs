@@ -112,8 +112,8 @@ impl Holders {
             holder.hold = hold;
             return;
         }
-        let relative = self.0.iter().rposition(|holder| holder.member.family() == member.family());
-        let index = relative.map_or(self.0.len(), |relative| relative + 1);
+        let last_of_family = self.0.iter().rposition(|holder| holder.member.family() == member.family());
+        let index = last_of_family.map_or(self.0.len(), |last| last + 1);
         self.0.insert(index, Holder { member: member.clone(), hold, successors: Vec::new(), fence: None });
     }
 

@@ -263,10 +263,10 @@ impl Walk<'_> {
         }
         match base {
             Expr::Match(_) | Expr::If(_) if mentions(base, handle) => {
-                Some(messages::AWAITED_BEHIND_A_CHOICE.to_owned())
+                Some(messages::AWAIT_AFTER_IF_OR_MATCH.to_owned())
             }
             Expr::Try(try_expr) if takes_handle(chain_root(&try_expr.expr), handle) => {
-                Some(messages::question_mark_first(handle))
+                Some(messages::try_before_await(handle))
             }
             Expr::Call(call) => match call.args.first().map(plain) {
                 Some(Expr::Reference(borrowed)) if is_handle(Some(&borrowed.expr), handle) => {

@@ -67,19 +67,19 @@ fn check_entry(at: &Situation<'_>, run: &Run, entry: &Entry) {
         Entry::StepFailed { call, .. } => {
             let (step, contract) = known(*call);
             let known_absent = step.doubt.is_none() || step.undone.is_some() || contract.is_read_only();
-            assert!(known_absent, "`{}` is called failed, but its effect is possible", step.step);
+            assert!(known_absent, "`{}` is marked failed, but its effect may exist", step.step);
         }
         Entry::ChildRecalled { call } => {
             assert!(!forward && known(*call).0.child.is_some(), "only an unwind recalls a child");
         }
-        Entry::ChildReported { call, .. } => assert!(known(*call).0.child.is_some(), "a step reports nothing"),
+        Entry::ChildReported { call, .. } => assert!(known(*call).0.child.is_some(), "only a child reports"),
         Entry::Held { .. } => {
             assert!(forward && !run.past_pivot(), "an irreversible run is held to be undone: {run:#?}");
             assert!(run.open_steps().next().is_none(), "held with an open step");
         }
         Entry::Kept { call } => {
             let class = known(*call).1.reversibility;
-            assert!(matches!(class, Reversibility::Kept | Reversibility::ReadOnly), "{class:?} is owed an undo");
+            assert!(matches!(class, Reversibility::Kept | Reversibility::ReadOnly), "{class:?} must be undone");
         }
         Entry::UnwindStarted { .. } => assert!(forward && !run.past_pivot(), "an unwind past the pivot: {run:#?}"),
         Entry::ReviewOpened { call, actions, owner, .. } => {
@@ -105,7 +105,7 @@ fn check_retry(forward: bool, step: &StepState, contract: &StepContract) {
 
 fn check_undo(step: &StepState, contract: &StepContract) {
     assert!(step.undone.is_none() && step.consumed_by.is_none() && !step.kept, "nothing is left to undo: {step:?}");
-    assert!(!matches!(step.status, StepStatus::Failed { .. }), "what is known not to be there is undone: {step:?}");
+    assert!(!matches!(step.status, StepStatus::Failed { .. }), "a failed step is undone: {step:?}");
     let Reversibility::Compensable { needs } = contract.reversibility else {
         panic!("`{}` has no undo", step.step);
     };
@@ -115,7 +115,7 @@ fn check_undo(step: &StepState, contract: &StepContract) {
 fn check_actions(forward: bool, step: &StepState, contract: &StepContract, actions: &[Action]) {
     let again = actions.contains(&Action::Retry) && step.undo.started == 0 && !step.neutralise && forward;
     let once = contract.idempotency == Idempotency::NotIdempotent && step.status == StepStatus::Open;
-    assert!(!(again && once && step.doubt.is_some()), "a retry of `{}` is offered on a guess", step.step);
+    assert!(!(again && once && step.doubt.is_some()), "`{}` is in doubt but offers a retry", step.step);
     assert!(
         !actions.contains(&Action::Verify) || contract.verification.is_some(),
         "`{}` cannot be verified",
@@ -138,7 +138,7 @@ fn check_end(at: &Situation<'_>, run: &Run, end: &End) {
                 assert!(accounted || !possible, "undone, but the effect of call {call} is left: {step:?}");
             }
             End::Abandoned { left, .. } => {
-                assert!(accounted || !possible || left.contains(&call), "call {call} is left unnamed");
+                assert!(accounted || !possible || left.contains(&call), "`left` omits call {call}");
             }
         }
     }

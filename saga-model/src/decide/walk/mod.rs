@@ -299,7 +299,7 @@ impl Walk {
                 for call in left {
                     assert!(
                         named.contains(&call) || self.run.step(call).unwrap().step.ends_with("look"),
-                        "{call} was left unnamed"
+                        "`left` omits call {call}"
                     );
                 }
             }

@@ -39,7 +39,7 @@ fn statuses_types_and_directions_are_recognized_by_name_and_by_value() {
 fn an_unused_column_is_checked_beyond_the_sample() {
     let values = [vec![""; SAMPLE + 9], vec!["declined"]].concat();
     let error = read(keyed(&with_columns("note", &values)), &[]).unwrap_err();
-    assert!(matches!(&error, Error::Ambiguous(question) if question.choices[0].0 == "note=status"), "{error}");
+    assert!(matches!(&error, Error::Ambiguous(ambiguity) if ambiguity.choices[0].0 == "note=status"), "{error}");
     assert!(bookings(&with_columns("note", &values), &[(Setting::Column, "note=status")]).ends_with("unbooked"));
 }
 

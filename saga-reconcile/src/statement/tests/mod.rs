@@ -127,7 +127,7 @@ fn every_encoding_gives_the_same_bookings() {
 }
 
 #[test]
-fn an_ambiguity_raises_a_question_that_a_setting_answers() {
+fn each_ambiguity_names_the_setting_that_resolves_it() {
     let day = "2026-03-01 2026-03-01";
     for (text, setting, answer, bookings) in [
         ("date;key;amount\n2026-03-01;{a};1.250 EUR", Setting::Decimal, "comma", "a 1250.00 EUR"),
@@ -163,12 +163,12 @@ fn an_ambiguity_raises_a_question_that_a_setting_answers() {
     ] {
         let result = read(keyed(text), &[]).map(|statement| summary(&statement));
         assert!(
-            matches!(&result, Err(Error::Ambiguous(question)) if question.setting == setting),
+            matches!(&result, Err(Error::Ambiguous(ambiguity)) if ambiguity.setting == setting),
             "{text}: {result:?}"
         );
         assert_eq!(summary(&read(keyed(text), &[(setting, answer)]).unwrap()), format!("{day}, {bookings}"), "{text}");
     }
-    assert!(matches!(read(A, &[]), Err(Error::Ambiguous(question)) if question.setting == Setting::From));
+    assert!(matches!(read(A, &[]), Err(Error::Ambiguous(ambiguity)) if ambiguity.setting == Setting::From));
     let keys_only = read(A, &[(Setting::From, "2026-03-01"), (Setting::To, "2026-03-01")]).unwrap();
     assert_eq!(summary(&keys_only), format!("{day}, a "));
 }

@@ -46,7 +46,7 @@ impl Ports {
     }
 }
 
-/// A node of the cluster, which stands in for one machine.
+/// A node of the cluster, which simulates one machine.
 #[derive(Debug)]
 pub struct Node {
     pub(super) name: String,

@@ -228,7 +228,7 @@ pub(crate) fn draining_worker_claims_nothing_and_its_successor_takes_over() {
     });
 }
 
-// Stands in for a step that crashes its worker every time. The test kills the worker itself.
+// Simulates a step that crashes its worker every time. The test kills the worker itself.
 step_with_undo! { explode(), compensable(undo = defuse), idempotent(key), timeout = "20s" }
 
 #[saga(version = 1, owner = "support")]
