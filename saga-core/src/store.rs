@@ -16,7 +16,7 @@
 //! 7. **History is cheap.** Claims read only runnable runs, so their cost does not grow with the number of ended runs.
 //! 8. **Fair.** Claims serve tenants round-robin, and respect their limits however many workers claim at once.
 //!
-//! The conformance suite (feature `conformance`) checks all of this.
+//! The conformance suite (feature `conformance`) checks most of this.
 
 pub mod backend;
 

@@ -183,7 +183,7 @@
 ///
 /// | property | means |
 /// | --- | --- |
-/// | `requires(step, ..)` | these steps must have completed on every path to this one. A parameter `&Done<step>` requires the same. A parameter `Done<step>` also consumes the evidence, so that step is no longer undone |
+/// | `requires(step, ..)` | these steps must have completed on every path to this one. A parameter `&Done<step>` requires the same. A parameter `Done<step>` also [consumes](crate::Done) the evidence |
 /// | `unknown = review` | an unknown outcome opens a review immediately |
 /// | `owner = ".."` | the owner of this step's reviews; defaults to the saga's owner |
 /// | `approval = "two"` | an operator's irreversible decision about this step needs a second person's approval |

@@ -83,7 +83,7 @@ pub(crate) struct Reconcile {
     /// The column with the type (payment, refund, fee or payout), or `none`
     #[arg(long, value_name = "COLUMN", help_heading = FORMAT_HEADING)]
     type_column: Option<String>,
-    /// Assigns a role to a column: ignore, key, amount, refund, currency, original-amount, original-currency,
+    /// Assigns a role to a column: ignore, key, amount, refund, fee, currency, original-amount, original-currency,
     /// direction, status, type, date, time or time-zone
     #[arg(long, value_name = "COLUMN=ROLE", help_heading = FORMAT_HEADING)]
     column: Vec<String>,

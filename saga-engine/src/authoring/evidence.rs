@@ -13,8 +13,8 @@ use std::ops::Deref;
 ///
 /// Take it as a parameter of a later step, and the compiler checks the order of the steps:
 /// - A step with a `&Done<S>` parameter can only run after `S`.
-/// - A step with a `Done<S>` parameter also **consumes** it: once that step is confirmed, the engine no longer undoes
-///   `S`.
+/// - A step with a `Done<S>` parameter also **consumes** it. If that step has an undo, the engine undoes the step
+///   and then `S`. If it has none, `S` becomes permanent once the step completes.
 ///
 /// Only the engine can create a `Done`: it has no constructor, is not `Clone`, and cannot be serialized. Rust's
 /// ownership rules therefore enforce the order of steps, across branches too, and prevent use after consumption.
@@ -104,7 +104,7 @@ impl InputWriter {
         self.needs.push(done.call);
     }
 
-    /// Writes consumed evidence. Once this call is confirmed, the consumed step is no longer undone.
+    /// Writes consumed evidence. The consumed step is undone only after this call has been undone.
     pub(super) fn consumes<S: Step>(&mut self, name: &'static str, done: &Done<S>) {
         self.evidence(name, done);
         self.consumes.push(done.call);

@@ -15,10 +15,10 @@ use std::task::{Context, Poll};
 /// not the saga. Every started branch runs to completion even if another one fails, so no effect is left half done. The
 /// result is `Ok` with all outputs, or the first `Err` in source order.
 ///
-/// Branches are unordered: one branch cannot use evidence from another, and a pivot must come before or after the
-/// `join!`, not inside it.
+/// Branches are unordered: one branch cannot use evidence from another. If one branch has the pivot, the steps of all
+/// other branches count as steps after the pivot.
 ///
-/// For a collection, use [`all!`](crate::all). The macro works only inside `#[saga]`.
+/// For a collection, use [`all!`](crate::all). The macro works only inside `#[saga]` and `#[part]`.
 ///
 /// ```
 /// # use saga_core::{PlainFailure, Saga, StepCx, join, saga, step};
@@ -51,7 +51,7 @@ macro_rules! join {
 ///
 /// Write `all!(cx, item in items => { .. })`, or `all!(cx, item in items, at most 4 => { .. })` to limit concurrency. A
 /// limit of 0 is treated as 1. The rules of [`join!`](crate::join) apply, and no further branch starts once one has
-/// failed. The macro works only inside `#[saga]`.
+/// failed. The macro works only inside `#[saga]` and `#[part]`.
 ///
 /// With `fail fast` before the `=>`, the first `Err` to occur becomes the result. The other branches then lose, as in
 /// [`first!`](crate::first): their waits end and their steps are undone.

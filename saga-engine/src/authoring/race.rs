@@ -21,7 +21,7 @@ use std::task::Poll;
 ///   without a check.
 ///
 /// `first!(cx, item in items => { .. })` runs one branch per item, and returns `Ok(None)` if there are no items. The
-/// macro works only inside `#[saga]`.
+/// macro works only inside `#[saga]` and `#[part]`.
 ///
 /// ```
 /// # use saga_core::{PlainFailure, Saga, Signal, first, saga, signal, sleep, time::days};

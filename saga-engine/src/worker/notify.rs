@@ -31,7 +31,7 @@ pub type NotifyError = Box<dyn std::error::Error + Send + Sync>;
 /// impl Notifier for Pager {
 ///     async fn notify(&self, notice: &Notice) -> Result<(), NotifyError> {
 ///         let text = format!("{}: {} needs a decision: {}", notice.owner, notice.saga, notice.reason.name());
-///         // Send it. To deduplicate, use `notice.run` and `notice.review` together as the key.
+///         // Send it. To deduplicate, use the notice's `run`, `review`, `owner` and `reminder` as the key.
 ///         # drop(text);
 ///         Ok(())
 ///     }
