@@ -4,10 +4,13 @@ use crate::role::is_same_person;
 use crate::{Principal, Refusal, Right};
 use saga_engine::storage::encoding::Encoding;
 use saga_engine::{Client, ClientError, PayloadCodec};
+use saga_model::decide::State;
 use saga_model::definition::{StoredDefinition, Values};
 use saga_model::run::{RunId, Timestamp};
 use saga_store::audit::{AuditFilter, Recorded};
-use saga_store::{DefinitionRow, ListedReview, OperatorStore, Page, Refused, ReviewFilter, ReviewRow, Store, limits};
+use saga_store::{
+    DefinitionRow, ListedReview, OperatorStore, Page, Refused, ReviewFilter, ReviewRow, RunQuery, Store, limits,
+};
 use std::collections::HashMap;
 use std::fmt;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -180,6 +183,11 @@ impl Operator {
     /// Returns the client that created this operator.
     pub fn client(&self) -> &OperatorClient {
         &self.client
+    }
+
+    /// Counts the runs that match a query with label conditions, by state. States without runs are omitted.
+    pub async fn count_runs(&self, query: RunQuery) -> Result<Vec<(State, u64)>, ClientError> {
+        Ok(self.client.store.count_runs(query).await?)
     }
 
     /// Returns whether `id` names this operator's principal. Surrounding whitespace, invisible characters, case and

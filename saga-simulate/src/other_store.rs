@@ -173,6 +173,7 @@ impl OperatorStore for Blocking {
         act(change: Change, record: AuditRecord) -> Result<Changed, Refused>;
         audit(filter: AuditFilter, after: u64, limit: u32) -> Vec<AuditEntry>;
         count(filter: RunFilter) -> Vec<(State, u64)>;
+        count_runs(query: RunQuery) -> Vec<(State, u64)>;
         questions(filter: ReviewFilter, page: Page) -> Vec<ListedReview>;
         machines() -> Vec<DescriptionRow>;
         batches(page: Page) -> Vec<BatchRow>;

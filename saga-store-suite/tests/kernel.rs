@@ -175,6 +175,7 @@ async fn a_turn_with_an_answer_is_kept_while_new_turns_start() {
 }
 
 #[tokio::test]
+#[allow(deprecated, reason = "covers the released `RunFilter::label`")]
 async fn a_label_in_the_filter_of_a_query_is_applied() {
     let ((store, _), label) = (memory(), "cents=5".parse::<LabelFilter>().unwrap());
     let mut labelled = new_run("labelled");

@@ -21,12 +21,11 @@ const CONDITION: char = '\u{1e}';
 const TERM: char = '\u{1f}';
 
 impl RunFilter {
-    /// Adds a condition on a label.
+    /// Adds a condition on a label. The condition is appended to [`RunFilter::reference`], so set that field first.
+    #[deprecated(since = "0.1.1", note = "use `RunQuery::label`, and pass the query to `query_runs` or `count_runs`")]
     #[must_use]
-    pub fn label(mut self, label: LabelFilter) -> RunFilter {
-        let terms: Vec<String> = label.ranges.into_iter().flat_map(<[String; 2]>::from).collect();
-        self.reference.get_or_insert_default().extend([CONDITION.to_string(), terms.join(&TERM.to_string())]);
-        self
+    pub fn label(self, label: LabelFilter) -> RunFilter {
+        encode(self, vec![label])
     }
 
     /// Splits the filter into one without label conditions, and those conditions. A run must match all of them.
@@ -34,6 +33,20 @@ impl RunFilter {
         let RunQuery { filter, labels, .. } = self.clone().into();
         (filter, labels)
     }
+}
+
+/// Appends label conditions to a filter, for a store that only accepts a [`RunFilter`].
+pub(crate) fn encode(mut filter: RunFilter, labels: Vec<LabelFilter>) -> RunFilter {
+    for label in labels {
+        let terms: Vec<String> = label.ranges.into_iter().flat_map(<[String; 2]>::from).collect();
+        filter.reference.get_or_insert_default().extend([CONDITION.to_string(), terms.join(&TERM.to_string())]);
+    }
+    filter
+}
+
+/// Moves the conditions that `RunFilter::label` added to a query's filter into its labels. Backends see only those.
+pub(crate) fn decode(RunQuery { filter, labels, after }: RunQuery) -> RunQuery {
+    labels.into_iter().fold(RunQuery { after, ..filter.into() }, RunQuery::label)
 }
 
 impl From<RunFilter> for RunQuery {
@@ -59,7 +72,7 @@ pub(crate) async fn query_runs<S: Store + ?Sized>(
     query: RunQuery,
     limit: u32,
 ) -> Result<Vec<RunRow>, StoreError> {
-    let mut filter = query.labels.into_iter().fold(query.filter, RunFilter::label);
+    let mut filter = encode(query.filter, query.labels);
     let Some(last) = query.after else { return store.list(filter, Page::first(limit)).await };
     // Exclude newer runs in the filter, so that only runs created at the same time as `last` must be skipped.
     let before = last.0.plus(Duration::from_micros(1));

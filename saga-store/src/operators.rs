@@ -8,7 +8,7 @@ use super::limits::LONGEST_BATCH;
 use super::operator_state::{self, OperatorState, StateChange, StoredState};
 use super::rows::{Page, Proposal, ReviewRow, RunFilter};
 use super::writes::{InboxPost, NewRun, ReviewChange};
-use super::{DefinitionRow, Refused, Store, StoreError, StoreFuture, rules};
+use super::{DefinitionRow, Refused, RunQuery, Store, StoreError, StoreFuture, legacy, rules};
 use saga_model::decide::State;
 use saga_model::journal::Reason;
 use saga_model::run::{RunId, Timestamp};
@@ -33,6 +33,11 @@ pub trait OperatorStore: Store {
 
     /// Counts the matching runs by state, omitting states that have none.
     fn count(&self, filter: RunFilter) -> StoreFuture<'_, Vec<(State, u64)>>;
+
+    /// Like [`OperatorStore::count`], with conditions on labels. Ignores [`RunQuery::after`].
+    fn count_runs(&self, query: RunQuery) -> StoreFuture<'_, Vec<(State, u64)>> {
+        self.count(legacy::encode(query.filter, query.labels))
+    }
 
     /// Returns a page of matching reviews with their assignees and proposals, oldest first.
     fn questions(&self, filter: ReviewFilter, page: Page) -> StoreFuture<'_, Vec<ListedReview>>;

@@ -271,8 +271,7 @@ pub struct RunFilter {
     pub text: Option<String>,
     /// Only runs with an open review for this reason.
     pub reason: Option<Reason>,
-    /// Only runs with a review, open or settled, whose last error has this reference from the remote service. Set this
-    /// field before calling [`RunFilter::label`], which appends to it, or use [`RunQuery`](crate::RunQuery) instead.
+    /// Only runs with a review, open or settled, whose last error has this reference from the remote service.
     pub reference: Option<String>,
     /// Only runs created at or after this time.
     pub created_from: Option<Timestamp>,

@@ -6,7 +6,7 @@ use saga_model::run::{RunId, Timestamp};
 
 /// A search for runs. Results are in descending order of creation time and ID.
 ///
-/// Create one with `RunQuery::default()`, or from a [`RunFilter`].
+/// Create one with `RunQuery::default()` or from a [`RunFilter`], and add conditions with [`RunQuery::label`].
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct RunQuery {
@@ -16,6 +16,15 @@ pub struct RunQuery {
     pub labels: Vec<LabelFilter>,
     /// The creation time and ID of the last run of the previous page. That run need not exist any more.
     pub after: Option<(Timestamp, RunId)>,
+}
+
+impl RunQuery {
+    /// Adds a condition on a label, such as `order::customer().is("C-17")`.
+    #[must_use]
+    pub fn label(mut self, label: LabelFilter) -> RunQuery {
+        self.labels.push(label);
+        self
+    }
 }
 
 /// Iterates over all matching runs, newest first, in constant memory. Concurrent inserts and deletes never make it skip

@@ -31,7 +31,8 @@ use saga_model::payload::Payload;
 use saga_model::run::RunId;
 use saga_store::blobs::{Blob, BlobError, BlobReader, Blobs};
 use saga_store::{
-    InboxKind, InboxPost, Page, Refused, ReviewRow, RunFilter, RunRow, Store, StoreError, Write, Written, after,
+    InboxKind, InboxPost, Page, Refused, ReviewRow, RunFilter, RunQuery, RunRow, Store, StoreError, Write, Written,
+    after,
 };
 use std::fmt;
 use std::sync::Arc;
@@ -117,9 +118,15 @@ impl Client {
 
     /// Lists runs, newest first: `client.runs(RunFilter::default(), Page::first(50))`.
     ///
-    /// To search by label, pass `RunFilter::default().label(order::customer().is("C-17"))`.
+    /// To search by label, use [`Client::query_runs`].
     pub async fn runs(&self, filter: RunFilter, page: Page) -> Result<Vec<RunRow>, ClientError> {
         Ok(self.store.list(filter, page).await?)
+    }
+
+    /// Lists up to `limit` runs, newest first: `RunQuery::default().label(order::customer().is("C-17"))` finds them by
+    /// label. For the next page, set [`RunQuery::after`].
+    pub async fn query_runs(&self, query: RunQuery, limit: u32) -> Result<Vec<RunRow>, ClientError> {
+        Ok(self.store.query_runs(query, limit).await?)
     }
 
     /// Lists the open reviews, oldest first.

@@ -65,6 +65,7 @@ macro_rules! impl_store {
                 act(change: Change, record: AuditRecord) -> StoreFuture<'_, Result<Changed, Refused>>;
                 audit(filter: AuditFilter, after: u64, limit: u32) -> StoreFuture<'_, Vec<AuditEntry>>;
                 count(filter: RunFilter) -> StoreFuture<'_, Vec<(State, u64)>>;
+                count_runs(query: RunQuery) -> StoreFuture<'_, Vec<(State, u64)>>;
                 questions(filter: ReviewFilter, page: Page) -> StoreFuture<'_, Vec<ListedReview>>;
                 machines() -> StoreFuture<'_, Vec<DescriptionRow>>;
                 batches(page: Page) -> StoreFuture<'_, Vec<BatchRow>>;

@@ -9,7 +9,7 @@ use saga_store::audit::{AuditEntry, AuditFilter, AuditRecord};
 use saga_store::limits::LONGEST_BATCH;
 use saga_store::{
     BatchRow, Change, Changed, DescriptionRow, ListedReview, MessageAction, OperatorStateStore, OperatorStore, Page,
-    Refused, ReviewChange, ReviewFilter, RunFilter, StateChange, StoreError, StoreFuture, UndeliveredRow,
+    Refused, ReviewChange, ReviewFilter, RunFilter, RunQuery, StateChange, StoreError, StoreFuture, UndeliveredRow,
 };
 use std::time::Duration;
 use uuid::Uuid;
@@ -116,7 +116,11 @@ impl OperatorStore for ShardedStore {
     }
 
     fn count(&self, filter: RunFilter) -> StoreFuture<'_, Vec<(State, u64)>> {
-        Box::pin(async move { Ok(sum_by_state(&self.joined(move |store| store.count(filter)).await?)) })
+        self.count_runs(filter.into())
+    }
+
+    fn count_runs(&self, query: RunQuery) -> StoreFuture<'_, Vec<(State, u64)>> {
+        Box::pin(async move { Ok(sum_by_state(&self.joined(move |store| store.count_runs(query)).await?)) })
     }
 
     fn questions(&self, filter: ReviewFilter, page: Page) -> StoreFuture<'_, Vec<ListedReview>> {

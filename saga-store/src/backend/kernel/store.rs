@@ -12,7 +12,7 @@ use crate::{
     OperatorStore, Page, PausedRow, QuarantineRequest, Quarantined, Refused, RegisterStore, ReviewChange, ReviewFilter,
     ReviewRow, RunFilter, RunIdPattern, RunQuery, RunRow, RunUpdates, ScheduleRow, ScheduleStore, ScheduleWrite,
     StateChange, Store, StoreError, StoreFuture, StoredEntry, UndeliveredRow, WorkerId, WorkerRow, Write, Written,
-    limits, rules,
+    legacy, limits, rules,
 };
 use saga_model::decide::State;
 use saga_model::run::{RunId, Timestamp};
@@ -169,10 +169,7 @@ impl<B: Backend> Store for Kernel<B> {
     }
 
     fn query_runs(&self, query: RunQuery, limit: u32) -> StoreFuture<'_, Vec<RunRow>> {
-        // Backends see only typed labels, so move any out of the filter.
-        let mut decoded = RunQuery { after: query.after, ..query.filter.into() };
-        decoded.labels.extend(query.labels);
-        self.all(Query::Runs(Box::new(decoded), Page::first(capped(limit))))
+        self.all(Query::Runs(Box::new(legacy::decode(query)), Page::first(capped(limit))))
     }
 
     fn reviews(&self, only_open: bool, page: Page) -> StoreFuture<'_, Vec<ReviewRow>> {
@@ -309,7 +306,12 @@ impl<B: Backend> OperatorStore for Kernel<B> {
     }
 
     fn count(&self, filter: RunFilter) -> StoreFuture<'_, Vec<(State, u64)>> {
-        then(self.all::<(State, u64)>(Query::RunCounts(Box::new(filter.into()))), |mut counts| {
+        self.count_runs(filter.into())
+    }
+
+    fn count_runs(&self, query: RunQuery) -> StoreFuture<'_, Vec<(State, u64)>> {
+        let query = RunQuery { after: None, ..legacy::decode(query) };
+        then(self.all::<(State, u64)>(Query::RunCounts(Box::new(query))), |mut counts| {
             counts.sort_by_key(|(state, _)| State::ALL.iter().position(|known| known == state));
             Ok(counts)
         })
