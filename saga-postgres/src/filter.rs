@@ -5,18 +5,25 @@ use crate::statements::{Statement, Statements};
 use crate::timestamptz::Timestamptz;
 use saga_store::RunQuery;
 
-/// With the collation "C", `lower` folds only ASCII letters, as [`saga_store::RunFilter`] documents.
+/// Two conditions must convert the stored text before they compare it:
+///
+/// - `$7` could match half of an [escape] sequence, so each sequence becomes one character. NUL becomes `N`, which
+///   cannot occur after `lower`. With the collation "C", `lower` folds only ASCII, as the filter documents.
+/// - `$9` is escaped, but the reference is stored in JSON, so it is escaped there too. Escaped backslashes are replaced
+///   first, so that the text `\\u0000` is not taken for NUL.
 const CONDITION: &str = r#"
     ($1::text[] IS NULL OR r.state = ANY($1)) AND ($2::text IS NULL OR r.saga = $2)
     AND ($3::bigint IS NULL OR r.version = $3) AND ($4::text IS NULL OR r.tenant = $4)
     AND ($5::text IS NULL OR r.key = $5) AND ($6::text IS NULL OR r.step = $6)
-    AND ($7::text IS NULL OR strpos(lower(
-        (r.key || chr(10) || coalesce(r.error, '') || chr(10) || coalesce(r.why, '')) COLLATE "C"), $7) > 0)
+    AND ($7::text IS NULL OR strpos(replace(replace(
+        lower((r.key || chr(10) || coalesce(r.error, '') || chr(10) || coalesce(r.why, '')) COLLATE "C"),
+        chr(1) || '0', 'N'), chr(1) || '1', chr(1)), $7) > 0)
     AND ($8::text IS NULL OR EXISTS (
         SELECT 1 FROM {schema}.saga_reviews v WHERE v.run = r.run AND v.settled_at IS NULL AND v.reason = $8))
     AND ($9::text IS NULL OR EXISTS (
-        SELECT 1 FROM {schema}.saga_reviews v
-        WHERE v.run = r.run AND {schema}.saga_text(convert_to(v.last, 'UTF8'), 'reference') = $9))
+        SELECT 1 FROM {schema}.saga_reviews v WHERE v.run = r.run AND $9 = {schema}.saga_text(convert_to(
+            replace(replace(replace(v.last, $$\\$$, $$\u005c$$), $$\u0001$$, $$\u00011$$), $$\u0000$$, $$\u00010$$),
+            'UTF8'), 'reference')))
     AND ($10::timestamptz IS NULL OR r.created >= $10) AND ($11::timestamptz IS NULL OR r.created < $11)
     AND ($12::timestamptz IS NULL OR r.updated < $12)
     AND ($16::timestamptz IS NULL OR (r.created, r.run) < ($16, $17::uuid))"#;
@@ -60,7 +67,7 @@ impl Filtered {
             .bind(filter.tenant.as_deref().map(escape))
             .bind(filter.key.as_deref().map(escape))
             .bind(filter.step.as_deref().map(escape))
-            .bind(filter.text.as_deref().map(|text| escape(text).to_ascii_lowercase()))
+            .bind(filter.text.as_deref().map(|text| text.to_ascii_lowercase().replace('\0', "N")))
             .bind(filter.reason.map(|reason| reason.name()))
             .bind(filter.reference.as_deref().map(escape))
             .bind(filter.created_from.map(Timestamptz))

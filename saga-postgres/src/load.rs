@@ -129,7 +129,7 @@ pub(crate) fn select(statements: &Statements, load: &Load) -> Result<Select, Fau
         }
         Load::SchedulePlan(name) => {
             let select = statements.query("SELECT plan FROM {schema}.saga_schedules WHERE name = $1 FOR UPDATE");
-            strict(select.bind(name), |from| from.next::<String>())
+            strict(select.bind(escape(name)), |from| from.next::<String>())
         }
         Load::UndeliveredMessage(id) => {
             let select = sql!(

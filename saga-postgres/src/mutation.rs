@@ -156,9 +156,9 @@ fn statement(statements: &Statements, mutation: &Mutation) -> Result<Statement, 
                 Mutation::AddSchedule(_) => "INSERT INTO {schema}.saga_schedules VALUES ($1, $2, $3, $4, $5)",
                 _ => "UPDATE {schema}.saga_schedules SET saga = $2, due = $3, waits_for = $4, plan = $5 WHERE name = $1",
             });
-            write.bind(name).bind(saga).bind(due.map(Timestamptz)).bind(waits_for.map(|run| run.0)).bind(plan)
+            write.bind(escape(name)).bind(escape(saga)).bind(due.map(Timestamptz)).bind(waits_for.map(|run| run.0)).bind(plan)
         }
-        Mutation::DeleteSchedule(name) => sql("DELETE FROM {schema}.saga_schedules WHERE name = $1").bind(name),
+        Mutation::DeleteSchedule(name) => sql("DELETE FROM {schema}.saga_schedules WHERE name = $1").bind(escape(name)),
         Mutation::RequeueDeadLetter { message, keep_number: true } => sql("
             WITH dead AS (DELETE FROM {schema}.saga_dead_letters WHERE id = $1 RETURNING *)
             INSERT INTO {schema}.saga_outbox (id, key, number, topic, body, attempts, written, error, failed)

@@ -212,6 +212,7 @@ fn select(statements: &Statements, query: &Query, clock: Option<Timestamptz>) ->
             strict(statements.query(text).bind(escape(from)).bind(i64::from(*limit)), schedule)
         }
         Query::DueSchedules { sagas, at, limit } => {
+            let sagas = sagas.as_ref().map(|sagas| column(sagas, |saga| escape(saga)));
             strict(statements.query(DUE_SCHEDULES).bind(sagas).bind(Timestamptz(*at)).bind(i64::from(*limit)), schedule)
         }
         Query::Registers { from, limit } => {

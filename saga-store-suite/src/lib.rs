@@ -29,6 +29,7 @@ pub mod requests;
 mod retention;
 mod round_trips;
 mod schedules;
+mod search_terms;
 mod tenants;
 mod time;
 mod workers;
@@ -159,6 +160,7 @@ pub fn suite() -> Vec<Case> {
         only_if(|fresh| fresh.store.deduplication().is_some(), for_operators(retention::cases())),
         for_operators(operators::cases()),
         pagination::cases(),
+        for_operators(search_terms::cases()),
         only_if(has_state, for_operators(operator_state::cases())),
     ]
     .concat()

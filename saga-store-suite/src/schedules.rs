@@ -49,7 +49,7 @@ async fn due(bench: &Bench) -> Lines {
         schedules.write_schedule(ScheduleWrite { name, expected: None, row, starts: Vec::new(), record: None }).await?;
     }
     let lists = [
-        schedules.due_schedules(Some(vec!["s".to_owned()]), Timestamp(5), 9).await?,
+        schedules.due_schedules(Some(vec!["s".to_owned(), "t\0".to_owned()]), Timestamp(5), 9).await?,
         schedules.due_schedules(None, Timestamp(5), 9).await?,
         schedules.schedules_from("late", 2).await?,
     ];
