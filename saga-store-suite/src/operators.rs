@@ -61,6 +61,7 @@ super::cases! {
     "a batch counts its done, refused and remaining items", batch =>
         ["0 done, 0 refused, 3 left", "1 done, 1 refused, 1 left", "1 done, 1 refused, 0 left, stopped by anna",
          "newest first true", "rejected", "no such batch"];
+    "a batch cannot reuse the ID of another", duplicate_batch => ["done", "rejected", "first"];
     "a batch's action on a run is performed and audited only once", batch_item_once =>
         ["done", "done", "already completed", "rejected", "2 audit records, 1 done, 1 refused, 0 left"];
     #[clock] "a purge removes only runs that ended long enough ago, oldest first, with their data", purge =>
@@ -440,6 +441,16 @@ async fn batch(bench: &Bench) -> Lines {
     lines.push(format!("newest first {}", listed == [second, new]));
     lines.push(bench.act(Change::Stop(Uuid::nil()), audit_record("stop", None)).await?);
     lines.extend(store.batch(Uuid::nil()).await?.is_none().then(|| "no such batch".to_owned()));
+    Ok(lines)
+}
+
+async fn duplicate_batch(bench: &Bench) -> Lines {
+    let mut lines = Vec::new();
+    for what in ["first", "second"] {
+        let new = NewBatch { batch: Uuid::max(), what: what.to_owned(), items: Vec::new() };
+        lines.push(bench.act(Change::Freeze(new), audit_record("batch", None)).await?);
+    }
+    lines.extend(bench.operators()?.batches(Page::first(9)).await?.into_iter().map(|row| row.frozen.what));
     Ok(lines)
 }
 

@@ -254,7 +254,7 @@ pub enum Change {
         /// The version to resume.
         version: u32,
     },
-    /// Creates a batch: a fixed list of runs to process one by one.
+    /// Creates a batch: a fixed list of runs to process one by one. Refused if a batch with its ID exists.
     Freeze(NewBatch),
     /// Stops a batch, leaving its remaining items unprocessed.
     Stop(Uuid),

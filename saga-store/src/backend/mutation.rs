@@ -45,7 +45,7 @@ pub enum Mutation {
     AddPause(PausedRow),
     /// Deletes a pause, if it exists.
     DeletePause { saga: String, version: u32 },
-    /// Inserts a batch. Its counts are zero, and it is not stopped.
+    /// Inserts a batch that has no progress yet. Enforce that IDs are unique, so that concurrent inserts conflict.
     AddBatch(BatchRow),
     /// Records who stopped a batch and when, unless it is already stopped. Returns whether the batch exists.
     StopBatch { batch: Uuid, by: String, at: Timestamp },

@@ -11,11 +11,16 @@ use uuid::Uuid;
 
 impl ShardedStore {
     pub(super) async fn split_batch(&self, batch: &NewBatch) -> Result<Vec<(usize, Change)>, StoreError> {
+        // Send a duplicate to a shard that has the ID, which refuses it. An outage must not block new batches.
+        let id = batch.batch;
+        if let Ok(Some((shard, _))) = self.any(move |store| store.batch(id)).await {
+            return Ok(vec![(shard, Change::Freeze(batch.clone()))]);
+        }
         let mut items = vec![Vec::new(); self.indices().len()];
         for item in &batch.items {
             items[self.shard_of(item.0).await?].push(*item);
         }
-        let create = |items| Change::Freeze(NewBatch { batch: batch.batch, what: batch.what.clone(), items });
+        let create = |items| Change::Freeze(NewBatch { batch: id, what: batch.what.clone(), items });
         let parts = items.into_iter().enumerate().filter(|(_, items)| !items.is_empty());
         Ok(parts.map(|(shard, items)| (shard, create(items))).collect())
     }

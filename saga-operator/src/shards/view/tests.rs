@@ -4,11 +4,15 @@ use crate::shards::{ShardTable, Shards};
 use saga_model::run::{RunId, Timestamp};
 use saga_store::audit::{Actor, ActorKind, AuditFilter, AuditRecord};
 use saga_store::blobs::{BlobAccess, BlobStore, BlobWriter, Blobs, MemoryBlobs};
-use saga_store::{Change, ManualClock, MemoryStore, OperatorState, OperatorStore, StateChange};
+use saga_store::{
+    Change, ManualClock, MemoryStore, NewBatch, NewRun, OperatorState, OperatorStore, StateChange, Store, Write,
+};
+use saga_store_suite::requests::{audit_record, new_run};
 use serde::{Deserialize, Serialize};
 use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::Duration;
+use uuid::Uuid;
 
 /// Returns two empty shards. The tenant `acme` is on the second.
 async fn two_shards() -> Shards<MemoryStore> {
@@ -59,6 +63,23 @@ async fn the_state_of_a_purged_run_is_deleted_on_its_shard() {
         assert!(own_states.list::<Votes>().await.unwrap().is_empty());
         assert_eq!(shard.audit(AuditFilter::default(), 0, 9).await.unwrap().len(), 2);
     }
+}
+
+async fn create(store: &dyn Store, tenant: &str) -> RunId {
+    let new = NewRun { tenant: tenant.to_owned(), ..new_run("a") };
+    let run = new.run;
+    store.commit(vec![Write::Create(new)]).await.unwrap();
+    run
+}
+
+#[tokio::test]
+async fn a_batch_cannot_reuse_an_id_from_another_shard() {
+    let (view, batch) = (two_shards().await.view(), Uuid::now_v7());
+    for (tenant, is_accepted) in [("acme", true), ("", false)] {
+        let new = NewBatch { batch, what: String::new(), items: vec![(create(&view, tenant).await, None)] };
+        assert_eq!(view.act(Change::Freeze(new), audit_record("batch", None)).await.unwrap().is_ok(), is_accepted);
+    }
+    assert_eq!(view.batch(batch).await.unwrap().unwrap().left(), 1);
 }
 
 #[tokio::test]

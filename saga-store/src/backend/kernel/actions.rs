@@ -129,6 +129,10 @@ impl<T: Transaction> Context<'_, T> {
                 self.tx.apply(&Mutation::DeletePause { saga, version }).await?;
             }
             Change::Freeze(frozen) => {
+                let existing = Query::Batches { id: Some(frozen.batch), page: Page::first(1) };
+                if !self.tx.rows::<BatchRow>(existing).await?.is_empty() {
+                    return Ok(Err(Refused::Rejected(format!("batch {} already exists", frozen.batch))));
+                }
                 let batch = BatchRow { frozen, by, at, why, done: 0, refused: 0, stopped: None };
                 self.tx.apply(&Mutation::AddBatch(batch)).await?;
             }
