@@ -9,7 +9,8 @@ use saga_model::definition::{StoredDefinition, Values};
 use saga_model::run::{RunId, Timestamp};
 use saga_store::audit::{AuditFilter, Recorded};
 use saga_store::{
-    DefinitionRow, ListedReview, OperatorStore, Page, Refused, ReviewFilter, ReviewRow, RunQuery, Store, limits,
+    DefinitionRow, ListedReview, OperatorStore, Page, Refused, ReviewFilter, ReviewRow, RunQuery, Store, StoreError,
+    limits,
 };
 use std::collections::HashMap;
 use std::fmt;
@@ -54,18 +55,8 @@ pub(crate) fn if_readable<T>(loaded: Result<T, ClientError>) -> Result<Option<T>
 }
 
 /// Returns `Some` if the message is among this store's undelivered ones.
-pub(crate) async fn has_message(
-    store: &dyn OperatorStore,
-    message: Uuid,
-) -> Result<Option<()>, saga_store::StoreError> {
-    let mut page = Page::first(limits::LONGEST_BATCH);
-    loop {
-        let rows = store.undelivered_messages(page).await?;
-        if rows.is_empty() || rows.iter().any(|row| row.message == message) {
-            return Ok((!rows.is_empty()).then_some(()));
-        }
-        page.skip += u64::from(limits::LONGEST_BATCH);
-    }
+pub(crate) async fn has_message(store: &dyn OperatorStore, message: Uuid) -> Result<Option<()>, StoreError> {
+    Ok(store.undelivered_message(message).await?.map(drop))
 }
 
 impl OperatorClient {

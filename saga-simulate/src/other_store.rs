@@ -183,6 +183,7 @@ impl OperatorStore for Blocking {
         remove(runs: Vec<RunId>, record: AuditRecord) -> Result<Changed, Refused>;
         warnings() -> Vec<String>;
         undelivered_messages(page: Page) -> Vec<UndeliveredRow>;
+        undelivered_message(message: Uuid) -> Option<UndeliveredRow>;
         settle_message(message: Uuid, action: MessageAction, record: AuditRecord) -> Result<Changed, Refused>;
     }
 

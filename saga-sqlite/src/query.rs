@@ -121,6 +121,10 @@ pub(crate) fn query(connection: &Connection, query: &Query, now: Timestamp) -> R
             let sql = format!("{} ORDER BY at IS NULL, at, written, id", operator_reads::UNDELIVERED);
             page(connection, &sql, [], *paging, |columns| Ok(operator_reads::undelivered(columns)?.0))?.into()
         }
+        Query::UndeliveredMessage(id) => {
+            let sql = format!("{} WHERE id = ?1", operator_reads::UNDELIVERED);
+            page(connection, &sql, [id.to_string()], ALL, |columns| Ok(operator_reads::undelivered(columns)?.0))?.into()
+        }
         Query::Schedules { from, limit } => {
             let sql = "SELECT * FROM saga_schedules WHERE name >= ?1 ORDER BY name";
             page(connection, sql, [from], Page::first(*limit), schedule)?.into()

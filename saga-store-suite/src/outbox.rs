@@ -105,8 +105,11 @@ async fn deliver_next(store: &impl Outbox, expected: Option<&Message>) -> Result
     store.delivered(taken.iter().map(Message::delivery).collect()).await
 }
 
-/// Returns whether the store accepted the operator's action.
+/// Checks the lookup of the message, and returns whether the store accepted the operator's action.
 async fn settle(store: &impl OperatorStore, message: Uuid, action: MessageAction) -> Result<bool, StoreError> {
+    let row = listed(store).await?.into_iter().find(|row| row.message == message);
+    assert_eq!(store.undelivered_message(message).await?, row, "a lookup by ID must agree with the list");
+    assert_eq!(store.undelivered_message(Uuid::nil()).await?, None, "a lookup by ID must not find another message");
     Ok(store.settle_message(message, action, audit_record(&format!("{action:?}"), None)).await?.is_ok())
 }
 

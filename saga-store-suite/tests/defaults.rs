@@ -7,8 +7,8 @@ use saga_store::audit::{AuditEntry, AuditFilter, AuditRecord};
 use saga_store::{
     BatchRow, Change, Changed, Claim, Claimed, DefinitionRow, DescriptionRow, Health, InboxItem, LabelFilter, Lease,
     ListedReview, MemoryStore, NewEntry, Notice, OperatorStore, Page, QuarantineRequest, Quarantined, Refused,
-    ReviewFilter, ReviewRow, RunFilter, RunQuery, RunRow, Store, StoreFuture, StoredEntry, WorkerId, WorkerRow, Write,
-    Written,
+    ReviewFilter, ReviewRow, RunFilter, RunQuery, RunRow, Store, StoreFuture, StoredEntry, UndeliveredRow, WorkerId,
+    WorkerRow, Write, Written,
 };
 use saga_store_suite::requests::{entry, new_run};
 use std::time::Duration;
@@ -58,6 +58,22 @@ impl OperatorStore for Released {
         batches(page: Page) -> Vec<BatchRow>;
         batch(batch: Uuid) -> Option<BatchRow>;
     }
+
+    /// Lists messages with the IDs 0 to 2,499.
+    fn undelivered_messages(&self, page: Page) -> StoreFuture<'_, Vec<UndeliveredRow>> {
+        let row = |number: u64| UndeliveredRow {
+            message: Uuid::from_u64_pair(0, number),
+            key: String::new(),
+            topic: String::new(),
+            size: number,
+            written: Timestamp(0),
+            attempts: 1,
+            error: String::new(),
+            dead_since: None,
+            holds_key: true,
+        };
+        Box::pin(std::future::ready(Ok((page.skip..2_500).take(page.limit as usize).map(row).collect())))
+    }
 }
 
 #[tokio::test]
@@ -76,5 +92,14 @@ async fn a_query_lists_and_counts_the_runs_that_match_all_its_labels() {
         // A count ignores the position.
         query.after = Some((found[0].created, found[0].run));
         assert_eq!(store.count_runs(query).await.unwrap(), [(State::Running, 1)]);
+    }
+}
+
+#[tokio::test]
+async fn the_default_lookup_finds_a_message_on_any_page() {
+    let store = Released(MemoryStore::new());
+    for number in [0, 999, 1_000, 2_499, 2_500] {
+        let found = store.undelivered_message(Uuid::from_u64_pair(0, number)).await.unwrap();
+        assert_eq!(found.map(|row| row.size), (number < 2_500).then_some(number));
     }
 }

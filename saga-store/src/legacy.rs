@@ -1,9 +1,10 @@
 //! Support for released forms: label conditions inside a [`RunFilter`], and stores that implement [`Store`] directly.
 
+use crate::limits::LONGEST_BATCH;
 use crate::pagination::after;
 use crate::{
-    Append, Capability, DefinitionRow, LabelFilter, LeaseAction, NewRun, Page, Refused, RunFilter, RunQuery, RunRow,
-    Store, StoreError,
+    Append, Capability, DefinitionRow, LabelFilter, LeaseAction, NewRun, OperatorStore, Page, Refused, RunFilter,
+    RunQuery, RunRow, Store, StoreError, UndeliveredRow,
 };
 use saga_model::decide::{RunSummary, State};
 use saga_model::definition::Fingerprint;
@@ -79,6 +80,24 @@ pub(crate) async fn query_runs<S: Store + ?Sized>(
     filter.created_before = Some(before.min(filter.created_before.unwrap_or(Timestamp::LATEST)));
     let position = |row: &RunRow| Reverse((row.created, row.run));
     after(|page| store.list(filter.clone(), page), position, &Reverse(last), limit).await
+}
+
+/// Emulates a lookup by ID with [`OperatorStore::undelivered_messages`].
+pub(crate) async fn undelivered_message<S: OperatorStore + ?Sized>(
+    store: &S,
+    message: Uuid,
+) -> Result<Option<UndeliveredRow>, StoreError> {
+    let mut page = Page::first(LONGEST_BATCH);
+    loop {
+        let rows = store.undelivered_messages(page).await?;
+        if rows.is_empty() {
+            return Ok(None);
+        }
+        if let Some(row) = rows.into_iter().find(|row| row.message == message) {
+            return Ok(Some(row));
+        }
+        page.skip += u64::from(LONGEST_BATCH);
+    }
 }
 
 /// The result of the default [`Store::begin_again`].

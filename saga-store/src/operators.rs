@@ -63,6 +63,11 @@ pub trait OperatorStore: Store {
         Box::pin(std::future::ready(Ok(Vec::new())))
     }
 
+    /// Returns the undelivered message with this ID. The default pages through all of them.
+    fn undelivered_message(&self, message: Uuid) -> StoreFuture<'_, Option<UndeliveredRow>> {
+        Box::pin(legacy::undelivered_message(self, message))
+    }
+
     /// Retries or skips an undelivered message and appends the audit record, in one transaction. Refuses if the message
     /// does not exist or a relay is sending it.
     fn settle_message(

@@ -72,6 +72,7 @@ macro_rules! impl_store {
                 batch(batch: Uuid) -> StoreFuture<'_, Option<BatchRow>>;
                 warnings() -> StoreFuture<'_, Vec<String>>;
                 undelivered_messages(page: Page) -> StoreFuture<'_, Vec<UndeliveredRow>>;
+                undelivered_message(message: Uuid) -> StoreFuture<'_, Option<UndeliveredRow>>;
                 settle_message(message: Uuid, action: MessageAction, record: AuditRecord)
                     -> StoreFuture<'_, Result<Changed, Refused>>;
                 change_review(run: RunId, change: ReviewChange, record: AuditRecord)

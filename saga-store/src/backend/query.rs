@@ -88,6 +88,8 @@ pub enum Query {
     /// [`UndeliveredRow`](crate::UndeliveredRow): a page of the outbox's dead letters, followed by its messages with a
     /// failed attempt, oldest first. A backend without an outbox returns no rows.
     UndeliveredMessages(Page),
+    /// [`UndeliveredRow`](crate::UndeliveredRow): this message, if [`Query::UndeliveredMessages`] lists it.
+    UndeliveredMessage(Uuid),
 
     /// [`ScheduleRow`](crate::ScheduleRow): the schedules whose name is `from` or later, ordered by name.
     Schedules { from: String, limit: u32 },

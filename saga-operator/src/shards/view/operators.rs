@@ -2,7 +2,6 @@
 
 use super::runs::{is_paused, sum_by_state};
 use super::{ShardedStore, paginate};
-use crate::client::has_message;
 use saga_model::decide::State;
 use saga_model::run::{RunId, Timestamp};
 use saga_store::audit::{AuditEntry, AuditFilter, AuditRecord};
@@ -163,10 +162,16 @@ impl OperatorStore for ShardedStore {
         Box::pin(self.merged(page, |store, page| store.undelivered_messages(page), dead_first))
     }
 
+    fn undelivered_message(&self, message: Uuid) -> StoreFuture<'_, Option<UndeliveredRow>> {
+        Box::pin(
+            async move { Ok(self.any(move |store| store.undelivered_message(message)).await?.map(|(_, row)| row)) },
+        )
+    }
+
     fn settle_message(&self, message: Uuid, action: MessageAction, record: AuditRecord) -> ActionFuture<'_> {
         Box::pin(async move {
-            let found = self.any(move |store| Box::pin(has_message(store, message))).await?;
-            self.on(found.map_or(0, |(shard, ())| shard), |store| store.settle_message(message, action, record)).await
+            let found = self.any(move |store| store.undelivered_message(message)).await?;
+            self.on(found.map_or(0, |(shard, _)| shard), |store| store.settle_message(message, action, record)).await
         })
     }
 

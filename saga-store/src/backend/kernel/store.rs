@@ -341,6 +341,10 @@ impl<B: Backend> OperatorStore for Kernel<B> {
         self.all(Query::UndeliveredMessages(capped_page(page)))
     }
 
+    fn undelivered_message(&self, message: Uuid) -> StoreFuture<'_, Option<UndeliveredRow>> {
+        self.one(Query::UndeliveredMessage(message))
+    }
+
     fn settle_message(&self, message: Uuid, action: MessageAction, record: AuditRecord) -> Acted<'_> {
         self.perform(Action::Message(message, action), None, record)
     }
