@@ -38,6 +38,10 @@ pub(crate) fn register_name<T: OperatorState>(id: &str) -> String {
 }
 
 impl<T: OperatorState> StoredState<T> {
+    pub(crate) fn find(registers: Vec<(String, String)>, name: &str) -> Result<Option<StoredState<T>>, StoreError> {
+        registers.into_iter().find(|(found, _)| found == name).and_then(StoredState::decode).transpose()
+    }
+
     /// Returns `None` if the register holds anything other than a `T`.
     pub(crate) fn decode((name, text): (String, String)) -> Option<Result<StoredState<T>, StoreError>> {
         let id = name.strip_prefix(&register_name::<T>(""))?.to_owned();

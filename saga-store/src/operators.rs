@@ -126,6 +126,12 @@ pub trait OperatorStateStore: Send + Sync {
     /// Returns up to `limit` raw names and values, ordered by name and starting at `from`. Prefer `get` and `list`.
     fn states_from(&self, from: &str, limit: u32) -> StoreFuture<'_, Vec<(String, String)>>;
 
+    /// Like `states_from` with a limit of 1, for a state whose actions all concern `run`. Prefer `get_for_run`.
+    fn run_state_from(&self, run: RunId, from: &str) -> StoreFuture<'_, Vec<(String, String)>> {
+        let _ = run;
+        self.states_from(from, 1)
+    }
+
     /// Like [`OperatorStore::act`], and applies `state` in the same transaction. Either both take effect or neither
     /// does. Refuses with [`Refused::StateChanged`] if the stored state is not the expected one.
     fn act_with_state(
@@ -140,8 +146,13 @@ impl dyn OperatorStateStore + '_ {
     /// Returns the state of type `T` with this ID. Fails if it cannot be deserialized.
     pub async fn get<T: OperatorState>(&self, id: &str) -> Result<Option<StoredState<T>>, StoreError> {
         let name = operator_state::register_name::<T>(id);
-        let found = self.states_from(&name, 1).await?.pop().filter(|(found, _)| *found == name);
-        found.and_then(StoredState::decode).transpose()
+        StoredState::find(self.states_from(&name, 1).await?, &name)
+    }
+
+    /// Like `get`, for the state that is stored under a run's ID. A view of shards reads only that run's shard.
+    pub async fn get_for_run<T: OperatorState>(&self, run: RunId) -> Result<Option<StoredState<T>>, StoreError> {
+        let name = operator_state::register_name::<T>(&run.to_string());
+        StoredState::find(self.run_state_from(run, &name).await?, &name)
     }
 
     /// Returns all states of type `T`, ordered by ID. Fails if one cannot be deserialized.

@@ -197,6 +197,15 @@ impl OperatorStateStore for ShardedStore {
         })
     }
 
+    fn run_state_from(&self, run: RunId, from: &str) -> StoreFuture<'_, Vec<(String, String)>> {
+        let from = from.to_owned();
+        Box::pin(async move {
+            // The shard of a purged run is unknown.
+            let Some((shard, _)) = self.locate(run).await? else { return self.states_from(&from, 1).await };
+            self.read(shard, |store| Box::pin(async { state_of(store)?.states_from(&from, 1).await })).await
+        })
+    }
+
     fn act_with_state(&self, change: Change, state: StateChange, record: AuditRecord) -> ActionFuture<'_> {
         Box::pin(async move {
             let mut parts = self.split(&change, &record).await?;

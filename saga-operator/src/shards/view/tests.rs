@@ -11,6 +11,7 @@ use saga_store_suite::requests::{audit_record, new_run};
 use serde::{Deserialize, Serialize};
 use std::convert::Infallible;
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 use uuid::Uuid;
 
@@ -58,7 +59,7 @@ async fn the_state_of_a_purged_run_is_deleted_on_its_shard() {
         }
 
         let states = view.operator_state().unwrap();
-        let delete = StateChange::delete(&states.get::<Votes>(&run.to_string()).await.unwrap().unwrap());
+        let delete = StateChange::delete(&states.get_for_run::<Votes>(run).await.unwrap().unwrap());
         states.act_with_state(Change::Record, delete, record_about(run)).await.unwrap().unwrap();
         assert!(own_states.list::<Votes>().await.unwrap().is_empty());
         assert_eq!(shard.audit(AuditFilter::default(), 0, 9).await.unwrap().len(), 2);
@@ -80,6 +81,18 @@ async fn a_batch_cannot_reuse_an_id_from_another_shard() {
         assert_eq!(view.act(Change::Freeze(new), audit_record("batch", None)).await.unwrap().is_ok(), is_accepted);
     }
     assert_eq!(view.batch(batch).await.unwrap().unwrap().left(), 1);
+}
+
+#[tokio::test]
+async fn the_state_of_a_run_is_read_while_another_shard_is_down() {
+    let view = two_shards().await.view();
+    let (run, states) = (create(&view, "acme").await, view.operator_state().unwrap());
+    let vote = StateChange::create(&run.to_string(), &Votes(1)).unwrap();
+    states.act_with_state(Change::Record, vote, record_about(run)).await.unwrap().unwrap();
+
+    view.is_down[0].store(true, Ordering::Relaxed);
+    assert!(states.get::<Votes>(&run.to_string()).await.is_err());
+    assert_eq!(states.get_for_run::<Votes>(run).await.unwrap().unwrap().value.0, 1);
 }
 
 #[tokio::test]
