@@ -73,7 +73,7 @@ impl Pool {
             // The store's own pool checks a connection in `acquire`, but not in `try_acquire`.
             let polled = tokio::time::timeout(IDLE_CHECK_INTERVAL, &mut acquired).await;
             let (connection, is_checked) = match polled {
-                // The credentials, or the server behind the host name, may have changed since the last renewal.
+                // The credentials, or the address of the host, may have changed since the last renewal.
                 Ok(Err(error)) if primary.has_own_pool && !is_renewed => {
                     primary.renew_pool(Duration::ZERO).await;
                     if matches!(error, sqlx::Error::PoolTimedOut) {

@@ -84,7 +84,7 @@ const QUERIES: &[(&str, &str, &[&str])] = &[
     ),
     (include_str!("queries/late.sql"), "saga, key, state, late_by > '59 minutes'", &["approval order-2 running t"]),
     (
-        include_str!("queries/questions.sql"),
+        include_str!("queries/reviews.sql"),
         "owner, reason, saga, key, review, last_answer",
         &["editors undo_failed approval order-1 1 refund refused"],
     ),

@@ -218,10 +218,10 @@ impl<'a> Driver<'a> {
         }
     }
 
-    /// Returns when a worker must claim the run, or `None` if only an external input can advance it.
+    /// Returns the time at which a worker must claim the run, or `None` if no claim is due: for example, only external
+    /// input can advance the run, or a healthy worker holds it and renews its lease.
     async fn due(&self, row: &RunRow) -> Option<Timestamp> {
         let context = &self.context;
-        // A run that a healthy worker holds never needs a claim, because that worker renews its leases.
         let due = row.due.filter(|_| !context.has_healthy_worker(row) && context.record().can_be_claimed(row))?;
         if !context.pace().is_polling(row.run) {
             return Some(due);

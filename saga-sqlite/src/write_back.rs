@@ -35,7 +35,7 @@ pub(crate) fn write_back(connection: &Connection, changes: Changes) -> Result<()
 
 /// Passes the mutable columns to `then`, in the same order for inserts and updates.
 fn with_columns<T>(run: &LoadedRun, then: impl FnOnce(&[&dyn ToSql]) -> T) -> T {
-    let LoadedRun { row, cancel, aside, .. } = run;
+    let LoadedRun { row, cancel, aside: quarantine, .. } = run;
     then(params![
         row.run.to_string(),
         row.state.name(),
@@ -51,7 +51,7 @@ fn with_columns<T>(run: &LoadedRun, then: impl FnOnce(&[&dyn ToSql]) -> T) -> T 
         row.due.map(|due| due.0),
         row.claims,
         row.quarantined,
-        aside.map(|reason| reason.name()),
+        quarantine.map(|reason| reason.name()),
         row.updated.0,
     ])
 }

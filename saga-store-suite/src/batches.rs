@@ -16,11 +16,11 @@ super::cases! {
          "running length 2 fence 1 leased due later claims 0 inbox 2 signals 1 cancel"];
     "the same key twice in one commit creates one run", same_key => ["created", "existing a", "1 runs"];
     "results are returned in the order of the writes", in_order =>
-        ["100 results", "exactly the oversized writes are refused true"];
+        ["100 results", "all oversized writes, and no others, were refused: true"];
     "concurrent appends to different runs all succeed", concurrent =>
-        ["16 writers appended 20 entries", "every journal is 1 to 21 true"];
-    "of concurrent appends to one run, one succeeds at each length", contended =>
-        ["10 appended of 160", "the journal is 1 to 11 true"];
+        ["16 writers appended 20 entries", "every journal has entries 1 to 21: true"];
+    "when concurrent appends to a run expect the same journal length, exactly one succeeds", contended =>
+        ["10 appended of 160", "the journal has entries 1 to 11: true"];
 }
 
 async fn empty(bench: &Bench) -> Lines {
@@ -76,7 +76,7 @@ async fn in_order(bench: &Bench) -> Lines {
     };
     let results = bench.store.commit((0..100).map(write).collect()).await?;
     let odd = results.iter().enumerate().all(|(number, result)| result.is_err() == (number % 2 == 1));
-    Ok(vec![format!("{} results", results.len()), format!("exactly the oversized writes are refused {odd}")])
+    Ok(vec![format!("{} results", results.len()), format!("all oversized writes, and no others, were refused: {odd}")])
 }
 
 async fn journal_is_complete(bench: &Bench, run: RunId, length: u64) -> Result<bool> {
@@ -95,7 +95,7 @@ async fn concurrent(bench: &Bench) -> Lines {
     let results = bench.concurrently(16, writer).await?;
     let writers = results.iter().filter(|(all_appended, _)| *all_appended).count();
     let complete = results.iter().all(|(_, complete)| *complete);
-    Ok(vec![format!("{writers} writers appended 20 entries"), format!("every journal is 1 to 21 {complete}")])
+    Ok(vec![format!("{writers} writers appended 20 entries"), format!("every journal has entries 1 to 21: {complete}")])
 }
 
 async fn contended(bench: &Bench) -> Lines {
@@ -106,5 +106,5 @@ async fn contended(bench: &Bench) -> Lines {
         appended += results.iter().filter(|result| *result == "appended").count();
     }
     let complete = journal_is_complete(bench, run, 11).await?;
-    Ok(vec![format!("{appended} appended of 160"), format!("the journal is 1 to 11 {complete}")])
+    Ok(vec![format!("{appended} appended of 160"), format!("the journal has entries 1 to 11: {complete}")])
 }

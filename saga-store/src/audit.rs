@@ -120,11 +120,11 @@ impl AuditEntry {
     pub fn after(
         last: Option<(u64, &str)>,
         at: Timestamp,
-        deed: AuditRecord,
+        record: AuditRecord,
         refused: Option<String>,
     ) -> Result<AuditEntry, serde_json::Error> {
         let (number, before) = last.unwrap_or((0, ""));
-        let recorded = Recorded { number: number + 1, at, deed, refused };
+        let recorded = Recorded { number: number + 1, at, deed: record, refused };
         let text = serde_json::to_string(&recorded)?;
         let hash = chained(before, &text);
         Ok(AuditEntry { recorded, text, hash })
@@ -160,8 +160,8 @@ impl AuditEntry {
 
     /// Returns whether the indexed columns (number, actor ID, action, run and batch) match the text.
     pub fn is_found_by(&self, columns: (u64, &str, &str, Option<RunId>, Option<Uuid>)) -> bool {
-        let Recorded { number, deed, .. } = &self.recorded;
-        columns == (*number, deed.actor.id.as_str(), deed.action.as_str(), deed.run, deed.batch)
+        let Recorded { number, deed: record, .. } = &self.recorded;
+        columns == (*number, record.actor.id.as_str(), record.action.as_str(), record.run, record.batch)
     }
 
     /// Returns whether this entry is unmodified and follows the entry with the hash `before`. The first entry follows

@@ -51,7 +51,7 @@ pub fn check(write: &Write) -> Result<(), Refused> {
         Write::Create(run) => new(run),
         Write::Append(append) => {
             entries(&append.entries)?;
-            relatives(&append.relatives)
+            related_writes(&append.relatives)
         }
         Write::Post(item) => post(item),
     }
@@ -76,7 +76,7 @@ pub fn post(post: &InboxPost) -> Result<(), Refused> {
         InboxKind::Aside(QuarantineDecision::Escalate { owner }) => name("an owner", owner)?,
         InboxKind::Aside(QuarantineDecision::Abandon { entries: ending, relatives: related, .. }) => {
             entries(ending)?;
-            relatives(related)?;
+            related_writes(related)?;
         }
         _ => {}
     }
@@ -94,8 +94,8 @@ pub fn deed(record: &AuditRecord) -> Result<(), Refused> {
     size("the detail of an audit record", record.detail.len(), LONGEST_NOTE)
 }
 
-fn relatives(relatives: &[RelatedWrite]) -> Result<(), Refused> {
-    relatives.iter().try_for_each(|related| match related {
+fn related_writes(writes: &[RelatedWrite]) -> Result<(), Refused> {
+    writes.iter().try_for_each(|related| match related {
         RelatedWrite::Begin(run) => new(run),
         RelatedWrite::Tell(item) => post(item),
     })

@@ -83,7 +83,7 @@ async fn abandon(client: &Client, row: &RunRow, by: &str, note: &str) -> Result<
         |entry: &mut Entry| codec::encode(entry, run.as_ref(), client.encoding()).map_err(ClientError::Journal);
     let entries: Vec<NewEntry> = vec![encoded(&mut settled)?, encoded(&mut ended)?];
     // Without a readable journal, the run's parent and children are unknown.
-    let relatives = match run {
+    let messages = match run {
         Some(mut run) => {
             // A pause that is still in this run's inbox has already reached its descendants. Record it in this copy of
             // the run, so that the run's final messages end that pause too.
@@ -95,7 +95,8 @@ async fn abandon(client: &Client, row: &RunRow, by: &str, note: &str) -> Result<
         }
         None => Vec::new(),
     };
-    Ok(QuarantineDecision::Abandon { length: row.length, inbox_last: row.inbox_last, entries, head, relatives })
+    let RunRow { length, inbox_last, .. } = *row;
+    Ok(QuarantineDecision::Abandon { length, inbox_last, entries, head, relatives: messages })
 }
 
 /// Returns the calls whose effects may remain, using only the kind and call number that are stored with each entry.

@@ -53,7 +53,7 @@ impl MemoryStore {
     }
 }
 
-/// The backend of [`MemoryStore`], and the smallest example of a [`Backend`]. One mutex stands in for all locks.
+/// The backend of [`MemoryStore`], and the smallest example of a [`Backend`]. One mutex replaces all locks.
 #[derive(Debug, Clone)]
 pub struct MemoryBackend {
     tables: Arc<Mutex<Tables>>,

@@ -1,7 +1,7 @@
 //! Reads of the memory backend.
 
 use super::{Tables, description_key};
-use crate::audit::{AuditEntry, AuditFilter};
+use crate::audit::{AuditEntry, AuditFilter, Recorded};
 use crate::backend::{Load, OpenReview, Query, Rows};
 use crate::working::table::{Item, RunRecord};
 use crate::working::{LoadedItem, LoadedRun};
@@ -304,13 +304,14 @@ impl Tables {
     }
 
     fn audit(&self, filter: &AuditFilter, after: u64, limit: usize) -> Rows {
-        let entries = self.audit.iter().filter(|AuditEntry { recorded, .. }| {
-            (if filter.newest_first { recorded.number < after } else { recorded.number > after })
-                && (filter.run.is_none() || filter.run == recorded.deed.run)
-                && (filter.batch.is_none() || filter.batch == recorded.deed.batch)
-                && allows(&filter.actor, &recorded.deed.actor.id)
-                && allows(&filter.action, &recorded.deed.action)
-        });
+        let entries =
+            self.audit.iter().filter(|AuditEntry { recorded: Recorded { number, deed: record, .. }, .. }| {
+                (if filter.newest_first { *number < after } else { *number > after })
+                    && (filter.run.is_none() || filter.run == record.run)
+                    && (filter.batch.is_none() || filter.batch == record.batch)
+                    && allows(&filter.actor, &record.actor.id)
+                    && allows(&filter.action, &record.action)
+            });
         if filter.newest_first {
             entries.rev().take(limit).cloned().collect()
         } else {

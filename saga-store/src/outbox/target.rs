@@ -7,8 +7,7 @@ use std::sync::{Arc, Mutex, PoisonError, Weak};
 
 /// A permanent delivery error, such as an invalid topic or an oversized body. Retrying does not help.
 ///
-/// If [`Publish::publish`] fails with this error, or with one that has it as a source, the message becomes a dead
-/// letter.
+/// The message becomes a dead letter if [`Publish::publish`] fails with this error, or with one that it caused.
 ///
 /// ```
 /// # use saga_store::outbox::{PublishError, Undeliverable};

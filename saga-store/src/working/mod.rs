@@ -68,7 +68,7 @@ impl Touched {
         if !append.reviews.is_empty() {
             self.reviews.insert(append.run);
         }
-        self.relatives(&append.relatives);
+        self.related_writes(&append.relatives);
     }
 
     fn post(&mut self, post: &InboxPost) {
@@ -81,16 +81,16 @@ impl Touched {
             InboxKind::Decision { .. } => drop(self.reviews.insert(post.run)),
             InboxKind::Aside(decision) => {
                 self.reviews.insert(post.run);
-                if let QuarantineDecision::Abandon { relatives, .. } = decision {
-                    self.relatives(relatives);
+                if let QuarantineDecision::Abandon { relatives: related, .. } = decision {
+                    self.related_writes(related);
                 }
             }
             InboxKind::Signal { .. } | InboxKind::Child | InboxKind::Parent => {}
         }
     }
 
-    fn relatives(&mut self, relatives: &[RelatedWrite]) {
-        for related in relatives {
+    fn related_writes(&mut self, writes: &[RelatedWrite]) {
+        for related in writes {
             match related {
                 RelatedWrite::Begin(child) => self.new_run(child),
                 RelatedWrite::Tell(post) => self.post(post),

@@ -131,20 +131,20 @@ impl RunTable {
     }
 
     /// Applies an append's writes to other runs. A message to a run that has ended or is missing is dropped.
-    fn write_related(&mut self, relatives: Vec<RelatedWrite>, now: Timestamp) -> Result<Vec<(RunId, u64)>, Refused> {
-        let mut told = Vec::new();
-        for related in relatives {
+    fn write_related(&mut self, writes: Vec<RelatedWrite>, now: Timestamp) -> Result<Vec<(RunId, u64)>, Refused> {
+        let mut posted = Vec::new();
+        for related in writes {
             match related {
                 RelatedWrite::Begin(child) => drop(self.create(*child, now)?),
                 RelatedWrite::Tell(post) => {
                     let run = post.run;
                     if let Ok(Written::Posted { number, .. }) = self.post(*post, now) {
-                        told.push((run, number));
+                        posted.push((run, number));
                     }
                 }
             }
         }
-        Ok(told)
+        Ok(posted)
     }
 
     /// Changes a non-blocking review: see [`OperatorStore::change_review`](crate::OperatorStore::change_review).
@@ -305,7 +305,7 @@ impl RunTable {
                 }
                 self.settle(run, rules::QUARANTINE_REVIEW, action, by, at);
             }
-            QuarantineDecision::Abandon { entries, head, relatives, .. } => {
+            QuarantineDecision::Abandon { entries, head, relatives: related, .. } => {
                 (record.row.quarantined, record.quarantine, record.row.updated) = (None, None, at);
                 record.row.length = record.row.length.max(record.journal_end);
                 record.push(entries, at);
@@ -316,7 +316,7 @@ impl RunTable {
                     self.settle(run, review, action, by, at);
                 }
                 // Abandoning a run starts no child, so nothing here can be refused.
-                let _ = self.write_related(relatives, now);
+                let _ = self.write_related(related, now);
             }
         }
     }
