@@ -229,6 +229,15 @@ macro_rules! forward {
     )*};
 }
 
+/// Forwards methods that never block, even if the worker is dead or frozen.
+macro_rules! forward_ungated {
+    ($($name:ident($($argument:ident: $type:ty),*) -> $result:ty;)*) => {$(
+        fn $name(&self, $($argument: $type),*) -> $result {
+            self.context.store.$name($($argument),*)
+        }
+    )*};
+}
+
 impl Store for SimulatedStore {
     fn commit(&self, writes: Vec<Write>) -> StoreFuture<'_, Vec<Result<Written, Refused>>> {
         Box::pin(self.commit_each(writes))
@@ -264,6 +273,19 @@ impl Store for SimulatedStore {
         describe(descriptions: Vec<(DefinitionRow, String)>) -> ();
         trouble() -> Option<String>;
         supports(capability: Capability) -> bool;
+    }
+
+    forward_ungated! {
+        find(tenant: &str, key: &str) -> StoreFuture<'_, Option<RunRow>>;
+        notified(notice: &Notice) -> StoreFuture<'_, ()>;
+        remind(notice: &Notice, at: Timestamp) -> StoreFuture<'_, ()>;
+        report(worker: &WorkerId, claims: ClaimFigures) -> StoreFuture<'_, ()>;
+        described(definition: &DefinitionRow) -> StoreFuture<'_, Option<String>>;
+        changed() -> Pin<Box<dyn Future<Output = ()> + Send + '_>>;
+        news() -> Option<RunUpdates>;
+        has_one_writer() -> bool;
+        deduplication() -> Option<&dyn DeduplicationStore>;
+        leave(worker: &WorkerId) -> StoreFuture<'_, ()>;
     }
 
     fn claim(&self, mut claim: Claim) -> StoreFuture<'_, Vec<Claimed>> {
@@ -324,17 +346,9 @@ impl Store for SimulatedStore {
         })
     }
 
-    fn find(&self, tenant: &str, key: &str) -> StoreFuture<'_, Option<RunRow>> {
-        self.context.store.find(tenant, key)
-    }
-
     #[cfg(feature = "schedules")]
     fn schedules(&self) -> Option<&dyn saga_store::ScheduleStore> {
         Some(self)
-    }
-
-    fn notified(&self, notice: &Notice) -> StoreFuture<'_, ()> {
-        self.context.store.notified(notice)
     }
 
     fn enroll(&self, worker: &WorkerId, definitions: Vec<DefinitionRow>, lease: Duration) -> StoreFuture<'_, Vec<u64>> {
@@ -342,38 +356,6 @@ impl Store for SimulatedStore {
             self.context.record().old_definitions.clone_from(&definitions);
         }
         self.context.store.enroll(worker, definitions, lease)
-    }
-
-    fn remind(&self, notice: &Notice, at: Timestamp) -> StoreFuture<'_, ()> {
-        self.context.store.remind(notice, at)
-    }
-
-    fn report(&self, worker: &WorkerId, claims: ClaimFigures) -> StoreFuture<'_, ()> {
-        self.context.store.report(worker, claims)
-    }
-
-    fn described(&self, definition: &DefinitionRow) -> StoreFuture<'_, Option<String>> {
-        self.context.store.described(definition)
-    }
-
-    fn changed(&self) -> Pin<Box<dyn Future<Output = ()> + Send + '_>> {
-        self.context.store.changed()
-    }
-
-    fn news(&self) -> Option<RunUpdates> {
-        self.context.store.news()
-    }
-
-    fn has_one_writer(&self) -> bool {
-        self.context.store.has_one_writer()
-    }
-
-    fn deduplication(&self) -> Option<&dyn DeduplicationStore> {
-        self.context.store.deduplication()
-    }
-
-    fn leave(&self, worker: &WorkerId) -> StoreFuture<'_, ()> {
-        self.context.store.leave(worker)
     }
 }
 

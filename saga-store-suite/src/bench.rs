@@ -137,6 +137,12 @@ impl Bench {
         Ok(if claimed.is_empty() { "nothing claimed".to_owned() } else { format!("claimed {runs}") })
     }
 
+    /// Like [`Bench::claim_all`], after `ticks` have passed.
+    pub(crate) async fn wait_and_claim(&self, ticks: u32, worker: &str) -> Result<String> {
+        self.advance(ticks).await;
+        self.claim_all(worker).await
+    }
+
     /// Quarantines a run, and makes it due again after `ticks`.
     pub(crate) async fn quarantine(
         &self,

@@ -49,12 +49,9 @@ async fn returned_row(bench: &Bench) -> Lines {
 async fn expired_lease(bench: &Bench) -> Lines {
     bench.create(new_run("order-1")).await?;
     let first = bench.claim_all("w1").await?;
-    bench.advance(3).await;
-    let early = bench.claim_all("w2").await?;
-    bench.advance(2).await;
-    let second = bench.claim_all("w2").await?;
-    bench.advance(5).await;
-    Ok(vec![first, early, second, bench.claim_all("w1").await?])
+    let early = bench.wait_and_claim(3, "w2").await?;
+    let second = bench.wait_and_claim(2, "w2").await?;
+    Ok(vec![first, early, second, bench.wait_and_claim(5, "w1").await?])
 }
 
 async fn claim_count(bench: &Bench, run: RunId) -> Result<String> {
@@ -63,8 +60,7 @@ async fn claim_count(bench: &Bench, run: RunId) -> Result<String> {
 
 async fn count_until_release(bench: &Bench) -> Lines {
     let run = bench.leased("order-1", "w1").await?;
-    bench.advance(5).await;
-    bench.claim_all("w2").await?;
+    bench.wait_and_claim(5, "w2").await?;
     let before = claim_count(bench, run).await?;
     let released = bench.append(Append { fence: 2, entries: Vec::new(), ..release(run, Due::Never) }).await?;
     Ok(vec![before, released, claim_count(bench, run).await?])
@@ -73,8 +69,7 @@ async fn count_until_release(bench: &Bench) -> Lines {
 async fn count_until_append(bench: &Bench) -> Lines {
     let run = bench.leased("order-1", "w1").await?;
     for other in ["w2", "w3"] {
-        bench.advance(5).await;
-        bench.claim_all(other).await?;
+        bench.wait_and_claim(5, other).await?;
     }
     let before = claim_count(bench, run).await?;
     let appended = bench.append(Append { fence: 3, ..append(run, 1) }).await?;

@@ -113,8 +113,7 @@ async fn created_for_later(bench: &Bench) -> Lines {
     let then = LeaseAction::Release(Due::After(bench.ticks(3)));
     let written = bench.create(NewRun { then, ..new_run("order-1") }).await?;
     let early = bench.claim_all("w1").await?;
-    bench.advance(3).await;
-    Ok(vec![written, early, bench.claim_all("w1").await?])
+    Ok(vec![written, early, bench.wait_and_claim(3, "w1").await?])
 }
 
 async fn created_waiting(bench: &Bench) -> Lines {

@@ -51,8 +51,7 @@ async fn at_timestamp(bench: &Bench) -> Lines {
     let at = bench.store.now().await?.plus(bench.ticks(2));
     bench.append(release(run, Due::At(at))).await?;
     let early = bench.claim_all("w1").await?;
-    bench.advance(2).await;
-    Ok(vec![early, bench.claim_all("w1").await?])
+    Ok(vec![early, bench.wait_and_claim(2, "w1").await?])
 }
 
 async fn post_to_suspended(bench: &Bench) -> Lines {

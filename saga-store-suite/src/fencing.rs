@@ -59,8 +59,7 @@ async fn gap(bench: &Bench) -> Lines {
 
 async fn taken_over(bench: &Bench) -> Lines {
     let run = bench.leased("order-1", "w1").await?;
-    bench.advance(5).await;
-    let mut lines = vec![bench.claim_all("w2").await?];
+    let mut lines = vec![bench.wait_and_claim(5, "w2").await?];
     let stale_release = Append { entries: Vec::new(), ..release(run, Due::Now) };
     lines.extend(append_each(bench, vec![append(run, 1), stale_release, Append { fence: 2, ..append(run, 1) }]).await?);
     lines.push(bench.summary(run).await?);

@@ -33,8 +33,7 @@ async fn extends(bench: &Bench) -> Lines {
     bench.advance(3).await;
     let held = renew(bench, "w1").await?;
     let early = bench.claim_all("w3").await?;
-    bench.advance(3).await;
-    Ok(vec![held, early, bench.claim_all("w3").await?])
+    Ok(vec![held, early, bench.wait_and_claim(3, "w3").await?])
 }
 
 async fn returned_leases(bench: &Bench) -> Lines {
@@ -48,8 +47,7 @@ async fn returned_leases(bench: &Bench) -> Lines {
 
 async fn taken_over(bench: &Bench) -> Lines {
     let run = bench.leased("a", "w1").await?;
-    bench.advance(5).await;
-    let taken = bench.claim_all("w2").await?;
+    let taken = bench.wait_and_claim(5, "w2").await?;
     bench.leased("b", "w1").await?;
     Ok(vec![taken, renew(bench, "w1").await?, renew(bench, "w2").await?, bench.summary(run).await?])
 }

@@ -59,6 +59,11 @@ async fn next(bench: &Bench) -> Result<String> {
     Ok(describe(&take(bench, 9).await?))
 }
 
+async fn wait_and_take(bench: &Bench, ticks: u32) -> Result<String> {
+    bench.advance(ticks).await;
+    next(bench).await
+}
+
 async fn acknowledge(bench: &Bench, notices: &[Notice]) -> Result<()> {
     for notice in notices {
         bench.store.notified(notice).await?;
@@ -71,8 +76,7 @@ async fn acknowledged(bench: &Bench) -> Lines {
     let first = take(bench, 9).await?;
     acknowledge(bench, &first).await?;
     let mut lines = vec![describe(&first), next(bench).await?];
-    bench.advance(9).await;
-    lines.push(next(bench).await?);
+    lines.push(wait_and_take(bench, 9).await?);
     Ok(lines)
 }
 
@@ -80,8 +84,7 @@ async fn backoff(bench: &Bench) -> Lines {
     with_review(bench, "a").await?;
     let mut lines = Vec::new();
     for ticks in [0, 1, 2, 3, 2, 6] {
-        bench.advance(ticks).await;
-        lines.push(next(bench).await?);
+        lines.push(wait_and_take(bench, ticks).await?);
     }
     Ok(lines)
 }
@@ -95,8 +98,7 @@ async fn settled(bench: &Bench) -> Lines {
     let run = with_review(bench, "b").await?;
     take(bench, 9).await?;
     change(bench, run, 2, settle()).await?;
-    bench.advance(9).await;
-    lines.push(next(bench).await?);
+    lines.push(wait_and_take(bench, 9).await?);
     Ok(lines)
 }
 
@@ -107,8 +109,7 @@ async fn escalated(bench: &Bench) -> Lines {
     let second = next(bench).await?;
     acknowledge(bench, &first).await?;
     let mut lines = vec![describe(&first), second, next(bench).await?];
-    bench.advance(3).await;
-    lines.push(next(bench).await?);
+    lines.push(wait_and_take(bench, 3).await?);
     Ok(lines)
 }
 
@@ -126,8 +127,7 @@ async fn quarantined(bench: &Bench) -> Lines {
     bench.decide_quarantine(run, QuarantineDecision::Escalate { owner: "boss".to_owned() }, "seen").await?;
     lines.push(next(bench).await?);
     bench.decide_quarantine(run, QuarantineDecision::Retry, "seen").await?;
-    bench.advance(3).await;
-    lines.push(next(bench).await?);
+    lines.push(wait_and_take(bench, 3).await?);
     quarantine(bench, run).await?;
     lines.push(next(bench).await?);
     Ok(lines)
@@ -142,8 +142,7 @@ async fn reopened(bench: &Bench) -> Lines {
     quarantine(bench, run).await?;
     let second = next(bench).await?;
     acknowledge(bench, &first).await?;
-    bench.advance(3).await;
-    Ok(vec![describe(&first), second, next(bench).await?])
+    Ok(vec![describe(&first), second, wait_and_take(bench, 3).await?])
 }
 
 async fn order(bench: &Bench) -> Lines {

@@ -58,10 +58,9 @@ super::cases! {
         ["done", "done", "approval v1 by anna", "done", "done", "nothing paused"];
     "the latest description of each definition is listed with its number of open runs", descriptions =>
         ["approval v1: two, 1 open", "approval v2: other, 0 open", "single lookup agrees true"];
-    "a batch counts its done, refused and remaining items", batch =>
+    "a batch counts its done, refused and remaining items, and its ID cannot be reused", batch =>
         ["0 done, 0 refused, 3 left", "1 done, 1 refused, 1 left", "1 done, 1 refused, 0 left, stopped by anna",
-         "newest first true", "rejected", "no such batch"];
-    "a batch cannot reuse the ID of another", duplicate_batch => ["done", "rejected", "first"];
+         "rejected", "newest first true", "rejected", "no such batch"];
     "a batch's action on a run is performed and audited only once", batch_item_once =>
         ["done", "done", "already completed", "rejected", "2 audit records, 1 done, 1 refused, 0 left"];
     #[clock] "a purge removes only runs that ended long enough ago, oldest first, with their data", purge =>
@@ -437,20 +436,11 @@ async fn batch(bench: &Bench) -> Lines {
     lines.extend(row().await?.iter().map(progress));
     let second = NewBatch { batch: Uuid::now_v7(), items: Vec::new(), ..new.clone() };
     bench.act(Change::Freeze(second.clone()), audit_record("batch", None)).await?;
+    lines.push(bench.act(Change::Freeze(NewBatch { batch, ..second.clone() }), audit_record("batch", None)).await?);
     let listed: Vec<NewBatch> = store.batches(Page::first(9)).await?.into_iter().map(|row| row.frozen).collect();
     lines.push(format!("newest first {}", listed == [second, new]));
     lines.push(bench.act(Change::Stop(Uuid::nil()), audit_record("stop", None)).await?);
     lines.extend(store.batch(Uuid::nil()).await?.is_none().then(|| "no such batch".to_owned()));
-    Ok(lines)
-}
-
-async fn duplicate_batch(bench: &Bench) -> Lines {
-    let mut lines = Vec::new();
-    for what in ["first", "second"] {
-        let new = NewBatch { batch: Uuid::max(), what: what.to_owned(), items: Vec::new() };
-        lines.push(bench.act(Change::Freeze(new), audit_record("batch", None)).await?);
-    }
-    lines.extend(bench.operators()?.batches(Page::first(9)).await?.into_iter().map(|row| row.frozen.what));
     Ok(lines)
 }
 

@@ -18,9 +18,6 @@ async fn next(outbox: &impl Outbox, after: &str, hold: Duration) -> Result<Optio
 
 /// Checks an empty outbox, and leaves it empty. `write` must commit a message with the given key.
 ///
-/// # Errors
-/// Returns the outbox's errors.
-///
 /// # Panics
 /// Panics if the outbox violates its contract.
 pub async fn check(outbox: &impl Outbox, write: impl AsyncFn(&str)) -> Result<(), StoreError> {
@@ -67,9 +64,6 @@ async fn stale_delivery(outbox: &impl Outbox, write: &impl AsyncFn(&str)) -> Res
 
 /// Checks the dead letters of an operator store's empty outbox, and leaves it empty. `write` must commit a message with
 /// the given key.
-///
-/// # Errors
-/// Returns the outbox's errors.
 ///
 /// # Panics
 /// Panics if the outbox violates its contract.

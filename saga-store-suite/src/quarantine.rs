@@ -85,8 +85,7 @@ async fn broken_run(bench: &Bench) -> Result<RunId> {
 async fn retried_later(bench: &Bench) -> Lines {
     let run = bench.leased("a", "w1").await?;
     let mut lines = vec![report_broken(bench, run).await?, bench.summary(run).await?, bench.claim_all("w2").await?];
-    bench.advance(10).await;
-    lines.push(bench.claim_all("w2").await?);
+    lines.push(bench.wait_and_claim(10, "w2").await?);
     Ok(lines)
 }
 
@@ -115,8 +114,7 @@ async fn repeated(bench: &Bench) -> Lines {
 
 async fn stale(bench: &Bench) -> Lines {
     let run = bench.leased("a", "w1").await?;
-    bench.advance(5).await;
-    bench.claim_all("w2").await?;
+    bench.wait_and_claim(5, "w2").await?;
     let refused = report_broken(bench, run).await?;
     let count = bench.store.reviews(false, Page::first(9)).await?.len();
     Ok(vec![refused, bench.summary(run).await?, format!("{count} reviews")])
@@ -132,8 +130,7 @@ async fn without_fence(bench: &Bench) -> Lines {
 /// Quarantines a run, claims it again, and appends an entry.
 async fn repair(bench: &Bench) -> Result<(RunId, Vec<String>)> {
     let run = broken_run(bench).await?;
-    bench.advance(10).await;
-    let claimed = bench.claim_all("w2").await?;
+    let claimed = bench.wait_and_claim(10, "w2").await?;
     let appended = bench.append(Append { fence: 2, ..append(run, 1) }).await?;
     Ok((run, vec![claimed, appended]))
 }
@@ -147,8 +144,7 @@ async fn repaired(bench: &Bench) -> Lines {
 async fn no_progress(bench: &Bench) -> Lines {
     let run = broken_run(bench).await?;
     let first = opened_at(bench, true).await?;
-    bench.advance(10).await;
-    let mut lines = vec![bench.claim_all("w2").await?];
+    let mut lines = vec![bench.wait_and_claim(10, "w2").await?];
     let again = ["attempt_lost", "attempt_started"].map(|kind| NewEntry { kind, ..entry("{}") });
     let again = Append { fence: 2, entries: again.to_vec(), ..append(run, 1) };
     lines.extend([bench.append(again).await?, bench.summary(run).await?]);
@@ -163,8 +159,7 @@ async fn no_progress(bench: &Bench) -> Lines {
 
 async fn suspended(bench: &Bench) -> Lines {
     let run = broken_run(bench).await?;
-    bench.advance(10).await;
-    let claimed = bench.claim_all("w2").await?;
+    let claimed = bench.wait_and_claim(10, "w2").await?;
     let appended = bench.append(Append { fence: 2, entries: Vec::new(), ..release(run, Due::Never) }).await?;
     Ok(vec![claimed, appended, bench.reviews().await?, quarantined_count(bench).await?])
 }
@@ -243,8 +238,7 @@ fn abandonment(length: u64, inbox_last: u64) -> QuarantineDecision {
 async fn abandon(bench: &Bench) -> Lines {
     let run = bench.with_reviews("a", &[1]).await?;
     report_broken(bench, run).await?;
-    bench.advance(10).await;
-    let mut lines = vec![bench.claim_all("w2").await?];
+    let mut lines = vec![bench.wait_and_claim(10, "w2").await?];
     lines.push(bench.decide_quarantine(run, abandonment(2, 0), "seen in the bank's list").await?);
     // The order depends on the clock: with a running one, review 1 is older than the quarantine review.
     let mut reviews: Vec<String> = bench.reviews().await?.split("; ").map(str::to_owned).collect();

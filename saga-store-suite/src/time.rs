@@ -138,16 +138,13 @@ async fn steps_back_leases(bench: &Bench) -> Lines {
     set_clock_back(bench, bench.ticks(50));
     let early = bench.claim_all("w2").await?;
     let appended = bench.append(append(run, 1)).await?;
-    bench.advance(54).await;
-    let still = bench.claim_all("w2").await?;
-    bench.advance(1).await;
-    Ok(vec![early, appended, still, bench.claim_all("w2").await?])
+    let still = bench.wait_and_claim(54, "w2").await?;
+    Ok(vec![early, appended, still, bench.wait_and_claim(1, "w2").await?])
 }
 
 async fn jumps_ahead(bench: &Bench) -> Lines {
     let run = bench.leased("a", "w1").await?;
-    bench.advance(100_000).await;
-    let claimed = bench.claim_all("w2").await?;
+    let claimed = bench.wait_and_claim(100_000, "w2").await?;
     Ok(vec![claimed, bench.append(append(run, 1)).await?])
 }
 

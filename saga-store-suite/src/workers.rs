@@ -141,18 +141,20 @@ async fn sweep(bench: &Bench, limit: u32) -> Result<String> {
     Ok(join_or(keys, " ", "nothing"))
 }
 
+async fn wait_and_sweep(bench: &Bench, ticks: u32) -> Result<String> {
+    bench.advance(ticks).await;
+    sweep(bench, 9).await
+}
+
 async fn missing(bench: &Bench) -> Lines {
     let run = bench.insert(new_run("a")).await?;
-    bench.advance(2).await;
-    let mut lines = vec![sweep(bench, 9).await?];
-    bench.advance(2).await;
-    lines.extend([sweep(bench, 9).await?, bench.summary(run).await?]);
+    let mut lines = vec![wait_and_sweep(bench, 2).await?];
+    lines.extend([wait_and_sweep(bench, 2).await?, bench.summary(run).await?]);
     let row = bench.open_review().await?;
     lines.extend(row.as_ref().map(format::review));
     lines.extend(row.as_ref().map(|row| row.last.message.clone()));
     lines.push(format::actions(row.as_ref()));
-    bench.advance(9).await;
-    lines.push(sweep(bench, 9).await?);
+    lines.push(wait_and_sweep(bench, 9).await?);
     Ok(lines)
 }
 
@@ -160,18 +162,14 @@ async fn recently(bench: &Bench) -> Lines {
     bench.create(new_run("a")).await?;
     let mut lines = vec![format!("enrolled {}", enroll(bench, vec![definition()]).await?)];
     // The enrollment lasts 5 ticks, and the grace period 3 more.
-    bench.advance(7).await;
-    lines.push(format!("lost: {}", sweep(bench, 9).await?));
-    bench.advance(2).await;
-    lines.push(format!("lost for long: {}", sweep(bench, 9).await?));
+    lines.push(format!("lost: {}", wait_and_sweep(bench, 7).await?));
+    lines.push(format!("lost for long: {}", wait_and_sweep(bench, 2).await?));
     bench.create(new_run("b")).await?;
     enroll(bench, vec![definition()]).await?;
     bench.advance(4).await;
     bench.store.leave(&worker_id("w1")).await?;
-    bench.advance(2).await;
-    lines.push(format!("left: {}", sweep(bench, 9).await?));
-    bench.advance(2).await;
-    lines.push(format!("left for long: {}", sweep(bench, 9).await?));
+    lines.push(format!("left: {}", wait_and_sweep(bench, 2).await?));
+    lines.push(format!("left for long: {}", wait_and_sweep(bench, 2).await?));
     Ok(lines)
 }
 
@@ -180,16 +178,13 @@ async fn not_stuck(bench: &Bench) -> Lines {
     bench.ended("ended").await?;
     bench.quarantine(bench.leased("quarantined", "w1").await?, None, Reason::JournalBroken, "broken", 0).await?;
     bench.leased_for("leased", "w1", 8).await?;
-    bench.advance(7).await;
-    let before = sweep(bench, 9).await?;
-    bench.advance(5).await;
-    Ok(vec![before, format!("after its lease expired: {}", sweep(bench, 9).await?)])
+    let before = wait_and_sweep(bench, 7).await?;
+    Ok(vec![before, format!("after its lease expired: {}", wait_and_sweep(bench, 5).await?)])
 }
 
 async fn worker_returns(bench: &Bench) -> Lines {
     let run = bench.insert(new_run("a")).await?;
-    bench.advance(4).await;
-    let mut lines = vec![sweep(bench, 9).await?, bench.claim_all("w1").await?];
+    let mut lines = vec![wait_and_sweep(bench, 4).await?, bench.claim_all("w1").await?];
     lines.extend([bench.append(append(run, 1)).await?, bench.reviews().await?, sweep(bench, 9).await?]);
     Ok(lines)
 }

@@ -35,9 +35,7 @@ pub struct ShardError<E> {
 
 impl ShardTable {
     /// Opens each shard's store by calling `open` with the shard's address, such as a connection URL.
-    ///
-    /// # Errors
-    /// Returns the first error of `open`.
+    /// Stops at the first error.
     pub async fn open<T, E>(self, open: impl AsyncFn(&str) -> Result<T, E>) -> Result<Shards<T>, ShardError<E>> {
         let values = self.addresses().map(|(_, address)| address.to_owned()).collect();
         let addresses: Shards<String> = Shards { table: Arc::new(self), values };
@@ -62,9 +60,7 @@ impl<T> Shards<T> {
     }
 
     /// Converts the values one at a time with a fallible function, for example to start an engine on each store.
-    ///
-    /// # Errors
-    /// Returns the first error of `convert`.
+    /// Stops at the first error.
     pub async fn try_map<U, E>(&self, convert: impl AsyncFn(&T) -> Result<U, E>) -> Result<Shards<U>, ShardError<E>> {
         let mut values = Vec::new();
         for (shard, value) in self.values.iter().enumerate() {
@@ -88,10 +84,7 @@ impl Shards<Client> {
         self.of(tenant).start(start).tenant(tenant)
     }
 
-    /// Finds this tenant's run by its key.
-    ///
-    /// # Errors
-    /// Fails like [`Client::find`].
+    /// Finds this tenant's run by its key. Fails like [`Client::find`].
     pub async fn find<S: SagaType>(&self, tenant: &str, key: &str) -> Result<Option<Handle<S>>, ClientError> {
         self.of(tenant).find(key).tenant(tenant).await
     }
@@ -103,10 +96,7 @@ impl<P: Send + Sync + 'static> Shards<Engine<P>> {
         self.of(tenant).start(start).tenant(tenant)
     }
 
-    /// Finds this tenant's run by its key.
-    ///
-    /// # Errors
-    /// Fails like [`Client::find`].
+    /// Finds this tenant's run by its key. Fails like [`Client::find`].
     pub async fn find<S: SagaType>(&self, tenant: &str, key: &str) -> Result<Option<Handle<S>>, ClientError> {
         self.of(tenant).find(key).tenant(tenant).await
     }

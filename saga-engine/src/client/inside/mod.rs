@@ -127,9 +127,6 @@ impl<S: SagaType, D: JoinsTransactions> Uncommitted<S, D> {
     ///
     /// You can also commit the transaction yourself. Workers then find the run at their next poll, and [`Client::run`]
     /// returns a handle.
-    ///
-    /// # Errors
-    /// Returns the database driver's error if the commit fails.
     pub fn commit<'a>(self, tx: D::Transaction<'a>) -> D::Answer<'a, Result<Handle<S>, D::Error>> {
         let Uncommitted { handle, store } = self;
         store.commit_then(tx, move || {

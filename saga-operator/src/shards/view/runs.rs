@@ -11,10 +11,16 @@ use saga_store::{
 use std::cmp::Reverse;
 use std::time::Duration;
 
-fn no_workers<'a, T: Send + 'a>() -> StoreFuture<'a, T> {
-    let message =
-        "a `ShardedStore` cannot run workers: start an engine on the store of each shard, with `Shards::try_map`";
-    Box::pin(std::future::ready(Err(StoreError::NotAStore(message.to_owned()))))
+const NO_WORKERS: &str =
+    "a `ShardedStore` cannot run workers: start an engine on the store of each shard, with `Shards::try_map`";
+
+/// Implements methods that only a worker calls. They always fail.
+macro_rules! no_workers {
+    ($($name:ident($($type:ty),*) -> $output:ty;)*) => {$(
+        fn $name(&self, $(_: $type),*) -> StoreFuture<'_, $output> {
+            Box::pin(std::future::ready(Err(StoreError::NotAStore(NO_WORKERS.to_owned()))))
+        }
+    )*};
 }
 
 fn newest_first(row: &RunRow) -> Reverse<(Timestamp, RunId)> {
@@ -183,36 +189,15 @@ impl Store for ShardedStore {
         })
     }
 
-    fn enroll(&self, _: &WorkerId, _: Vec<DefinitionRow>, _: Duration) -> StoreFuture<'_, Vec<u64>> {
-        no_workers()
-    }
-
-    fn leave(&self, _: &WorkerId) -> StoreFuture<'_, ()> {
-        no_workers()
-    }
-
-    fn claim(&self, _: Claim) -> StoreFuture<'_, Vec<Claimed>> {
-        no_workers()
-    }
-
-    fn renew(&self, _: &WorkerId, _: Duration) -> StoreFuture<'_, Vec<Lease>> {
-        no_workers()
-    }
-
-    fn notices(&self, _: Duration, _: u32) -> StoreFuture<'_, Vec<Notice>> {
-        no_workers()
-    }
-
-    fn notified(&self, _: &Notice) -> StoreFuture<'_, ()> {
-        no_workers()
-    }
-
-    fn quarantine(&self, _: QuarantineRequest, _: Duration) -> StoreFuture<'_, Result<(), Refused>> {
-        no_workers()
-    }
-
-    fn sweep(&self, _: Duration, _: u32) -> StoreFuture<'_, Vec<RunId>> {
-        no_workers()
+    no_workers! {
+        enroll(&WorkerId, Vec<DefinitionRow>, Duration) -> Vec<u64>;
+        leave(&WorkerId) -> ();
+        claim(Claim) -> Vec<Claimed>;
+        renew(&WorkerId, Duration) -> Vec<Lease>;
+        notices(Duration, u32) -> Vec<Notice>;
+        notified(&Notice) -> ();
+        quarantine(QuarantineRequest, Duration) -> Result<(), Refused>;
+        sweep(Duration, u32) -> Vec<RunId>;
     }
 }
 

@@ -4,7 +4,6 @@ use super::operations::{load_set, store_set};
 use super::{Reader, load, retention};
 use crate::audit::{AuditEntry, AuditRecord};
 use crate::backend::{Assignment, Load, Mutation, Query, Transaction};
-use crate::limits::LONGEST_BATCH;
 use crate::working::Touched;
 use crate::{
     BatchRow, Change, Changed, ListedReview, MessageAction, Page, PausedRow, Proposal, Refused, ReviewChange,
@@ -193,16 +192,9 @@ impl<T: Transaction> Context<'_, T> {
     }
 
     async fn open_review(&mut self, run: RunId, review: u32) -> Result<Option<ListedReview>, T::Error> {
-        let mut page = Page::first(LONGEST_BATCH);
-        loop {
-            let filter = ReviewFilter { run: Some(run), ..ReviewFilter::default() };
-            let rows: Vec<ListedReview> = self.tx.rows(Query::ListedReviews(filter, page)).await?;
-            let is_last_page = rows.len() < LONGEST_BATCH as usize;
-            match rows.into_iter().find(|listed| listed.review.review == review) {
-                None if !is_last_page => page.skip += u64::from(LONGEST_BATCH),
-                found => return Ok(found),
-            }
-        }
+        let filter = ReviewFilter { run: Some(run), ..ReviewFilter::default() };
+        let rows: Vec<ListedReview> = self.tx.rows(Query::ListedReviews(filter, Page::first(u32::MAX))).await?;
+        Ok(rows.into_iter().find(|listed| listed.review.review == review))
     }
 
     async fn settle_message(&mut self, message: Uuid, action: MessageAction) -> Attempt<T, ()> {
