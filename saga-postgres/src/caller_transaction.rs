@@ -9,7 +9,7 @@ use crate::rows::Columns;
 use crate::statements::Statements;
 use crate::timestamptz::Timestamptz;
 use crate::workers::interval;
-use crate::write_back::{column, escape_optional};
+use crate::write_back::column;
 use saga_engine::ClientError;
 use saga_engine::client::inside::request::{JoinsTransactions, KnownRun, OpenTransaction, Request, no_transaction};
 use saga_model::decide::State;
@@ -129,7 +129,7 @@ impl OpenTransaction for CallerTransaction<'_> {
             .bind(&new.input_digest)
             .bind(&new.owner)
             .bind(new.head.state.name())
-            .bind(escape_optional(new.head.why.as_ref()))
+            .bind(new.head.why.as_deref().map(escape))
             .bind(column(&new.entries, |entry| entry.kind))
             .bind(column(&new.entries, |entry| entry.body.as_slice()))
             .bind(column(&new.entries, |entry| entry.step.as_deref()))

@@ -18,7 +18,6 @@ pub(crate) trait Work<T>: for<'c> Fn(&'c mut PgConnection) -> Attempt<'c, T> + S
 
 impl<T, F: for<'c> Fn(&'c mut PgConnection) -> Attempt<'c, T> + Send + Sync> Work<T> for F {}
 
-/// One attempt of a [`Work`].
 pub(crate) type Attempt<'c, T> = Pin<Box<dyn Future<Output = Result<T, Fault>> + Send + 'c>>;
 
 /// Makes the compiler infer a closure that is generic over the connection's lifetime.

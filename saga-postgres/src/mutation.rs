@@ -6,7 +6,7 @@ use crate::rows::{bigint, bind_definition};
 use crate::statements::{Statement, Statements};
 use crate::timestamptz::Timestamptz;
 use crate::workers::{self, interval};
-use crate::write_back::{column, escape_optional};
+use crate::write_back::column;
 use saga_model::run::Timestamp;
 use saga_store::audit::AuditEntry;
 use saga_store::backend::{Assignment, Mutation, unsupported};
@@ -110,7 +110,7 @@ fn statement(statements: &Statements, mutation: &Mutation) -> Result<Statement, 
                 INSERT INTO {schema}.saga_arranged VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9)
                 ON CONFLICT (run, review) DO UPDATE SET opened = $3, assignee = $4, proposed_by = $5, proposed_at = $6,
                     proposed_action = $7, proposed_note = $8, proposed = $9");
-            let insert = insert.bind(run.0).bind(i64::from(*review)).bind(Timestamptz(*opened)).bind(escape_optional(assignee.as_ref()));
+            let insert = insert.bind(run.0).bind(i64::from(*review)).bind(Timestamptz(*opened)).bind(assignee.as_deref().map(escape));
             insert
                 .bind(proposal.map(|proposal| escape(&proposal.by)))
                 .bind(proposal.map(|proposal| Timestamptz(proposal.at)))

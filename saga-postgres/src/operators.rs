@@ -91,7 +91,6 @@ const BATCHES: &str = "
     FROM {schema}.saga_batches b WHERE $1::uuid IS NULL OR b.batch = $1
     ORDER BY b.at DESC, b.batch DESC OFFSET $2 LIMIT $3";
 
-/// Selects the batch `id`, or a page of all.
 pub(crate) fn batches(statements: &Statements, id: Option<Uuid>, page: Page) -> Select {
     lenient(bind_page(statements.query(BATCHES).bind(id), page), batch_row)
 }

@@ -24,7 +24,6 @@ pub(crate) struct Columns<'r> {
 
 type Read<T> = Result<T, sqlx::Error>;
 
-/// A function that decodes one row.
 pub(crate) type Decoder<T> = fn(&mut Columns<'_>) -> Read<T>;
 
 impl<'r> Columns<'r> {
@@ -95,10 +94,6 @@ impl<'r> Columns<'r> {
         name.map(known).transpose()
     }
 
-    fn reason(&mut self) -> Read<Reason> {
-        self.maybe_reason()?.ok_or_else(|| self.invalid("is missing"))
-    }
-
     pub(crate) fn definition(&mut self) -> Read<DefinitionRow> {
         let (saga, version) = (self.text()?, self.small_number()?);
         let hexadecimal: String = self.next()?;
@@ -112,7 +107,6 @@ impl<'r> Columns<'r> {
 pub(crate) const RUN: &str = "r.run, r.tenant, r.key, r.saga, r.version, r.fingerprint, r.owner, r.state, r.step, r.why, r.error, \
      r.past_pivot, r.cancel, r.length, r.inbox_last, r.fence, r.worker, r.due, r.claims, r.quarantined, r.created, r.updated";
 
-/// The number of columns in [`RUN`].
 pub(crate) const RUN_COLUMNS: usize = 22;
 
 /// Decodes the columns of [`RUN`]: the run, without its count of unconsumed signals, and the inbox number of its
@@ -191,7 +185,6 @@ pub(crate) fn item(from: &mut Columns<'_>) -> Read<InboxItem> {
 pub(crate) const REVIEW: &str = "run, saga, review, call, step, reason, owner, level, last, first, actions, opened, \
      requested_by, requested_at, decision, settled_by, settled_at, notify_at, notify_tries";
 
-/// The number of columns in [`REVIEW`].
 const REVIEW_COLUMNS: usize = 19;
 
 /// Decodes a review and its pending notice.
@@ -202,7 +195,7 @@ pub(crate) fn review(from: &mut Columns<'_>) -> Read<(ReviewRow, Option<ToTell>)
         review: from.small_number()?,
         call: from.call()?,
         step: from.maybe_text()?,
-        reason: from.reason()?,
+        reason: from.maybe_reason()?.ok_or_else(|| from.invalid("is missing"))?,
         owner: from.text()?,
         level: from.small_number()?,
         last: FailureReport::stored(&from.next::<String>()?),
@@ -231,18 +224,15 @@ pub(crate) fn notice_attempts(row: &PgRow) -> u32 {
     Columns::from(row, REVIEW_COLUMNS - 1).small_number().unwrap_or_default()
 }
 
-/// Binds the offset and the limit.
 pub(crate) fn bind_page(statement: Statement, page: Page) -> Statement {
     statement.bind(bigint(page.skip)).bind(i64::from(page.limit))
 }
 
-/// Binds the saga, version and fingerprint.
 pub(crate) fn bind_definition(statement: Statement, definition: &DefinitionRow) -> Statement {
     let DefinitionRow { saga, version, fingerprint } = definition;
     statement.bind(escape::escape(saga)).bind(i64::from(*version)).bind(fingerprint.to_string())
 }
 
-/// Returns the runs as an array parameter.
 pub(crate) fn ids(runs: &[RunId]) -> Vec<uuid::Uuid> {
     runs.iter().map(|run| run.0).collect()
 }

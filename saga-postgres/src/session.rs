@@ -73,7 +73,6 @@ impl Session {
         Session { name, ..self }
     }
 
-    /// Returns the options for connecting to this server.
     pub(crate) fn options(&self, server: &PgConnectOptions) -> PgConnectOptions {
         without_float_digits(server.clone()).application_name(self.name)
     }

@@ -5,7 +5,6 @@ use sqlx::{AssertSqlSafe, Postgres, SqlSafeStr, SqlStr};
 use std::collections::HashMap;
 use std::sync::{Arc, PoisonError, RwLock};
 
-/// The placeholder for the schema name.
 const SCHEMA: &str = "{schema}";
 
 /// A statement with the parameters that are bound so far.

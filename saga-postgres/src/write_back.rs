@@ -9,7 +9,6 @@ use saga_model::run::{RunId, Timestamp};
 use saga_store::working::{Changes, LoadedRun, NewItem, ToTell};
 use saga_store::{ReviewRow, StoredEntry};
 use sqlx::PgConnection;
-use std::borrow::Cow;
 
 /// If another transaction has taken a key or an ID meanwhile, this conflicts, and the kernel's transaction is retried.
 const CREATE_RUNS: &str = "
@@ -99,27 +98,23 @@ pub(crate) fn column<'r, R, T>(rows: &'r [R], of: impl Fn(&'r R) -> T) -> Vec<T>
     rows.iter().map(of).collect()
 }
 
-pub(crate) fn escape_optional(text: Option<&String>) -> Option<Cow<'_, str>> {
-    text.map(|text| escape(text))
-}
-
 /// Binds the mutable columns, which come first in both the insert and the update.
 fn bind_mutable_columns(statement: Statement, runs: &[LoadedRun]) -> Statement {
     statement
         .bind(column(runs, |run| run.row.run.0))
         .bind(column(runs, |run| run.row.state.name()))
-        .bind(column(runs, |run| escape_optional(run.row.step.as_ref())))
-        .bind(column(runs, |run| escape_optional(run.row.why.as_ref())))
-        .bind(column(runs, |run| escape_optional(run.row.error.as_ref())))
+        .bind(column(runs, |run| run.row.step.as_deref().map(escape)))
+        .bind(column(runs, |run| run.row.why.as_deref().map(escape)))
+        .bind(column(runs, |run| run.row.error.as_deref().map(escape)))
         .bind(column(runs, |run| run.row.past_pivot))
         .bind(column(runs, |run| run.cancel.map(bigint)))
         .bind(column(runs, |run| bigint(run.row.length)))
         .bind(column(runs, |run| bigint(run.row.inbox_last)))
         .bind(column(runs, |run| bigint(run.row.fence)))
-        .bind(column(runs, |run| escape_optional(run.row.worker.as_ref().map(|worker| &worker.0))))
+        .bind(column(runs, |run| run.row.worker.as_ref().map(|worker| escape(&worker.0))))
         .bind(column(runs, |run| run.row.due.map(Timestamptz)))
         .bind(column(runs, |run| i64::from(run.row.claims)))
-        .bind(column(runs, |run| escape_optional(run.row.quarantined.as_ref())))
+        .bind(column(runs, |run| run.row.quarantined.as_deref().map(escape)))
         .bind(column(runs, |run| run.aside.map(|reason| reason.name())))
         .bind(column(runs, |run| Timestamptz(run.row.updated)))
 }
@@ -143,7 +138,7 @@ fn bind_entries(statement: Statement, entries: &[(RunId, StoredEntry)]) -> State
         .bind(column(entries, |(_, entry)| Timestamptz(entry.at)))
         .bind(column(entries, |(_, entry)| escape(&entry.kind)))
         .bind(column(entries, |(_, entry)| entry.call.map(|call| i64::from(call.0))))
-        .bind(column(entries, |(_, entry)| escape_optional(entry.step.as_ref())))
+        .bind(column(entries, |(_, entry)| entry.step.as_deref().map(escape)))
         .bind(column(entries, |(_, entry)| entry.body.as_slice()))
 }
 
@@ -158,7 +153,7 @@ fn bind_items(statement: Statement, items: &[(RunId, NewItem)]) -> Statement {
         .bind(column(items, |(_, new)| new.item.body.as_slice()))
         .bind(column(items, |(_, new)| escape(&new.item.by)))
         .bind(column(items, |(_, new)| escape(&new.item.note)))
-        .bind(column(items, |(_, new)| escape_optional(new.once.as_ref())))
+        .bind(column(items, |(_, new)| new.once.as_deref().map(escape)))
         .bind(column(items, |(_, new)| new.taken.map(Timestamptz)))
 }
 
@@ -178,7 +173,7 @@ fn bind_review(statement: Statement, review: &ReviewRow, notice: Option<ToTell>)
         .bind(escape(&review.saga))
         .bind(i64::from(review.review))
         .bind(review.call.map(|call| i64::from(call.0)))
-        .bind(escape_optional(review.step.as_ref()))
+        .bind(review.step.as_deref().map(escape))
         .bind(review.reason.name())
         .bind(escape(&review.owner))
         .bind(json(serde_json::to_string(&review.last)))

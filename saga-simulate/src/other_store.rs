@@ -30,7 +30,6 @@ pub(crate) struct OtherStore {
 }
 
 impl OtherStore {
-    /// Opens an empty store that follows this clock.
     pub(crate) fn open(&self, time: VirtualClock) -> Result<Arc<dyn OperatorStore>, StoreError> {
         let clock = ManualClock::at(time.reading());
         let store = wait_for(&self.runtime, (self.open)(clock.clone()))?;

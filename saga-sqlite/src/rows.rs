@@ -79,7 +79,6 @@ pub(crate) fn item(columns: &mut Columns<'_>) -> Result<InboxItem, Unreadable> {
 pub(crate) const REVIEW: &str = "run, saga, review, call, step, reason, owner, level, last, first, actions, opened, \
      requested_by, requested_at, decision, settled_by, settled_at";
 
-/// The number of columns in [`REVIEW`].
 pub(crate) const REVIEW_COLUMNS: usize = 17;
 
 pub(crate) fn review(columns: &mut Columns<'_>) -> Result<ReviewRow, Unreadable> {

@@ -106,7 +106,6 @@ impl SqliteTransaction {
         Ok(self)
     }
 
-    /// Writes the append, and commits.
     pub(crate) async fn finish(mut self, append: Append) -> Result<Result<Written, Refused>, StoreError> {
         let now = self.clock.reading();
         tokio::task::spawn_blocking(move || append_and_commit(&mut self.connection, append, now))

@@ -81,7 +81,6 @@ pub(crate) struct Writer {
 }
 
 impl Writer {
-    /// Starts the thread with a configured connection.
     pub(crate) fn start(connection: Connection, database: Database) -> Result<Writer, StoreError> {
         let (thread, committers) = channel();
         std::thread::Builder::new()

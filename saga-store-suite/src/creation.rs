@@ -93,7 +93,6 @@ async fn same_id(bench: &Bench) -> Lines {
     Ok(lines)
 }
 
-/// Creates a run, and returns the result and the run's summary.
 async fn create(bench: &Bench, new: NewRun) -> Lines {
     let run = new.run;
     Ok(vec![bench.create(new).await?, bench.summary(run).await?])

@@ -79,7 +79,6 @@ pub(crate) fn summary(row: &RunRow, now: Timestamp) -> String {
     text
 }
 
-/// Lists the actions that a review offers.
 pub(crate) fn actions(row: Option<&ReviewRow>) -> String {
     format!("may {}", join(row.iter().flat_map(|row| &row.actions).map(|action| action.name()), ", "))
 }

@@ -11,38 +11,25 @@ use std::time::Duration;
 /// Forwards only the required methods of [`Store`], and its registers.
 pub struct MinimalStore(pub Arc<dyn Store>);
 
-macro_rules! forward {
-    ($($name:ident($($argument:ident: $type:ty),*) -> $output:ty;)*) => {$(
-        fn $name(&self, $($argument: $type),*) -> StoreFuture<'_, $output> {
-            self.0.$name($($argument),*)
-        }
-    )*};
-}
-
-impl Store for MinimalStore {
-    forward! {
-        now() -> Timestamp;
-        commit(writes: Vec<Write>) -> Vec<Result<Written, Refused>>;
-        claim(claim: Claim) -> Vec<Claimed>;
-        renew(worker: &WorkerId, lease: Duration) -> Vec<Lease>;
-        journal(run: RunId, after: u64, limit: u32) -> Vec<StoredEntry>;
-        inbox(run: RunId, after: u64, limit: u32) -> Vec<InboxItem>;
-        run(run: RunId) -> Option<RunRow>;
-        find(tenant: &str, key: &str) -> Option<RunRow>;
-        list(filter: RunFilter, page: Page) -> Vec<RunRow>;
-        reviews(only_open: bool, page: Page) -> Vec<ReviewRow>;
-        notices(wait: Duration, limit: u32) -> Vec<Notice>;
-        notified(notice: &Notice) -> ();
-        quarantine(request: QuarantineRequest, retry_in: Duration) -> Result<(), Refused>;
-        sweep(grace: Duration, limit: u32) -> Vec<RunId>;
-        quarantined(page: Page) -> Vec<Quarantined>;
-        enroll(worker: &WorkerId, definitions: Vec<DefinitionRow>, lease: Duration) -> Vec<u64>;
-        leave(worker: &WorkerId) -> ();
-        workers() -> Vec<WorkerRow>;
-        health() -> Health;
-    }
-
-    fn registers(&self) -> Option<&dyn RegisterStore> {
-        self.0.registers()
-    }
+saga_store::impl_store! { @ Store, MinimalStore, 0,
+    now() -> StoreFuture<'_, Timestamp>;
+    commit(writes: Vec<Write>) -> StoreFuture<'_, Vec<Result<Written, Refused>>>;
+    claim(claim: Claim) -> StoreFuture<'_, Vec<Claimed>>;
+    renew(worker: &WorkerId, lease: Duration) -> StoreFuture<'_, Vec<Lease>>;
+    journal(run: RunId, after: u64, limit: u32) -> StoreFuture<'_, Vec<StoredEntry>>;
+    inbox(run: RunId, after: u64, limit: u32) -> StoreFuture<'_, Vec<InboxItem>>;
+    run(run: RunId) -> StoreFuture<'_, Option<RunRow>>;
+    find(tenant: &str, key: &str) -> StoreFuture<'_, Option<RunRow>>;
+    list(filter: RunFilter, page: Page) -> StoreFuture<'_, Vec<RunRow>>;
+    reviews(only_open: bool, page: Page) -> StoreFuture<'_, Vec<ReviewRow>>;
+    notices(wait: Duration, limit: u32) -> StoreFuture<'_, Vec<Notice>>;
+    notified(notice: &Notice) -> StoreFuture<'_, ()>;
+    quarantine(request: QuarantineRequest, retry_in: Duration) -> StoreFuture<'_, Result<(), Refused>>;
+    sweep(grace: Duration, limit: u32) -> StoreFuture<'_, Vec<RunId>>;
+    quarantined(page: Page) -> StoreFuture<'_, Vec<Quarantined>>;
+    enroll(worker: &WorkerId, definitions: Vec<DefinitionRow>, lease: Duration) -> StoreFuture<'_, Vec<u64>>;
+    leave(worker: &WorkerId) -> StoreFuture<'_, ()>;
+    workers() -> StoreFuture<'_, Vec<WorkerRow>>;
+    health() -> StoreFuture<'_, Health>;
+    registers() -> Option<&dyn RegisterStore>;
 }

@@ -59,7 +59,6 @@ super::cases! {
         ["posted 1", "0 items", "quarantined", "posted 2"];
 }
 
-/// Quarantines a run for 10 ticks.
 async fn quarantine(bench: &Bench, run: RunId, fence: Option<u64>, reason: Reason, cause: &str) -> Result<String> {
     bench.quarantine(run, fence, reason, cause, 10).await
 }

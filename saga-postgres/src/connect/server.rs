@@ -33,7 +33,6 @@ pub(crate) enum Source {
 pub(crate) struct Server {
     source: Source,
     before_connect: Option<BeforeConnect>,
-    /// The connect timeout.
     pub(crate) timeout: Duration,
     /// The last result of [`Server::options`].
     latest: Mutex<Option<PgConnectOptions>>,

@@ -9,7 +9,7 @@ use crate::rows::{Columns, bigint};
 use crate::statements::Statements;
 use crate::timestamptz::Timestamptz;
 use crate::workers::interval;
-use crate::write_back::{column, escape_optional};
+use crate::write_back::column;
 use saga_model::run::{RunId, Timestamp};
 use saga_store::{Append, NewEntry, NewRun};
 use sqlx::postgres::{PgArguments, PgHasArrayType};
@@ -131,7 +131,7 @@ pub(super) async fn execute(
         .bind(column(&entries, |(_, sequence, _)| bigint(*sequence)))
         .bind(column(&entries, |(.., entry)| escape(entry.kind)))
         .bind(column(&entries, |(.., entry)| entry.call.map(|call| i64::from(call.0))))
-        .bind(column(&entries, |(.., entry)| escape_optional(entry.step.as_ref())))
+        .bind(column(&entries, |(.., entry)| entry.step.as_deref().map(escape)))
         .bind(column(&entries, |(.., entry)| entry.body.as_slice()));
     // The server sends the row before it commits, so use `fetch_all`, which waits for the commit.
     let Some(row) = query.fetch_all(connection).await?.pop() else { return Ok(None) };
@@ -146,9 +146,9 @@ fn bind_appends<'q>(query: Query<'q>, appends: &'q [&Append]) -> Query<'q> {
         .bind(|append| bigint(append.length))
         .bind(|append| bigint(append.inbox_seen.unwrap_or(u64::MAX)))
         .bind(|append| append.head.state.name())
-        .bind(|append| escape_optional(append.head.step.as_ref()))
-        .bind(|append| escape_optional(append.head.why.as_ref()))
-        .bind(|append| escape_optional(append.head.error.as_ref()))
+        .bind(|append| append.head.step.as_deref().map(escape))
+        .bind(|append| append.head.why.as_deref().map(escape))
+        .bind(|append| append.head.error.as_deref().map(escape))
         .bind(|append| append.head.past_pivot)
         .bind(|append| append.head.state.is_terminal())
         .bind(|append| bigint(append.entries.len() as u64))
@@ -166,9 +166,9 @@ fn bind_new_runs<'q>(query: Query<'q>, new: &'q [&NewRun]) -> Query<'q> {
         .bind(|new| escape(&new.input_digest))
         .bind(|new| escape(&new.owner))
         .bind(|new| new.head.state.name())
-        .bind(|new| escape_optional(new.head.step.as_ref()))
-        .bind(|new| escape_optional(new.head.why.as_ref()))
-        .bind(|new| escape_optional(new.head.error.as_ref()))
+        .bind(|new| new.head.step.as_deref().map(escape))
+        .bind(|new| new.head.why.as_deref().map(escape))
+        .bind(|new| new.head.error.as_deref().map(escape))
         .bind(|new| new.head.past_pivot)
         .bind(|new| bigint(new.entries.len() as u64))
         .bind(|new| new.claim.as_ref().map(|(worker, _)| escape(&worker.0)))

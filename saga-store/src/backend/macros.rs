@@ -103,7 +103,7 @@ macro_rules! impl_store {
     (@ $trait:ident, $store:ty, $kernel:tt, $($method:ident($($argument:ident: $type:ty),*) -> $output:ty;)*) => {
         impl $trait for $store {
             $(fn $method(&self, $($argument: $type),*) -> $output {
-                $trait::$method(&self.$kernel, $($argument),*)
+                self.$kernel.$method($($argument),*)
             })*
         }
     };

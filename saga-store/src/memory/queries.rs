@@ -18,7 +18,6 @@ fn page_of<T>(rows: impl IntoIterator<Item = T>, page: Page) -> impl Iterator<It
     rows.into_iter().skip(usize::try_from(page.skip).unwrap_or(usize::MAX)).take(page.limit as usize)
 }
 
-/// Returns whether an optional condition is absent or equal to the value.
 fn allows<T: PartialEq>(condition: &Option<T>, value: &T) -> bool {
     condition.as_ref().is_none_or(|condition| condition == value)
 }
