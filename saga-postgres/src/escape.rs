@@ -5,7 +5,6 @@ use std::borrow::Cow;
 /// The escape character, which is rare in ordinary text. NUL is stored as `\u{1}0`, and `\u{1}` as `\u{1}1`.
 const ESCAPE: char = '\u{1}';
 
-/// Escapes NUL and the escape character.
 pub(crate) fn escape(text: &str) -> Cow<'_, str> {
     // NUL and `ESCAPE` are the two lowest bytes, so test the minimum. Unlike a search, that loop is vectorized.
     if text.bytes().fold(u8::MAX, u8::min) <= ESCAPE as u8 {
@@ -15,7 +14,6 @@ pub(crate) fn escape(text: &str) -> Cow<'_, str> {
     }
 }
 
-/// Reverses [`escape`].
 pub(crate) fn unescape(text: String) -> String {
     if text.contains(ESCAPE) { text.replace("\u{1}0", "\0").replace("\u{1}1", "\u{1}") } else { text }
 }

@@ -152,7 +152,6 @@ pub(crate) fn run_with_signals(from: &mut Columns<'_>) -> Read<RunRow> {
     Ok(RunRow { unconsumed_signals: from.number()?, ..run })
 }
 
-/// The columns that [`entry`] decodes.
 pub(crate) const ENTRY: &str = "sequence, at, kind, call, step, body";
 
 /// Decodes a journal entry. Its body is validated later, when the journal is folded.
@@ -167,7 +166,6 @@ pub(crate) fn entry(from: &mut Columns<'_>) -> Read<StoredEntry> {
     })
 }
 
-/// The columns that [`item`] decodes.
 pub(crate) const ITEM: &str = "number, at, body, sent_by, note";
 
 /// Decodes an inbox item. Its body is validated later, when the item is consumed.
@@ -181,7 +179,6 @@ pub(crate) fn item(from: &mut Columns<'_>) -> Read<InboxItem> {
     })
 }
 
-/// The columns that [`review`] decodes.
 pub(crate) const REVIEW: &str = "run, saga, review, call, step, reason, owner, level, last, first, actions, opened, \
      requested_by, requested_at, decision, settled_by, settled_at, notify_at, notify_tries";
 

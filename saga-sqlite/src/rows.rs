@@ -46,7 +46,6 @@ pub(crate) fn cancel(columns: &Columns<'_>) -> Result<Option<u64>, Unreadable> {
     columns.at(12).optional_number()
 }
 
-/// The columns that [`entry`] decodes.
 pub(crate) const ENTRY: &str = "sequence, at, kind, call, step, body";
 
 /// Decodes a journal entry. Its body is validated later, when the journal is folded.
@@ -61,7 +60,6 @@ pub(crate) fn entry(columns: &mut Columns<'_>) -> Result<StoredEntry, Unreadable
     })
 }
 
-/// The columns that [`item`] decodes.
 pub(crate) const ITEM: &str = "number, at, body, by, note";
 
 /// Decodes an inbox item. Its body is validated later, when the item is consumed.
@@ -75,7 +73,6 @@ pub(crate) fn item(columns: &mut Columns<'_>) -> Result<InboxItem, Unreadable> {
     })
 }
 
-/// The columns that [`review`] decodes.
 pub(crate) const REVIEW: &str = "run, saga, review, call, step, reason, owner, level, last, first, actions, opened, \
      requested_by, requested_at, decision, settled_by, settled_at";
 

@@ -35,8 +35,7 @@ fn opening(review: u32) -> ReviewChange {
 }
 
 async fn change(bench: &Bench, run: RunId, length: u64, change: ReviewChange) -> Result<()> {
-    bench.append(Append { reviews: vec![change], ..append(run, length) }).await?;
-    Ok(())
+    bench.append(Append { reviews: vec![change], ..append(run, length) }).await.map(drop)
 }
 
 /// Creates a run of length 2 with a long lease and with review 1 open.
@@ -75,9 +74,7 @@ async fn acknowledged(bench: &Bench) -> Lines {
     with_review(bench, "a").await?;
     let first = take(bench, 9).await?;
     acknowledge(bench, &first).await?;
-    let mut lines = vec![describe(&first), next(bench).await?];
-    lines.push(wait_and_take(bench, 9).await?);
-    Ok(lines)
+    Ok(vec![describe(&first), next(bench).await?, wait_and_take(bench, 9).await?])
 }
 
 async fn backoff(bench: &Bench) -> Lines {
@@ -108,9 +105,7 @@ async fn escalated(bench: &Bench) -> Lines {
     change(bench, run, 2, ReviewChange::Escalate { review: 1, owner: "boss".to_owned() }).await?;
     let second = next(bench).await?;
     acknowledge(bench, &first).await?;
-    let mut lines = vec![describe(&first), second, next(bench).await?];
-    lines.push(wait_and_take(bench, 3).await?);
-    Ok(lines)
+    Ok(vec![describe(&first), second, next(bench).await?, wait_and_take(bench, 3).await?])
 }
 
 async fn quarantine(bench: &Bench, run: RunId) -> Result<String> {

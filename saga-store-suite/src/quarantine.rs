@@ -83,9 +83,8 @@ async fn broken_run(bench: &Bench) -> Result<RunId> {
 
 async fn retried_later(bench: &Bench) -> Lines {
     let run = bench.leased("a", "w1").await?;
-    let mut lines = vec![report_broken(bench, run).await?, bench.summary(run).await?, bench.claim_all("w2").await?];
-    lines.push(bench.wait_and_claim(10, "w2").await?);
-    Ok(lines)
+    let (reported, summary) = (report_broken(bench, run).await?, bench.summary(run).await?);
+    Ok(vec![reported, summary, bench.claim_all("w2").await?, bench.wait_and_claim(10, "w2").await?])
 }
 
 async fn opens_review(bench: &Bench) -> Lines {

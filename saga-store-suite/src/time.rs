@@ -144,8 +144,7 @@ async fn steps_back_leases(bench: &Bench) -> Lines {
 
 async fn jumps_ahead(bench: &Bench) -> Lines {
     let run = bench.leased("a", "w1").await?;
-    let claimed = bench.wait_and_claim(100_000, "w2").await?;
-    Ok(vec![claimed, bench.append(append(run, 1)).await?])
+    Ok(vec![bench.wait_and_claim(100_000, "w2").await?, bench.append(append(run, 1)).await?])
 }
 
 async fn clock_out_of_range(bench: &Bench) -> Lines {

@@ -32,7 +32,6 @@ pub(super) async fn purge<T: Transaction>(tx: &mut T, before: Timestamp, limit: 
     delete(tx, locked).await
 }
 
-/// Deletes the removable runs among `runs`.
 pub(super) async fn remove<T: Transaction>(tx: &mut T, runs: &[RunId]) -> Result<Vec<RunId>, T::Error> {
     let (candidates, mut locked) = (forecast(tx, runs).await?, Vec::new());
     for chunk in candidates.chunks(LONGEST_BATCH as usize) {
