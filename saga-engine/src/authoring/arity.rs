@@ -24,7 +24,7 @@ macro_rules! by_number_of_inputs {
 }
 pub(crate) use by_number_of_inputs;
 
-/// Generates a method that offers a step function to an `Attempt`.
+/// Generates a method that passes one of a step's functions to an `Attempt`, which calls it if the operation matches.
 ///
 /// The arguments are: the operation that the function serves; its parameters other than the inputs; its return type;
 /// and the adapter that turns its future into an `OperationFuture`.

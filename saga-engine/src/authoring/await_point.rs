@@ -1,9 +1,9 @@
 //! Compile-time classification of the expressions that a saga body awaits.
 //!
 //! Every step and every wait is also a *type* of the same name. `#[saga]` imports each awaited path under a fixed name
-//! that shadows a glob import of [`fallback`]. A plain function has no such type, so the name resolves to the fallback
-//! type. The definition then gets a `NotJournaled` node, which our own diagnostic reports. If the path does not resolve
-//! at all, the name also resolves to the fallback *value*, and rustc reports the error.
+//! such as `__s0`, which shadows a glob import of [`fallback`]. A plain function has no such type, so the name resolves
+//! to the fallback type. The definition then gets a `NotJournaled` node, which our own diagnostic reports. If the path
+//! does not exist, the name also resolves to the fallback *value*, and rustc reports the error.
 
 use super::environment::FindsEnvironment;
 use super::saga_type::{SagaType, SignalShape};
@@ -70,7 +70,7 @@ waits! {
     now "w--NO" => NodeKind::NOW;
     /// The type behind [`crate::authoring::new_uuid()`].
     new_uuid "w--UU" => NodeKind::NEW_UUID;
-    /// The type behind [`crate::authoring::undo()`]. The order rules treat it as a step that requires other steps.
+    /// The type behind [`crate::authoring::undo()`]. The order rules treat it like a step that declares `requires`.
     undo "w-!UD" => NodeKind::UNDO;
     /// The type behind [`crate::authoring::since()`].
     since "w--SV" => NodeKind::Value(saga_model::definition::SINCE);
@@ -101,7 +101,7 @@ impl<M: Signal> signal<M> {
 #[allow(non_camel_case_types)]
 pub type request<M> = signal<M>;
 
-/// Fallback for an awaited type that is not a signal. The body already reports that error, so this avoids a duplicate.
+/// Fallback for an awaited type that is not a signal. It avoids repeating the error that rustc reports in the body.
 pub trait NotASignal {
     /// A wait without a name.
     const NODE: NodeKind = NodeKind::Signal { name: "", bounded: true };
@@ -123,7 +123,7 @@ impl<S: SagaType> child<S> {
     pub const NODE: NodeKind = NodeKind::Child { contract: &Self::CONTRACT, definition: &S::DEFINITION };
 }
 
-/// Fallback for a child that is not a saga. The body already reports that error, so this avoids a duplicate.
+/// Fallback for a child that is not a saga. It avoids repeating the error that rustc reports in the body.
 pub trait NotAChild {
     /// A node that breaks no rule.
     const NODE: NodeKind = NodeKind::Sleep;

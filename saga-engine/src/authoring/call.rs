@@ -27,7 +27,7 @@ enum CallState {
 }
 
 impl CallState {
-    /// Submits the request on the first poll, and returns the answer once it is available.
+    /// Submits the request to the run's driver on the first poll, and returns the driver's answer once it is available.
     fn advance(&mut self, saga: &Saga, step: &'static str) -> Option<(CallNumber, Answer)> {
         match std::mem::replace(self, CallState::Finished) {
             CallState::Ready(inputs) => match inputs.finish() {

@@ -1,5 +1,5 @@
-//! Partial failure of a part or of branches. [`undo_on_error!`](crate::undo_on_error) undoes their completed steps, and
-//! [`Compound`] lets the simulator detect a body that keeps them.
+//! Partial failure of a part or of branches. [`undo_on_error!`](crate::undo_on_error) undoes their completed steps.
+//! [`Compound`] lets the simulator detect a body that handles the error but leaves those steps in effect.
 
 use saga_model::exchange::{Saga, Scope};
 use std::sync::Arc;
@@ -50,7 +50,7 @@ macro_rules! undo_on_error {
     }};
 }
 
-/// Collects the calls of a part or of branches whose error the body handles. Used by generated code.
+/// Collects the calls made by a part or by branches, in case the body handles their error. Used by generated code.
 #[derive(Debug)]
 pub struct Compound {
     saga: Saga,

@@ -13,7 +13,7 @@ use tokio::time::Instant;
 
 /// The context of one attempt of a step or of its check. `E` is the step's environment.
 ///
-/// An undo may also take a `StepCx`, but should prefer [`UndoCx`], which prevents mixing up its two keys.
+/// An undo may take a `StepCx`, but [`UndoCx`] is safer: it prevents confusing the undo's key with the effect's key.
 pub struct StepCx<E = ()> {
     /// The data lives in an `UndoCx`, so that an undo can borrow it as either context type.
     undo: UndoCx<E>,
@@ -123,7 +123,7 @@ pub(crate) trait EnvironmentOf<E>: Send + Sync {
     fn get(&self) -> &E;
 }
 
-/// The part of the context that does not depend on the environment.
+/// The fields of the context that do not depend on the environment.
 #[derive(Debug, Clone)]
 pub struct AttemptCx {
     /// The run that makes the call.
@@ -160,7 +160,7 @@ impl AttemptCx {
     }
 }
 
-/// Set when the run is cancelled during an attempt. Kept small because every attempt has one and few need it.
+/// Set when the run is cancelled or the attempt's branch loses a race. Kept small because every attempt has one.
 #[derive(Debug, Default)]
 pub(crate) struct CancelFlag {
     is_set: AtomicBool,
@@ -227,7 +227,7 @@ impl<E> UndoCx<E> {
 
     /// Returns [`UndoCx::effect_key`] in another key format. Use the format in which the step sent it.
     ///
-    /// The key of an adopted effect is returned unchanged.
+    /// If the effect was imported with [`Engine::adopt`](crate::Engine::adopt), its key is returned unchanged.
     pub fn effect_key_in(&self, form: KeyForm) -> String {
         self.attempt.effect_target().key_in(&self.attempt.effect_key, form)
     }
@@ -313,8 +313,8 @@ impl<E> StepCx<E> {
     /// Returns [`StepCx::key`] in another key format, for a service that does not accept the default.
     ///
     /// Use this instead of truncating or hashing the key yourself. The result is distinct for every call and undo, and
-    /// provider reports, reconciliation and search all recognize it. The key of an adopted effect is returned
-    /// unchanged, because the remote service knows the effect by that key.
+    /// provider reports, reconciliation and search all recognize it. If the effect was imported with
+    /// [`Engine::adopt`](crate::Engine::adopt), the remote service already knows its key, which is returned unchanged.
     pub fn key_in(&self, form: KeyForm) -> String {
         self.undo.undo_key_in(form)
     }
@@ -354,12 +354,14 @@ impl<E> StepCx<E> {
         self.undo.attempt.deadline.saturating_duration_since(Instant::now())
     }
 
-    /// Returns whether the run was cancelled. Always `false` in an undo, because cancelling does not stop an undo.
+    /// Returns whether the run was cancelled, or this step's branch lost a race.
+    ///
+    /// It is always `false` in an undo, because cancelling does not stop an undo.
     pub fn is_cancelled(&self) -> bool {
         self.undo.attempt.cancelled.is_set.load(Ordering::Acquire)
     }
 
-    /// Waits until the run is cancelled, which may be never.
+    /// Waits until [`StepCx::is_cancelled`] becomes `true`, which may never happen.
     pub async fn cancelled(&self) {
         // Register before checking the flag, so that a cancellation in between is not missed.
         let notify = self.undo.attempt.cancelled.notify.notified();

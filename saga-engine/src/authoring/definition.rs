@@ -1,8 +1,8 @@
 //! Builds a saga's definition from the outline that `#[saga]` generates, and checks its order rules at compile time.
 //!
 //! Each constant costs the user compile time, so definitions are evaluated lazily, and the graph of a simple saga is
-//! not walked at all. A saga cannot break an order rule if no step requires another and its only pivot, if any, comes
-//! last. The rules themselves are in `saga_model::definition`.
+//! not walked at all. The order rules restrict which steps may follow which, and are in `saga_model::definition`. A
+//! saga cannot break one if no step requires another and its only pivot, if any, comes last.
 
 use super::await_point::{Site, SiteOn};
 use super::saga_type::{MachineOf, SagaType};
@@ -25,7 +25,7 @@ impl<S: SagaType, const STATES: usize, const TRANSITIONS: usize> MachineOf<S> fo
     const SOUND: bool = Checked::of(&<Self as MachineOf<S>>::DEFINITION).is_sound();
 }
 
-/// An analysis of a body for the order rules. It may be more precise than the analysis used for the fingerprint.
+/// A control-flow analysis of a body, for the order rules. It may be more precise than the one for the fingerprint.
 pub trait Reading: Sized + 'static {
     /// The compact encoding of the graph.
     const OUTLINE: &'static str;
@@ -120,7 +120,7 @@ impl Order {
     }
 }
 
-/// Forwards the conditions of warnings to [`Checked`].
+/// Generates one method for each compile-time warning, which asks [`Checked`] whether the warning applies to a node.
 macro_rules! conditions {
     ($($name:ident($($more:ident: $type:ty)?);)*) => {
         #[allow(missing_docs, reason = "`Checked` documents them")]
@@ -182,7 +182,8 @@ const fn with_findings<S: SagaType>() -> Order {
     Order(Some(&S::Machine::CHECKED))
 }
 
-/// Returns whether the saga is too simple to break an order rule. `outline` starts with one byte per step.
+/// Returns whether the saga is too simple to break an order rule. `outline` starts with one flag per step, which is `!`
+/// if nothing can fail after that step.
 const fn cannot_be_broken(steps: &[&str], waits: &[NodeKind], outline: &str) -> bool {
     // Other waits need the full check: a child may have a pivot, and two signals may share a name.
     let harmless = matches!(waits, [] | [NodeKind::Signal { bounded: true, .. }]);
@@ -224,7 +225,7 @@ pub trait Steps {
     const OUTLINES: &'static [&'static str] = &[""];
 }
 
-/// Returns the steps' nodes. A constant would be evaluated wherever it is named, but a function call is lazy.
+/// Returns the steps' nodes. A constant is evaluated wherever it is named, but a call only if it is reached.
 pub const fn nodes<S: Steps>() -> Chain<NodeKind> {
     S::NODES
 }

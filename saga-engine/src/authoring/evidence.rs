@@ -13,8 +13,8 @@ use std::ops::Deref;
 ///
 /// Take it as a parameter of a later step, and the compiler checks the order of the steps:
 /// - A step with a `&Done<S>` parameter can only run after `S`.
-/// - A step with a `Done<S>` parameter also **consumes** it. If that step has an undo, the engine undoes the step
-///   and then `S`. If it has none, `S` becomes permanent once the step completes.
+/// - A step with a `Done<S>` parameter also **consumes** the evidence. If the consuming step has an undo, an unwind
+///   undoes that step first and then `S`. Otherwise `S` becomes permanent once the consuming step completes.
 ///
 /// Only the engine can create a `Done`: it has no constructor, is not `Clone`, and cannot be serialized. Rust's
 /// ownership rules therefore enforce the order of steps, across branches too, and prevent use after consumption.
@@ -98,7 +98,6 @@ struct Reference {
 }
 
 impl InputWriter {
-    /// Writes borrowed evidence.
     pub(super) fn needs<S: Step>(&mut self, name: &'static str, done: &Done<S>) {
         self.evidence(name, done);
         self.needs.push(done.call);

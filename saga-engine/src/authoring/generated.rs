@@ -14,7 +14,7 @@ use super::step::Step;
 use saga_model::exchange::{DecodeError, Failure, Saga};
 use std::marker::PhantomData;
 
-/// Generates a function that calls a step or starts a saga. It takes each input's `Input` form, and then the values.
+/// Generates a function that calls a step or starts a saga. Its arguments are the `Input` descriptors, then the values.
 macro_rules! with {
     ($name:ident ($($input:ident: $Input:ident),*) $Of:ident: $Kind:ident => $With:ty, $($saga:ident: $Saga:ty)?) => {
         #[allow(clippy::too_many_arguments, non_snake_case, reason = "as many as the user's function has")]
@@ -78,7 +78,7 @@ impl<T, E> Ended for Result<T, E> {
     type Error = E;
 }
 
-/// Tests properties of a type in a constant. An inherent constant takes precedence over the default in [`IsNot`].
+/// Tests at compile time whether `T` has a property. If so, an inherent constant shadows the `false` in [`IsNot`].
 #[derive(Debug)]
 pub struct Is<T>(PhantomData<fn() -> T>);
 

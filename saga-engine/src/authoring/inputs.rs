@@ -136,7 +136,7 @@ impl<'a> InputReader<'a> {
     /// Keeps a deserialized input for as long as the reader, and returns a reference to it.
     pub(super) fn lend<T: Send + Sync + 'static>(&self, name: &'static str, value: T) -> Result<&T, DecodeError> {
         let lent = self.member(name)?.lent.get_or_init(|| Box::new(value));
-        // Parameter names are distinct, so no value of another type is cached under this one.
+        // Each parameter has its own name and a single type, so the downcast cannot fail.
         lent.downcast_ref().ok_or(DecodeError::Missing(name))
     }
 

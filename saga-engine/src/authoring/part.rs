@@ -16,9 +16,9 @@ pub trait Part {
     type Recorded: Reading;
     /// The analysis of the body that the order rules use.
     type Precise: Reading;
-    /// The node for a call of the part in a recorded analysis.
+    /// The node for a call of the part, in the caller's `Recorded` analysis.
     const RECORDED: NodeKind = part_node(&<<Self::Recorded as Reading>::Machine as Read<Self::Recorded>>::MACHINE);
-    /// The node for a call of the part in a precise analysis.
+    /// The node for a call of the part, in the caller's `Precise` analysis.
     const PRECISE: NodeKind = part_node(&<<Self::Precise as Reading>::Machine as Read<Self::Precise>>::MACHINE);
     /// The notes of the precise analysis.
     const NOTES: &'static [Note] = <<Self::Precise as Reading>::Machine as Read<Self::Precise>>::NOTES;
@@ -29,7 +29,7 @@ pub trait Part {
     const RETURNS_EVIDENCE: bool = false;
     /// If the part returns exactly `Result<Done<S>, _>`, the evidence of step `S`.
     const EVIDENCE: Evidence = Evidence { step: "", consumes_others: true };
-    /// Whether it returns an answer that its caller must inspect.
+    /// Whether it returns a value that its caller must inspect, such as a `bool` or an `Option`.
     const RETURNS_AN_ANSWER: bool = false;
     /// Whether it returns `Ok` after a rejection or a timeout, just as after an approval.
     const IGNORES_A_REJECTION: bool = false;

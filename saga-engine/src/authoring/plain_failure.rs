@@ -63,7 +63,7 @@ impl PlainFailure {
         PlainFailure { class: Class::Refused, message: message.into(), retry_after: None }
     }
 
-    /// Creates an error for an attempt that may have had an effect. The engine resolves it as the step declares.
+    /// Creates an error for an attempt that may have had an effect. The step's contract determines what happens next.
     pub fn unknown(message: impl Into<String>) -> PlainFailure {
         PlainFailure { class: Class::Unknown, message: message.into(), retry_after: None }
     }

@@ -1,6 +1,6 @@
 //! Racing branches: [`first!`](crate::first), and [`all!`](crate::all) with `fail fast`.
 //!
-//! A body receives one answer at a time, in journal order, so a replay picks the same winner.
+//! The driver gives a body the results of its calls one at a time, in journal order, so a replay picks the same winner.
 
 use super::join::Branch;
 use super::waits::{Wait, ask, nothing};
@@ -16,7 +16,8 @@ use std::task::Poll;
 /// The blocks are written as in [`join!`](crate::join), and must all have the same type. The other branches lose:
 ///
 /// - Their waits end and consume no further signals.
-/// - Their steps and children are settled and undone, in reverse order, before the body continues.
+/// - The engine waits for the outcomes of their steps and children, and undoes them in reverse order. Only then does
+///   the body continue.
 /// - The compiler therefore rejects a branch with a step that cannot be undone. The exception is a `may_stay` step
 ///   without a check.
 ///

@@ -1,4 +1,4 @@
-//! A run's visible state and its answers to requests. Both are journal entries.
+//! The state that a run publishes to callers, and its answers to requests. Both are journal entries.
 
 use super::saga_type::SagaType;
 use super::signals::Signal;

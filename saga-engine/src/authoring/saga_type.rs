@@ -27,7 +27,7 @@ pub struct SignalShape {
     pub(crate) form: SignalForm,
 }
 
-/// Returns the definition of `Old` and of the versions that it continues. Used by generated code.
+/// Returns the definition of `Old`, and those of the versions that its `continues` covers. Used by generated code.
 pub fn continued<Old: SagaType>() -> Vec<&'static Definition> {
     [const { &Old::DEFINITION }].into_iter().chain(Old::continued()).collect()
 }
@@ -130,7 +130,7 @@ pub trait SagaType: Sized + 'static {
     #[doc(hidden)]
     fn body<'a>(saga: &'a mut Saga, inputs: &InputReader<'_>) -> Begun<'a, Self>;
 
-    /// Returns the earlier versions whose open runs this version continues.
+    /// Returns the earlier versions whose open runs this version takes over with `continues`.
     #[doc(hidden)]
     fn continued() -> Vec<&'static Definition> {
         Vec::new()

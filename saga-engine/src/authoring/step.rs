@@ -46,7 +46,7 @@ pub trait Step: Sized + 'static {
     /// The error that the step returns on failure.
     type Error: Failure;
 
-    /// Offers each of the step's functions to `attempt`, which picks the one for its operation.
+    /// Passes the step's function, check and undo to `attempt`, which picks the one that its operation needs.
     #[doc(hidden)]
     fn act(attempt: Attempt<'_, Self>) -> Attempt<'_, Self>;
 }
@@ -164,7 +164,7 @@ pub(crate) enum Operation<'a, S: Step> {
     Check(&'a StepCx<S::Env>),
     /// One attempt of the undo, with the step's output if it is known.
     Undo(&'a StepCx<S::Env>, Option<&'a S::Output>),
-    /// The function has been selected, so further offers are ignored.
+    /// A function has been selected, so the step's remaining functions are ignored.
     Found,
 }
 
@@ -194,7 +194,7 @@ impl<'a, S: Step> Attempt<'a, S> {
         Attempt { location: Some(location), ..self }
     }
 
-    /// Records the current offer as the matching function, and calls `prepare` to create its future.
+    /// Selects the function that was just passed in, and calls `prepare` to create its future.
     pub(crate) fn found(
         mut self,
         prepare: impl FnOnce(&'a InputReader<'a>) -> Result<OperationFuture<'a>, DecodeError>,

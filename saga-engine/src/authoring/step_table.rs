@@ -90,7 +90,6 @@ impl<P> StepTable<P> {
 }
 
 impl BoundSteps {
-    /// Returns the steps with `wrap` applied to each.
     pub(crate) fn wrapped(&self, wrap: &dyn Fn(Arc<dyn AnyStep>) -> Arc<dyn AnyStep>) -> BoundSteps {
         BoundSteps {
             steps: self.steps.iter().map(|(name, step)| (*name, wrap(step.clone()))).collect(),
@@ -98,12 +97,10 @@ impl BoundSteps {
         }
     }
 
-    /// Returns the names of the steps that have a limit.
     pub(crate) fn limited(&self) -> Vec<&'static str> {
         self.extras.iter().filter(|(_, extras)| extras.limit.is_some()).map(|(name, _)| *name).collect()
     }
 
-    /// Returns the name and output shape of each step.
     pub(crate) fn shapes(&self) -> impl Iterator<Item = (String, JsonShape)> {
         self.steps.iter().map(|(name, step)| ((*name).to_owned(), step.shape()))
     }

@@ -1,6 +1,6 @@
-//! Everything that a body can await besides steps: children, signals, timers, `now` and `new_uuid`.
+//! The built-in calls that a body can await, such as children, signals, timers, `now` and `new_uuid`.
 //!
-//! All of them are journaled, so a replay sees the same results as the first execution.
+//! Their results come from the journal, so a replay sees the same results as the first execution.
 
 use super::call::step_result;
 use super::evidence::Done;
@@ -112,7 +112,7 @@ impl<'a, M: Send + 'a> SignalWait<'a, M> {
         })
     }
 
-    /// Waits until the signal arrives, or until the saga's deadline passes.
+    /// Waits for the signal without a timeout. The saga's deadline still applies.
     pub fn forever(self) -> Wait<'a, M> {
         let SignalWait { saga, name, matching, read, reads } = self;
         ask(saga, RequestKind::Signal { name, matching, limit: None, reads }, move |call, answer| match answer {
@@ -254,8 +254,8 @@ pub fn start_detached<S: SagaType>(saga: &mut Saga, start: Start<S>) -> Wait<'_,
     }
 }
 
-/// Serializes another run's inputs and checks that they deserialize. Bad inputs thus stop this run, which a person can
-/// still undo, instead of the new run.
+/// Serializes another run's inputs and checks that they deserialize. Bad inputs thus stop the calling run, which a
+/// person can still undo, and never reach the new run.
 fn readable_inputs<S: SagaType>(saga: &Saga, start: Start<S>) -> Result<Payload, EncodeError> {
     let inputs = start.inputs()?;
     match can_begin::<S>(saga.exchange.run(), &inputs) {

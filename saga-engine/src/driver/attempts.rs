@@ -82,7 +82,7 @@ impl Attempts {
         forward.for_each(|attempt| attempt.cancelled.set());
     }
 
-    /// Cancels the steps of these calls. Removes and returns the attempts that were not sent yet.
+    /// Signals cancellation to the step attempts of the `lost` calls. Removes and returns those not sent yet.
     pub(super) fn withdraw(&mut self, lost: &[CallNumber]) -> Vec<AttemptStart> {
         let is_lost = |call: CallNumber, phase: Phase| phase == Phase::Forward && lost.contains(&call);
         let in_flight = self.in_flight.iter().filter(|attempt| is_lost(attempt.info.call, attempt.info.phase));
@@ -139,7 +139,7 @@ pub(super) struct StoreFailures {
 impl StoreFailures {
     const MAX_BACKOFF: Duration = Duration::from_secs(2);
 
-    /// Counts a failure. Returns `false` if the store has failed mid-transaction so often that the step is to blame.
+    /// Counts a failure. Returns `false` after so many mid-transaction failures that the step is the likely cause.
     pub(super) fn add(&mut self, when: StoreFailure) -> bool {
         let count = match when {
             StoreFailure::Before => &mut self.before,

@@ -1,8 +1,9 @@
-//! Gets permits for the calls that `decide` reports as blocked at a limit, and waits for them.
+//! Gets permits for the calls that `decide` reports as blocked by a rate or concurrency limit. Each blocked attempt
+//! holds a ticket: a place in the limit's queue, which becomes the permit when it is granted.
 //!
 //! A run that has nothing to do but wait for a permit gives up its slot. It normally keeps its lease, which is cheaper
-//! than claiming it again. If its tenant has a limit, the run releases the lease too, because stores count leases
-//! against that limit. Its tickets then stay in the worker's queues.
+//! than claiming it again. If its tenant has a limit on concurrent runs, the run releases the lease too, because stores
+//! count leases against that limit. The run's tickets are then *parked*: they keep their places in the worker's queues.
 
 use super::{RunDriver, Stop};
 use crate::authoring::step_table::AttemptFuture;
@@ -52,7 +53,7 @@ enum WaitResult {
 }
 
 impl RunDriver {
-    /// Returns the attempts that have permits, in ascending order. A paused saga gets none.
+    /// Returns the attempts that have permits, in ascending order. Returns none if the saga is paused.
     pub(super) fn granted(&self, shared: &Shared) -> Vec<LimitedCall> {
         let Some(tickets) = self.tickets.as_ref().filter(|_| !self.is_saga_paused(shared)) else { return Vec::new() };
         tickets.unsent.iter().filter(|(_, ticket)| ticket.is_granted()).map(|(attempt, _)| *attempt).collect()
@@ -85,7 +86,7 @@ impl RunDriver {
         let mut before = std::mem::take(&mut tickets.unsent);
         tickets.unsent.extend(before.extract_if(.., |attempt, _| self.attempts.is_due(attempt.call)));
         // A run that was woken for a permit had reached the front of a queue, so it goes first. Any other run counts as
-        // waiting since its last journal entry, even if another worker held it then.
+        // waiting since its last journal entry, even if another worker wrote that entry.
         let since = if tickets.woken.is_some() { Timestamp(0) } else { self.run.updated };
         let mut queued: BTreeMap<&str, usize> = BTreeMap::new();
         for attempt in blocked {
@@ -175,7 +176,7 @@ impl RunDriver {
                 return Ok(WaitResult::Park);
             }
             if reports_at.take_if(|at| *at <= now).is_some() {
-                // Check for a pause now instead of at the next renewal, or the summary would wrongly blame the limit.
+                // Refresh the paused sagas early, or the summary might name the limit when a pause is the real reason.
                 if let Ok(paused) = shared.store.paused().await
                     && shared.paused.replace(paused)
                 {
@@ -198,8 +199,8 @@ impl RunDriver {
     fn keeps_lease_for(&self, shared: &Shared) -> Option<Duration> {
         shared.settings.tenants.of(&self.run.tenant)?;
         let Some(woken) = self.tickets.as_ref().and_then(|tickets| tickets.woken) else { return Some(Duration::ZERO) };
-        // If the tenant is busy, every claim may come after the reservation has expired. To avoid starving, a run that
-        // missed its permit and is first in the queue keeps its lease indefinitely.
+        // If the tenant is busy, the run may be claimed too late for its reserved permit every time. To avoid starving,
+        // a run that missed its permit and is first in the queue keeps its lease indefinitely.
         let missed_its_permit = shared.clock.now().since(woken) >= RESERVED;
         // Other woken runs keep the lease for `RESERVED`, because another worker may be about to release a permit.
         (!missed_its_permit || self.waiting().all(|ticket| ticket.is_preceded_by(1))).then_some(RESERVED)

@@ -85,7 +85,7 @@ impl RunDriver {
             return Ok(self);
         }
         let RunDriver { run, registered, body, inbox, .. } = *self;
-        // The store may have been restored from a backup, after which the run took a different path.
+        // Reload fully if our last entry is not in the store, as can happen after a restore from a backup.
         let last = shared.store.journal(row.run, run.length - 1, 1).await?;
         if last.first().is_none_or(|last| last.at != run.updated) {
             return RunDriver::load(shared, registered, row, lease, Vec::new()).await.map(Box::new);

@@ -6,8 +6,7 @@
 //! - An outcome and the next intent share one commit.
 //! - An outcome is never lost because a later decision in the same commit was refused.
 //!
-//! It coordinates four independent parts: the [`BodyDriver`], the [`JournalBuffer`], the [`Attempts`] and the
-//! [`Inbox`].
+//! It coordinates the [`BodyDriver`], the [`JournalBuffer`], the [`Attempts`] and the [`Inbox`], which are independent.
 
 mod after_undo;
 mod alone;
@@ -93,11 +92,11 @@ pub enum CreateResult {
 enum WaitFor {
     /// The commit that creates the run.
     Create,
-    /// The end of an attempt or, if the run has none in flight, an inbox item. The value is the time limit.
+    /// The end of an attempt or, if the run has none in flight, an inbox item. The wait also ends at the given time.
     Until(Option<Timestamp>),
     /// Like `Until`, but a permit from a limit also ends the wait.
     Permit(Option<Timestamp>),
-    /// The exclusive key of `alone`. The value is the time limit.
+    /// The exclusive key of `alone`. The wait also ends at the given time.
     Key(Option<Timestamp>),
     /// The commit that ends the run.
     End,
@@ -105,7 +104,9 @@ enum WaitFor {
 
 /// The reason that the drive loop is interrupted.
 enum Stop {
+    /// The run has released its lease to wait. Its driver may be cached.
     Parked,
+    /// The run has ended, or this worker no longer holds it.
     Gone,
     /// The run cannot be read or written, or does not match its code.
     Broken(Reason, String),
@@ -167,7 +168,7 @@ impl RunDriver {
         }
     }
 
-    /// Writes the labels and other metadata that the run's start could not write.
+    /// Writes the labels and other metadata that were not written when the run was started.
     fn record_metadata(&mut self, shared: &Shared) -> Result<(), Stop> {
         if self.run.open_review().is_none() && self.run.ended().is_none() {
             for entry in metadata::missing(&self.run, self.registered.labels) {
@@ -215,8 +216,8 @@ impl RunDriver {
             self.begin(shared).await?;
             return self.persist_and_wait(shared, None).await;
         }
-        // A guarded commit claims that its decisions considered every item read so far. While decisions are buffered,
-        // leave new items unread, so that the store refuses the commit with `InboxMoved`.
+        // A guarded commit asserts that its decisions took every item read so far into account. New items must
+        // therefore stay unread while decisions are buffered, so that the store refuses the commit with `InboxMoved`.
         if self.lease.inbox_last() > self.inbox.seen && self.create.is_none() && self.journal.decisions().is_empty() {
             Box::pin(self.read_inbox(shared)).await?;
         }

@@ -1,9 +1,9 @@
 //! Derives a run's non-blocking reviews from its journal. A review that asks for a signal is open exactly as long as
 //! the run waits for that signal.
 //!
-//! The reviews are derived again whenever a run is loaded, because its journal may have been written by an adoption, or
-//! by a version in which the signal's `ask` was different. This is idempotent: stores ignore a request to open an
-//! existing review or to settle a missing one.
+//! The reviews are derived again whenever a run is loaded, because its journal may have been written by
+//! `Engine::adopt`, or by a saga version in which the signal's `ask` was different. This is idempotent: stores ignore a
+//! request to open an existing review or to settle a missing one.
 
 use super::RunDriver;
 use crate::authoring::SignalShape;

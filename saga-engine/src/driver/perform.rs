@@ -29,7 +29,8 @@ impl RunDriver {
     /// Commits the start entries of the due attempts, and then sends the attempts.
     pub(super) async fn begin(&mut self, shared: &Shared) -> Result<(), Stop> {
         let due = std::mem::take(&mut self.attempts.due);
-        // A new inbox item need not delay an undo or a check. Guard the commit only if an item could change a decision.
+        // A new inbox item need not delay an undo or a check. Let unseen items fail the commit (`guarded`) only if they
+        // could change a decision.
         let is_independent = |entry: &Entry| match entry {
             Entry::AttemptStarted { phase, .. } => *phase != Phase::Forward,
             _ => matches!(entry, Entry::AttemptLost { .. } | Entry::StepFailed { .. } | Entry::Kept { .. }),
@@ -210,8 +211,8 @@ impl RunDriver {
         Ok(in_transactions)
     }
 
-    /// Handles a store failure during a transactional step. The step left no effect and is not to blame. If the run
-    /// still needs the attempt, it is retried after a backoff, without a journal entry.
+    /// Handles a store failure during a transactional step. The step left no effect, so the failure does not count
+    /// against it. If the run still needs the attempt, it is retried after a backoff, without a journal entry.
     fn store_failed(
         &mut self,
         shared: &Shared,
@@ -262,7 +263,7 @@ impl RunDriver {
     /// Commits a step's transaction together with its outcome and all other buffered facts. On a single-writer store,
     /// those facts cannot be written earlier, because the transaction holds the write lock.
     ///
-    /// If the commit fails, the effect does not exist. The journal then shows a lost attempt, which is retried.
+    /// If the commit fails, the effect does not exist. The attempt then has no recorded outcome, and is retried.
     async fn commit(
         &mut self,
         shared: &Shared,

@@ -38,7 +38,7 @@ impl RunDriver {
                 Ok(Err(Refused::InboxMoved { last, .. }))
                     if Box::pin(self.can_ignore_new_items(shared, last)).await? => {}
                 Ok(result) => return self.handle_append_result(shared, result),
-                // Nothing was written. Give up only once the lease has expired, because that loses a known outcome.
+                // Nothing was written. Giving up would lose a known outcome, so retry until the lease has expired.
                 Err(error) if !self.lease.may_act() => return Err(Stop::Store(error)),
                 Err(_) => {
                     tokio::time::sleep(delay).await;
@@ -50,7 +50,7 @@ impl RunDriver {
         }
     }
 
-    /// Returns whether all new inbox items are signals that the run is not waiting for, so that the decisions still
+    /// Returns whether the run has no waits and all new inbox items are signals, so that the buffered decisions still
     /// hold. Deciding again would take time, and could make a run that finished in time miss its deadline.
     async fn can_ignore_new_items(&mut self, shared: &Shared, last: u64) -> Result<bool, Stop> {
         shared.leases.notify_inbox(self.id(), last);
@@ -108,7 +108,7 @@ impl RunDriver {
             let _ = create.answer.send(Err(error));
             return Err(Stop::Gone);
         }
-        // The block keeps the new run out of the future's state.
+        // The block keeps the large `NewRun` value out of the future's state.
         let (written, answer) = {
             let PendingCreate { run, answer } = *create;
             (shared.writer.write(Write::Create(run)), answer)

@@ -33,7 +33,7 @@ impl RunDriver {
         let names = RunNames { run: *next, tenant: run.tenant.clone(), key: next.to_string() };
         let mut turn =
             prepare_run(saga.definition, saga.row.clone(), names, inputs, None, &shared.encoding, run.updated)?;
-        // Keep the digest of the first input, so that a repeated start still finds its run.
+        // Keep the digest of the first turn's input, so that repeating the original `start` call still finds this run.
         let digest = run.first_input_digest();
         let first_input = Payload::from_bytes(digest.as_bytes());
         let began = Entry::TurnBegan { turn: run.turn.saturating_add(1), previous: run.id, first_input };

@@ -1,8 +1,8 @@
-//! Adoption of runs that started in another system. The caller's evidence becomes the first entries of a journal, and
-//! workers continue from those entries.
+//! Adoption: importing runs that started in another system. The caller supplies *evidence*: the steps that were already
+//! sent, and their outputs if known. It becomes the first entries of a journal, from which workers continue.
 //!
-//! The saga's body runs once in a sandbox, with the evidence in place of its steps. The journal is therefore one that
-//! the body could have written, and no request is sent.
+//! The saga's body runs once in a sandbox, where each step returns its evidence instead of executing. The journal is
+//! therefore one that the body could have written, and no request is sent.
 
 use super::{Engine, UntypedEngine};
 use crate::authoring::step_table::{AnyStep, AttemptFuture, AttemptInput};
@@ -108,7 +108,7 @@ impl<P: Send + Sync + 'static> Engine<P> {
     /// Describe each step in call order with [`Adoption::applied`] or [`Adoption::sent`], preview the result with
     /// [`Adoption::dry_run`], and then adopt the run with [`Adoption::by`]. The engine does not repeat an applied step.
     ///
-    /// Waits and the saga's deadline count from the adoption.
+    /// Waits and the saga's deadline are measured from the time of the adoption.
     pub fn adopt<S: RunsOn<P>>(&self, start: Start<S>) -> Adoption<'_, P, S> {
         let untyped = UntypedAdoption::new(UntypedStart::of(start), StartOptions::default());
         Adoption { engine: self, untyped, saga: PhantomData }
@@ -142,8 +142,8 @@ impl<P: Send + Sync + 'static, S: RunsOn<P>> Adoption<'_, P, S> {
     /// Records that the next call, of the step `T`, was sent under `key` with an unknown outcome.
     ///
     /// The engine resolves the outcome as the step declares: it runs the check, retries under that key, or opens a
-    /// review. The engine counts the time for which the remote service remembers `key` from the adoption. If the
-    /// service may already have forgotten the key, determine the outcome yourself.
+    /// review. The remote service remembers `key` for a limited time, which the engine assumes to start at the
+    /// adoption. If the service may already have forgotten the key, determine the outcome yourself.
     ///
     /// The adoption is refused if the step is `transactional`: look up its outcome in your database instead.
     pub fn sent<T: Step>(mut self, key: impl Into<String>, evidence: impl Into<String>) -> Self {
@@ -277,7 +277,7 @@ impl UntypedAdoption {
                 Entry::StepDone { call, by, .. } if is_adopted(*call) => *by = By::Person,
                 _ if is_past_evidence => continue,
                 Entry::StepIntended { step, key, worker, .. } if let Some(known) = remaining.next() => {
-                    // The feature turns this check on in this workspace's tests, which run without debug assertions.
+                    // Our tests run without debug assertions, so the `simulate` feature enables the check too.
                     if cfg!(any(debug_assertions, feature = "simulate")) {
                         assert_eq!(known.step, step.as_str());
                     }

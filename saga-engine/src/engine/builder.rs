@@ -69,7 +69,7 @@ pub enum BuildError {
         /// The version of the child that the parent starts.
         version: u32,
     },
-    /// A parent was checked against one version of its child, and the version that continues it is incompatible.
+    /// A parent was compiled against one version of its child, and a later version that `continues` it is incompatible.
     #[error(
         "`{child}` v{version} would run the children of `{parent}`, but it {why}: register the version of `{child}` that \
          `{parent}` starts too, or give `{parent}` a new version that starts v{version}"
@@ -85,7 +85,7 @@ pub enum BuildError {
         /// The difference that is incompatible with the parent.
         why: &'static str,
     },
-    /// A registered saga needs an optional part of the store that this store lacks.
+    /// A registered saga needs an optional capability that the store lacks.
     #[error("`{saga}` v{version} needs a store with the capability `{capability:?}`: implement `{}`", capability.method())]
     #[non_exhaustive]
     CapabilityMissing {
@@ -221,8 +221,8 @@ impl EngineBuilder<()> {
     /// because their sagas must be registered too.
     async fn require(&self, capability: Capability, needs: fn(&RegisteredSaga) -> bool) -> Result<(), BuildError> {
         let Some(&Definition { name: saga, version, .. }) = self.registry.find(needs) else { return Ok(()) };
-        // An error does not prove that the capability is missing, because the probe can fail on a store that has it. If
-        // the store is down, the next request reports the outage.
+        // Ignore an error, because `supports` can fail on a store that has the capability. If the store is down, the
+        // next request reports the outage.
         let is_missing = matches!(self.store.supports(capability).await, Ok(false))
             // A wrapper may forward `supports` but not `registers`. Limits and `alone` would then be ignored.
             || (capability == Capability::Registers && self.store.registers().is_none());
@@ -263,7 +263,7 @@ impl EngineBuilder<()> {
             self.store.leave(&worker).await?;
             return Err(BuildError::ChangedDefinition { saga: row.saga, version: row.version, open });
         }
-        // The simulator stores the descriptions itself, so that it renders them only once.
+        // Descriptions let tools display a saga without its code. The simulator renders and stores them once itself.
         if !self.random.is_simulated() {
             describe(&*self.store, self.registry.described(self.encoding.has_codec())).await?;
         }

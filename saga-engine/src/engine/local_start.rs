@@ -43,7 +43,7 @@ impl<P: Send + Sync + 'static> Engine<P> {
     }
 }
 
-/// A builder for the start of a run, returned by [`Engine::start`]. It does nothing until it is awaited.
+/// A builder that starts a run, returned by [`Engine::start`]. It does nothing until it is awaited.
 #[must_use = "a start does nothing until it is awaited"]
 pub struct EngineStart<'a, P, S> {
     engine: &'a Engine<P>,
@@ -67,7 +67,7 @@ impl<P, S: SagaType> EngineStart<'_, P, S> {
         self
     }
 
-    /// Sets the idempotency key of the start; see [`StartRun::key`].
+    /// Sets the run's idempotency key; see [`StartRun::key`].
     pub fn key(mut self, key: impl Into<String>) -> Self {
         self.options.key = Some(key.into());
         self
@@ -108,7 +108,7 @@ impl<'a> UntypedEngine<'a> {
     fn start(self, start: UntypedStart, options: StartOptions) -> ClientFuture<'a, UntypedHandle> {
         let (shared, client) = (&self.worker.shared, self.client.clone());
         let (saga, definition) = (start.saga, &start.row);
-        // If the tenant has a limit, go through the store, which alone knows how many of its runs are in flight.
+        // If the tenant has a limit, enqueue the run: only the store knows how many runs of the tenant are in flight.
         let is_limited = shared.settings.tenants.of(options.tenant.as_deref().unwrap_or_default()).is_some();
         let must_enqueue = is_limited
             || options.delay.is_some()

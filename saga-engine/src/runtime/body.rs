@@ -60,7 +60,7 @@ impl Body {
         Body { future: Some(future), exchange, unanswered: Arc::default() }
     }
 
-    /// Sets the run's version and withdrawn calls. Call it before the first poll.
+    /// Sets the run's version, and the calls that a rewind has withdrawn. Call it before the first poll.
     pub fn set_history(&self, run: &Run) {
         self.exchange.set_history(RunHistory { version: run.version, withdrawn: run.withdrawn().to_vec() });
     }
@@ -119,7 +119,7 @@ impl Body {
     }
 }
 
-/// Returns the sorted calls that a request withdraws.
+/// Returns the sorted calls that a request ends and undoes, such as those of the branches that lost a race.
 fn withdrawn_by(request: &Request) -> &[CallNumber] {
     match &request.kind {
         RequestKind::Withdraw { calls } => calls,

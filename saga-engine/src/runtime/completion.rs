@@ -28,7 +28,7 @@ pub struct Completion {
 #[derive(Debug, Default)]
 pub(crate) struct CompletionWaiters {
     awaited: Mutex<Awaited>,
-    /// The holder of this lock polls for all waiters. The poller buffers updates while the lock is free.
+    /// The holder of this lock polls for all waiters. While the lock is free, the store's updates queue in the poller.
     poller: tokio::sync::Mutex<Option<StorePoller>>,
     subscribed: Notify,
 }
@@ -95,7 +95,7 @@ impl CompletionWaiters {
         f(&mut self.awaited.lock())
     }
 
-    /// Returns a future for the run's end. It misses an earlier end, so check the store after subscribing.
+    /// Returns a future for the run's end. The run may already have ended, so check the store after subscribing.
     ///
     /// The future yields `None` if the run has ended but its result has to be read from the store.
     pub(crate) fn subscribe(&self, run: RunId) -> impl Future<Output = Option<Completion>> + Send + use<> {

@@ -1,4 +1,4 @@
-//! Throttles attempts that were repeatedly lost with their workers, until each runs alone.
+//! Throttles attempts whose workers have repeatedly died during them, until each such attempt runs on its own.
 //!
 //! One of these attempts may be crashing the process, while the others merely ran at the same time. Running fewer at
 //! once isolates the culprit, so that only the culprit gets a review.
@@ -8,7 +8,7 @@ use saga_model::run::RunId;
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// An attempt is throttled once it has been lost this many times in a row.
+/// An attempt is throttled once it has been lost (its worker died) this many times in a row.
 const THROTTLE_FROM: u32 = 2;
 
 /// The delay before a throttled run tries again. It is long enough to make the run release its lease, so a crash of

@@ -41,7 +41,7 @@ impl StoreClock {
 pub(crate) struct HeldLease {
     pub(crate) fence: u64,
     until: Mutex<Instant>,
-    /// When the store confirmed the lease. A renewal requested before then may omit the lease although it is valid.
+    /// When the store confirmed the lease. The response to an earlier renewal request may omit it although it is valid.
     confirmed_at: Mutex<Option<Instant>>,
     lost: AtomicBool,
     inbox_last: AtomicU64,
@@ -169,7 +169,6 @@ impl HeldLeases {
         self.with(|runs| runs.values().for_each(|lease| lease.changed.notify_one()));
     }
 
-    /// Makes all leases expire immediately.
     #[cfg(feature = "simulate")]
     pub(crate) fn lose_all(&self) {
         self.with(|runs| runs.values().for_each(|lease| lease.lost.store(true, Ordering::Release)));

@@ -17,7 +17,7 @@ use tokio::time::Instant;
 /// The maximum length of [`Usage::expiries`]. If there are more attempts, adjacent ones share an element.
 const MAX_EXPIRIES: usize = 32;
 
-/// The part of a limit that a worker uses, and the part that it requests.
+/// How much of a limit a worker uses, and how much more it requests.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Usage {
     /// Attempts that were granted and have not ended.
@@ -122,7 +122,7 @@ impl Queue {
         Snapshot { usage, expires: state.sent.front().map(|(until, _)| *until), issued: state.next }
     }
 
-    /// Admits up to `attempts` waiting attempts. Notifies newly queued ones that were not admitted, too.
+    /// Admits up to `attempts` waiting attempts. Also wakes the runs of newly queued attempts that must keep waiting.
     pub(crate) fn admit(&self, attempts: u32, snapshot: &Snapshot) {
         let state = &mut *self.state.lock();
         for _ in 0..attempts {
@@ -215,7 +215,6 @@ impl ParkedTickets {
         Some(tickets.values().any(Ticket::is_granted))
     }
 
-    /// Drops the tickets that were parked under this fence.
     pub(crate) fn discard(&self, run: RunId, fence: u64) {
         let mut runs = self.0.lock();
         if runs.get(&run).is_some_and(|(parked, _)| *parked == fence) {

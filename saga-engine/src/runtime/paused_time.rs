@@ -1,7 +1,7 @@
 //! Support for a tokio runtime with paused time, as in tests, where every sleep returns immediately.
 //!
-//! If the store's clock follows the runtime's clock, the worker polls rarely, plus whenever one of its runs is due.
-//! Otherwise the worker lets real time pass between polls, to avoid a busy loop.
+//! If the store's clock follows the runtime's clock, the worker polls only at long intervals and when one of its runs
+//! is due. Otherwise the worker lets real time pass between polls, to avoid a busy loop.
 
 use crate::sync::Mutex;
 use saga_model::run::Timestamp;
@@ -21,7 +21,6 @@ pub(crate) struct PausedTime {
 }
 
 impl PausedTime {
-    /// Records that a suspended run is due at `until`.
     pub(crate) fn note_due(&self, until: Timestamp) {
         if self.is_paused.load(Ordering::Relaxed) {
             self.due.lock().insert(until);

@@ -80,13 +80,12 @@ impl RegisteredSaga {
         body
     }
 
-    /// Returns whether the saga declares `alone`, or has a step with a limit.
     pub(crate) fn needs_registers(&self) -> bool {
         (self.alone.is_some() && !self.inherits_alone)
             || self.steps.extras.values().any(|extras| extras.limit.is_some())
     }
 
-    /// Returns whether this entry serves an earlier version that the saga continues.
+    /// Returns whether this entry executes the runs of an earlier version, which the saga takes over with `continues`.
     fn is_continued(&self) -> bool {
         self.row.version != self.definition.version
     }
@@ -131,7 +130,7 @@ pub(crate) struct Registry {
 }
 
 impl Registry {
-    /// Adds a saga that continues the versions in `continued`. Returns `false` if its name and version are taken.
+    /// Adds a saga, which also serves the versions in `continued`. Returns `false` if another has its name and version.
     pub(crate) fn add(&mut self, registered: RegisteredSaga, continued: &[&'static Definition]) -> bool {
         let definition = registered.definition;
         for old in continued {
@@ -165,7 +164,7 @@ impl Registry {
         }
     }
 
-    /// Returns the `alone` of the first version that declares one, starting from this version.
+    /// Returns the `alone` of the lowest version that declares one, among `row` and later versions.
     fn later_alone(&self, row: &DefinitionRow) -> Option<Alone> {
         let later = self.sagas.values().filter(|saga| saga.row.saga == row.saga && saga.row.version >= row.version);
         let declaring = later.filter(|saga| saga.alone.is_some() && !saga.inherits_alone);
@@ -189,7 +188,6 @@ impl Registry {
         self
     }
 
-    /// Returns a copy with `wrap` applied to each step.
     pub(crate) fn wrapped(&self, wrap: &dyn Fn(Arc<dyn AnyStep>) -> Arc<dyn AnyStep>) -> Registry {
         let wrapped =
             |saga: &RegisteredSaga| Arc::new(RegisteredSaga { steps: saga.steps.wrapped(wrap), ..saga.clone() });
@@ -242,7 +240,7 @@ impl Registry {
         parents.into_iter().find_map(|parent| Some((parent, parent.children().find(is_missing)?)))
     }
 
-    /// Finds a child that an incompatible later version would run. Returns the parent, that version and the reason.
+    /// Finds a child whose `continues` successor does not suit its parent. Returns the parent, successor and reason.
     pub(crate) fn unfit_child(&self) -> Option<(&'static Definition, &'static Definition, &'static str)> {
         let successor = |child| Some(self.serving(child).filter(|saga| saga.is_continued())?.definition);
         self.sorted().find_map(|parent| {
@@ -251,7 +249,7 @@ impl Registry {
         })
     }
 
-    /// Returns the earlier versions whose waiting runs must be loaded after a deploy, each with its continuing version.
+    /// Returns the earlier versions whose waiting runs must be woken after a deploy, each with the version taking over.
     pub(crate) fn to_wake(&self) -> Vec<(DefinitionRow, u32)> {
         let continued = self.sorted().filter(|saga| saga.is_continued());
         let affected = continued.filter(|saga| saga.definition.deadline.is_some() || !saga.asked.is_empty());
@@ -314,7 +312,6 @@ impl Registry {
         self.sagas.values().any(|saga| saga.alone.is_some())
     }
 
-    /// Returns the names of the sagas that have a step with `worth`.
     pub(crate) fn with_amounts(&self) -> BTreeSet<&'static str> {
         let has_amounts = |saga: &&Arc<RegisteredSaga>| saga.steps.extras.values().any(|extras| extras.worth.is_some());
         self.sagas.values().filter(has_amounts).map(|saga| saga.definition.name).collect()

@@ -19,16 +19,16 @@ pub struct Settings {
     pub poll: Duration,
     /// The most runs that the worker executes at once. Defaults to 128.
     ///
-    /// If you start runs on this engine and the number is at least 8, one slot in eight is reserved for them, so that a
-    /// new run does not queue behind all due ones.
+    /// If you start runs on this engine and `concurrency` is at least 8, one slot in eight is reserved for those runs,
+    /// so that a new run does not queue behind all due ones.
     pub concurrency: usize,
     /// The most runs of one tenant that all workers of the store execute at once. By default there is no limit.
     pub tenants: TenantLimits,
     /// How long a run may be due while no live worker has its saga. After that, the run is quarantined and a review is
     /// opened for its owner. Set it longer than a deployment takes. Defaults to 60 seconds.
     pub missing_after: Duration,
-    /// The timeout for one call of the notifier. It is also the first retry delay after a failure or a crash, which
-    /// doubles with each attempt up to an hour. Defaults to 30 seconds.
+    /// The timeout for one call of the notifier. It is also the first retry delay after a failure or a crash. That
+    /// delay doubles with each attempt, up to an hour. Defaults to 30 seconds.
     pub notify_within: Duration,
     /// The size in bytes of the cache of suspended runs, which resume without rereading their journals. Defaults to
     /// 64 MiB.

@@ -27,7 +27,7 @@ use std::time::Duration;
 use tokio::sync::{Notify, SetOnce};
 use tokio::time::Instant;
 
-/// How long a quarantined run waits before it is tried again, in case it was repaired.
+/// How long a quarantined run waits before it is tried again, in case it was repaired. A crash loop waits an hour.
 const QUARANTINE_RETRY: Duration = Duration::from_secs(30);
 
 /// The services of one worker. Each guards its own state; the state of a run is in its driver.

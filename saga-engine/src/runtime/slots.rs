@@ -1,8 +1,8 @@
 //! The slots that limit how many runs this worker executes at once.
 //!
-//! After the first local start, one slot in eight is reserved for local starts, which would otherwise queue behind
-//! every due run. The other slots are first come, first served. While this worker is starting runs, it keeps its claims
-//! small: claimed runs share commits with the new runs, and would slow down the callers that wait for them.
+//! Once a caller has started a run on this worker, one slot in eight is reserved for such runs, which would otherwise
+//! queue behind every due run. The other slots are first come, first served. While callers are starting runs, the
+//! worker claims fewer runs at a time: claimed runs share commits with the new runs, and would slow down those callers.
 
 use crate::sync::Mutex;
 use std::sync::Arc;

@@ -129,7 +129,6 @@ pub async fn load_many(
     Ok(rows.iter().zip(journals).map(load).collect())
 }
 
-/// Reads the last entry of a journal of this length.
 pub(crate) async fn last_entry(
     store: &dyn Store,
     encoding: &Encoding,
@@ -140,14 +139,14 @@ pub(crate) async fn last_entry(
     Ok(decode(stored.first().ok_or(Broken::NoBeginning)?, encoding)?)
 }
 
-/// Returns the input digest of the first start with a run's key, given the run's first two journal entries.
+/// Returns the digest of the input with which the run's key was first used. Needs the first two journal entries.
 pub(crate) fn first_input_digest(id: RunId, entries: &[StoredEntry], encoding: &Encoding) -> Result<String, LoadError> {
     Ok(fold(None, id, entries, encoding)?.ok_or(Broken::NoBeginning)?.first_input_digest())
 }
 
 /// Encodes a command as the body of an inbox item.
 pub fn encode_command(command: &mut Command, encoding: &Encoding) -> Result<Vec<u8>, PayloadError> {
-    // Only a child's output may go to the blob store. A blob belongs to one run, and a signal can move to another.
+    // Only a child's output may go to the blob store. A blob belongs to one run, but signals pass to the next turn.
     let encoding = if matches!(command, Command::ChildReported { .. }) { encoding } else { &encoding.without_blobs() };
     if let Some(payload) = command.payload_mut() {
         encoding.encode("a message", payload)?;
@@ -167,7 +166,6 @@ pub fn inbox_post(
     Ok(InboxPost { run, kind, body, by: by.to_owned(), note: String::new(), once: None })
 }
 
-/// Returns the inbox post that delivers a directive to `run`.
 pub(crate) fn directive_post(
     run: RunId,
     directive: &Directive,

@@ -44,7 +44,6 @@ impl Encoding {
         self.blobs.as_ref()
     }
 
-    /// Returns the handle through which a run's steps read and write blobs.
     pub(crate) fn blob_access(&self, run: RunId, in_transaction: bool) -> Option<Arc<BlobAccess>> {
         Some(Arc::new(BlobAccess::new(self.blobs.clone()?, self.codec.clone(), run).in_transaction(in_transaction)))
     }

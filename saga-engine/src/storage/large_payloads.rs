@@ -14,7 +14,6 @@ use saga_store::{Append, InboxItem, NewRun, RelatedWrite, Store, StoreError, Sto
 use std::sync::Arc;
 
 impl Encoding {
-    /// Moves the large payloads of a new run to the blob store.
     pub(crate) async fn offload_run(&self, new: &mut NewRun) -> Result<(), StoreError> {
         let Some(blobs) = self.blobs() else { return Ok(()) };
         for entry in &mut new.entries {
@@ -52,7 +51,6 @@ impl Encoding {
         Ok(page)
     }
 
-    /// Puts the large payloads back into entries.
     pub(crate) async fn restore_entries(&self, run: RunId, page: &mut [StoredEntry]) -> Result<(), LoadError> {
         let Some(blobs) = self.blobs() else { return Ok(()) };
         let marker = marker();
@@ -64,7 +62,6 @@ impl Encoding {
         Ok(())
     }
 
-    /// Puts a large payload back into an inbox item.
     pub(crate) async fn restore_item(&self, run: RunId, item: &mut InboxItem) -> Result<(), LoadError> {
         let (Some(blobs), number) = (self.blobs(), item.number) else { return Ok(()) };
         Box::pin(restore(blobs, run, &mut item.body))

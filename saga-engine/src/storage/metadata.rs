@@ -1,8 +1,8 @@
 //! Metadata entries, which do not affect a run's execution. They record its labels, its trace, and the other runs whose
 //! blobs it uses.
 //!
-//! A program that has the saga's code writes them when it starts the run. Otherwise the first worker to claim the run
-//! writes them.
+//! If the program that starts the run has the saga's code, it writes these entries. Otherwise the first worker to claim
+//! the run writes them.
 
 use crate::authoring::{InputReader, Labels};
 use saga_model::exchange::catch_panic;

@@ -74,8 +74,8 @@ async fn gather(committer: &Committer<Job>) {
     }
 }
 
-/// Yields once. It avoids tokio's `yield_now`, because no other thread can steal a task that waits in that function. A
-/// step that blocked this thread would then stall all commits.
+/// Yields once. It avoids tokio's `yield_now`, because no other thread can steal a task that waits in that function. If
+/// a step then blocked this thread, all commits would stall.
 async fn yield_to_ready_tasks() {
     let mut has_yielded = false;
     let yielding = std::future::poll_fn(|context| {

@@ -1,9 +1,9 @@
-//! Tracks the alerts that a notifier may have raised. Each alert has a register until it is resolved.
+//! Tracks the alerts that a notifier may have raised. Each alert has a register until it is resolved. A *trigger* is a
+//! notifier call that raises an alert, and a *resolution* is one that closes it.
 //!
-//! The registers are independent of the runs, so it does not matter who ends a review, or whether its run is removed. A
-//! trigger is a call of the notifier that raises an alert. The register is written before and after each trigger, and
-//! removed only if it has not changed since the resolution started. The last message about an alert is therefore always
-//! a resolution.
+//! The registers are independent of the runs, so it does not matter who ends a review, or whether its run is removed.
+//! The register is written before and after each trigger, and removed only if it has not changed since the resolution
+//! started. The last call about an alert is therefore always a resolution.
 
 use saga_model::payload::Payload;
 use saga_model::run::{RunId, Timestamp};
@@ -52,7 +52,7 @@ struct State {
     reminder: u32,
     /// Until this time, a trigger or a resolution may be in flight.
     not_before: Timestamp,
-    /// If a resolution starts before this time, it is repeated at this time, in case a delayed trigger overtook it.
+    /// A resolution that starts before this time is sent again at this time, as a slow trigger may reopen the alert.
     repeat_at: Timestamp,
     /// The number of attempts to resolve the alert.
     attempts: u32,

@@ -24,8 +24,8 @@ const MAX_CLAIM: usize = limits::LONGEST_BATCH as usize;
 const PAUSE_FACTOR: u32 = 3;
 const MAX_PAUSE: Duration = Duration::from_millis(20);
 
-/// Due runs yield to new ones only until they are this late. Otherwise a steady stream of starts could grow the backlog
-/// without bound.
+/// Newly started runs lose their priority once a due run is this late. Otherwise a steady stream of new runs could grow
+/// the backlog without bound.
 const MAX_DELAY: Duration = Duration::from_secs(10);
 
 /// Claims due runs until a stop is requested.

@@ -1,4 +1,4 @@
-//! After a deploy, wakes the waiting runs of an earlier version if the version that continues it has a deadline or a
+//! Wakes the waiting runs of an earlier version after a deploy, if the version that `continues` it has a deadline or a
 //! signal with `ask`. Otherwise such a run might never be loaded, and the new declarations would not apply to it.
 
 use crate::client::Client;

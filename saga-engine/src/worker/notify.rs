@@ -20,9 +20,9 @@ pub type NotifyError = Box<dyn std::error::Error + Send + Sync>;
 
 /// Notifies people of new reviews. Pass it to [`EngineBuilder::notify`](crate::EngineBuilder::notify).
 ///
-/// The engine calls it at least once for each new review, and again when the review is escalated to another owner. It
-/// retries after a crash, or if the call takes longer than [`Settings::notify_within`](crate::Settings). A review that
-/// is settled before the call is skipped.
+/// The engine calls it at least once for each new review, and again when the review is escalated to another owner. The
+/// engine retries after a crash, or if the call takes longer than [`Settings::notify_within`](crate::Settings). It
+/// skips a review that is settled before the call.
 ///
 /// ```
 /// use saga_core::{Notice, Notifier, NotifyError};
@@ -208,8 +208,8 @@ async fn send_notice(shared: &Shared, notifier: &dyn AnyNotifier, mut notice: No
     notice.reminder = period.map_or(0, |period| u32::try_from(periods(period)).unwrap_or(u32::MAX - 1));
     let notice = &notice;
     let timeout = shared.settings.notify_within;
-    // If the alert cannot be recorded, skip only the first attempt. Later attempts notify anyway: an alert that stays
-    // open is better than an owner who is never notified.
+    // If the alert cannot be recorded, the first attempt does not notify. Later attempts notify anyway: an alert that
+    // stays open is better than an owner who is never notified.
     if resolves && !record_alert(shared, notice, timeout).await && notice.attempt == 1 {
         return;
     }

@@ -1,5 +1,5 @@
-//! Updates the gauge of open reviews. It includes reviews opened by programs without an exporter, such as
-//! `saga reconcile`.
+//! Updates the gauge of open reviews from the store. The gauge therefore includes reviews opened by programs that
+//! export no metrics, such as `saga reconcile`.
 
 use crate::runtime::shared::Shared;
 use saga_model::journal::Reason;
@@ -20,7 +20,7 @@ const PAUSE_FACTOR: u32 = 100;
 
 type Counts = HashMap<Reason, u32>;
 
-/// This worker's part of the gauge. A process has one worker for each shard, and their parts add up.
+/// This worker's contribution to the gauge. A process has one worker per shard, and their contributions add up.
 struct Share(Counts);
 
 impl Share {

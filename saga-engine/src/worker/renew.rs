@@ -40,7 +40,7 @@ pub(crate) async fn renew_loop(shared: Arc<Shared>) {
                     shared.leases.freed.notify_one();
                 }
                 shared.leases.renewed(&leases, requested_at, shared.settings.lease);
-                // A lease without a driver may just have been claimed, so release it only if two renewals find it so.
+                // A run that was just claimed has no driver yet, so release only leases that two renewals find unheld.
                 let unheld = shared.leases.unheld(&leases);
                 for (run, fence) in unheld.intersection(&unheld_before) {
                     tokio::spawn(release_unheld(shared.clone(), *run, *fence));
@@ -60,7 +60,7 @@ pub(crate) async fn renew_loop(shared: Arc<Shared>) {
             return;
         }
         if shared.random.is_simulated() {
-            // The simulator pushes pauses to its workers, and does not use claim statistics.
+            // The simulator tells its workers when a saga is paused, and does not use claim statistics.
             let has_unheld = shared.can_renew() && !unheld_before.is_empty();
             if shared.leases.count() == 0 && !has_unheld {
                 shared.leases.taken.notified().await;
@@ -85,7 +85,7 @@ pub(crate) async fn renew_loop(shared: Arc<Shared>) {
 }
 
 pub(crate) async fn read_paused(shared: &Shared) {
-    // The timeout protects the next renewal.
+    // The timeout keeps a slow response from delaying the next renewal too long.
     match tokio::time::timeout(shared.settings.lease / 2, shared.store.paused()).await {
         Ok(Ok(paused)) => {
             if shared.paused.replace(paused) {

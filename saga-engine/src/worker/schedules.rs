@@ -37,7 +37,7 @@ pub(crate) async fn schedule_loop(shared: Arc<Shared>) {
             warn!(%error, "could not start the runs of schedules; the worker keeps trying");
         }
         is_failing = result.is_err();
-        // Check again soon after a start, because the next occurrence in a backlog may be waiting for a short run.
+        // Check again soon after starting a run: the next occurrence in a backlog may be waiting for that run to end.
         pause = result.ok().flatten().unwrap_or((pause * 2).max(Duration::from_millis(10))).min(longest);
     }
 }

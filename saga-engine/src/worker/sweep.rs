@@ -35,7 +35,7 @@ pub(crate) async fn sweep_loop(shared: Arc<Shared>) {
     }
 }
 
-/// The time between two cleanups of the blob store. Newer chunks are kept: their runs may not be committed yet.
+/// The time between two cleanups of the blob store. Chunks younger than this stay: their runs may be uncommitted.
 const CLEAN_INTERVAL: Duration = Duration::from_secs(3_600);
 
 pub(crate) async fn clean_loop(shared: Arc<Shared>, blobs: Blobs) {

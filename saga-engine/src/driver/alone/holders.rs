@@ -2,7 +2,7 @@
 //!
 //! The key belongs to the family that is listed first, for as long as any of its members is listed. A completed child
 //! stays listed while it can still be undone, so it keeps blocking other families. Within the family, a member may use
-//! the key if every active holder is one of its ancestors.
+//! the key if every other active holder is one of that member's ancestors.
 
 use saga_model::run::RunId;
 use serde::{Deserialize, Serialize};
@@ -39,8 +39,8 @@ pub(super) enum Hold {
     /// The run is a completed child that its parent may still undo.
     Retained,
     /// The run has already made calls and needs the key to continue, so it takes priority over runs that have made
-    /// none. It is a retained child that is being undone, an adopted run, or a run that started before its saga had
-    /// `alone`.
+    /// none. This applies to a retained child that is being undone, to a run imported by `Engine::adopt`, and to a run
+    /// that started before its saga had `alone`.
     Pending,
 }
 
@@ -48,7 +48,8 @@ pub(super) enum Hold {
 pub(super) struct Holder {
     pub(super) member: Member,
     pub(super) hold: Hold,
-    /// The candidate IDs of the run's next turn. At most one of these runs is ever created, and it inherits the key.
+    /// The IDs proposed for the run's next turn, one per try to end this turn. At most one of these runs is ever
+    /// created, and it inherits the key.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(super) successors: Vec<RunId>,
     /// The fence of the last lease that wrote a child's hold. Roots need no fence: only a child's hold can go from

@@ -7,7 +7,7 @@
 //! | `alone DIGEST/FAMILY SINCE RUN` | the [`Member`] of a waiting child. This per-family queue is used while that family holds the key |
 //!
 //! Only the first register grants the key; the others determine the order. A run stays in the registers until it ends,
-//! so they need no lease, and any worker may remove the registers of a run that has ended.
+//! so the registers need no expiry, and any worker may remove those of a run that has ended.
 
 use super::holders::{Hold, Holders, Member};
 use crate::runtime::run_waker::RunWaker;
@@ -242,8 +242,8 @@ impl Key<'_> {
         self.first(format!("{} ", self.name), holders, |_| true).await
     }
 
-    /// Returns the oldest waiting member of a family that may use the key now. Blocked members are skipped even if they
-    /// are older: they may be waiting for an ancestor of the eligible member, which would deadlock.
+    /// Returns the oldest waiting member of a family that may use the key now. An older member is skipped if it is
+    /// blocked: its blocker may be an ancestor that awaits the eligible member, so strict order could deadlock.
     async fn first_in_family(&self, holders: &Holders, family: RunId) -> Result<Option<Waiter>, StoreError> {
         self.first(format!("{}/{family} ", self.name), holders, |member| holders.blocker(member).is_none()).await
     }

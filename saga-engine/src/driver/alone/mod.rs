@@ -22,8 +22,8 @@ use saga_model::run::{RunId, Timestamp};
 use saga_store::{Due, InboxPost, LeaseAction, RelatedWrite, RunRow, StoreError};
 use std::time::Duration;
 
-/// The poll interval of the first run in the queue, and that of the runs after it. A run that frees the key wakes the
-/// next run, so polling matters only if a worker dies between those two actions.
+/// The poll intervals of the first run in the queue, and of the other queued runs. A run that frees the key wakes the
+/// next run, so polling matters only if a worker dies between freeing and waking.
 const RECHECK: (Duration, Duration) = (Duration::from_secs(2), Duration::from_secs(30));
 
 /// The driver's view of its run's exclusive key.
@@ -33,7 +33,7 @@ pub(super) struct KeyState {
     applicant: Option<Box<Applicant>>,
     /// The run's hold. Only the run itself gives up an active hold, so this cannot go stale.
     hold: Option<Hold>,
-    /// The turn of an endless saga that was just found to hold the key. It is passed to the next `decide` call.
+    /// The run that holds the key, if it is a turn of an endless saga. The next `decide` call consumes this value.
     pub(super) endless_holder: Option<RunId>,
 }
 
@@ -104,9 +104,9 @@ impl RunDriver {
         Err(Stop::Parked)
     }
 
-    /// Recalls the child that blocks this run's undo, to prevent a deadlock. An unwinding run recalls its children one
-    /// at a time. The undo of one child may need a key that a sibling or its descendant holds, so the sibling must be
-    /// recalled early.
+    /// Recalls the child that blocks this run's undo, which tells that child to undo itself. An unwinding run normally
+    /// recalls its children one at a time. That would deadlock if the undo of one child needs a key that a sibling or
+    /// its descendant holds, so the sibling is recalled early.
     async fn recall_rival(&mut self, shared: &Shared, me: &Member, rival: &Member) -> Result<(), Stop> {
         let common = me.lineage().zip(rival.lineage()).take_while(|(mine, theirs)| mine == theirs).count();
         let Some((ancestor, branch)) = rival.lineage().zip(rival.lineage().skip(1)).take(common).last() else {
@@ -184,8 +184,8 @@ impl RunDriver {
     }
 }
 
-/// Returns whether the holder is a turn of an endless saga that is not about to end. A worker that has not registered
-/// the saga recognizes only the second and later turns.
+/// Returns whether the holder is a turn of an endless saga that is not about to end. If this worker has not registered
+/// the saga, it looks for a `turn_began` entry, which the first turn does not have.
 async fn is_endless(shared: &Shared, holder: &Member) -> Result<bool, StoreError> {
     let continues = |row: &RunRow| !row.cancel_requested && row.state != State::Unwinding && !row.state.is_terminal();
     let Some(row) = shared.store.run(holder.run).await?.filter(continues) else { return Ok(false) };

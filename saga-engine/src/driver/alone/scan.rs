@@ -1,7 +1,7 @@
 //! Finds the runs that need a key but have not asked for it, and the registers that no run needs any more.
 //!
-//! Starting a run writes no register, because any client, transaction or other run may start one. Before a run first
-//! takes a key, its worker therefore queues every open run that was created earlier.
+//! Starting a run writes no register, because any client, transaction or other run may start one. To keep the queue in
+//! order, a worker therefore queues every older open run before it lets a run take its key for the first time.
 //!
 //! A worker's first scan reads all open runs of the sagas with that key name, including runs that started before a
 //! deploy added `alone`. Later scans read only new runs. Runs that ask at the same time share one scan.
@@ -180,7 +180,7 @@ pub(crate) async fn sweep_keys(shared: &Shared, from: Option<&str>) -> Result<Op
     let mut page = registers.registers_from(from.unwrap_or(PREFIX), limits::LONGEST_BATCH).await?;
     page.retain(|(name, _)| name.starts_with(PREFIX));
     let is_queue_register = |name: &str| name[PREFIX.len()..].contains(' ');
-    // Checking one run per register is enough: when a family has ended, so has its first holder.
+    // Checking only the first holder is enough: a register is left over only if all of its holders have ended.
     let run_of = |(name, value): &(String, String)| match is_queue_register(name) {
         true => waiting_member(value).map(|member| member.run),
         false => Holders::parse(value).ok()?.iter().next().map(|holder| holder.member.run),

@@ -8,10 +8,10 @@ use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-/// How often a waiting worker repeats its report. After three missed reports, no capacity is reserved for it.
+/// How often a waiting worker writes its usage again. After three missed reports, no capacity is reserved for it.
 pub(super) const REPEAT: Duration = Duration::from_millis(400);
 
-/// Workers' views of the store's clock differ a little, so an attempt of another worker counts for this much longer.
+/// Another worker's attempt counts against the rate for this much longer, because clock estimates differ a little.
 const CLOCK_MARGIN: Duration = Duration::from_millis(100);
 
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
@@ -37,7 +37,7 @@ impl Ledger {
         self.shares.is_empty()
     }
 
-    /// Returns whether another worker with a share has been silent for a while.
+    /// Returns whether another worker with a share has missed three reports.
     pub(super) fn has_silent_workers(&self, me: &str, now: Timestamp) -> bool {
         self.shares.iter().any(|(worker, share)| worker != me && !share.is_lost && share.is_silent(now))
     }
@@ -53,8 +53,8 @@ impl Ledger {
         expiries().map(|(until, _)| *until).min().filter(|_| is_exhausted)
     }
 
-    /// Frees the in-flight attempts of lost workers. A worker keeps reporting while it has an unsent attempt, so it
-    /// cannot have sent that attempt more than one `lease` after its last report.
+    /// Frees the capacity that dead workers used for attempts in flight. A worker keeps reporting while it has an
+    /// unsent attempt, so it cannot have sent that attempt more than one `lease` after its last report.
     pub(super) fn reclaim_lost(&mut self, is_alive: impl Fn(&str) -> bool, lease: Duration, now: Timestamp) {
         for (_, share) in self.shares.iter_mut().filter(|(worker, share)| !share.is_lost && !is_alive(worker)) {
             (share.usage.under_way, share.usage.waiting) = (0, [0, 0]);
@@ -115,7 +115,7 @@ impl Ledger {
 }
 
 impl Share {
-    /// Drops the attempts that no longer count against the rate. Other workers call this, as the owner may be gone.
+    /// Drops attempts that no longer count against the rate. Other workers do this, as the share's worker may be dead.
     fn expire(&mut self, now: Timestamp) {
         for (_, count) in self.usage.expiries.extract_if(.., |(until, _)| until.plus(CLOCK_MARGIN) <= now) {
             self.usage.recent = self.usage.recent.saturating_sub(count);

@@ -1,7 +1,7 @@
 //! Enforces concurrency and rate limits across all workers of a store.
 //!
-//! Each worker has one [`Queue`] per limit, and one task that synchronizes it with the limit's register. A single write
-//! to the register therefore batches all of the worker's changes. A share lasts as long as its worker's lease.
+//! Each worker has one [`Queue`] per limit, and one task that *exchanges* it with the limit's register: a single write
+//! reports all of the worker's changes and takes free capacity. A worker's share of a limit lasts as long as its lease.
 
 mod ledger;
 
