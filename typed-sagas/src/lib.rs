@@ -155,8 +155,8 @@ pub use saga_sqlite::{SqliteOptions, SqliteTransaction};
 pub use saga_core::{NotAStep, Site, SiteOn, StartHere, StepTable, fallback};
 
 // `#[saga]` identifies each built-in function by a marker type of the same name, so a user's `use` must import both the
-// function and the type. A glob is the only way to export just the types: it also names the functions, but the
-// documented functions above shadow them.
+// function and the type. Only a glob can export just the types. It also covers the functions, but the explicit
+// re-exports above shadow those.
 #[doc(hidden)]
 pub use markers::*;
 

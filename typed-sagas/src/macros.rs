@@ -56,9 +56,9 @@
 ///
 /// ## `verifiable(check = g)`
 /// `g` looks up the effect and returns [`Found`](crate::Found). On its own, `verifiable` means that the effect may stay
-/// when the run is undone. It can also be combined with `compensable` or `irreversible`. `settle` is the time after a
-/// lost reply during which "not found" is inconclusive (`"0s"` if lookups are immediately consistent). A nested
-/// `retry(..)` sets the retry policy of the lookups.
+/// when the run is undone. It can also be combined with `compensable` or `irreversible`. `settle = "10s"` means that
+/// "not found" is inconclusive for 10 seconds after a lost reply; use `"0s"` if lookups are immediately consistent. A
+/// nested `retry(..)` sets the retry policy of the lookups.
 /// ```
 /// # use typed_sagas::{Found, PlainFailure, StepCx, step};
 /// #[step(verifiable(check = find, settle = "10s", retry(times = 5)), idempotent)]
@@ -162,8 +162,8 @@
 /// `retry(times, base, factor, cap, jitter)` retries transient failures with exponential backoff. The defaults are 5
 /// attempts, a base of 200 ms, a factor of 2.0, a cap of 30 s, and jitter. `retry = CONSTANT` names a
 /// [`Retry`](crate::contract::Retry) that several steps share. `timeout` limits one attempt (default: 30 s), and
-/// `within` limits all attempts together. A `retriable` step never returns `Err` to a saga: the engine retries it until
-/// it succeeds or a person decides.
+/// `within` is the time from the first attempt until retries stop. A `retriable` step never returns `Err` to a saga:
+/// the engine retries it until it succeeds or a person decides.
 /// ```
 /// # use typed_sagas::{PlainFailure, StepCx, step};
 /// #[step(
@@ -187,7 +187,7 @@
 /// | `unknown = review` | an unknown outcome opens a review immediately |
 /// | `owner = ".."` | the owner of this step's reviews; defaults to the saga's owner |
 /// | `approval = "two"` | an operator's irreversible decision about this step needs a second person's approval |
-/// | `redact(input, output)` | hides these values from people who inspect the run |
+/// | `redact(card, output)` | hides the named inputs, and the output, from people who inspect the run |
 /// | `allow(misused_key, ..)` | turns off the named warnings for this step. Each warning shows its name |
 /// | `crate = path` | the path of the library, if this crate does not depend on it directly |
 /// ```
@@ -244,8 +244,8 @@ pub use saga_macros::typed_step as step;
 /// The function takes [`&mut Saga`](crate::Saga) and up to 12 inputs, and returns `Result<T, E>`. It may await steps,
 /// [`signal`](crate::signal()), [`sleep`](crate::sleep()), [`now`](crate::now()), [`new_uuid`](crate::new_uuid()),
 /// [`child`](crate::child()), [`undo`](crate::undo()), [`sleep_until`](crate::sleep_until()),
-/// [`start_detached`](crate::start_detached()), [`again`](crate::again()), [`join!`](crate::join), [`all`](crate::all),
-/// [`first!`](crate::first), [`request`](crate::request()), [`answer_request`](crate::answer_request()),
+/// [`start_detached`](crate::start_detached()), [`again`](crate::again()), [`request`](crate::request()),
+/// [`answer_request`](crate::answer_request()), [`join!`](crate::join), [`all!`](crate::all), [`first!`](crate::first),
 /// [`show_state`](crate::show_state()), [`since`](crate::since()), [`undo_on_error!`](crate::undo_on_error) and
 /// [parts](macro@part), and nothing else. If the body returns `Err`, the engine undoes the completed steps in reverse
 /// order. Calling the function from ordinary code returns a [`Start`](crate::Start) for
@@ -256,7 +256,7 @@ pub use saga_macros::typed_step as step;
 /// | --- | --- |
 /// | `version = 1` | required. Runs keep the version with which they started, so a changed body needs a new version |
 /// | `owner = ".."` | required. The person or team that decides this saga's reviews |
-/// | `deadline = "7d"` | after this time, forward work stops and the run is undone. By default there is no deadline |
+/// | `deadline = "7d"` | if this time passes before the pivot, forward work stops and the run is undone. By default there is no deadline |
 /// | `keeps(charge)` | in an endless saga: the steps and children whose effects become permanent when the next turn starts |
 /// | `after_undo = \|why\| other(input, why)` | a saga to start when a run has been undone. Its arguments may use this saga's inputs and the [`UndoReason`](crate::UndoReason) |
 /// | `parts(pay)` | the [parts](macro@part) that the body calls |
@@ -308,8 +308,7 @@ pub use saga_macros::typed_saga as saga;
 /// }
 /// ```
 ///
-/// Sending a signal that neither the saga nor its parts wait for is an error in `cargo build`, but not in `cargo
-/// check`:
+/// Sending a signal that neither the saga nor its parts wait for fails `cargo build`, but passes `cargo check`:
 ///
 /// ```compile_fail,E0080
 /// # use typed_sagas::{Handle, PlainFailure, Saga, Signal, now, part, saga};
@@ -337,6 +336,7 @@ pub use saga_macros::typed_part as part;
 /// | `inner` | uses the class, code and reference of the wrapped error: `#[failure(inner)] Bank(#[from] BankError)` |
 /// | `code = ".."` | a short code for operators and metrics |
 /// | `reference = field` | the remote service's ID for the request |
+/// | `retry_after = field` | the minimum delay before the next attempt: a `Duration` or an `Option<Duration>` |
 /// | `allow(overridden_class)` | turns off the named warning, for a variant or for the whole type |
 /// | `crate = path` | on the type: the path of the library |
 /// ```
@@ -362,16 +362,16 @@ pub use saga_macros::TypedFailure as Failure;
 
 /// Makes a type a message that a saga can wait for.
 ///
-/// `#[signal(name = "..")]` overrides its name, which defaults to the type's. `#[signal(crate = path)]` gives the path
-/// of the library. `#[signal(answer = Type)]` makes it a request: the saga receives it with
-/// [`request`](crate::request()), and the sender waits for the answer. `#[signal(allow(skipped_field))]` turns off the
-/// named warning.
-///
-/// | property | means |
+/// | in `#[signal(..)]` | means |
 /// | --- | --- |
+/// | `name = ".."` | overrides the signal's name, which defaults to the name of the type |
+/// | `answer = Type` | makes it a request: the saga receives it with [`request`](crate::request()), and the sender waits for the answer |
+/// | `matching = field` | lets a wait select signals by this field; see [`SignalWait::matching`](crate::SignalWait::matching) |
 /// | `ask = "editors"` | while a run waits for the signal, a review is open for this owner. The answer form is generated from the type and its doc comments |
 /// | `remind = "1d"` | reminds the owner at this interval |
 /// | `approval = "two"` | a second person must approve an operator's answer |
+/// | `allow(skipped_field)` | turns off the named warning |
+/// | `crate = path` | the path of the library |
 /// ```
 /// use serde::{Deserialize, Serialize};
 /// use typed_sagas::{Saga, Signal, saga, signal, time::days};

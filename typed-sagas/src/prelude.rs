@@ -1,7 +1,7 @@
 //! The items that a typical program needs to write and run sagas: `use typed_sagas::prelude::*;`.
 //!
-//! A step that has the name of one of these functions, such as `sleep` or `undo`, is ambiguous: rename the step, or
-//! import the items by name. `use tokio::signal;` hides `signal`, so write `tokio::signal::ctrl_c()` in full.
+//! If one of your steps has the name of a function here, such as `sleep` or `undo`, the name is ambiguous: rename the
+//! step, or import items by name. `use tokio::signal;` hides `signal`, so write `tokio::signal::ctrl_c()` in full.
 
 #[cfg(feature = "postgres")]
 #[doc(no_inline)]
