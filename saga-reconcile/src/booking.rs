@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 pub(crate) enum Key {
     /// `run:call:step`. `undo` is true if the line has the effect's undo key.
     Long { effect: String, undo: bool },
-    /// A short key or a UUID, in lower case. It may be an undo key.
+    /// A key in the short or the UUID form, in lower case. The text does not show whether it is an undo key.
     Compact(String),
 }
 
@@ -54,11 +54,11 @@ pub(crate) enum LaterStatus {
 /// Whether the signs of a table's amounts can be relied on.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Signs {
-    /// Refunds have the opposite sign of effects.
+    /// A booked line that refers to an effect states its sign. Refunds should then have the opposite sign of effects.
     Present,
     /// No amount has a sign.
     Absent,
-    /// Only the lines without a key have a sign.
+    /// The table has debits, but no booked line that refers to an effect states its sign.
     Unclear,
 }
 
@@ -68,9 +68,9 @@ pub(crate) enum Fallback {
     /// Report it as a finding, unless the options exclude it.
     #[default]
     Report,
-    /// Pass over it for this reason.
+    /// Exclude it from the comparison, for this reason.
     PassOver(PassedOverAs, String),
-    /// Pass over it as a fee. To match an effect, such a line needs the effect's amount as well as its reference.
+    /// Exclude it as a fee. Such a line matches an effect only if both the reference and the amount match.
     ProbableFee(String),
 }
 
@@ -83,7 +83,7 @@ pub(crate) struct Booking {
     /// The date, such as `2026-03-01`, and the instant at which that day starts.
     pub(crate) day: Option<(String, Timestamp)>,
     pub(crate) key: Option<Key>,
-    /// The cells that may identify an effect in another way. Empty if the line has a key.
+    /// The cells of the key columns, which may hold another reference, such as a run key. Empty if `key` is set.
     pub(crate) references: Vec<String>,
     /// The amount, normalized so that effects are positive and refunds are negative.
     pub(crate) amount: Option<Money>,

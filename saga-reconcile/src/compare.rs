@@ -1,6 +1,6 @@
 //! Compares each effect with its statement lines, and opens reviews for the differences.
 //!
-//! Every line is compared. The period only determines which effects must have a line.
+//! Every line is compared, even if its date is outside the period. The period determines which effects need a line.
 
 use crate::error::Error;
 use crate::finding::{Finding, Matched, Money, PassedOver};
@@ -36,7 +36,7 @@ pub struct Reconciliation {
     statement: Statement,
     /// The number of effects that have a line.
     matched: u64,
-    /// Whether any effect was booked with the expected amount. Currencies without a minor unit do not count.
+    /// Whether any effect was booked with the expected amount, in a currency that has a minor unit such as cents.
     matches_in_unit: bool,
     /// Whether any amount would be as expected if it were read in the other unit (cents or euros).
     matches_in_other_unit: bool,
@@ -47,8 +47,8 @@ impl Reconciliation {
     ///
     /// # Errors
     /// Returns [`Error::Ambiguous`] if the line of an effect can be read in several ways, or if all amounts seem to be
-    /// in the wrong unit. Set the answer and read the statement again. Also fails if no saga has the step, the store is
-    /// unavailable, or the temporary file cannot be used.
+    /// in the wrong unit. Pass the answer to [`Options::set`](crate::Options::set) and read the statement again. Also
+    /// fails if no saga has the step, the store is unavailable, or the temporary file cannot be used.
     pub async fn of(
         mut statement: Statement,
         operator: &Operator,

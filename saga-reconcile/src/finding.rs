@@ -1,4 +1,4 @@
-//! The findings of a reconciliation, and the lines that it matched or passed over.
+//! The findings of a reconciliation, the lines that it matched, and the lines that it excluded ("passed over").
 
 use saga_core::journal::{Amount, Discrepancy};
 use saga_core::operator::Effect;
@@ -105,7 +105,7 @@ impl Kind {
 
     /// Returns the discrepancy to open a review for, or `None` if this kind gets no review.
     ///
-    /// For example, the engine already resolves an effect in doubt, and an undo after the period may well be correct.
+    /// For example, `InDoubt` gets none because the engine resolves it, and `UndoneLater` because it may be correct.
     pub fn discrepancy(self) -> Option<Discrepancy> {
         match self {
             Kind::OnlyThere | Kind::RefundMissing => Some(Discrepancy::OnlyThere),

@@ -73,8 +73,8 @@ impl Matcher<'_> {
     pub(crate) async fn load_effects(&mut self, progress: &mut impl FnMut(Progress)) -> Result<(), Error> {
         let Statement { options, scope, spill, contents, .. } = &*self.statement;
         let by = options.match_by.clone().unwrap_or_default();
-        // Load earlier effects too if lines have references. Unlike a key, a reference cannot be looked up in the
-        // store: it only matches effects in the temporary file.
+        // If lines have references, also load the effects sent up to `delay` before the statement's first day. A key
+        // can be looked up in the store later, but a reference matches only the effects that are loaded here.
         let start = Timestamp(scope.covered.start.0 - if contents.has_references { scope.delay } else { 0 });
         let effects = self.operator.effects(&options.step, start..scope.covered.end, self.summary.tenant.as_deref());
         let mut effects = effects.await?.map_err(Error::Setting)?.with_earlier();
@@ -107,7 +107,7 @@ impl Matcher<'_> {
         Err(Error::Setting(format!("`--match`: no effect of the period has {missing}")))
     }
 
-    /// Matches every line. A line without an effect becomes a finding, or is passed over.
+    /// Matches every line. A line without an effect becomes a finding, or is excluded from the comparison.
     pub(crate) async fn match_lines(&mut self, progress: &mut impl FnMut(Progress)) -> Result<(), Error> {
         let (mut after, mut done) = (0, 0);
         loop {
@@ -251,8 +251,8 @@ impl Matcher<'_> {
         self.statement.spill.add_finding(Some(id), &finding)
     }
 
-    /// Assigns a line to the best candidate effect. Candidates are ranked by: an equal amount, a state that fits the
-    /// line, being in the period, having no line of this kind yet, and age.
+    /// Assigns a line to the best candidate effect. Prefers, in this order, an effect that has the same amount, whose
+    /// state fits the line, that was sent in the period, that has no line with this movement yet, and that is oldest.
     fn add_match(&mut self, id: i64, booking: &Booking, effects: &[StoredEffect]) -> Result<(), Error> {
         let (statement, place) = (&*self.statement, self.statement.place(booking));
         if let Some(ambiguity) = booking.ambiguity.and_then(|index| statement.contents.ambiguities.get(index)) {

@@ -1,6 +1,5 @@
 //! The meanings of the values in status, type and direction columns.
 
-/// The meaning of a status, type or direction value.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Meaning {
     /// The line counts with its amount and sign.

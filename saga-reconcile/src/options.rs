@@ -197,12 +197,12 @@ impl Options {
         self.columns.push((Some(role), column.to_owned()));
     }
 
-    /// Returns the sign that effects have in the statement, as a factor.
+    /// Returns -1 if effects have negative amounts in the statement, and 1 otherwise.
     pub(crate) fn sign(&self) -> i128 {
         if self.negative == Some(true) { -1 } else { 1 }
     }
 
-    /// Returns the meaning that the user has given a value.
+    /// Returns the meaning that the user has assigned to a cell value with `--meaning`.
     pub(crate) fn meaning(&self, cell: &str) -> Option<Meaning> {
         let lower = cell.to_lowercase();
         self.meanings.iter().rfind(|(value, _)| *value == lower).map(|(_, meaning)| *meaning)

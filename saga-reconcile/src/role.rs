@@ -11,8 +11,8 @@ pub enum Role {
     Key,
     /// The amount of the booking.
     Amount,
-    /// The amount of a refund. The column is either the other half of a credit and debit pair, or holds the part of
-    /// each payment that was refunded.
+    /// The amount of a refund. With separate credit and debit columns, this is the one that does not hold the effects.
+    /// Otherwise, the column holds the refunded part of each payment.
     Refund,
     /// The currency of the amount.
     Currency,

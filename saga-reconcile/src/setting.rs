@@ -14,8 +14,8 @@ pub enum Setting {
     DateColumn,
     /// The column with the currencies, or `none`.
     CurrencyColumn,
-    /// The default currency, for lines that name none. If it is set, an effect needs a line only if it is in this
-    /// currency or in one that occurs in the statement.
+    /// The default currency, for lines that name none. If it is set, the statement need not list effects in other
+    /// currencies, unless their currency occurs in the statement.
     Currency,
     /// The decimal separator: `point` or `comma`.
     Decimal,
@@ -58,7 +58,7 @@ pub enum Setting {
     BookedWithin,
     /// `report` or `ignore`: whether a line that refers to no effect is a finding.
     OtherLines,
-    /// The built-in profile: `stripe`, `paypal`, `adyen`, `wise`, or `none`.
+    /// The provider whose export format the file has: `stripe`, `paypal`, `adyen`, `wise`, or `none`.
     Provider,
 }
 

@@ -17,8 +17,8 @@ const PAGE_SIZE: i64 = 1_000;
 /// The maximum number of effects that one reference may match.
 pub(crate) const MAX_CANDIDATES: usize = 100;
 
-/// `aliases` has every text by which a line may refer to an effect. The `id` of a line in `bookings` and `matches` is
-/// its position in the statement.
+/// `aliases` maps references and compact keys to their effects. The `id` of a line in `bookings` and `matches` is its
+/// position in the statement.
 const SCHEMA: &str = "
     PRAGMA temp_store = FILE;
     PRAGMA journal_mode = OFF;
@@ -46,7 +46,6 @@ pub(crate) struct StoredEffect {
 #[derive(Debug)]
 pub(crate) struct Spill {
     connection: Connection,
-    /// The number of findings without a line.
     findings_without_line: i64,
     pub(crate) passed_over: u64,
     pub(crate) passed_over_totals: BTreeMap<PassedOverAs, BTreeMap<String, i128>>,

@@ -11,7 +11,7 @@ use std::collections::BTreeMap;
 pub struct Total {
     /// The sum of all compared lines, net of refunds.
     pub statement: i128,
-    /// The sum that the journals expect for these lines and for the period.
+    /// The value that `statement` should have, according to the journals.
     pub journals: i128,
     /// `statement` minus `journals`.
     pub difference: i128,
@@ -33,7 +33,7 @@ pub struct Summary {
     pub more_layouts: Vec<Layout>,
     /// The number of lines that were compared.
     pub lines: u64,
-    /// The number of lines that were passed over, excluding the header and empty lines.
+    /// The number of lines that were excluded from the comparison. The header and empty lines are not counted.
     pub lines_passed_over: u64,
     /// The number of keys in the statement that agree with their journals.
     pub agreeing: u64,

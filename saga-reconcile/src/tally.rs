@@ -124,7 +124,7 @@ pub(crate) struct Tally {
     captures: Sum,
     settlements: Sum,
     voids: Voids,
-    /// `Some` if the previous line was an authorization, with its day if it has one.
+    /// `Some` if the previous line was a pending payment (an authorization). The inner value is that line's day.
     authorized: Option<Option<Timestamp>>,
     /// The refunded amounts shown on payment lines, minus the refunds that appear as separate lines.
     unlisted_refunds: Vec<Money>,

@@ -15,7 +15,7 @@ pub(crate) struct Scope {
     pub(crate) covered: Range<Timestamp>,
     /// The longest expected delay between an effect and its booking, in microseconds.
     pub(crate) delay: i64,
-    /// False if refunds are shown only on their payment's line. Refunds of earlier payments are then not listed.
+    /// False if refunds appear only on their payment's line. The refund of an earlier payment is then not listed.
     pub(crate) lists_refunds: bool,
 }
 
@@ -51,7 +51,7 @@ impl Case<'_> {
         self.undone_at.is_some_and(|at| at >= self.scope.covered.end)
     }
 
-    /// Whether this statement should have only the effect's refund, because its payment was in an earlier statement.
+    /// Whether this statement should list only the refund, because the payment belongs to an earlier statement.
     fn is_refund_only(&self) -> bool {
         let tally = self.tally;
         // Without an undo key, a returned refund looks like a payment that follows its refund.
@@ -109,7 +109,7 @@ impl Case<'_> {
             EffectState::Undone if self.is_refund_only() && nets_to(-1) => None,
             EffectState::Undone if self.is_refund_only() && tally.balance() >= 0 => Some(Kind::RefundMissing),
             EffectState::Undone if self.is_refund_only() => Some(Kind::AmountDiffers),
-            // An effect that is undone quickly may never be booked. This one was only undone after the last day.
+            // An effect that is undone quickly may never be booked. This one outlasted the statement, and needs a line.
             EffectState::Undone if !is_booked && self.was_confirmed && self.is_undone_later() => Some(Kind::OnlyHere),
             EffectState::Undone if tally.nets_to_zero() && has_another_amount => Some(Kind::AmountDiffers),
             EffectState::Undone | EffectState::NotThere if tally.nets_to_zero() && is_paid == is_booked => None,

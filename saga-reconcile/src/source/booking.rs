@@ -51,7 +51,7 @@ pub(super) fn header() -> Row {
     Row { line: 0, cells, numbers: Vec::new() }
 }
 
-/// The first and last whole day that a file declares it covers, across all of its statements.
+/// The first and last whole day that a file claims to cover, across all of its statements.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) struct Period {
     pub(crate) first: Option<Date>,
@@ -85,7 +85,7 @@ fn day_and_minute(text: &str) -> Option<(Date, u16)> {
     Some((digits.get(..8)?.parse().ok()?, digits.get(8..12).map_or(Some(0), |time| time.parse().ok())?))
 }
 
-/// An amount in billionths. With at most 18 whole digits each, no file is long enough to overflow a sum.
+/// An amount in billionths. `parse` allows at most 18 integer digits, so the sum of a file's amounts cannot overflow.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(super) struct Amount(i128);
 
@@ -112,7 +112,7 @@ impl Amount {
 }
 
 impl fmt::Display for Amount {
-    /// Omits trailing zeros, so that a currency with fewer decimal places does not reject the amount.
+    /// Omits trailing zeros, so that the text is also a valid amount in a currency with fewer decimal places.
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
         let (sign, size) = (if self.0 < 0 { "-" } else { "" }, self.0.unsigned_abs());
         let text = format!("{sign}{}.{:09}", size / 1_000_000_000, size % 1_000_000_000);

@@ -1,5 +1,5 @@
-//! Reads ISO 20022 camt.052, camt.053 and camt.054. Checks batches against their entry, and entries against the
-//! balances.
+//! Reads ISO 20022 camt.052, camt.053 and camt.054. Verifies that the transactions of a batch add up to their entry,
+//! and that the entries add up to the change in the balance.
 
 use super::booking::{
     Amount, Booking, Period, Status, Stop, check_balance, check_size, invalid, is_given, truncated, unexpected,
@@ -103,7 +103,7 @@ impl Item {
 #[derive(Default)]
 struct Entry {
     item: Item,
-    /// Whether the entry is outside any statement. Only such an entry may lack a direction.
+    /// Whether the entry has no enclosing statement element. Only such an entry may omit `CdtDbtInd`.
     is_fragment: bool,
     status: Status,
     is_reversal: bool,
@@ -120,7 +120,7 @@ struct Entry {
 impl Entry {
     fn read_field(&mut self, path: &[&str], leaf: Leaf) -> Result<(), Stop> {
         match path {
-            // Later versions have the code in a child element.
+            // In later camt versions, `Sts` is empty and a child element has the code.
             ["Sts"] if leaf.text.trim().is_empty() => {}
             ["Sts"] | ["Sts", _] => {
                 self.status = match leaf.text.trim() {
@@ -132,7 +132,7 @@ impl Entry {
             }
             ["RvslInd"] => self.is_reversal = matches!(leaf.text.trim(), "true" | "1"),
             ["BookgDt", _] => self.booking_date = Some(leaf.date()?),
-            // Some banks give value dates such as 30 February.
+            // An invalid value date is ignored, because some banks use dates such as 30 February.
             ["ValDt", _] => self.value_date = leaf.date().ok(),
             ["NtryDtls", "Btch", "NbOfTxs"] => self.declared = self.declared.saturating_add(leaf.count()?),
             _ => self.item.read_field(path, leaf)?,

@@ -77,7 +77,7 @@ impl Source {
 
     /// Visits the non-empty rows, and returns the period that the file declares.
     ///
-    /// A bank format is checked against its balances while it is read, so an error can follow the last row.
+    /// A camt or MT940 file is checked against its balances while it is read, so an error can follow the last row.
     pub(crate) fn each(&self, visit: Visit<'_>) -> Result<Period, Error> {
         let visit = &mut |row: Row| if row.is_empty() { Ok(ControlFlow::Continue(())) } else { visit(row) };
         let mut period = Period::default();

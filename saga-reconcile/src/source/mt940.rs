@@ -9,7 +9,7 @@ use crate::error::Error;
 use jiff::civil::Date;
 use std::io::{BufRead, Read};
 
-/// The tags of MT940 and its dialects. Any other `:12:` at the start of a line is wrapped text.
+/// The tags of MT940 and its dialects. A line with any other tag, such as `:12:`, continues the previous field.
 const TAGS: [&str; 18] = [
     "20", "21", "25", "25P", "28", "28C", "34F", "60F", "60M", "61", "62F", "62M", "64", "65", "86", "90C", "90D", "NS",
 ];
@@ -18,7 +18,7 @@ const TAGS: [&str; 18] = [
 const KEYWORDS: [&str; 12] =
     ["EREF+", "KREF+", "MREF+", "CRED+", "DEBT+", "COAM+", "OAMT+", "SVWZ+", "ABWA+", "ABWE+", "IBAN+", "BIC+"];
 
-/// The codes of a `:86:` in the form `/EREF/../REMI/..` that can follow the reference.
+/// The codes that end the reference in a `:86:` field of the form `/EREF/../REMI/..`.
 const CODES: [&str; 13] = [
     "/REMI/", "/ORDP/", "/BENM/", "/CNTP/", "/MARF/", "/CSID/", "/PREF/", "/RTRN/", "/NAME/", "/IBAN/", "/ISDT/",
     "/PURP/", "/ULT",
@@ -103,7 +103,7 @@ fn booking_date(value: &str, entry: Option<&str>) -> Option<Date> {
     let year = i16::from(pair(value, 0)?);
     let year = year + if year < 80 { 2_000 } else { 1_900 };
     let (month, day) = (pair(value, 2)?, pair(value, 4)?);
-    // Banks give interest the value date 30 February.
+    // Banks use 30 February as the value date of interest, so clamp it to the end of the month.
     let last = Date::new(year, month, 1).ok()?.days_in_month();
     let value = Date::new(year, month, if month == 2 && day <= 30 { day.min(last) } else { day }).ok()?;
     let Some(entry) = entry else { return Some(value) };
@@ -126,7 +126,7 @@ fn statement_line(text: &str) -> Option<Booking> {
     let (amount, rest) = rest.split_at(rest.find(|character: char| character.is_ascii_alphabetic())?);
     let (kind, references) = rest.split_at_checked(4)?;
     let (customer, bank) = references.split_once("//").unwrap_or((references, ""));
-    // These values only indicate which kind of reference the `:86:` field holds.
+    // These values are not references. They only announce which kind of reference the `:86:` field holds.
     let is_pointer = ["EREF", "KREF+", "EREF+", "PREF", "MARF"].contains(&customer.trim());
     Some(Booking {
         date: booking_date(value, entry)?.to_string(),

@@ -10,7 +10,7 @@ use std::io::Read;
 struct Transaction {
     booking: Booking,
     amount: Option<Amount>,
-    /// Whether the latest currency aggregate is `CURRENCY`. With `ORIGCURRENCY`, the amount is already converted.
+    /// Whether the amount is in the currency that `CURSYM` names. True for `CURRENCY`, false for `ORIGCURRENCY`.
     is_foreign: bool,
     /// Some banks leave out the minus of a `DEBIT`.
     is_debit: bool,
@@ -83,7 +83,7 @@ pub(super) fn read(text: impl Read, visit: Visit<'_>, period: &mut Period) -> Re
     let (mut markup, mut transaction) = (Markup::new(text, true), None::<Transaction>);
     // The value of an element is the text before the next tag, whether or not that is its end tag.
     let (mut element, mut currency, mut is_complete) = (None::<(String, u64)>, String::new(), false);
-    // The length of the start tags since the last end tag.
+    // The total length of the start tags since the last end tag. The parser keeps those tags in memory.
     let mut unclosed = 0;
     loop {
         let Token { text, tag, line } = markup.next()?;

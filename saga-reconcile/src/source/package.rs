@@ -68,7 +68,7 @@ fn other_format(names: &[String]) -> Option<&'static str> {
     })
 }
 
-/// Applies the limits to the XML of one part. A syntax error is left to calamine, which may not need the part.
+/// Applies the limits to one XML file of the zip. Ignores syntax errors: calamine reports them if it needs the file.
 fn scan(part: impl Read, is_styles: bool) -> Result<(), Error> {
     let (mut reader, mut buffer) = (quick_xml::Reader::from_reader(Metered::new(part)), Vec::new());
     reader.config_mut().check_end_names = false;
@@ -88,7 +88,7 @@ fn scan(part: impl Read, is_styles: bool) -> Result<(), Error> {
                 strings += u32::from(name == "si");
                 sheets += u32::from(name == "sheet");
                 styles += u32::from(is_styles && matches!(name, "xf" | "font" | "fill" | "border"));
-                // calamine copies a font or a number format for each style, and a path for each sheet.
+                // calamine copies data for each style and each sheet, so their number and size must be limited too.
                 match name {
                     _ if depth > MAX_DEPTH => return Err(exceeds("64 nested elements")),
                     _ if strings > 4_000_000 => return Err(exceeds("4,000,000 shared strings")),

@@ -20,7 +20,7 @@ pub(super) struct Amounts {
     pub(super) amount: Money,
     /// The part of the amount that is refunded.
     pub(super) refunded: Option<Money>,
-    /// Whether the row states that the amount is positive.
+    /// Whether the sign is explicit: the cell has a `+`, or the table has separate credit and debit columns.
     pub(super) is_signed: bool,
 }
 
@@ -35,7 +35,7 @@ pub(super) struct AmountReader<'a> {
     has_refunded_amounts: bool,
     debit_column: Option<usize>,
     chargeback_column: Option<usize>,
-    /// Whether the first debit had a minus sign. All other debits must do the same.
+    /// Whether the first debit had a minus sign. All other debits must have the same sign.
     has_negative_debits: Option<bool>,
     /// The net credit, net debit and net currency columns, for exports whose fees and payouts have no gross amount.
     net: [Option<usize>; 3],
@@ -109,7 +109,7 @@ impl<'a> AmountReader<'a> {
         Some(self.money(row, self.columns.get(Role::OriginalAmount)?, currency).ok()?.abs())
     }
 
-    /// Returns the amount without the row's fee, if the row has one.
+    /// Returns the amount before the row's fee was deducted, or `None` if the row has no fee.
     pub(super) fn without_fee(&mut self, row: &Row, amount: &Money) -> Option<Money> {
         let fee = self.money(row, self.columns.get(Role::Fee)?, &amount.currency).ok().filter(|fee| fee.units != 0)?;
         Some(Money { units: amount.units + fee.units.abs(), ..fee })

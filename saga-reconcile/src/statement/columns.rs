@@ -94,14 +94,14 @@ impl Columns {
         self.get(role).map_or("", |column| row.cell(column))
     }
 
-    /// Whether an empty cell in this status column is suspicious. Exports of known providers often have empty cells.
+    /// Whether the user must explain an empty cell in this status column. Known providers often leave cells empty.
     pub(super) fn needs_status(&self, column: usize) -> bool {
         self.profile.name.is_empty()
             && !self.empty.contains(&column)
             && names::kind(self.header.cell(column)) == Some(Name::Status)
     }
 
-    /// Whether the row is another header that renames a column in use.
+    /// Whether the row is a second header, in which a column that has a role has a different name.
     pub(super) fn is_renamed_by(&self, row: &Row) -> bool {
         let used = || (0..self.roles.len()).filter(|column| self.roles[*column].is_some());
         used().filter(|column| names::kind(row.cell(*column)).is_some()).count() > 1
@@ -119,7 +119,7 @@ impl Columns {
         Error::line(row.line, format!("`{}` in column `{}` {reason}", excerpt(row.cell(column)), self.name(column)))
     }
 
-    /// Whether the refund column holds the refunded part of each payment, in place of separate refund lines.
+    /// Whether the refund column holds the refunded part of each payment, rather than the amounts of refund lines.
     pub(super) fn has_refunded_amounts(&self) -> bool {
         names::kind(self.cell(&self.header, Role::Refund)) == Some(Name::Refunded)
     }
@@ -316,7 +316,8 @@ impl Finder<'_> {
         }
     }
 
-    /// Finds the direction column. If its name is unknown, it must have both directions, or no short abbreviations.
+    /// Finds the direction column by its name, or else by its values. The values must include both a credit and a
+    /// debit, or all be longer than two characters: a column with only `C` or `D` could mean anything.
     fn direction(&self) -> Vec<usize> {
         let by_values = |column: usize| {
             let has = |meaning| self.cells(column).any(|cell| values::direction(cell) == Some(meaning));

@@ -12,7 +12,7 @@ use std::ops::RangeInclusive;
 const RUN: &[u8] = b"xxxxxxxx-xxxx-xxxx-xxxx-xxxxxxxxxxxx";
 const SHORT_KEY: usize = 32;
 
-/// The minimum length of a truncated key. It includes 26 bits of the run ID besides the timestamp.
+/// The minimum length of a truncated key. A prefix this long has the run ID's timestamp and 26 more bits.
 const MIN_FRAGMENT_LENGTH: usize = 23;
 
 /// A row belongs to one effect, so the search stops after this many keys.
@@ -89,7 +89,7 @@ fn parse_leading<'a>(text: &'a str, step: &str, starts_word: bool) -> Option<(Ke
     short.filter(|(_, rest)| is_boundary(rest)).and_then(compact)
 }
 
-/// Finds the keys in a row. `step` is the step name that they most likely end with.
+/// Finds the keys in a row. `step` is the expected step name, which is recognized even if a bank has reformatted it.
 pub(super) fn in_row(row: &Row, step: &str) -> Vec<Found> {
     let text = row.cells.join(" ");
     let column_at = |offset: usize| {

@@ -20,7 +20,7 @@ pub struct Layout {
     pub negative: bool,
     /// The encoding of a text file.
     pub encoding: Option<String>,
-    /// The separator of a text file.
+    /// The separator of a CSV file.
     pub separator: Option<String>,
     /// The sheet of a workbook.
     pub sheet: Option<String>,

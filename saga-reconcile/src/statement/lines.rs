@@ -1,5 +1,5 @@
-//! Classifies each row as a booking or as a line to pass over. A booking that cannot be parsed is an error, and is
-//! never skipped.
+//! Classifies each row as a booking, or as a line to exclude from the comparison ("pass over"). A booking that cannot
+//! be parsed is an error, and is never skipped.
 
 use super::amounts::{AmountReader, Amounts};
 use super::columns::Columns;
@@ -220,7 +220,7 @@ impl<'a> Lines<'a> {
         let amount = amounts.map(|read| directed(&read.amount, meanings)).or_else(|| self.amounts.net(row));
         self.sum += amount.as_ref().map_or(0, |amount| amount.units);
         let (amount, day) = (amount.filter(|_| !meanings.is_unbooked()), self.days.read(row).ok().flatten());
-        // Keep a guessed fee as a booking, because the effects may be fees themselves, such as membership fees.
+        // A fee that was only guessed from a word stays a booking. It may be an effect, such as a membership fee.
         let (Some(column), Some(booking), Some(money)) = (meanings.guessed_fee, booking, &amount) else {
             return Line::PassedOver { reason, amount, day };
         };
@@ -249,7 +249,7 @@ impl<'a> Lines<'a> {
     ) -> ParsedBooking {
         let (columns, options, has) = (self.columns, self.options, |meaning| meanings.has(meaning));
         let (mut is_debit, mut conflict) = (has(Meaning::Debit), None);
-        // A user who names both the amount and the refund column has already specified which one holds the effects.
+        // Do not invert if the user has named both the amount and the refund column: the former holds the effects.
         let is_inverted = options.negative == Some(true)
             && (columns.get(Role::Refund).is_none() || columns.has_sides || columns.has_refunded_amounts());
         if let Some(Amounts { mut amount, refunded, is_signed }) = amounts {
@@ -285,7 +285,7 @@ impl<'a> Lines<'a> {
             () if has(Meaning::Failure) && !is_negative || has(Meaning::RefundReturned) && is_negative => Entry::Failed,
             () if has(Meaning::RefundReturned) => Entry::RefundReturned,
             () if is_negative => Entry::Refund,
-            // The effects themselves may be refunds.
+            // If the step itself pays out refunds, a debit of the type `refund` is an effect, not the refund of one.
             () if has(Meaning::Refund) && !(is_inverted && is_debit) => Entry::Refund,
             () if has(Meaning::Reversal) => Entry::Reversal,
             () if has(Meaning::Settled) => Entry::Settled,
@@ -317,7 +317,7 @@ impl<'a> Lines<'a> {
             false => !columns.ignored.contains(found.columns.start()),
         };
         let mut chosen: Vec<&Found> = found.iter().filter(is_chosen).collect();
-        // One in a million provider IDs looks like a UUID key, so a long key takes precedence.
+        // One in a million provider IDs looks like a key in the UUID form, so prefer a `run:call:step` key.
         chosen.sort_by_key(|found| matches!(found.key, Key::Compact(_)));
         self.check_shape(row, found, chosen.first().copied())?;
         let Some(first) = chosen.first() else { return Ok(None) };
@@ -371,7 +371,7 @@ impl<'a> Lines<'a> {
         let has_amount = self.amounts.cells(row).any(|(_, cell)| number::parse(cell).is_some());
         let has_text = !references.is_empty();
         let is_total = match (has_date, columns.get(Role::Date)) {
-            // A customer may be called `Total`, so in a dated row the label counts only where the key would be.
+            // A customer may be called `Total`. In a dated row with text in the key column, check only that text.
             (true, _) => {
                 references.iter().any(|text| names::is_total(text)) || !has_text && row.filled().any(names::is_total)
             }

@@ -10,7 +10,7 @@ use crate::role::Role;
 use crate::setting::Setting;
 use crate::source::Row;
 
-/// The meanings of these columns for one row.
+/// The meanings of one row's status, type and direction cells.
 #[derive(Default)]
 pub(super) struct Meanings {
     all: Vec<Meaning>,
@@ -46,8 +46,8 @@ impl<'a> MeaningReader<'a> {
         MeaningReader { columns, options, read }
     }
 
-    /// Reads a row. `section` is the meaning of the title above it; the row's own status overrides a failed or pending
-    /// section.
+    /// Reads a row. `section` is the meaning of the section title above the row. A known status in the row overrides a
+    /// title that means failed or pending.
     pub(super) fn read(&mut self, row: &Row, mut section: Option<Meaning>) -> Meanings {
         let mut meanings = Meanings::default();
         for (column, role, last, meaning) in &mut self.read {
@@ -75,7 +75,7 @@ impl<'a> MeaningReader<'a> {
                     meanings.all.push(Meaning::Fee);
                     meanings.guessed_fee = Some(*column);
                 }
-                // A detected payout may be the effect or its refund, so treat the type as unknown too.
+                // A line that looks like a payout may be an effect or a refund, so also record the type as unknown.
                 (Some(Meaning::Payout), Role::Type) if self.options.meaning(cell).is_none() => {
                     meanings.all.push(Meaning::Payout);
                     meanings.unknown_type = ask();
@@ -85,7 +85,7 @@ impl<'a> MeaningReader<'a> {
                 (None, _) => meanings.unknown = ask(),
             }
         }
-        // On a void, the status `Voided` does not mean that the void failed.
+        // If the line itself is a void, the status `Voided` means that it succeeded, not that it failed.
         if meanings.has(Meaning::Void) && self.columns.cell(row, Role::Status).eq_ignore_ascii_case("voided") {
             meanings.all.retain(|meaning| *meaning != Meaning::Failed);
         }

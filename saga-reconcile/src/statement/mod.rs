@@ -156,7 +156,7 @@ impl Statement {
     }
 }
 
-/// Returns the first and last day. Each defaults to the dates of the lines and the periods that the files declare.
+/// Returns the period's first and last day. By default, it spans all lines and the periods that the files declare.
 fn period(options: &Options, builder: &StatementBuilder<'_>) -> Result<(Date, Date), Error> {
     let missing = if builder.contents.bookings == 0 { "bookings" } else { "dates" };
     let unknown = |setting, which: &str| {

@@ -157,7 +157,7 @@ pub(super) fn is_adverse(name: &str) -> bool {
     has_any(adverse, &name) && !has_any("refundable|policy|url|deadline|period|until", &name)
 }
 
-/// Whether this adverse column is about failures. If so, a value such as "success" refers to the payment, not a refund.
+/// Whether the column is about failures, like `Error`. In such a column, "success" means that the payment succeeded.
 pub(super) fn describes_failure(name: &str) -> bool {
     has_any("fail*|decline*|reject*|error|ablehnung*", &normalize(name))
 }

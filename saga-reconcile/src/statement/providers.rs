@@ -35,8 +35,8 @@ pub(super) struct Profile {
     pub(super) infers_sign: bool,
     /// The column with the amount of a chargeback, if the amount column is empty for those.
     chargeback_amount: &'static str,
-    /// Whether the ID in the first column starts with the kind of the line. In such exports, the description of a fee
-    /// ends with an ID, whatever its language.
+    /// Whether the ID in the first column starts with the kind of the line, as in `FEE-123`. In such exports, a fee is
+    /// also recognizable in any language: its description ends with the last part of that ID.
     has_typed_ids: bool,
 }
 
@@ -202,7 +202,7 @@ const PROFILES: [Profile; 9] = [
             (Role::OriginalAmount, "source amount after fees|ausgangsbetrag nach gebühren"),
             (Role::OriginalCurrency, "source currency|ausgangswährung"),
         ],
-        // The transfer was returned, even if it was itself a refund.
+        // Here `refunded` means that the transfer came back. That also applies to a transfer that was itself a refund.
         meanings: &[("refunded", Meaning::Reversed)],
         infers_sign: true,
         ..GENERIC

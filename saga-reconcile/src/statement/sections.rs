@@ -55,7 +55,7 @@ fn meaning(title: &str, options: &Options) -> Option<Meaning> {
     if is_count || has_any(NOT_IN_TITLES, &normalize(title)) {
         return None;
     }
-    // A combined title such as `Payments & Refunds` does not classify its lines. Slashes also occur in dates.
+    // A title such as `Payments & Refunds` has a meaning only if each part has one. Ignore the numeric parts of dates.
     let parts = title.to_lowercase().replace(" and ", "&").replace(" und ", "&");
     let parts = parts.split(['&', '+', '/']).filter(|part| part.contains(char::is_alphabetic));
     let meanings = parts.map(|part| normalize(part).split(' ').take(2).find_map(word_meaning));

@@ -20,7 +20,7 @@ use std::ops::ControlFlow;
 /// The number of rows from which the header and the columns are detected.
 pub(super) const SAMPLE: usize = 500;
 
-/// The number of distinct ambiguities that can be deferred until their lines are matched. Further ones fail at once.
+/// The maximum number of distinct ambiguities to defer until their lines are matched. The next one is an error at once.
 const MAX_AMBIGUITIES: usize = 1_000;
 
 /// A file or sheet that was read.
@@ -51,7 +51,7 @@ pub(super) struct StatementBuilder<'a> {
     pub(super) spill: Spill,
     pub(super) tables: Vec<Table>,
     pub(super) contents: Contents,
-    /// The position of the last line in the statement.
+    /// The number of rows read so far, across all tables. It serves as the ID of the current row.
     pub(super) position: i64,
     pub(super) days: Option<(Date, Date)>,
     /// The numbers of positive and of negative lines that appear to be effects.
@@ -122,7 +122,7 @@ impl StatementBuilder<'_> {
         Ok(())
     }
 
-    /// Detects the columns. A file without any key, such as one with only fees, reuses the previous table's key column.
+    /// Detects the columns. If no key column is found, as in a file with only fees, tries the previous table's.
     fn columns(&self, sample: &[Row], source: &Source) -> Result<Columns, Error> {
         let find = |options: &Options| Columns::of(sample, source.is_bank_format(), options);
         match (find(self.options), self.tables.last()) {
@@ -200,7 +200,7 @@ impl StatementBuilder<'_> {
             && !is_debit
             && matches!(booking.fallback, Fallback::PassOver(PassedOverAs::Payout, _))
         {
-            // Count it as a likely effect, because some banks label every incoming payment as a top-up.
+            // Count this payout as an effect when inferring the sign: some banks label every incoming payment a top-up.
             self.signs[usize::from(booking.is_negative())] += 1;
         }
         self.contents.currencies.extend(booking.amount.as_ref().map(|amount| amount.currency.clone()));

@@ -52,7 +52,7 @@ fn has_two_decimals(cell: &str) -> bool {
     })
 }
 
-/// Whether a value in an adverse column means that nothing happened, such as `-`, `No error` or `Not refunded`.
+/// Whether a value in a column such as `Error` or `Refunded at` means that nothing happened, like `-` or `No error`.
 fn is_negation(name: &str, cell: &str) -> bool {
     let text = normalize(cell);
     values::is_unset(cell)
@@ -109,7 +109,7 @@ impl<'a> UnusedColumns<'a> {
         })
     }
 
-    /// Checks a line whose amount is zero: its money may be in another column.
+    /// Checks a line whose amount is zero or missing. Fails if an unused column may hold the real amount.
     pub(super) fn check_zero(&self, row: &Row) -> Result<(), Error> {
         let has_money = |cell: &str| is_amount(cell) && !digits(cell).is_empty();
         let mut amounts = self.unused.iter().filter(|unused| unused.is_money || unused.is_adverse);

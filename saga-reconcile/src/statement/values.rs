@@ -105,13 +105,13 @@ pub(super) fn flag(name: &str, cell: &str) -> Option<Meaning> {
 pub(super) fn kind(cell: &str) -> Option<Meaning> {
     let text = normalize(cell);
     let has = |list| has_any(list, &text);
-    // `Chargeback fee` is a fee, and `Chargeback and fee` is not.
+    // `Chargeback fee` is a fee, but `Chargeback and fee` is a chargeback.
     let is_joined = cell.contains(['+', '&']) || has("and|with|plus|of|und|mit|inkl|zzgl|shipping");
     let is_combined = is_joined && (has(REFUND) || has(REVERSAL));
     let is_void = has("void|voided");
     Some(match text.as_str() {
         _ if has(FEE) && !is_combined && !has("payment|paiement|pagamento|incl|including") => Meaning::Fee,
-        // The money is gone until the hold is released.
+        // A dispute hold takes the money from the account until it is released, so treat it as a reversal.
         _ if has("hold") && has("dispute|chargeback") => Meaning::Reversal,
         _ if has(INTERNAL) && !has(REFUND) || is_void && has(AUTHORIZED) && !has(PAYMENT) => Meaning::Internal,
         "payment release" | "payment review release" => Meaning::Internal,

@@ -2,7 +2,7 @@
 
 use jiff::tz::{Offset, TimeZone};
 
-/// Abbreviations with their offsets in minutes. `CST` and `IST` are missing because they have several meanings.
+/// Abbreviations with their offsets in minutes. `CST` and `IST` are omitted because each names several zones.
 const ABBREVIATIONS: [(&str, i32); 27] = [
     ("Z", 0),
     ("UTC", 0),
