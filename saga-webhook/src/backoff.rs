@@ -3,7 +3,7 @@
 use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant, SystemTime};
 
-/// The cap on `Retry-After`, because no review owner is notified during the delay.
+/// The longest `Retry-After` that is honoured. It is capped because nobody is notified of reviews during the delay.
 const MAX_DELAY: Duration = Duration::from_secs(24 * 3_600);
 
 /// The endpoint's latest request to back off, shared by all clones of a webhook.

@@ -1,13 +1,13 @@
-//! Tracks alert triggers that are in flight. A blocking request continues after the engine has stopped waiting for it.
+//! Tracks in-flight requests that raise an alert, so that the request that closes the alert cannot overtake them.
 
 use std::sync::{Arc, Mutex, PoisonError, Weak};
 
-/// The alert keys of the triggers in flight, shared by all clones of a webhook.
+/// The alert keys of the requests in flight, shared by all clones of a webhook. A request can outlive its caller.
 #[derive(Debug, Default)]
 pub(crate) struct InFlight(Mutex<Vec<Weak<str>>>);
 
 impl InFlight {
-    /// Marks a trigger as in flight until the returned guard is dropped.
+    /// Marks a request as in flight until the returned guard is dropped.
     pub(crate) fn begin(&self, key: &str) -> Arc<str> {
         let (guard, mut keys) = (Arc::from(key), self.0.lock().unwrap_or_else(PoisonError::into_inner));
         keys.retain(|key| key.strong_count() > 0);

@@ -1,5 +1,5 @@
-//! Signed webhooks in both directions: a [`Webhook`] notifies the owner of a review, and a [`Receiver`] accepts a
-//! provider's reports of effects.
+//! Signed webhooks in both directions. A [`Webhook`] notifies the owner of a review. A [`Receiver`] accepts a
+//! provider's reports of whether an effect exists.
 //!
 //! # Notifying people
 //!
@@ -112,8 +112,8 @@ pub enum WebhookError {
 
 /// A notifier that posts each notice to a URL.
 ///
-/// If the endpoint responds with `Retry-After`, no request is sent before that time. After `410 Gone`, none is sent
-/// until the process restarts. The engine keeps the pending notices in both cases.
+/// If the endpoint responds with `Retry-After`, no request is sent until then, or for 24 hours if that is sooner.
+/// After `410 Gone`, this webhook and its clones stop sending. The engine keeps the pending notices in both cases.
 ///
 /// PagerDuty and Jira alerts are closed when their review ends. Requests use the proxy from the environment, unless
 /// they go to localhost.

@@ -59,8 +59,8 @@ pub enum Receipt {
 impl Receipt {
     /// Returns the HTTP status to respond with.
     ///
-    /// Providers retry a request until it gets a 2xx status, so this is 200 whenever a retry would not help. An unknown
-    /// key also gets 200: a run stores its key before sending it, so the key cannot become known later.
+    /// Providers retry a request until it gets a 2xx status. A verified request therefore gets 200 if a retry would not
+    /// help. That includes an unknown key: a run stores its key before sending it, so the key cannot appear later.
     pub fn status(&self) -> u16 {
         match self {
             // Request a retry, which succeeds once the application is fixed. A 2xx would lose the report.
@@ -118,7 +118,7 @@ impl Receiver {
         Receiver { largest_body: bytes, ..self }
     }
 
-    /// Handles one request. A status of 200 means that the report is durable.
+    /// Handles one request. A status of 200 means that the report is durable, or that there was nothing to record.
     ///
     /// `header` looks up a header by its lower-case name. `body` must be the raw bytes as they arrived. Configure your
     /// server to stop reading at the size limit.

@@ -9,8 +9,8 @@ use axum::response::{IntoResponse, Response};
 use axum::routing::{MethodRouter, post};
 
 impl Receiver {
-    /// Returns an axum route for the provider's `POST` requests: `Router::new().route("/webhooks/stripe",
-    /// receiver.route())`.
+    /// Returns an axum route for the provider's `POST` requests. Mount it with
+    /// `Router::new().route("/webhooks/stripe", receiver.route())`.
     ///
     /// Do not put the route behind your authentication middleware. Needs the `axum` feature.
     pub fn route<S: Clone + Send + Sync + 'static>(self) -> MethodRouter<S> {

@@ -115,7 +115,7 @@ mod tests {
         }
     }
 
-    /// The example of the specification.
+    /// Uses the test vector from Svix's documentation.
     #[test]
     fn signatures_match_the_specification() {
         let signature = sign(&key(SECRET).unwrap(), ID, 1_731_705_121, BODY);
