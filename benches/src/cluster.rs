@@ -57,7 +57,7 @@ pub(crate) async fn measure(options: &Options) -> Result<bool> {
     Ok(true)
 }
 
-/// Measures two alternating tenants, on one server or on one server each.
+/// Measures sagas that alternate between two tenants. The tenants share one server, or have one server each.
 async fn sharded(options: &Options, servers: &[&Cluster]) -> Result<closed_loop::Measurement> {
     let shard = |(server, tenant): (&&Cluster, &str)| serde_json::json!({"name": tenant, "address": server.url(), "tenants": [tenant]});
     let shards: Vec<serde_json::Value> = servers.iter().zip(TENANTS).map(shard).collect();

@@ -26,7 +26,7 @@ pub(crate) struct Comparison {
 }
 
 impl Comparison {
-    /// Calls `pair` once per round. It returns the baseline's measurement and the library's.
+    /// Calls `pair` once per round. `pair` returns the baseline's measurement and then the library's.
     pub(crate) async fn measure(
         name: &str,
         rounds: usize,

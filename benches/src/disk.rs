@@ -1,4 +1,4 @@
-//! Disk activity, from Linux's block statistics. All disks and processes count, so that every system is measured alike.
+//! Disk activity, from Linux's block statistics. Counts all disks and processes, to measure all engines alike.
 
 /// Counts of written 4 KiB pages and of syncs that reached a disk. A disk without a volatile cache receives no
 /// syncs.

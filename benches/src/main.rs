@@ -56,7 +56,7 @@ pub(crate) struct Options {
     pub(crate) assert: bool,
     /// Whether to measure DBOS and Restate too.
     pub(crate) peers: bool,
-    /// The store's address, for the internal commands `memory` and `hold`.
+    /// The store's file path or connection URL, for the internal commands `memory` and `hold`.
     pub(crate) store: Option<String>,
 }
 

@@ -1,5 +1,5 @@
-//! Runs a fixed number of sagas for a profiler: `valgrind --tool=callgrind target/release/saga-benches profile --only
-//! memory --runs 1000`.
+//! Runs a fixed number of sagas for a profiler. For example:
+//! `valgrind --tool=callgrind target/release/saga-benches profile --only memory --runs 1000`.
 
 use crate::{Options, Result, sagas};
 use saga_cluster::Cluster;

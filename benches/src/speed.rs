@@ -18,7 +18,7 @@ use std::sync::Arc;
 /// to both databases.
 const GOALS: [(usize, f64); 3] = [(1, 0.8), (16, 0.7), (128, 0.5)];
 
-/// The goal for the memory store, in CPU seconds per 1,000 sagas. It has no meaningful baseline.
+/// The goal for the memory store, in CPU seconds per 1,000 sagas. It is absolute, because no baseline is comparable.
 const IN_MEMORY: f64 = 0.03;
 
 #[derive(Debug, Serialize)]

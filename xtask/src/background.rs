@@ -1,7 +1,6 @@
 //! Background builds for later stages, which run while the tests wait for leases and servers.
 //!
-//! These builds only warm cargo's caches. Each stage still runs its own build, which finishes the work and reports any
-//! errors.
+//! These builds only warm cargo's caches. Each stage still runs its own build, which reports any errors.
 
 use std::process::{Child, Command, Stdio};
 use std::sync::Arc;

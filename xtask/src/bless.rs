@@ -1,4 +1,4 @@
-//! Updates the goldens: compiler messages, macro expansions and the book's list of faults.
+//! Updates the goldens (expected outputs): compiler messages, macro expansions and the book's list of faults.
 
 use crate::Result;
 use crate::stage::run_command;

@@ -20,8 +20,8 @@ pub(crate) const ITEMS_TOOL: &str = "saga-items";
 /// The folder for rustdoc's JSON, a sibling of the compiler's output folder.
 const DOCUMENTATION: &str = "doc";
 
-/// The crates in which the tests spend most of their time: the engine with its simulator, the stores, and the model of
-/// ownership.
+/// The crates in which the tests spend most of their time: the engine with its simulator, the stores, and the
+/// model-checking test in `saga-core/tests/ownership`.
 const HOT_CRATES: &[&str] = &[
     "saga_model",
     "saga_store",
@@ -64,7 +64,7 @@ pub(crate) fn build(workspace: &Workspace) -> Result<()> {
     run_command(build)
 }
 
-/// Documents the libraries, unless [`build`] has done so. Returns the folder with one JSON file for each.
+/// Documents the libraries, unless [`build`] already has. Returns the folder with one JSON file for each library.
 pub(crate) fn documentation(workspace: &Workspace) -> Result<PathBuf> {
     if workspace.incremental {
         run_command(cargo(workspace, &["check", "--workspace", "--all-features", "--lib", "--examples"])?)?;

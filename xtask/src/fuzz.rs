@@ -128,7 +128,7 @@ impl Fuzzer {
         command.args([
             format!("-max_total_time={seconds}"),
             format!("-max_len={MAX_INPUT_LENGTH}"),
-            // The targets leak definitions, which are constants in ordinary programs.
+            // Allow more memory: the targets leak each generated definition, because it must be `'static`.
             "-rss_limit_mb=4096".to_owned(),
             "-print_final_stats=1".to_owned(),
             format!("-artifact_prefix={}-", self.log.with_extension("").display()),
@@ -169,7 +169,7 @@ impl Fuzzer {
         }
         std::fs::create_dir_all(&merged).map_err(write_error)?;
         let mut merge = Command::new(&self.program);
-        // Keep the fewest files that reach every edge. Counting hits per edge would keep thousands.
+        // Keep the fewest files that reach every edge. With hit counters, libFuzzer would keep thousands of files.
         merge.args(["-set_cover_merge=1", "-use_counters=0"]).arg(format!("-max_len={MAX_INPUT_LENGTH}"));
         merge.args([&merged, &self.repository_corpus, &self.local_corpus]);
         merge.stdout(Stdio::null()).stderr(Stdio::null());

@@ -30,7 +30,7 @@ const PACKAGES: &[&str] = &[
 /// The files that every package must contain besides its code.
 const REQUIRED_FILES: &[&str] = &["README.md", "LICENSE-MIT", "LICENSE-APACHE"];
 
-/// The combinations to try. Each one rebuilds the library.
+/// The combinations of artifact and source to try. Each combination rebuilds the library.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Installations {
     /// Tries both the README's program and the `saga` CLI, first from the packaged crates and then from git.

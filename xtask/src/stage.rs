@@ -83,7 +83,7 @@ pub(crate) fn run_all(workspace: &Workspace, stages: &[Stage], skipped: &[&str])
     let mut finished_early = None;
     for (index, stage) in stages.iter().enumerate() {
         match (&background, &stage.overlap) {
-            // Cancel this stage's background build: at the lowest priority, it could take very long on a busy machine.
+            // Cancel this stage's background build, so that the stage does not wait for a low-priority process.
             (Some(background), _) => background.cancel_through(index),
             (None, Overlap::Idle) => background = Some(Background::start(prebuilds(workspace, stages, index + 1))),
             (None, _) => {}

@@ -24,7 +24,7 @@ use std::process::{Command, Stdio};
 const SLOW_PACKAGES: &[&str] =
     &["saga-tests", "saga-crash", "saga-faults", "saga-postgres", "saga-nats", "process-order"];
 
-/// Minimum test counts, slightly below the actual counts. They detect tests that a filter or a feature has hidden.
+/// Lower bounds on the number of tests that run. They detect that a filter or a feature has hidden many tests.
 const MIN_TESTS: u64 = 865;
 const MIN_QUICK_TESTS: u64 = 380;
 const MIN_DOCTESTS: u64 = 35;
@@ -291,7 +291,7 @@ fn nextest(workspace: &Workspace) -> Result<Command> {
     cargo_with_shared_build(workspace, &["nextest", "run", "--test-threads", &tools::test_threads()])
 }
 
-/// Returns a cargo command with the same compiler wrapper as the `build` stage, because cargo caches per wrapper.
+/// Returns a cargo command that reuses the `build` stage's output. Cargo does so only with the same compiler wrapper.
 /// Incremental checks have no `build` stage, so they use plain cargo.
 fn cargo_with_shared_build(workspace: &Workspace, arguments: &[&str]) -> Result<Command> {
     if workspace.incremental { Ok(workspace.cargo(arguments)) } else { compiler::cargo(workspace, arguments) }

@@ -85,7 +85,7 @@ pub(crate) fn mdbook_install_command(workspace: &Workspace) -> Option<Command> {
     (!MDBOOK.is_installed(workspace)).then(install)
 }
 
-/// A program that tests start: its Debian package, and a function that detects it.
+/// An external program that the tests start: its Debian package, and a function that returns whether it is installed.
 type Program = (&'static str, fn() -> bool);
 
 const POSTGRES: Program = ("postgresql", has_postgres);
@@ -148,12 +148,12 @@ pub(crate) fn patroni() -> Result<()> {
         ("haproxy", || has_server("haproxy")),
         FAKETIME,
     ])?;
-    // Check this separately, because it depends on how Patroni was installed.
+    // Check this afterwards, because only Debian's Patroni package needs `python3-etcd`.
     install(&[("python3-etcd", patroni_supports_etcd)])
 }
 
-/// Returns whether Patroni can use etcd. Debian's package needs `python3-etcd`, and may have been installed with the
-/// client for another configuration store instead. Any other installation is assumed to support etcd.
+/// Returns whether Patroni can use etcd. Debian's Patroni needs `python3-etcd` for that, but can be installed without
+/// it. Any other installation is assumed to support etcd.
 fn patroni_supports_etcd() -> bool {
     let exists = |path: &str| std::path::Path::new(path).exists();
     !exists("/usr/lib/python3/dist-packages/patroni") || exists("/usr/lib/python3/dist-packages/etcd")

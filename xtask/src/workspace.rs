@@ -99,11 +99,11 @@ impl Workspace {
         self.target.join("optimised")
     }
 
-    /// Returns a cargo command for CPU-bound programs: mutants, bodies and fuzz targets. They share their dependencies.
+    /// Returns a cargo command for the CPU-bound mutants, bodies and fuzz targets, which share one target folder.
     pub(crate) fn cargo_optimised(&self, arguments: &[&str]) -> Command {
         let mut command = self.cargo(arguments);
         command.env("CARGO_TARGET_DIR", self.optimised_target()).env("CARGO_PROFILE_DEV_OPT_LEVEL", "1");
-        // By default rustc optimises each crate a second time, across its codegen units.
+        // Disable local LTO, with which rustc would optimise each crate a second time across its codegen units.
         command.env("CARGO_PROFILE_DEV_LTO", "off");
         command
     }
@@ -134,7 +134,7 @@ pub(crate) fn targets(package: &Value) -> impl Iterator<Item = &Value> {
 
 /// Returns the workspace root, which is the parent of xtask's folder.
 pub(crate) fn root() -> Result<PathBuf> {
-    // Cargo sets the current location. The compile-time path is a fallback for running the binary directly.
+    // `cargo run` sets this variable at run time. The compile-time path is a fallback for running the binary directly.
     let manifest_dir = std::env::var_os("CARGO_MANIFEST_DIR").unwrap_or_else(|| env!("CARGO_MANIFEST_DIR").into());
     Path::new(&manifest_dir).parent().map(Path::to_owned).ok_or_else(|| "xtask's folder has no parent".to_owned())
 }

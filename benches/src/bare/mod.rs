@@ -1,5 +1,5 @@
-//! The baselines: the minimum cost of a durable three-step saga, which is four durable writes. They have no leases,
-//! retries, fences, intents or undos.
+//! The baselines, which show the minimum cost of a durable three-step saga. They make four durable writes per saga, and
+//! have no leases, retries, fences, intents or undos.
 
 pub(crate) mod postgres;
 pub(crate) mod sqlite;

@@ -80,7 +80,7 @@ pub(crate) struct Grouped(UnboundedSender<Job>);
 impl Grouped {
     pub(crate) async fn open(url: &str) -> Result<Grouped> {
         let client = connect(url).await?;
-        // A generic plan that is cached while the table is small would keep scanning the whole table.
+        // Force index scans. Otherwise a plan that is cached while the table is small would keep scanning all of it.
         client.batch_execute("SET enable_hashjoin = off; SET enable_mergejoin = off; SET enable_seqscan = off").await?;
         let batch = client.prepare(BATCH).await?;
         let (sender, jobs) = unbounded_channel();

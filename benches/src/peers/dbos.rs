@@ -48,7 +48,7 @@ impl Dbos {
         if greeting != "ready" {
             return Err(format!("DBOS did not start: {greeting}").into());
         }
-        // PostgreSQL and the driver are both children of this process, so both are counted.
+        // PostgreSQL and the Node.js script are both children of this process, so their CPU time is included.
         let before = cpu_seconds(std::process::id());
         let disk = DiskActivity::since_boot();
         let summary = driver.line()?;

@@ -1,4 +1,4 @@
-//! Installs the peers into the target folder: their npm packages, and the Rust service that Restate calls.
+//! Installs DBOS and Restate into the target folder: their npm packages, and the Rust service that Restate calls.
 //!
 //! The lock files in `benches/peers` pin all versions.
 

@@ -1,5 +1,5 @@
-//! Comparisons with other engines on the same three steps: DBOS against our PostgreSQL store, and Restate against our
-//! SQLite store.
+//! Comparisons with other engines ("peers") on the same three steps: DBOS against our PostgreSQL store, and Restate
+//! against our SQLite store.
 
 mod dbos;
 mod http;

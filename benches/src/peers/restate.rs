@@ -1,5 +1,5 @@
-//! The comparison with Restate, with its default settings and a Rust service. It keeps its own log on disk, so it is
-//! compared with SQLite.
+//! The comparison with Restate, with its default settings and a Rust service. Restate needs no database server and
+//! writes its own log to disk, so it is compared with our SQLite store.
 //!
 //! The service is in `benches/peers/restate`.
 

@@ -1,6 +1,6 @@
 //! Generates a random saga body from steps, bindings, blocks, loops, early returns and branches.
 //!
-//! Most bodies are well-typed, so only the order rules decide whether they compile. Ill-typed bodies are discarded.
+//! Most bodies are well-typed, so they compile unless they break a step-order rule. Ill-typed bodies are discarded.
 
 use std::fmt::Write as _;
 
@@ -105,7 +105,7 @@ impl Writer<'_> {
         }
     }
 
-    /// Rebinds one name several times, in blocks and branches, and finally publishes if it is `Ok`.
+    /// Rebinds one name several times, in blocks and branches. Then calls `publish_any` if the name holds an `Ok`.
     fn shadowing_scenario(&mut self) {
         let name = self.rng.pick(&NAMES);
         if !self.scope.iter().any(|(known, _)| *known == name) {
@@ -116,7 +116,7 @@ impl Writer<'_> {
         self.block(&condition.replace("NAME", name), "}", |writer| writer.line("publish_any(cx).await?;"));
     }
 
-    /// Reserves, undoes the reservation in a random construct, sometimes reserves again, and publishes.
+    /// Calls `reserve`, undoes it inside a random construct, sometimes calls `reserve` again, and calls `publish_any`.
     fn undo_scenario(&mut self) {
         self.line("let slot = reserve(cx).await?;");
         self.in_random_construct("undo(cx, slot).await?;");
@@ -159,7 +159,7 @@ impl Writer<'_> {
         }
     }
 
-    /// Uses a pattern to bind `name` to a result that no step returned, and publishes if that result is `Ok`.
+    /// Uses a pattern to bind `name` to a result that no step returned. Most patterns then call `publish_any` on `Ok`.
     fn pattern(&mut self, name: &str) {
         let (given, condition) = ("Some(Ok::<u64, u64>(1))", format!("{name}.is_ok()"));
         let publish = format!("if {condition} {{ publish_any(cx).await?; return Ok(()); }}");

@@ -1,4 +1,4 @@
-//! Builds `tests/generated` with many families of sagas, and simulates them.
+//! Builds `tests/generated` with many families (a root saga, its parts and the sagas it starts), and simulates them.
 
 use crate::Result;
 use crate::stage::run_command;

@@ -1,6 +1,6 @@
 //! Searches generated code for bugs. Small bodies test the compile-time checks, and families of sagas test the engine.
 //!
-//! The simulator runs each small body that compiles, and checks the order of its effects against a ledger.
+//! The simulator runs each small body that compiles, and checks that its steps ran in an allowed order.
 
 mod body;
 mod families;

@@ -5,7 +5,7 @@ use crate::workspace::Workspace;
 use std::path::{Path, PathBuf};
 
 /// The folders of a package whose Rust files are compiled by cargo, or by trybuild in the case of `ui`. A test in
-/// `conventions` verifies that each file really is compiled.
+/// `conventions` verifies that no file in cargo's folders lacks a `mod` line.
 const COMPILED: &[&str] = &["src", "tests", "examples", "benches", "ui"];
 
 /// Returns the text of a snippet.

@@ -24,12 +24,12 @@ impl fmt::Display for BrokenItem {
 /// be listed here, because a textual comparison cannot tell that one bound implies another.
 const WIDENED: &[(&str, &str)] = &[
     (
-        // A step that needs no environment runs in every environment. For other steps, the two bounds are equivalent.
+        // The new bound accepts any `P` if the step needs no environment. For other steps, the bounds are equivalent.
         "impl<S: Step, P: Provides<<S as Step>::Env>> SiteOn<P> for S",
         "impl<S: Step<Lookupsaga_core::__private::FindsEnvironment<<S as Step>::Env, P>>, P: Send + Sync + 'static> SiteOn<P> for S",
     ),
     (
-        // The engine cannot name `Operator`, so it takes an `Adopter`. `Operator` and pointers to it qualify.
+        // The engine crate cannot depend on `Operator`, so `by` takes an `Adopter`: an `Operator`, or a pointer to one.
         "pub async fn Adoption<'_, P, S>::by(self, &Operator, &str) -> Result<Result<RunId, Answer>, ClientError>",
         "pub async fn Adoption<'_, P, S>::by<O: Adopter>(self, &O, &str) -> Result<Result<RunId, <O as Adopter>::Refusal>, ClientError>",
     ),
@@ -64,7 +64,7 @@ pub(super) fn broken_items(released: &Lists, current_lists: &Lists) -> Vec<Broke
     broken
 }
 
-/// Replaces old type names with new ones. An item's own path is unchanged, because users import that exact path.
+/// Replaces old type names with new ones. Keeps names that follow `::`, because users import that exact path.
 fn resolve_aliases(line: &str, aliases: &BTreeMap<&str, &str>) -> String {
     let mut text = String::new();
     let mut rest = line;

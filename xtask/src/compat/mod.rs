@@ -19,7 +19,7 @@ use std::process::Command;
 /// Maps a crate's name to its public items, one per line.
 type Lists = BTreeMap<String, String>;
 
-/// Runs the compatibility check. Also writes the lists of documented items, which a new release would freeze.
+/// Runs the compatibility check. Also writes the current lists of documented items, to be frozen at the next release.
 pub(crate) fn run(workspace: &Workspace) -> Result<()> {
     let count = check(workspace).map_err(|failed| failed.message)?;
     let released =
@@ -125,7 +125,7 @@ fn public_items(workspace: &Workspace) -> Result<Count, Failed> {
     .into())
 }
 
-/// Returns a cargo command that selects all tests of the frozen programs.
+/// Returns a cargo command that selects all tests of the frozen programs, which are the programs of earlier releases.
 fn cargo_for_programs(workspace: &Workspace, arguments: &[&str]) -> Result<Command> {
     overlay::generate(workspace)?;
     let mut command = compiler::cargo(workspace, arguments)?;

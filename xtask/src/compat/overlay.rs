@@ -1,4 +1,4 @@
-//! Generates the workspace in which the frozen programs are built.
+//! Generates the workspace in which the programs of earlier releases are built.
 //!
 //! Cargo reuses a crate's build only in a workspace where the crate has the same relative path and settings. The
 //! generated workspace therefore copies the root `Cargo.toml`, changing only its member lists, and symlinks each

@@ -33,8 +33,7 @@ impl Default for Options {
 /// The style in which a generated crate is written.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Kind {
-    /// Fixed code without our macros. Its cost on the calibration machine is known, so it measures this machine's
-    /// speed.
+    /// Fixed code without our macros. Its check time shows how fast this machine is, and scales the goal accordingly.
     Reference,
     /// Plain async fns, with only the macros of serde and thiserror.
     Plain,
@@ -45,7 +44,7 @@ pub(crate) enum Kind {
 }
 
 impl Kind {
-    /// All kinds. From `Plain` onwards, each kind uses one more of our macros than the previous kind.
+    /// All kinds. `Steps` and `Sagas` each use one more of our macros than the kind before them.
     pub(crate) const ALL: [Kind; 4] = [Kind::Reference, Kind::Plain, Kind::Steps, Kind::Sagas];
 }
 

@@ -6,7 +6,7 @@ use serde_json::Value;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-/// Folders whose files are read by trybuild, the macros' tests or an xtask command.
+/// Folders whose files are in no target of this workspace. trybuild, the macros' tests or an xtask command read them.
 const EXEMPT_FOLDERS: &[&str] =
     &["tests/ui/fail", "saga-macros/expansions", "tests/bodies", "tests/compat", "benches/peers"];
 

@@ -14,7 +14,7 @@ pub(super) struct Mutant {
     pub(super) file: &'static str,
     /// The text to replace, which must occur exactly once in the file.
     pub(super) right: &'static str,
-    /// The replacement, in which `MUTANT` is true if this fault is enabled.
+    /// The replacement. `MUTANT` in it expands to an expression that is true if this fault is enabled.
     pub(super) wrong: &'static str,
 }
 
