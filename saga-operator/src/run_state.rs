@@ -69,14 +69,10 @@ impl<T: RunState> StateSlot<T> {
 }
 
 impl Operator {
-    /// Reads one state of a run. Returns `None` if the store cannot keep operator state, or if a shard is down: the
-    /// read queries every shard, and another shard's outage must not block the run's page.
+    /// Reads one state of a run. Returns `None` if the store cannot keep operator state.
     pub(crate) async fn run_state<T: RunState>(&self, run: RunId) -> Result<Option<StateSlot<T>>, StoreError> {
         let Some(store) = self.client.store.operator_state() else { return Ok(None) };
-        let stored = match store.get::<RunStates>(&run.to_string()).await {
-            Err(StoreError::Unavailable(_)) if !self.client.store.shards().is_empty() => return Ok(None),
-            found => found?,
-        };
+        let stored = store.get_for_run::<RunStates>(run).await?;
         let value = stored.as_ref().map_or(Ok(None), |stored| stored.value.get())?;
         Ok(Some(StateSlot { value, run, stored }))
     }
