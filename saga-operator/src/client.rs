@@ -4,18 +4,13 @@ use crate::role::is_same_person;
 use crate::{Principal, Refusal, Right};
 use saga_engine::storage::encoding::Encoding;
 use saga_engine::{Client, ClientError, PayloadCodec};
-use saga_model::decide::State;
 use saga_model::definition::{StoredDefinition, Values};
 use saga_model::run::{RunId, Timestamp};
 use saga_store::audit::{AuditFilter, Recorded};
-use saga_store::{
-    DefinitionRow, ListedReview, OperatorStore, Page, Refused, ReviewFilter, ReviewRow, RunQuery, Store, StoreError,
-    limits,
-};
+use saga_store::{DefinitionRow, ListedReview, OperatorStore, Page, Refused, ReviewFilter, ReviewRow, Store, limits};
 use std::collections::HashMap;
 use std::fmt;
 use std::sync::{Arc, Mutex, PoisonError};
-use uuid::Uuid;
 
 /// The operator client of a store. Call [`OperatorClient::operator`] to act as a person. Cheap to clone.
 ///
@@ -52,11 +47,6 @@ pub(crate) fn if_readable<T>(loaded: Result<T, ClientError>) -> Result<Option<T>
         Err(error @ ClientError::Store(_)) => Err(error),
         loaded => Ok(loaded.ok()),
     }
-}
-
-/// Returns `Some` if the message is among this store's undelivered ones.
-pub(crate) async fn has_message(store: &dyn OperatorStore, message: Uuid) -> Result<Option<()>, StoreError> {
-    Ok(store.undelivered_message(message).await?.map(drop))
 }
 
 impl OperatorClient {
@@ -174,11 +164,6 @@ impl Operator {
     /// Returns the client that created this operator.
     pub fn client(&self) -> &OperatorClient {
         &self.client
-    }
-
-    /// Counts the runs that match a query with label conditions, by state. States without runs are omitted.
-    pub async fn count_runs(&self, query: RunQuery) -> Result<Vec<(State, u64)>, ClientError> {
-        Ok(self.client.store.count_runs(query).await?)
     }
 
     /// Returns whether `id` names this operator's principal. Surrounding whitespace, invisible characters, case and

@@ -131,7 +131,7 @@ impl Store for Blocking {
         workers() -> Vec<WorkerRow>;
         health() -> Health;
         journals(runs: Vec<RunId>, limit: u32) -> Vec<Vec<StoredEntry>>;
-        query_runs(query: RunQuery, limit: u32) -> Vec<RunRow>;
+        query_runs(query: RunQuery, page: Page) -> Vec<RunRow>;
         ended_reviews(reviews: Vec<(RunId, u32, Timestamp)>) -> Vec<(RunId, u32, Timestamp)>;
         trouble() -> Option<String>;
         supports(capability: Capability) -> bool;

@@ -268,7 +268,7 @@ impl Store for SimulatedStore {
         journals(runs: Vec<RunId>, limit: u32) -> Vec<Vec<StoredEntry>>;
         ended(runs: Vec<RunId>) -> Vec<RunId>;
         runs_matching(pattern: RunIdPattern) -> Vec<RunId>;
-        query_runs(query: RunQuery, limit: u32) -> Vec<RunRow>;
+        query_runs(query: RunQuery, page: Page) -> Vec<RunRow>;
         ended_reviews(reviews: Vec<(RunId, u32, Timestamp)>) -> Vec<(RunId, u32, Timestamp)>;
         describe(descriptions: Vec<(DefinitionRow, String)>) -> ();
         trouble() -> Option<String>;

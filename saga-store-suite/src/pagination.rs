@@ -3,11 +3,11 @@
 use super::bench::{Bench, Lines};
 use super::format;
 use super::requests::new_run;
-use saga_store::{RunQuery, Write};
+use saga_store::{Page, RunQuery, Write};
 
 super::cases! {
     "a page continues after the last run, even among runs with the same creation time", pages =>
-        ["e d", "c b", "a", ""];
+        ["e d", "c b", "a", "", "b a"];
 }
 
 async fn pages(bench: &Bench) -> Lines {
@@ -17,9 +17,13 @@ async fn pages(bench: &Bench) -> Lines {
     }
     let (mut query, mut lines) = (RunQuery::default(), Vec::new());
     for _ in 0..4 {
-        let rows = bench.store.query_runs(query.clone(), 2).await?;
+        let rows = bench.store.query_runs(query.clone(), Page::first(2)).await?;
         query.after = rows.last().map(|row| (row.created, row.run));
         lines.push(format::keys(&rows));
     }
+    // An offset counts from the position.
+    query.after =
+        bench.store.query_runs(RunQuery::default(), Page::first(2)).await?.last().map(|row| (row.created, row.run));
+    lines.push(format::keys(&bench.store.query_runs(query, Page { skip: 1, limit: 9 }).await?));
     Ok(lines)
 }

@@ -87,7 +87,7 @@ async fn a_query_lists_and_counts_the_runs_that_match_all_its_labels() {
     }
     for store in [&memory as &dyn OperatorStore, &Released(memory.clone())] {
         let mut query = RunQuery::default().label(label("a=1")).label(label("b=1"));
-        let found = store.query_runs(query.clone(), 9).await.unwrap();
+        let found = store.query_runs(query.clone(), Page::first(9)).await.unwrap();
         assert_eq!(Vec::from_iter(found.iter().map(|row| row.key.as_str())), ["both"]);
         // A count ignores the position.
         query.after = Some((found[0].created, found[0].run));

@@ -7,8 +7,8 @@ use saga_store::audit::{AuditFilter, AuditRecord};
 use saga_store::backend::{Backend, Job, JobOutput, Kernel, Mutation, Query, Rows};
 use saga_store::{
     Append, Capability, Change, Changed, Claim, Claimed, InboxPost, LabelFilter, Lease, ManualClock, MemoryBackend,
-    MemoryStore, NewEntry, NewRun, OperatorStore, Refused, RunFilter, RunPages, RunQuery, Store, StoreFuture, WorkerId,
-    Write,
+    MemoryStore, NewEntry, NewRun, OperatorStore, Page, Refused, RunFilter, RunPages, RunQuery, Store, StoreFuture,
+    WorkerId, Write,
 };
 use saga_store_suite::requests::{append, audit_record, entry, head_in, new_run, signal};
 use saga_store_suite::{Fresh, MinimalStore, run};
@@ -183,7 +183,7 @@ async fn a_label_in_the_filter_of_a_query_is_applied() {
     store.commit(vec![Write::Create(labelled), Write::Create(new_run("other"))]).await.unwrap();
     let mut query = RunQuery::default();
     query.filter = RunFilter::default().label(label);
-    let found = store.query_runs(query, 9).await.unwrap();
+    let found = store.query_runs(query, Page::first(9)).await.unwrap();
     assert_eq!(Vec::from_iter(found.iter().map(|row| row.key.as_str())), ["labelled"]);
 }
 

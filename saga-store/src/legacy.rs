@@ -71,15 +71,21 @@ impl From<RunFilter> for RunQuery {
 pub(crate) async fn query_runs<S: Store + ?Sized>(
     store: &S,
     query: RunQuery,
-    limit: u32,
+    page: Page,
 ) -> Result<Vec<RunRow>, StoreError> {
     let mut filter = encode(query.filter, query.labels);
-    let Some(last) = query.after else { return store.list(filter, Page::first(limit)).await };
+    let Some(last) = query.after else { return store.list(filter, page).await };
     // Exclude newer runs in the filter, so that only runs created at the same time as `last` must be skipped.
     let before = last.0.plus(Duration::from_micros(1));
     filter.created_before = Some(before.min(filter.created_before.unwrap_or(Timestamp::LATEST)));
     let position = |row: &RunRow| Reverse((row.created, row.run));
-    after(|page| store.list(filter.clone(), page), position, &Reverse(last), limit).await
+    let (list, mut last, mut skip) = (|page| store.list(filter.clone(), page), Reverse(last), page.skip);
+    while skip > 0 {
+        let skipped = after(list, position, &last, u32::try_from(skip).unwrap_or(u32::MAX).min(LONGEST_BATCH)).await?;
+        let Some(row) = skipped.last() else { return Ok(skipped) };
+        (last, skip) = (position(row), skip - skipped.len() as u64);
+    }
+    after(list, position, &last, page.limit).await
 }
 
 /// Emulates a lookup by ID with [`OperatorStore::undelivered_messages`].

@@ -222,11 +222,11 @@ pub trait Store: Any + Send + Sync {
     /// lists them.
     fn list(&self, filter: RunFilter, page: Page) -> StoreFuture<'_, Vec<RunRow>>;
 
-    /// Returns up to `limit` matching runs, newest first, starting after [`RunQuery::after`].
+    /// Returns a page of matching runs, newest first. The offset counts from [`RunQuery::after`], if that is set.
     ///
     /// The default finds that position by bisection over the pages of [`Store::list`].
-    fn query_runs(&self, query: RunQuery, limit: u32) -> StoreFuture<'_, Vec<RunRow>> {
-        Box::pin(legacy::query_runs(self, query, limit))
+    fn query_runs(&self, query: RunQuery, page: Page) -> StoreFuture<'_, Vec<RunRow>> {
+        Box::pin(legacy::query_runs(self, query, page))
     }
 
     /// Returns a page of all reviews, or only of the open ones, oldest first.

@@ -1,7 +1,7 @@
 //! Searches for runs, with keyset pagination.
 
 use crate::limits::LONGEST_BATCH;
-use crate::{LabelFilter, RunFilter, RunRow, Store, StoreError};
+use crate::{LabelFilter, Page, RunFilter, RunRow, Store, StoreError};
 use saga_model::run::{RunId, Timestamp};
 
 /// A search for runs. Results are in descending order of creation time and ID.
@@ -40,7 +40,7 @@ impl RunPages {
 
     /// Returns the next page, which is empty at the end.
     pub async fn next(&mut self, store: &(impl Store + ?Sized)) -> Result<Vec<RunRow>, StoreError> {
-        let rows = store.query_runs(self.0.clone(), LONGEST_BATCH).await?;
+        let rows = store.query_runs(self.0.clone(), Page::first(LONGEST_BATCH)).await?;
         self.0.after = rows.last().map(|row| (row.created, row.run)).or(self.0.after);
         Ok(rows)
     }

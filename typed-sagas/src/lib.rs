@@ -37,7 +37,7 @@
 //!
 //! | task | items |
 //! | --- | --- |
-//! | inspect and list runs | [`Status`], [`RunState`], [`RunFilter`], [`Label`], [`Page`] |
+//! | inspect and list runs | [`Status`], [`RunState`], [`RunFilter`], [`RunQuery`], [`Label`], [`Page`] |
 //! | decide reviews, and notify their owners | [`review`] |
 //! | build tools with roles and an audit log | [`operator`] |
 //! | change a saga while runs are open | [`since()`] |
@@ -96,7 +96,7 @@ pub use saga_core::__private::documented::{
 #[doc(inline)]
 pub use saga_core::decide::State as RunState;
 #[doc(inline)]
-pub use saga_core::store::{MemoryStore, Page, RunFilter};
+pub use saga_core::store::{MemoryStore, Page, RunFilter, RunQuery};
 #[doc(inline)]
 pub use saga_core::{
     BuildError, Client, ClientError, Done, Engine, EngineBuilder, Found, Handle, Label, Limit, Made, OutcomeOrReview,

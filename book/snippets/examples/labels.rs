@@ -31,7 +31,7 @@ pub async fn charge(cx: &StepCx<Gateway>, _cents: u64) -> Result<u64, GatewayErr
 mod tests {
     use super::*;
     use std::sync::Arc;
-    use typed_sagas::store::RunQuery;
+    use typed_sagas::store::{Page, RunQuery};
     use typed_sagas::{Client, MemoryStore, schedule::Overlap, simulate::explore};
 
     fn cart(customer: &str, cents: u64) -> Cart {
@@ -48,7 +48,7 @@ mod tests {
         }
         // ANCHOR: search
         let query = RunQuery::default().label(order::customer().is("C-17")).label(order::cents().within(100_000..));
-        let found = client.query_runs(query, 50).await?;
+        let found = client.query_runs(query, Page::first(50)).await?;
         // ANCHOR_END: search
         assert_eq!(found.iter().map(|run| run.key.as_str()).collect::<Vec<_>>(), ["large"]);
         Ok(())

@@ -25,7 +25,7 @@ pub(super) async fn perform(arguments: &Arguments, command: &BatchCommand, scree
             let action = action_of(*action, to.clone())?;
             let now = operator.client().store().now().await?;
             let (items, skipped) = if runs.is_empty() {
-                (operator.matching(filter.runs(now)?, &action).await?, 0)
+                (operator.query_matching(filter.runs(now)?, &action).await?, 0)
             } else {
                 select_runs(&operator, runs, filter.tenant.as_deref().unwrap_or_default(), &action).await?
             };

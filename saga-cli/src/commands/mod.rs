@@ -26,8 +26,8 @@ use clap::CommandFactory;
 use saga_core::Timestamp;
 use saga_core::decide::State;
 use saga_core::operator::{Answer, open_states};
-use saga_core::store::RunFilter;
 use saga_core::store::limits::LONGEST_BATCH;
+use saga_core::store::{RunFilter, RunQuery};
 use serde::Serialize;
 use std::fmt::Display;
 
@@ -112,7 +112,7 @@ fn print_next_page_hint(rows: usize, limit: u32, next: Option<impl Display>) {
 }
 
 impl RunFilterArgs {
-    fn runs(&self, now: Timestamp) -> Result<RunFilter, Exit> {
+    fn runs(&self, now: Timestamp) -> Result<RunQuery, Exit> {
         if self.from.zip(self.until).is_some_and(|(from, until)| from >= until) {
             return Err(Exit::Usage("the period ends before `--from`: swap the two times".to_owned()));
         }
@@ -135,6 +135,6 @@ impl RunFilterArgs {
             created_before: self.older_than.map(|duration| now.minus(duration)).into_iter().chain(self.until).min(),
             still_since: self.still_for.map(|duration| now.minus(duration)),
         };
-        Ok(self.label.iter().cloned().fold(filter, RunFilter::label))
+        Ok(self.label.iter().cloned().fold(filter.into(), RunQuery::label))
     }
 }

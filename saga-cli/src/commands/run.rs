@@ -40,7 +40,7 @@ pub(super) async fn perform(arguments: &Arguments, command: &RunCommand, screen:
             let mut runs = filter.runs(operator.client().now().await?)?;
             // Include ended runs by default, because abandoned runs leave amounts behind.
             if filter.state.is_empty() {
-                runs.states.clear();
+                runs.filter.states.clear();
             }
             run_list::amounts(&operator, runs, screen).await
         }
@@ -59,10 +59,10 @@ pub(super) async fn perform(arguments: &Arguments, command: &RunCommand, screen:
         }
         RunCommand::Count { filter } => {
             let operator = reader(false).await?;
-            let filter = filter.runs(operator.client().now().await?)?;
-            let empty = run_list::no_match(&filter);
+            let query = filter.runs(operator.client().now().await?)?;
+            let empty = run_list::no_match(&query.filter);
             let rows: Vec<StateCount> =
-                operator.count(filter).await?.into_iter().map(|(state, runs)| StateCount { state, runs }).collect();
+                operator.count_runs(query).await?.into_iter().map(|(state, runs)| StateCount { state, runs }).collect();
             screen.list(&rows, &["STATE", "RUNS"], empty, |row| vec![row.state.to_string(), row.runs.to_string()])
         }
         RunCommand::Show { run: selector, whole, payloads } => {

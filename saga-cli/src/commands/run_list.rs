@@ -6,7 +6,7 @@ use crate::exit::Exit;
 use crate::screen::{Format, Screen};
 use saga_core::operator::{Amounts, Operator, Sums};
 use saga_core::store::limits::LONGEST_BATCH;
-use saga_core::store::{Page, RunFilter};
+use saga_core::store::{Page, RunFilter, RunQuery};
 use saga_core::{Amount, RunId, Status, Timestamp};
 use saga_operator::text::{age, stall_or_error};
 use serde::Serialize;
@@ -14,7 +14,7 @@ use serde::Serialize;
 /// Prints one page of runs, fetching it in several queries if it exceeds the store's page size.
 pub(super) async fn list(
     operator: &Operator,
-    filter: RunFilter,
+    query: RunQuery,
     after: Option<RunId>,
     page: Page,
     screen: Screen,
@@ -23,13 +23,13 @@ pub(super) async fn list(
     loop {
         let limit = (page.limit as usize - runs.len()).min(LONGEST_BATCH as usize) as u32;
         let next = match runs.last().map(|last| last.run).or(after) {
-            Some(last) => operator.runs_after(filter.clone(), last, limit).await?,
-            None => operator.runs(filter.clone(), Page { limit, ..page }).await?,
+            Some(last) => operator.query_runs_after(query.clone(), last, limit).await?,
+            None => operator.query_runs(query.clone(), Page { limit, ..page }).await?,
         };
         let is_last = next.len() < limit as usize;
         runs.extend(next);
         if is_last || runs.len() >= page.limit as usize {
-            print(operator, &runs, no_match(&filter), screen).await?;
+            print(operator, &runs, no_match(&query.filter), screen).await?;
             print_next_page_hint(runs.len(), page.limit, runs.last().filter(|_| !is_last).map(|last| last.run));
             return Ok(());
         }
@@ -104,8 +104,8 @@ struct Total<'a> {
     sums: Sums,
 }
 
-pub(super) async fn amounts(operator: &Operator, filter: RunFilter, screen: Screen) -> Result<(), Exit> {
-    let sagas = operator.amounts(filter).await?;
+pub(super) async fn amounts(operator: &Operator, query: RunQuery, screen: Screen) -> Result<(), Exit> {
+    let sagas = operator.query_amounts(query).await?;
     let rows: Vec<Total<'_>> = sagas
         .iter()
         .flat_map(|(saga, amounts)| amounts.by_currency().map(move |(currency, sums)| Total { saga, currency, sums }))

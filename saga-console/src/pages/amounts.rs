@@ -12,7 +12,7 @@ use maud::{Markup, html};
 use saga_core::decide::State;
 use saga_core::journal::Amount;
 use saga_core::operator::{Amounts, Sums};
-use saga_core::store::RunFilter;
+use saga_core::store::RunQuery;
 use saga_operator::can_have_amounts;
 
 /// The maximum number of journals that the run list reads for its totals on each refresh.
@@ -42,18 +42,19 @@ pub(crate) fn nonzero_sums(amounts: &Amounts) -> Markup {
 /// Renders the totals above the run list. `counts` has the number of matching runs in every state.
 pub(crate) async fn totals(
     context: &RequestContext,
-    run_filter: &RunFilter,
+    run_query: &RunQuery,
     counts: &[(State, u64)],
 ) -> PageResult<Markup> {
-    let is_included =
-        |state: &State| can_have_amounts(*state) && (run_filter.states.is_empty() || run_filter.states.contains(state));
+    let is_included = |state: &State| {
+        can_have_amounts(*state) && (run_query.filter.states.is_empty() || run_query.filter.states.contains(state))
+    };
     let runs: u64 = counts.iter().filter(|(state, _)| is_included(state)).map(|(_, count)| count).sum();
     if runs > MAX_JOURNALS {
         let page = context.url(format_args!("/amounts{}", context.query.first_page().query_string()));
         let has_amounts = !context.operator.sagas_with_amounts().await?.is_empty();
         return Ok(html! { @if has_amounts { p.totals { a href=(page) { "Add up the amounts of these runs" } } } });
     }
-    let sums = context.operator.amounts(run_filter.clone()).await?;
+    let sums = context.operator.query_amounts(run_query.clone()).await?;
     Ok(
         html! { @for (saga, amounts) in sums.iter().filter(|(_, amounts)| !amounts.is_empty()) { p.totals { "Total of " (saga) ": " (nonzero_sums(amounts)) } } },
     )
@@ -62,15 +63,15 @@ pub(crate) async fn totals(
 pub(crate) async fn show(context: RequestContext) -> PageResult {
     let (query, now) = (&context.query, context.operator.client().now().await?);
     let mut parser = Query::new(query);
-    let run_filter = filter::runs(&mut parser, now);
-    let mut run_filter = match parser.finish(run_filter) {
-        Ok(run_filter) => run_filter,
+    let run_query = filter::runs(&mut parser, now);
+    let mut run_query = match parser.finish(run_query) {
+        Ok(run_query) => run_query,
         Err(invalid) => return Ok(invalid.page(&context, "Amounts", &filter::form(query))),
     };
     if query.get("state").is_none() {
-        run_filter.states.push(State::Abandoned);
+        run_query.filter.states.push(State::Abandoned);
     }
-    let sums = context.operator.amounts(run_filter).await?;
+    let sums = context.operator.query_amounts(run_query).await?;
     let runs = |saga: &str, kind: &str| {
         let saga_query = query.with("saga", Some(saga));
         let list =

@@ -15,7 +15,7 @@ use maud::{Markup, html};
 use saga_core::decide::State;
 use saga_core::operator::{ActionOutcome, BatchAction, OperatorAction, Refusal};
 use saga_core::store::audit::AuditFilter;
-use saga_core::store::{BatchRow, RunFilter};
+use saga_core::store::{BatchRow, RunQuery};
 use saga_core::{RunId, Status, Timestamp};
 use std::time::Duration;
 use uuid::Uuid;
@@ -99,7 +99,7 @@ const CHOICES: [(&str, &str); 6] = [
 
 /// The runs that a batch applies to.
 enum Selection {
-    Matching(Box<RunFilter>),
+    Matching(Box<RunQuery>),
     Explicit(Vec<RunId>),
 }
 
@@ -204,7 +204,7 @@ async fn preview_section(
         Some(list) => list,
         None => {
             let items = match selection {
-                Selection::Matching(filter) => context.operator.matching(*filter, &action).await?,
+                Selection::Matching(filter) => context.operator.query_matching(*filter, &action).await?,
                 Selection::Explicit(runs) => context.operator.chosen(&runs, &action).await?,
             };
             let list = BatchPreview { id: Uuid::new_v4(), by: user_id.clone(), action, items };

@@ -10,7 +10,7 @@ use axum::response::IntoResponse;
 use futures_util::{StreamExt, stream};
 use saga_core::journal::Amount;
 use saga_core::operator::{Amounts, Answer, Operator, ReviewView};
-use saga_core::store::{Page, ReviewFilter, RunFilter};
+use saga_core::store::{Page, ReviewFilter, RunQuery};
 use saga_core::{ClientError, RunId, Status, Timestamp};
 use saga_operator::text::{csv_row, stall_reason};
 
@@ -38,10 +38,10 @@ pub(crate) async fn reviews(context: RequestContext) -> PageResult {
         .await
 }
 
-async fn run_chunk(operator: Operator, filter: RunFilter, cursor: Option<RunId>) -> Chunk<RunId> {
+async fn run_chunk(operator: Operator, filter: RunQuery, cursor: Option<RunId>) -> Chunk<RunId> {
     let runs = match cursor {
-        Some(cursor) => operator.runs_after(filter, cursor, CHUNK_ROWS).await?,
-        None => operator.runs(filter, Page::first(CHUNK_ROWS)).await?,
+        Some(cursor) => operator.query_runs_after(filter, cursor, CHUNK_ROWS).await?,
+        None => operator.query_runs(filter, Page::first(CHUNK_ROWS)).await?,
     };
     let run_amounts = operator.amounts_of(&runs).await?;
     let text = runs.iter().map(|run| run_row(run, run_amounts.get(&run.run))).collect();

@@ -19,7 +19,7 @@ use saga_core::Timestamp;
 use saga_core::decide::State;
 use saga_core::journal::Reason;
 use saga_core::store::limits::LONGEST_BATCH;
-use saga_core::store::{Page, ReviewFilter, RunFilter};
+use saga_core::store::{Page, ReviewFilter, RunQuery};
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -52,15 +52,15 @@ pub(crate) async fn show(context: RequestContext) -> PageResult {
     // The chart covers all states, so drop the state filter.
     let (query, now) = (&context.query.with("state", None), context.operator.client().now().await?);
     let mut parser = Query::new(query);
-    let run_filter = filter::runs(&mut parser, now);
+    let run_query = filter::runs(&mut parser, now);
     let daily =
         parser.value("by", "hour or day", |by| ["hour", "day"].contains(&by).then(|| by == "day")).unwrap_or_default();
-    let run_filter = match parser.finish(run_filter) {
-        Ok(run_filter) => run_filter,
+    let run_query = match parser.finish(run_query) {
+        Ok(run_query) => run_query,
         Err(invalid) => return Ok(invalid.page(&context, TITLE, &filter::form(&query.with("by", None)))),
     };
     let zone = query.get("zone").and_then(calendar::zone).unwrap_or(TimeZone::UTC);
-    let bars = bars(&context, &run_filter, &zone, daily, now).await?;
+    let bars = bars(&context, &run_query, &zone, daily, now).await?;
     let (failed, started): (u64, u64) = (bars.iter().map(Bar::sum).sum(), bars.iter().map(|bar| bar.started).sum());
     let summary = format!("{failed} of {started} runs failed or need a person.");
     let by = |by: &str| context.url(format_args!("/failures{}", query.with("by", Some(by)).query_string()));
@@ -92,7 +92,7 @@ pub(crate) async fn show(context: RequestContext) -> PageResult {
                 }
             } }
         }
-        section #causes { (causes(&context, run_filter.saga).await?) }
+        section #causes { (causes(&context, run_query.filter.saga).await?) }
     };
     Ok(layout::page(&context, TITLE, &content).into_response())
 }
@@ -101,12 +101,12 @@ pub(crate) async fn show(context: RequestContext) -> PageResult {
 /// earlier.
 async fn bars(
     context: &RequestContext,
-    run_filter: &RunFilter,
+    run_query: &RunQuery,
     zone: &TimeZone,
     daily: bool,
     now: Timestamp,
 ) -> PageResult<Vec<Bar>> {
-    let end = run_filter.created_before.map_or(now, |before| before.minus(Duration::from_micros(1)).min(now));
+    let end = run_query.filter.created_before.map_or(now, |before| before.minus(Duration::from_micros(1)).min(now));
     let (count, step): (i64, Span) = if daily { (30, 1.day()) } else { (24, 1.hour()) };
     let last =
         calendar::to_local(end, zone).map(|clock| clock.date().at(if daily { 0 } else { clock.hour() }, 0, 0, 0));
@@ -117,15 +117,13 @@ async fn bars(
     };
     let mut bars = Vec::new();
     for (from, until, start, end) in (0..count).rev().filter_map(period) {
-        let created_before = Some(run_filter.created_before.map_or(end, |before| before.min(end)));
-        let filter = RunFilter {
-            states: Vec::new(),
-            created_from: run_filter.created_from.max(Some(start)),
-            created_before,
-            ..run_filter.clone()
-        };
+        let created_before = Some(run_query.filter.created_before.map_or(end, |before| before.min(end)));
+        let mut query = run_query.clone();
+        query.filter.states.clear();
+        (query.filter.created_from, query.filter.created_before) =
+            (query.filter.created_from.max(Some(start)), created_before);
         bars.push(async move {
-            let counts = context.operator.count(filter).await?;
+            let counts = context.operator.count_runs(query).await?;
             let count_in = |state| counts.iter().find(|(other, _)| *other == state).map_or(0, |(_, count)| *count);
             Ok::<_, PageError>(Bar {
                 from,

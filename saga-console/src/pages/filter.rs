@@ -10,7 +10,7 @@ use saga_core::Timestamp;
 use saga_core::decide::State;
 use saga_core::journal::Reason;
 use saga_core::operator::open_states;
-use saga_core::store::RunFilter;
+use saga_core::store::{RunFilter, RunQuery};
 use saga_operator::text::{parse_duration, parse_version, period_start};
 use std::time::Duration;
 
@@ -18,7 +18,7 @@ use std::time::Duration;
 pub(crate) const ALL_STATES: &str = "all";
 
 /// Parses the run filter. Ages are relative to `now`, so that a saved link stays useful.
-pub(crate) fn runs(query: &mut Query<'_>, now: Timestamp) -> RunFilter {
+pub(crate) fn runs(query: &mut Query<'_>, now: Timestamp) -> RunQuery {
     let states = State::ALL.map(State::name).join(", ");
     let states = query.values("state", &format!("one of {ALL_STATES}, {states}"), |state| {
         if state == ALL_STATES { Some(None) } else { State::named(state).map(Some) }
@@ -48,7 +48,7 @@ pub(crate) fn runs(query: &mut Query<'_>, now: Timestamp) -> RunFilter {
         created_before: query.value("older", EXPECTED_DURATION, before).into_iter().chain(until).min(),
         still_since: query.value("still", EXPECTED_DURATION, before),
     };
-    labels.into_iter().fold(filter, RunFilter::label)
+    labels.into_iter().fold(filter.into(), RunQuery::label)
 }
 
 /// Parses an age such as `90 min` or `1 d 2 h` like the command does. Saved links may also have a leading `+`.
@@ -118,12 +118,12 @@ mod tests {
             let filter = runs(&mut query, Timestamp(86_400_000_000));
             query.finish(filter)
         };
-        assert_eq!(parse("").unwrap().states, open_states());
-        assert_eq!(parse("state=all").unwrap().states, []);
-        assert_eq!(parse("state=completed&state=refused").unwrap().states, [State::Completed, State::Refused]);
-        assert_eq!(parse("older=1h").unwrap().created_before, Some(Timestamp(82_800_000_000)));
+        assert_eq!(parse("").unwrap().filter.states, open_states());
+        assert_eq!(parse("state=all").unwrap().filter.states, []);
+        assert_eq!(parse("state=completed&state=refused").unwrap().filter.states, [State::Completed, State::Refused]);
+        assert_eq!(parse("older=1h").unwrap().filter.created_before, Some(Timestamp(82_800_000_000)));
         for age in ["90m", "%2B90m", "90+min", "1h30m"] {
-            assert_eq!(parse(&format!("older={age}")).unwrap().created_before, Some(Timestamp(81_000_000_000)));
+            assert_eq!(parse(&format!("older={age}")).unwrap().filter.created_before, Some(Timestamp(81_000_000_000)));
         }
         for invalid in [
             "state=nonsense",

@@ -11,7 +11,7 @@ use axum::response::IntoResponse;
 use maud::{Markup, html};
 use saga_core::decide::State;
 use saga_core::operator::{Amounts, BatchAction, OperatorAction};
-use saga_core::store::RunFilter;
+use saga_core::store::RunQuery;
 use saga_core::{RunId, Status, Timestamp};
 use saga_operator::text::stall_or_error;
 use std::collections::BTreeMap;
@@ -20,20 +20,22 @@ pub(crate) async fn list(context: RequestContext) -> PageResult {
     let query = &context.query;
     let now = context.operator.client().now().await?;
     let mut parser = Query::new(query);
-    let (run_filter, pagination) = (filter::runs(&mut parser, now), parser.pagination(|run| run.parse().ok()));
-    let (run_filter, pagination) = match parser.finish((run_filter, pagination)) {
+    let (run_query, pagination) = (filter::runs(&mut parser, now), parser.pagination(|run| run.parse().ok()));
+    let (run_query, pagination) = match parser.finish((run_query, pagination)) {
         Ok(parsed) => parsed,
         Err(invalid) => return Ok(invalid.page(&context, "Runs", &filter::form(query))),
     };
-    let counts = context.operator.count(RunFilter { states: Vec::new(), ..run_filter.clone() }).await?;
-    let (operator, all) = (&context.operator, || run_filter.clone());
-    let by_cursor = |run, limit| operator.runs_after(all(), run, limit);
-    let mut runs = pagination.fetch(by_cursor, |page| operator.runs(all(), page)).await?;
+    let mut any_state = run_query.clone();
+    any_state.filter.states.clear();
+    let counts = context.operator.count_runs(any_state).await?;
+    let (operator, all) = (&context.operator, || run_query.clone());
+    let by_cursor = |run, limit| operator.query_runs_after(all(), run, limit);
+    let mut runs = pagination.fetch(by_cursor, |page| operator.query_runs(all(), page)).await?;
     let page_links = components::paginate(&context, &mut runs, |run| run.run.to_string());
     let open: u64 = counts.iter().filter(|(state, _)| !state.is_terminal()).map(|(_, count)| count).sum();
     let total: u64 = counts.iter().map(|(_, count)| count).sum();
     let (run_amounts, totals) =
-        (operator.amounts_of(&runs).await?, amounts::totals(&context, &run_filter, &counts).await?);
+        (operator.amounts_of(&runs).await?, amounts::totals(&context, &run_query, &counts).await?);
     let batch = OperatorAction::CreateBatch { action: BatchAction::Cancel, items: Vec::new() };
     let selectable = context.forbidden(&batch).is_none() && runs.iter().any(|run| !run.state.is_terminal());
     let related_url =
@@ -48,7 +50,7 @@ pub(crate) async fn list(context: RequestContext) -> PageResult {
             }
         }
         (components::collapsible_filter(query, &filter::form(query)))
-        div #counts data-live { (states(&context, &counts, &run_filter)) (totals) }
+        div #counts data-live { (states(&context, &counts, &run_query)) (totals) }
         section #runs data-live {
             @if runs.is_empty() {
                 p.empty {
@@ -81,7 +83,7 @@ fn state_url(context: &RequestContext, state: Option<&str>) -> String {
 }
 
 /// Renders the number of runs in each state, as links.
-fn states(context: &RequestContext, counts: &[(State, u64)], run_filter: &RunFilter) -> Markup {
+fn states(context: &RequestContext, counts: &[(State, u64)], run_query: &RunQuery) -> Markup {
     let to = |state: Option<&str>| state_url(context, state);
     let count_in = |state: State| counts.iter().find(|(other, _)| *other == state).map_or(0, |(_, count)| *count);
     let open = saga_core::operator::open_states();
@@ -90,14 +92,14 @@ fn states(context: &RequestContext, counts: &[(State, u64)], run_filter: &RunFil
     let aria_current = |is_current: bool| is_current.then_some("true");
     html! {
         nav.counts aria-label="States" {
-            a href=(to(None)) aria-current=[aria_current(run_filter.states == open)] { "open " b { (all_open) } }
+            a href=(to(None)) aria-current=[aria_current(run_query.filter.states == open)] { "open " b { (all_open) } }
             @for state in State::ALL {
                 @let count = count_in(state);
-                a href=(to(Some(state.name()))) aria-current=[aria_current(run_filter.states == [state])] .none[count == 0] {
+                a href=(to(Some(state.name()))) aria-current=[aria_current(run_query.filter.states == [state])] .none[count == 0] {
                     (display::state(state)) " " b { (count) }
                 }
             }
-            a href=(to(Some(ALL_STATES))) aria-current=[aria_current(run_filter.states.is_empty())] { "all " b { (all) } }
+            a href=(to(Some(ALL_STATES))) aria-current=[aria_current(run_query.filter.states.is_empty())] { "all " b { (all) } }
         }
     }
 }

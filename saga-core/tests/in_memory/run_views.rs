@@ -3,8 +3,9 @@
 use crate::capabilities::{sign_up, subscription};
 use crate::custom_store::CustomStore;
 use crate::{Go, admin, let_workers_run};
+use saga_core::operator::BatchAction;
 use saga_core::operator::Relation;
-use saga_core::store::{MemoryStore, RunFilter, RunQuery};
+use saga_core::store::{MemoryStore, Page, RunFilter, RunQuery};
 use saga_core::trace::{Propagator, TraceContext, set_propagator};
 use saga_core::{Engine, PlainFailure, Saga, Status, saga, signal};
 use std::sync::Arc;
@@ -25,9 +26,16 @@ async fn label_conditions_apply_to_queries_pages_and_searches() {
     }
     let ids = |statuses: Vec<Status>| Vec::from_iter(statuses.into_iter().map(|status| status.run));
     for anna in [admin(store.clone(), "anna"), admin(Arc::new(CustomStore(store)), "anna")] {
+        let query = RunQuery::default().label(order::customer().is("C-17"));
+        assert_eq!(ids(anna.query_runs(query.clone(), Page::first(9)).await.unwrap()), [runs[2], runs[0]]);
+        let cancellable = anna.query_matching(query.clone(), &BatchAction::Cancel).await.unwrap();
+        assert_eq!(cancellable, [(runs[2], None), (runs[0], None)]);
+        assert_eq!(ids(anna.query_runs_after(query, runs[2], 9).await.unwrap()), [runs[0]]);
         let mut query = RunQuery::default();
-        query.labels.push(order::customer().is("C-17"));
-        assert_eq!(ids(anna.query_runs(query, 9).await.unwrap()), [runs[2], runs[0]]);
+        query.after =
+            engine.query_runs(query.clone(), Page::first(1)).await.unwrap().pop().map(|row| (row.created, row.run));
+        assert_eq!(ids(anna.query_runs(query, Page { skip: 1, limit: 9 }).await.unwrap()), [runs[0]]);
+        #[allow(deprecated, reason = "covers the released form")]
         let filter = RunFilter::default().label(order::customer().is("C-17"));
         assert_eq!(ids(anna.runs_after(filter, runs[2], 9).await.unwrap()), [runs[0]]);
         assert_eq!(ids(anna.search("customer=C-18").await.unwrap().runs), [runs[1]]);

@@ -5,7 +5,7 @@ use crate::storage::codec;
 use crate::storage::encoding::Encoding;
 use saga_model::decide::State;
 use saga_model::journal::{Amount, End, Run, StepStatus};
-use saga_store::{RunFilter, RunPages, Store, StoreError};
+use saga_store::{RunPages, RunQuery, Store, StoreError};
 use serde::Serialize;
 use std::collections::BTreeMap;
 use std::fmt;
@@ -69,14 +69,15 @@ impl fmt::Display for Amounts {
 }
 
 /// Sums the amounts of the runs that match `filter`. Reads the journal of each open or abandoned run.
-pub async fn total(store: &dyn Store, encoding: &Encoding, filter: &RunFilter) -> Result<Amounts, StoreError> {
+pub async fn total(store: &dyn Store, encoding: &Encoding, mut query: RunQuery) -> Result<Amounts, StoreError> {
     let (mut total, all) = (Amounts::default(), State::ALL.into_iter());
-    let wanted = all.filter(|state| filter.states.is_empty() || filter.states.contains(state));
+    let wanted = all.filter(|state| query.filter.states.is_empty() || query.filter.states.contains(state));
     // Two queries, so that each can use its index.
     let (abandoned, open): (Vec<State>, Vec<State>) =
         wanted.filter(|state| can_have_amounts(*state)).partition(|state| state.is_terminal());
     for states in [open, abandoned].into_iter().filter(|states| !states.is_empty()) {
-        let mut walk = RunPages::new(RunFilter { states, ..filter.clone() });
+        query.filter.states = states;
+        let mut walk = RunPages::new(query.clone());
         while let rows = walk.next(store).await?
             && !rows.is_empty()
         {

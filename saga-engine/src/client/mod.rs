@@ -123,10 +123,10 @@ impl Client {
         Ok(self.store.list(filter, page).await?)
     }
 
-    /// Lists up to `limit` runs, newest first: `RunQuery::default().label(order::customer().is("C-17"))` finds them by
-    /// label. For the next page, set [`RunQuery::after`].
-    pub async fn query_runs(&self, query: RunQuery, limit: u32) -> Result<Vec<RunRow>, ClientError> {
-        Ok(self.store.query_runs(query, limit).await?)
+    /// Like [`Client::runs`], with conditions on labels: `RunQuery::default().label(order::customer().is("C-17"))`.
+    /// For the next page, prefer [`RunQuery::after`] to an offset, which shifts as runs start.
+    pub async fn query_runs(&self, query: RunQuery, page: Page) -> Result<Vec<RunRow>, ClientError> {
+        Ok(self.store.query_runs(query, page).await?)
     }
 
     /// Lists the open reviews, oldest first.

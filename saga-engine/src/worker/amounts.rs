@@ -19,7 +19,7 @@ pub(crate) async fn amounts_loop(shared: Arc<Shared>, saga: &'static str) {
     let mut gauges: BTreeMap<String, Sums> = BTreeMap::new();
     loop {
         let started = Instant::now();
-        match total(&*shared.store, &shared.encoding, &filter).await {
+        match total(&*shared.store, &shared.encoding, filter.clone().into()).await {
             Ok(amounts) => {
                 // Reset the currencies that no longer occur.
                 gauges.values_mut().for_each(|sums| *sums = Sums::default());

@@ -14,8 +14,8 @@ use saga_model::journal::Action;
 use saga_model::run::{RunId, Timestamp};
 use saga_store::audit::{AuditFilter, AuditRecord};
 use saga_store::{
-    BatchRow, Change, ListedReview, NewBatch, Page, Refused, ReviewFilter, ReviewRow, RunFilter, RunPages, RunRow,
-    limits,
+    BatchRow, Change, ListedReview, NewBatch, Page, Refused, ReviewFilter, ReviewRow, RunFilter, RunPages, RunQuery,
+    RunRow, limits,
 };
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -51,12 +51,22 @@ impl Operator {
         filter: RunFilter,
         action: &BatchAction,
     ) -> Result<Vec<(RunId, Option<u32>)>, ClientError> {
+        self.query_matching(filter.into(), action).await
+    }
+
+    /// Like [`Operator::matching`], with conditions on labels.
+    pub async fn query_matching(
+        &self,
+        mut query: RunQuery,
+        action: &BatchAction,
+    ) -> Result<Vec<(RunId, Option<u32>)>, ClientError> {
         if let Some(action) = action.offered() {
-            return self.runs_offering(filter, action).await;
+            return self.runs_offering(query, action).await;
         }
         // Exclude runs that start during the scan.
-        let before = self.client.store.now().await?.min(filter.created_before.unwrap_or(Timestamp::LATEST));
-        let mut walk = RunPages::new(RunFilter { created_before: Some(before), ..filter });
+        let before = self.client.store.now().await?.min(query.filter.created_before.unwrap_or(Timestamp::LATEST));
+        query.filter.created_before = Some(before);
+        let mut walk = RunPages::new(query);
         let mut items = Vec::new();
         loop {
             let rows = walk.next(&*self.client.store).await?;
@@ -91,7 +101,12 @@ impl Operator {
     ///
     /// There are far fewer reviews than runs, so this scans the reviews and looks up each run by key. Settling a review
     /// during the scan shifts the pages, so the scan repeats until a pass finds nothing new.
-    async fn runs_offering(&self, filter: RunFilter, action: Action) -> Result<Vec<(RunId, Option<u32>)>, ClientError> {
+    async fn runs_offering(
+        &self,
+        mut query: RunQuery,
+        action: Action,
+    ) -> Result<Vec<(RunId, Option<u32>)>, ClientError> {
+        let filter = query.filter.clone();
         let (mut items, mut seen, mut page) = (Vec::new(), BTreeSet::new(), Page::first(limits::LONGEST_BATCH));
         let of_saga = ReviewFilter { saga: filter.saga.clone(), ..ReviewFilter::default() };
         let mut seen_before = 0;
@@ -105,8 +120,8 @@ impl Operator {
                 if is_other || !offers(&review, action) || !seen.insert(review.run) {
                     continue;
                 }
-                let this = RunFilter { tenant: Some(tenant), key: Some(key), ..filter.clone() };
-                if !self.client.store.list(this, Page::first(1)).await?.is_empty() {
+                (query.filter.tenant, query.filter.key) = (Some(tenant), Some(key));
+                if !self.client.store.query_runs(query.clone(), Page::first(1)).await?.is_empty() {
                     items.push((review.run, Some(review.review)));
                 }
             }

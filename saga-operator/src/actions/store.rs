@@ -2,7 +2,6 @@
 
 use super::attempt::{Attempt, Mode, Step, Stop, completed_at, refuse};
 use super::plan::ActionOutcome;
-use crate::client::has_message;
 use crate::{Answer, Operator, Refusal, Right};
 use saga_engine::ClientError;
 use saga_model::run::{RunId, Timestamp};
@@ -67,7 +66,7 @@ impl Operator {
 
     pub(super) async fn settle_message(&self, attempt: &Attempt<'_>, message: Uuid, action: MessageAction) -> Step {
         // Without a plan, the store's own check suffices.
-        if !matches!(attempt.mode, Mode::Perform) && has_message(&*self.client.store, message).await?.is_none() {
+        if !matches!(attempt.mode, Mode::Perform) && self.client.store.undelivered_message(message).await?.is_none() {
             return refuse(saga_store::rules::no_such_message(message));
         }
         let changed = self.client.store.settle_message(message, action, attempt.proceed()?).await?;

@@ -9,7 +9,7 @@ use saga_model::definition::Values;
 use saga_model::journal::{Amount, Run};
 use saga_model::key::KeyForm;
 use saga_model::run::{CallNumber, RunId};
-use saga_store::RunFilter;
+use saga_store::{RunFilter, RunQuery};
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -42,11 +42,16 @@ impl Operator {
     /// Sums, by saga, the amounts that the matching runs hold, have in doubt or have left behind. This reads the
     /// journal of every matching run that is open or abandoned.
     pub async fn amounts(&self, filter: RunFilter) -> Result<Vec<(String, Amounts)>, ClientError> {
-        let mut sums = Vec::new();
+        self.query_amounts(filter.into()).await
+    }
+
+    /// Like [`Operator::amounts`], with conditions on labels.
+    pub async fn query_amounts(&self, mut query: RunQuery) -> Result<Vec<(String, Amounts)>, ClientError> {
+        let (wanted, mut sums) = (query.filter.saga.take(), Vec::new());
         for saga in self.sagas_with_amounts().await? {
-            if filter.saga.as_ref().is_none_or(|wanted| *wanted == saga) {
-                let filter = RunFilter { saga: Some(saga.clone()), ..filter.clone() };
-                sums.push((saga, amounts::total(&*self.client.store, self.encoding(), &filter).await?));
+            if wanted.as_ref().is_none_or(|wanted| *wanted == saga) {
+                query.filter.saga = Some(saga.clone());
+                sums.push((saga, amounts::total(&*self.client.store, self.encoding(), query.clone()).await?));
             }
         }
         Ok(sums)

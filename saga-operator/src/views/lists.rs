@@ -45,15 +45,24 @@ impl Operator {
     /// # Errors
     /// Fails if the run does not exist or the store is unavailable.
     pub async fn runs_after(&self, filter: RunFilter, run: RunId, limit: u32) -> Result<Vec<Status>, ClientError> {
-        let last = self.client.store.run(run).await?.ok_or(Refused::NoSuchRun(run))?;
-        let mut query = RunQuery::from(filter);
-        query.after = Some((last.created, last.run));
-        self.query_runs(query, limit).await
+        self.query_runs_after(filter.into(), run, limit).await
     }
 
-    /// Lists up to `limit` runs that match a query with label conditions or a position, newest first.
-    pub async fn query_runs(&self, query: RunQuery, limit: u32) -> Result<Vec<Status>, ClientError> {
-        self.statuses(self.client.store.query_runs(query, limit).await?).await
+    /// Like [`Operator::runs_after`], with conditions on labels.
+    pub async fn query_runs_after(
+        &self,
+        mut query: RunQuery,
+        run: RunId,
+        limit: u32,
+    ) -> Result<Vec<Status>, ClientError> {
+        let last = self.client.store.run(run).await?.ok_or(Refused::NoSuchRun(run))?;
+        query.after = Some((last.created, last.run));
+        self.query_runs(query, Page::first(limit)).await
+    }
+
+    /// Like [`Operator::runs`], with conditions on labels.
+    pub async fn query_runs(&self, query: RunQuery, page: Page) -> Result<Vec<Status>, ClientError> {
+        self.statuses(self.client.store.query_runs(query, page).await?).await
     }
 
     pub(super) async fn statuses(&self, rows: Vec<RunRow>) -> Result<Vec<Status>, ClientError> {

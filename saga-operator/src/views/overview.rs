@@ -5,7 +5,7 @@ use saga_engine::ClientError;
 use saga_model::decide::State;
 use saga_model::definition::StoredDefinition;
 use saga_model::run::Timestamp;
-use saga_store::{DescriptionRow, Health, Page, PausedRow, ReviewFilter, RunFilter, WorkerRow};
+use saga_store::{DescriptionRow, Health, Page, PausedRow, ReviewFilter, RunFilter, RunQuery, WorkerRow};
 use std::sync::Arc;
 
 /// A summary of the store and its workers.
@@ -39,6 +39,11 @@ impl Operator {
     /// Counts the runs that match the filter, by state. States without runs are omitted.
     pub async fn count(&self, filter: RunFilter) -> Result<Vec<(State, u64)>, ClientError> {
         Ok(self.client.store.count(filter).await?)
+    }
+
+    /// Like [`Operator::count`], with conditions on labels.
+    pub async fn count_runs(&self, query: RunQuery) -> Result<Vec<(State, u64)>, ClientError> {
+        Ok(self.client.store.count_runs(query).await?)
     }
 
     /// Counts the runs that match the filter.

@@ -44,7 +44,7 @@ impl Operator {
             for condition in conditions.filter_map(|condition| condition.parse().ok()) {
                 let mut query = RunQuery::default();
                 query.labels.push(condition);
-                found.extend(store.query_runs(query, MAX_RESULTS).await?);
+                found.extend(store.query_runs(query, Page::first(MAX_RESULTS)).await?);
             }
             let beyond_limit = store.list(RunFilter::default(), Page { skip: SCAN_LIMIT, limit: 1 }).await?;
             since = beyond_limit.last().map(|row| row.created);

@@ -37,7 +37,7 @@ macro_rules! impl_store {
                 runs_matching(pattern: RunIdPattern) -> StoreFuture<'_, Vec<RunId>>;
                 find(tenant: &str, key: &str) -> StoreFuture<'_, Option<RunRow>>;
                 list(filter: RunFilter, page: Page) -> StoreFuture<'_, Vec<RunRow>>;
-                query_runs(query: RunQuery, limit: u32) -> StoreFuture<'_, Vec<RunRow>>;
+                query_runs(query: RunQuery, page: Page) -> StoreFuture<'_, Vec<RunRow>>;
                 reviews(only_open: bool, page: Page) -> StoreFuture<'_, Vec<ReviewRow>>;
                 ended_reviews(reviews: Vec<(RunId, u32, Timestamp)>) -> StoreFuture<'_, Vec<(RunId, u32, Timestamp)>>;
                 notices(wait: Duration, limit: u32) -> StoreFuture<'_, Vec<Notice>>;

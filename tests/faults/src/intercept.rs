@@ -114,7 +114,7 @@ impl Store for InterceptedStore {
         ended(runs: Vec<RunId>) -> Vec<RunId>;
         runs_matching(pattern: RunIdPattern) -> Vec<RunId>;
         list(filter: RunFilter, page: Page) -> Vec<RunRow>;
-        query_runs(query: RunQuery, limit: u32) -> Vec<RunRow>;
+        query_runs(query: RunQuery, page: Page) -> Vec<RunRow>;
         reviews(only_open: bool, page: Page) -> Vec<ReviewRow>;
         ended_reviews(reviews: Vec<(RunId, u32, Timestamp)>) -> Vec<(RunId, u32, Timestamp)>;
         notices(wait: Duration, limit: u32) -> Vec<Notice>;

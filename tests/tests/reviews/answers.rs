@@ -4,7 +4,7 @@ use crate::fixtures::reserve;
 use crate::harness::{Failed, Go, Harness, assert_done, assert_refused, let_workers_run, outcome};
 use saga_core::journal::{Decision, Reason};
 use saga_core::operator::{Answer, NewStart, Role};
-use saga_core::store::RunFilter;
+use saga_core::store::RunQuery;
 use saga_core::time::{minutes, seconds};
 use saga_core::{Notice, Notifier, NotifyError, RunOutcome, Saga, Signal, saga, signal};
 use serde::{Deserialize, Serialize};
@@ -170,8 +170,8 @@ async fn a_person_starts_a_saga_from_its_typed_input() {
     assert_refused(anna.start(&start, "again").await.unwrap().unwrap_err(), "belongs to run");
     assert_eq!(harness.review(run).await.reason, Reason::AnswerWanted);
 
-    let labelled = RunFilter::default().label(article::title().is("On <b>eels</b>"));
-    assert_eq!(anna.runs(labelled, saga_core::store::Page::first(9)).await.unwrap().len(), 1);
+    let labelled = RunQuery::default().label(article::title().is("On <b>eels</b>"));
+    assert_eq!(anna.query_runs(labelled, saga_core::store::Page::first(9)).await.unwrap().len(), 1);
     // Starting the saga from code with the same key returns the existing run.
     assert_eq!(engine.start(article("On <b>eels</b>".to_owned())).key("eels").await.unwrap().run(), run);
     assert_eq!(harness.audit_log().await[0], "eve start refused");

@@ -3,7 +3,7 @@
 use crate::fixtures::virtual_store;
 use saga_core::blobs::{Blob, BlobError, Blobs, MemoryBlobs};
 use saga_core::operator::{Operator, OperatorClient, Role};
-use saga_core::store::{MemoryStore, Page, RunFilter, Store};
+use saga_core::store::{MemoryStore, Page, RunFilter, RunQuery, Store};
 use saga_core::time::seconds;
 use saga_core::{
     Engine, PlainFailure, RunOutcome, Saga, Signal, StepCx, StepError, again, child, saga, show_state, signal,
@@ -82,13 +82,13 @@ async fn turns_children_and_detached_runs_are_labelled_before_being_claimed() {
     engine.start(starter()).await.unwrap();
     sleep(seconds(60)).await;
     for label in [tagged::number().is(1), tagged::number().is(2)] {
-        let found = engine.runs(RunFilter::default().label(label), Page::first(9)).await.unwrap();
+        let found = engine.query_runs(RunQuery::default().label(label), Page::first(9)).await.unwrap();
         assert_eq!(found.iter().map(|row| row.fence).collect::<Vec<_>>(), [0]);
     }
     engine.start(hasty(1)).await.unwrap();
     assert!(admin(&store).pause("hasty", 1, "no worker takes the next turn").await.unwrap().is_accepted());
     sleep(seconds(60)).await;
-    let found = engine.runs(RunFilter::default().label(hasty::turn().is(2)), Page::first(9)).await.unwrap();
+    let found = engine.query_runs(RunQuery::default().label(hasty::turn().is(2)), Page::first(9)).await.unwrap();
     assert_eq!(found.iter().map(|row| row.fence).collect::<Vec<_>>(), [0]);
 }
 

@@ -1,6 +1,6 @@
 //! [`Store`] for the view. It serves clients but rejects workers, because leases and clocks belong to one shard.
 
-use super::{ShardedStore, paginate};
+use super::ShardedStore;
 use saga_model::decide::State;
 use saga_model::run::{RunId, Timestamp};
 use saga_store::{
@@ -127,12 +127,8 @@ impl Store for ShardedStore {
         Box::pin(self.merged(page, move |store, page| store.list(filter.clone(), page), newest_first))
     }
 
-    fn query_runs(&self, query: RunQuery, limit: u32) -> StoreFuture<'_, Vec<RunRow>> {
-        Box::pin(async move {
-            let mut rows = self.joined(move |store| store.query_runs(query, limit)).await?;
-            rows.sort_by_key(newest_first);
-            Ok(paginate(rows, Page::first(limit)))
-        })
+    fn query_runs(&self, query: RunQuery, page: Page) -> StoreFuture<'_, Vec<RunRow>> {
+        Box::pin(self.merged(page, move |store, page| store.query_runs(query.clone(), page), newest_first))
     }
 
     fn shards(&self) -> Vec<&dyn Store> {

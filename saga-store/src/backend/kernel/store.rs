@@ -168,8 +168,8 @@ impl<B: Backend> Store for Kernel<B> {
         self.all(Query::Runs(Box::new(filter.into()), capped_page(page)))
     }
 
-    fn query_runs(&self, query: RunQuery, limit: u32) -> StoreFuture<'_, Vec<RunRow>> {
-        self.all(Query::Runs(Box::new(legacy::decode(query)), Page::first(capped(limit))))
+    fn query_runs(&self, query: RunQuery, page: Page) -> StoreFuture<'_, Vec<RunRow>> {
+        self.all(Query::Runs(Box::new(legacy::decode(query)), capped_page(page)))
     }
 
     fn reviews(&self, only_open: bool, page: Page) -> StoreFuture<'_, Vec<ReviewRow>> {

@@ -2,7 +2,7 @@
 
 use crate::harness::with_one_worker;
 use crate::steps::Failed;
-use saga_core::store::{LabelFilter, Page, RunFilter};
+use saga_core::store::{LabelFilter, Page, RunQuery};
 use saga_core::{RunOutcome, Saga, Timestamp, now, saga, start_detached};
 use saga_faults::wait_until;
 
@@ -30,7 +30,7 @@ fn runs_are_found_by_text_number_and_time_labels() {
         }
         let keys = async |labels: &[LabelFilter]| {
             let found = client
-                .runs(labels.iter().cloned().fold(RunFilter::default(), RunFilter::label), Page::first(99))
+                .query_runs(labels.iter().cloned().fold(RunQuery::default(), RunQuery::label), Page::first(99))
                 .await
                 .unwrap();
             let mut keys: Vec<String> = found.into_iter().map(|run| run.key).collect();
