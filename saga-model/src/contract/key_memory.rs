@@ -19,7 +19,7 @@ impl KeyMemory {
         by_key.then(|| KeyMemory { remembered: contract.remembered(), timeout: contract.timeout })
     }
 
-    /// Returns how long after the start of the step a retry may still start, or `None` if there is no limit.
+    /// Returns the time window in which a retry may start, counted from the step's intent. `None` means no limit.
     ///
     /// A step that declares no retention gets [`DEFAULT_MEMORY`], or no limit if `unlimited_by_default` is set.
     pub(crate) fn lasts(self, unlimited_by_default: bool) -> Option<Duration> {

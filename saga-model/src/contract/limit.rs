@@ -2,7 +2,7 @@
 
 use core::time::Duration;
 
-/// A limit on the attempts of all steps that name it, across all workers of a store: `#[step(.., limit = BANK)]`.
+/// A limit that is shared by all steps that declare it, across all workers of a store: `#[step(.., limit = BANK)]`.
 ///
 /// ```
 /// # use saga_model::contract::{Limit, duration::seconds};

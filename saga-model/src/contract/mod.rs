@@ -22,7 +22,8 @@ use core::time::Duration;
 /// Every attempt has a timeout. Without one, it could block its run forever.
 pub const DEFAULT_TIMEOUT: Duration = Duration::from_secs(30);
 
-/// The default retry policy for a check that fails or returns "pending". A review opens after the last retry.
+/// The default retry policy for a check that fails or returns "pending". If the last retry is inconclusive too, the
+/// engine undoes the step if that is safe, and otherwise opens a review.
 pub const DEFAULT_CHECKS: Retry =
     Retry { times: 20, base: Duration::from_millis(500), factor: 2.0, cap: Duration::from_secs(60), jitter: true };
 
@@ -53,7 +54,7 @@ pub struct StepContract {
     pub undo_retry: Retry,
     /// The timeout of one attempt. The outcome of an attempt that times out is unknown.
     pub timeout: Duration,
-    /// The time limit for all attempts together, counted from the first intent.
+    /// The time limit for all attempts together, counted from the start of the first attempt.
     pub within: Option<Duration>,
     /// The steps that must have completed on every path to this one.
     pub requires: &'static [StepName],
@@ -61,7 +62,7 @@ pub struct StepContract {
     pub inputs: Names,
     /// The inputs that are masked everywhere except in the step itself. `"output"` masks the output.
     pub redacted: &'static [&'static str],
-    /// The owner of reviews about this step; `None` for the saga's owner.
+    /// The owner of reviews about this step. If it is `None`, they go to the saga's owner.
     pub owner: Option<&'static str>,
     /// Whether an operator's irreversible decision about this step needs a second person's approval.
     pub two_people: bool,
@@ -106,8 +107,8 @@ impl StepContract {
 
     /// Returns the contract of a saga that runs as a child.
     ///
-    /// Unless it is irreversible, a completed child can be undone until its parent ends. The outcome of a child that an
-    /// operator abandoned is unknown, and needs a review.
+    /// Unless it is irreversible, a completed child can be undone until its parent ends. If an operator abandons the
+    /// child, the parent treats the outcome as unknown and opens a review.
     pub const fn child(name: &'static str, irreversible: bool) -> StepContract {
         let reversibility = if irreversible {
             Reversibility::Irreversible

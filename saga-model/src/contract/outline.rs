@@ -1,7 +1,7 @@
 //! The outline of a step: a compact string that `#[step]` generates instead of a contract literal.
 //!
 //! The outline exists to save compile time. A nested struct literal costs `cargo check` more than the step's own body,
-//! and most compile-time checks need only two of its flags. Only generated code uses this format.
+//! and most compile-time checks need only two of the outline's flags. Only generated code uses this format.
 //!
 //! An example is `ok-ab 003 0010 pay card total shop::bank`. Spaces separate the fields: the flags (5 characters), the
 //! length of the name (3 digits), the length of the inputs (4 digits), the name, the inputs and the module. The lengths
@@ -18,7 +18,7 @@ use super::{Idempotency, Needs, Reversibility, StepContract};
 use core::time::Duration;
 
 impl StepContract {
-    /// Parses an outline. Fields that it does not contain get their defaults.
+    /// Parses an outline. The fields of the contract that an outline does not encode get their defaults.
     pub const fn read(outline: &'static str) -> StepContract {
         // Unrolled, because function calls are slow in constant evaluation.
         let [class, idempotency, _, _, _, _, n2, n1, n0, _, i3, i2, i1, i0, ..] = outline.as_bytes() else {

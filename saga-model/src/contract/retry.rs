@@ -62,7 +62,7 @@ impl Retry {
 
     /// Returns the delay after attempt number `made` (1 for the first). `random`, in `0.0..=1.0`, sets the jitter.
     ///
-    /// The delay saturates at the cap and is zero only if the base and the cap are. It cannot overflow or panic, so the
+    /// The delay saturates at the cap, and is zero only if the base is zero. It cannot overflow or panic, so the
     /// backoff cannot turn into a busy loop as it did in aws-sdk-java#874.
     pub fn delay(&self, made: u32, random: f64) -> Duration {
         let exponent = f64::from(made.saturating_sub(1));

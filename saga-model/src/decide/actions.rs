@@ -24,7 +24,7 @@ pub fn legal_actions(
     available_actions(reason, run, call, contract, false)
 }
 
-/// Like [`legal_actions`], but offers no retry of a step in doubt if its idempotency key may have expired.
+/// Like [`legal_actions`], but if `key_expired` is set, a step in doubt is not offered a retry.
 pub(super) fn available_actions(
     reason: Reason,
     run: &Run,

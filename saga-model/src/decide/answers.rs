@@ -1,4 +1,4 @@
-//! Answers that operators give in place of a signal. An answer is treated like a signal with the same arrival time.
+//! Answers to reviews that ask a person for a signal. An answer counts as a signal that arrived at the same time.
 
 use super::{Command, Item, Situation};
 use crate::journal::{Decision, Entry, ReviewKind, RunPhase};
@@ -12,8 +12,8 @@ pub(super) fn wait_of(item: &Item) -> Option<CallNumber> {
     }
 }
 
-/// Returns whether `item` is an answer that stays in the inbox until its wait consumes it. In a saga with races, this
-/// orders the answer relative to the signals and timers of all branches.
+/// Returns whether `item` is an answer that stays in the inbox until its wait consumes it. A saga with races needs
+/// this, so that the answer competes with the signals and timers of the other branches by its arrival time.
 pub(super) fn is_left_to_its_wait(at: &Situation<'_>, item: &Item) -> bool {
     let is_advancing = || at.run.paused().is_none() && at.stop_cause().is_none();
     wait_of(item).is_some_and(|call| at.definition.has_races() && is_advancing() && refusal(at, call, item).is_none())

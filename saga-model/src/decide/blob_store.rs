@@ -1,5 +1,5 @@
-//! Attempts that failed because of the blob store. The worker's configuration is at fault, not the step, so such a
-//! failure never fails the step: it is retried, and then a person decides.
+//! Attempts that failed because of the blob store. The worker's configuration is at fault, not the step, so the body
+//! never gets such a failure as an error. The engine retries the attempt, and opens a review if it keeps failing.
 
 use crate::contract::{Class, Retry, StepContract};
 use crate::exchange::{BLOB_STORE_FAILED, FailureReport};
@@ -14,7 +14,7 @@ pub(super) fn is_cause_of(report: &FailureReport) -> bool {
     report.code.as_deref() == Some(BLOB_STORE_FAILED)
 }
 
-/// Classifies a failed attempt. A blob store failure counts as unknown, because the effect may have been applied first.
+/// Classifies a failed attempt. A blob store failure counts as unknown, because the effect may already exist.
 pub(super) fn class(report: &FailureReport, contract: &StepContract, phase: Phase) -> Class {
     let may_have_an_effect = is_cause_of(report) && phase != Phase::Check && !contract.is_read_only();
     if may_have_an_effect { Class::Unknown } else { report.class }

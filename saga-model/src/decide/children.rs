@@ -1,7 +1,10 @@
 //! Decisions about child runs, and the messages between a parent and its children.
 //!
-//! Starting, recalling or releasing a child, and reporting to a parent, are committed together with the entry that
-//! causes them. Neither run can therefore observe something that is not durable.
+//! A completed child without a pivot is *held*: it stays open, because its parent may still have to undo it. The parent
+//! later either *recalls* the child, which then undoes its effects, or *releases* it, which lets it end.
+//!
+//! Each start and each message is committed together with the entry that causes it. Neither run can therefore observe
+//! something that is not durable.
 
 use super::{ChildEffect, Command, Next, Situation};
 use crate::journal::{ChildReport, ChildState, End, Entry, Parent, Reason, RetryCause, Run, StepState, StepStatus};
@@ -21,7 +24,7 @@ pub(super) fn forward(at: &Situation<'_>, call: CallNumber, step: &StepState) ->
     }
 }
 
-/// Decides the next action for a child during an unwind. A child with a pivot would have prevented the unwind.
+/// Decides the next action for a child during an unwind. The child has no pivot, or the unwind could not have started.
 pub(super) fn unwind(at: &Situation<'_>, call: CallNumber, step: &StepState, child: ChildState) -> Option<Next> {
     if matches!(step.status, StepStatus::Failed { .. }) || !step.is_unsettled() {
         return None;
@@ -45,7 +48,7 @@ pub(super) fn unwind(at: &Situation<'_>, call: CallNumber, step: &StepState, chi
     })
 }
 
-/// Consumes the child's report from the inbox. A redundant report stays there.
+/// Consumes the child's report from the inbox. A report that adds nothing new is left in the inbox.
 fn consume_report(at: &Situation<'_>, call: CallNumber, step: &StepState) -> Option<Next> {
     let gone = step.child.is_none_or(|child| child.gone);
     let open = step.status == StepStatus::Open;
@@ -104,7 +107,7 @@ fn starts_and_ends(run: &Run, entry: &Entry) -> Vec<ChildEffect> {
     }
 }
 
-/// Returns the messages that release an ending run's children: those that are held, or will be once they complete.
+/// Returns the messages that release the children of a run that ends. This includes children that are still running.
 fn release_children(run: &Run) -> Vec<ChildEffect> {
     let needed = |step: &&StepState| !step.pivot && step.undone.is_none();
     let children = run.steps().map(|(_, step)| step).filter(needed).filter_map(|step| step.child);

@@ -1,4 +1,4 @@
-//! Requests to a run other than cancels and decisions: pauses, rewinds, and reports of effects.
+//! Directives: inbox items that pause, resume, rewind or wake a run, or that report an effect to it.
 
 use crate::journal::PauseCause;
 use crate::payload::Payload;
@@ -16,7 +16,7 @@ pub enum Directive {
         /// The operator's reason.
         why: String,
     },
-    /// Ends the pauses that operators requested for this run itself.
+    /// Ends the pauses that operators requested for this run, but not those inherited from an ancestor.
     Resume {
         /// The operator who resumes the run.
         by: String,
@@ -62,7 +62,7 @@ pub enum Directive {
     },
     /// Delivers a remote service's report about an effect.
     Report(EffectReport),
-    /// A newer version that continues the run's version was deployed. One of its workers has to load the run once.
+    /// Wakes the run after the deploy of a version that `continues` it, so that the new declarations apply to the run.
     Continued {
         /// The version that continues the run.
         version: u32,
@@ -78,7 +78,7 @@ pub enum Directive {
 pub struct EffectReport {
     /// The step whose effect is reported.
     pub call: CallNumber,
-    /// The step's output, if the effect was applied. The array distinguishes a `null` output from `None` in JSON.
+    /// The step's output, if the effect was applied. In JSON, the array keeps a `null` output distinct from `None`.
     pub applied: Option<[Payload; 1]>,
     /// The earliest time at which the service can have applied the effect, or failed.
     pub at: Option<Timestamp>,

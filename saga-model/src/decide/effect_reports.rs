@@ -1,8 +1,8 @@
-//! Interprets a remote service's report about an effect: it confirms the journal, settles a doubt, or contradicts the
-//! journal.
+//! Interprets a remote service's report about an effect. A report confirms the journal, resolves an unknown outcome, or
+//! contradicts the journal.
 //!
 //! All attempts of a step share one key, so a report does not identify its attempt. It covers only the attempts that
-//! started before its timestamp. If that order is unknown, the report settles nothing and a person decides.
+//! started before its timestamp. If the timestamp cannot tell which those are, a reported failure resolves no doubt.
 
 use super::directive::EffectReport;
 use super::{Situation, pauses};
@@ -27,9 +27,9 @@ pub enum Verdict {
     Agrees,
     /// The report supplies the outcome of an open step.
     Settles,
-    /// A failure of an earlier attempt of an open step. It proves nothing about the latest one.
+    /// An earlier attempt of an open step has failed, which proves nothing about the latest attempt.
     Outdated,
-    /// A failure that may belong to any attempt of a step in doubt.
+    /// The reported failure may belong to any attempt of a step in doubt.
     Inconclusive,
     /// The report contradicts the journal, so a person must review it.
     Contradicts(Discrepancy),
@@ -51,7 +51,7 @@ fn scope(run: &Run, step: &StepState, report: &EffectReport) -> Scope {
     }
     match report.is_after(retried) {
         Some(true) => Scope::Latest,
-        // A time before the first attempt only shows that the clocks differ.
+        // A timestamp from before the first attempt identifies no attempt. It only shows that the clocks differ.
         Some(false) if report.is_after(step.intended) != Some(false) => Scope::Earlier,
         _ => Scope::Unknown,
     }
@@ -76,10 +76,10 @@ pub fn judge(run: &Run, step: &StepState, report: &EffectReport, is_idempotent: 
     }
     let is_only_there = match run.undo_began(report.call).and_then(|undo| report.is_after(undo)) {
         Some(is_after_undo) if is_undone => is_after_undo,
-        // The undo may have succeeded although its reply was lost. If the effect is unconfirmed too, a running undo
-        // attempt has to finish first.
+        // The effect was applied after the undo started, and that undo may have succeeded without a reply. If the
+        // effect is not confirmed either, wait for the end of the running undo attempt.
         Some(true) if is_confirmed || !step.undo.running => true,
-        // The report may just be late. It is only a discrepancy if the effect was not confirmed before its undo.
+        // The report may be a late one from before the undo. That explains it only if the effect had been confirmed.
         None if is_undone => !is_confirmed,
         // Every attempt failed, and an operator abandoned the run.
         _ if step.status == StepStatus::Open => {
@@ -107,9 +107,9 @@ pub fn is_abandoned_in_doubt(run: &Run, call: CallNumber) -> bool {
         && run.step(call).is_some_and(|step| step.status == StepStatus::Open)
 }
 
-/// Judges a report about a call that was in doubt when its run was abandoned. The run cannot consume the report, so it
-/// needs a review unless it confirms the outcome that an operator marked. `in_parent` is the parent's call that started
-/// the run, which records that outcome.
+/// Judges a report about a call that was in doubt when its run was abandoned. The run can no longer consume the report,
+/// so the report needs a review unless it confirms an operator's mark. For a child run, that mark is recorded in
+/// `in_parent`, the parent's call that started the run.
 pub fn judge_abandoned(report: &EffectReport, in_parent: Option<&StepState>) -> Verdict {
     let marked_applied = in_parent.and_then(|step| match step.status {
         _ if step.undone.is_some() => Some(false),

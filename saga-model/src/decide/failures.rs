@@ -10,7 +10,6 @@ pub(super) fn last_failure(step: &StepState) -> FailureReport {
     step.forward.last.as_deref().map_or_else(crate::journal::lost, |(report, _)| report.clone())
 }
 
-/// Returns the report for a step in doubt whose idempotency key may have expired.
 pub(super) fn key_expired(last: &FailureReport) -> FailureReport {
     let message = format!(
         "the remote service may have forgotten the key of the request and would apply it again: check with that \

@@ -1,7 +1,7 @@
 //! Forward execution: serves the body's requests and drives each step until its outcome is known.
 //!
-//! Concurrent branches can have several open calls, and each is decided independently. A stop or a review affects the
-//! whole run, so it waits until no attempt is in flight.
+//! Concurrent branches can have several open calls, and each is decided independently. An unwind or a review affects
+//! the whole run, so neither starts while an attempt is in flight.
 
 use super::failures::{crash_loop, key_expired, last_failure, step_error};
 use super::requests::{self, journal_limit};
@@ -39,12 +39,12 @@ pub(super) fn next(at: &Situation<'_>) -> Next {
     }
     let has_races = at.definition.has_races();
     let defer_review = |next: Next| if attempting && opens_review(&next) { SUSPEND } else { next };
-    // The journal's branches may have been written by a later version. Replay first, to detect a divergence early.
+    // If only the journal has branches, a later version wrote it. Replay first, to detect a divergence early.
     let replays_first = has_races || at.run.has_branched() && !at.definition.has_branches();
     if replays_first && let Some(next) = races::before_steps(at) {
         return defer_review(next);
     }
-    // Report a divergence, so that older code cannot complete or park a run that newer code has advanced further.
+    // Report a divergence, so that older code cannot end a run, or open a review, after newer code has made more calls.
     if let BodyState::Returned(_, next) = at.body
         && (next.0 as usize) < at.run.calls.len()
         && !attempting
@@ -107,7 +107,7 @@ pub(super) fn next(at: &Situation<'_>) -> Next {
 
 /// Decides the next action for an undo that the body or a rewind requested, with the same logic as an unwind.
 fn requested_undo(at: &Situation<'_>, call: CallNumber, step: &StepState) -> Result<Next, Next> {
-    // A consumed read-only step has nothing to undo, so it is recorded as kept.
+    // Undoing a step also undoes the steps whose evidence it consumed. A read-only one has no undo, so record `Kept`.
     Ok(unwind::next_for_step(at, call, step, at.contract(step)?).unwrap_or(Next::Write(vec![Entry::Kept { call }])))
 }
 
@@ -147,7 +147,6 @@ fn opens_review(next: &Next) -> bool {
     matches!(next, Next::Write(entries) if entries.iter().any(|entry| matches!(entry, Entry::ReviewOpened { .. })))
 }
 
-/// Decides the next action for an open step that has no attempt in flight.
 fn open_step(at: &Situation<'_>, call: CallNumber, step: &StepState, contract: &StepContract) -> Next {
     if step.child.is_some() {
         return super::children::forward(at, call, step);
@@ -172,7 +171,7 @@ fn open_step(at: &Situation<'_>, call: CallNumber, step: &StepState, contract: &
         is_read_only || contract.may_be_sent_again() && contract.unknown == OnUnknown::Resolve && !is_expired;
     let retry = || start(at, call, Phase::Forward, step);
     match forward.urge {
-        // An operator requested the retry while the key was still valid.
+        // The operator requested the retry while the key was still valid, but the key has expired since.
         RetryCause::Asked if is_expired => {
             return at.review(Some(call), Reason::UnknownOutcome, key_expired(&last_failure(step)));
         }

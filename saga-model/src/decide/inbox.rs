@@ -28,7 +28,7 @@ pub(super) fn take(at: &Situation<'_>) -> Option<Next> {
     })
 }
 
-/// Returns the entries that consume a directive, or `None` if it has to wait. An undecodable `directive` is `None`.
+/// Returns the entries that consume a directive, or `None` if it has to wait. Pass `None` for an undecodable directive.
 fn take_directive(at: &Situation<'_>, item: u64, directive: Option<Directive>) -> Option<Vec<Entry>> {
     let dismissed = |why: String| Entry::Dismissed { item, why };
     let moved = |calls: u32| (at.run.calls.len() != calls as usize).then(|| "it has moved on since the preview".into());
@@ -120,8 +120,8 @@ fn decide(at: &Situation<'_>, request: u64, review: u32, decision: &Decision, by
     entries
 }
 
-/// Consumes the next item that must be handled before the run is abandoned. A report would otherwise never be judged. A
-/// pause may already hold the descendants and would never end. The end of a pause would never be forwarded.
+/// Consumes the next inbox item that must not be lost when the run is abandoned. Otherwise a report would never be
+/// judged, and a descendant that is already paused would never be told that its pause has ended.
 fn take_before_abandoning(at: &Situation<'_>) -> Option<Vec<Entry>> {
     at.inbox.iter().find_map(|item| match item.directive()? {
         Directive::Report(report) => effect_reports::take_before_abandoning(at, item.number, report),

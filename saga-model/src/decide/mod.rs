@@ -3,8 +3,8 @@
 //! Everything here is pure. The time, the jitter and fresh IDs are arguments, so the engine, the simulator and the
 //! operator tools always reach the same decision.
 //!
-//! A driver calls [`next`], acts on the result, folds the entries that it wrote, and repeats. [`outcome`] turns the
-//! result of an attempt into entries.
+//! The engine's driver, the task that executes one run, calls [`next`] in a loop. It acts on each result, and applies
+//! the entries that it writes to the run's state. [`outcome`] turns the result of an attempt into entries.
 
 mod actions;
 mod answers;
@@ -55,7 +55,7 @@ use crate::run::{CallNumber, Timestamp};
 use std::sync::Arc;
 use uuid::Uuid;
 
-/// The number of consecutive lost workers at one call that opens a crash-loop review.
+/// A crash-loop review opens when this many consecutive attempts of one call are lost with their worker.
 pub const CRASH_LIMIT: u32 = 5;
 
 /// The journal length at which forward work stops and a review opens. Undos may still add entries.
@@ -64,7 +64,7 @@ pub const JOURNAL_LIMIT: u64 = 10_000;
 /// The journal length that triggers a warning: 80% of the limit.
 pub const JOURNAL_WARNING: u64 = JOURNAL_LIMIT / 5 * 4;
 
-/// The journal length from which logs and the run's status show how full the journal is: 25% of the limit.
+/// The journal length, 25% of the limit, at which logs and the run's status start to show how full the journal is.
 pub const JOURNAL_NOTICE: u64 = JOURNAL_LIMIT / 4;
 
 /// The inputs of a decision.
@@ -84,13 +84,13 @@ pub struct Situation<'a> {
     pub arrived: &'a [Timestamp],
     /// The current time by the store's clock.
     pub now: Timestamp,
-    /// The calls whose attempts are in flight on this worker, sorted. Any other running attempt in the journal is lost.
+    /// The calls with an attempt in flight on this worker, sorted. Any other unfinished attempt counts as lost.
     pub under_way: &'a [CallNumber],
     /// An unused ID, for `new_uuid` or a new run.
     pub fresh: Uuid,
     /// The name of the worker that will perform the attempts.
     pub worker: &'a str,
-    /// The permits of limits, and the exclusive key.
+    /// The permits that the run has for limited steps, and whether it holds its `alone` key.
     #[doc(hidden)]
     pub permits: Permits<'a>,
 }
@@ -124,7 +124,7 @@ pub enum Next {
         /// The time at which to decide again; `None` if only an event can wake the run.
         until: Option<Timestamp>,
     },
-    /// Like `Suspend`, but work is also due as soon as the run gets a permit or its key.
+    /// Like `Suspend`, but also decide again as soon as the run gets a permit or its `alone` key.
     Blocked {
         /// The permits or the key that the run lacks.
         on: Blocker,
@@ -211,7 +211,7 @@ impl Situation<'_> {
         (self.run.worker.as_deref() != Some(self.worker)).then(|| self.worker.to_owned())
     }
 
-    /// Returns whether an effective cancel, a decision or a directive is waiting for the attempts in flight to end.
+    /// Returns whether an inbox item waits for the attempts in flight to end. A cancel past the pivot does not count.
     fn has_pending_command(&self) -> bool {
         self.inbox.iter().any(|item| match item.command {
             Command::Cancel { .. } => !self.run.past_pivot(),

@@ -8,7 +8,7 @@ use crate::payload::Payload;
 use crate::run::{CallNumber, Timestamp};
 use std::time::Duration;
 
-/// The cap on a delay that an error requests. An absurd value would otherwise stall a run without anyone noticing.
+/// The cap on a delay from `Failure::retry_after`. An absurd value would otherwise stall a run unnoticed.
 const MAX_REQUESTED_DELAY: Duration = Duration::from_secs(24 * 3_600);
 
 /// The result of an attempt.

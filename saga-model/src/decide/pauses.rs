@@ -1,8 +1,8 @@
 //! Pauses: what a paused run does, what ends a pause, and how a pause spreads through a family.
 //!
-//! An operator's pause holds the run and its descendants. A pause for a missing effect holds the whole family. Each run
-//! forwards the start and the end of a pause to its parent or children, in the commit that records it. Detached runs
-//! are not part of the family.
+//! An operator's pause applies to the run and its descendants. If a remote service reports that a confirmed effect is
+//! missing, the pause applies to the whole family. Each run forwards the start and the end of a pause to its parent or
+//! children, in the commit that records that event. Detached runs are not part of the family.
 
 use super::directive::Directive;
 use super::{ChildEffect, Next, Situation};
@@ -22,7 +22,7 @@ pub(super) fn next(at: &Situation<'_>) -> Option<Next> {
         let only_ends = run.held.is_some() && run.released;
         return (!only_ends && at.stop_cause().is_none()).then_some(Next::Suspend { until: deadline });
     }
-    // The deadline ends only the pauses that began before it, so an operator can still pause the resulting unwind.
+    // The deadline ends only the pauses that began before it, so an operator can pause an unwind after the deadline.
     let limited = run.active_pauses().filter(|pause| deadline.is_some_and(|deadline| pause.since < deadline));
     let ends: Vec<Entry> = limited.map(|pause| ended(None, pause.cause, DEADLINE)).collect();
     Some(match deadline.filter(|_| !ends.is_empty()) {
@@ -93,7 +93,7 @@ pub(super) fn spread(run: &Run, entry: &Entry) -> Vec<ChildEffect> {
         Entry::PauseEnded { cause, by, from, .. } => (end(vec![*cause], by), Some(*cause), *from),
         Entry::Resumed { by, .. } => (end(just_ended().collect(), by), None, None),
         Entry::UnwindStarted { .. } => (end(just_ended().collect(), "the unwind of its parent"), None, None),
-        // End operator pauses in the children, which outlive an abandoned run and cannot be resumed through it.
+        // An abandoned run cannot be resumed, but its children outlive it. End their operator pauses now.
         Entry::Ended { end: End::Abandoned { by, .. } } => {
             let causes = run.pauses().iter().map(|pause| pause.cause);
             (end(causes.filter(|cause| matches!(cause, PauseCause::Operator { .. })).collect(), by), None, None)
@@ -104,7 +104,8 @@ pub(super) fn spread(run: &Run, entry: &Entry) -> Vec<ChildEffect> {
     let Some(command) = directive.to_command().ok().filter(|_| !is_empty) else { return Vec::new() };
     let goes_up = matches!(cause, Some(PauseCause::MissingEffect { .. }));
     let parent = run.parent.map(|parent| parent.run).filter(|parent| goes_up && Some(*parent) != from);
-    // The unwind will recall each child, which ends its pause. Only children that are already recalled need a message.
+    // The unwind will recall each child, which ends the child's pause. A child that is already recalled gets no second
+    // recall, so only such a child needs this message.
     let is_recalled = |call| run.step(call).and_then(|step| step.child).is_some_and(|child| child.recalled);
     let needs_message = |(call, _): &(_, _)| !matches!(entry, Entry::UnwindStarted { .. }) || is_recalled(*call);
     let children =

@@ -1,4 +1,4 @@
-//! Limits and exclusive keys as inputs of a decision.
+//! Limits and `alone` keys as inputs of a decision.
 //!
 //! An attempt of a step with a `limit` starts only with a permit, and waiting for one blocks only its own branch.
 //! In a saga with `alone`, no call and no attempt starts unless the run holds its key.
@@ -18,7 +18,7 @@ pub struct Permits<'a> {
     pub granted: &'a [LimitedCall],
     /// Whether the saga has `alone` and the run does not hold its key.
     pub lacks_key: bool,
-    /// The endless saga that holds the key and may never release it. Set only if this run has already made calls.
+    /// A turn of an endless saga that holds the key, and may never release it. Set only if this run has made calls.
     pub endless_holder: Option<RunId>,
 }
 
@@ -77,8 +77,8 @@ pub(super) fn blocked(at: &Situation<'_>, on: Blocker, until: Option<Timestamp>)
     Next::Blocked { on, until }
 }
 
-/// Replaces a decision that needs the key if the run does not hold it. Entries that only record what happened, such as
-/// a cancel or a report, need no key.
+/// Replaces `next` with a wait or a review if it needs the `alone` key and the run does not hold that key. Entries that
+/// only record an event, such as a cancel or a report, need no key.
 pub(super) fn require_key(at: &Situation<'_>, next: Next) -> Next {
     let needs_key = at.permits.lacks_key
         && match &next {

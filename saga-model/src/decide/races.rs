@@ -8,7 +8,7 @@ use crate::exchange::{Request, RequestKind};
 use crate::journal::{Entry, WaitState};
 use crate::run::{CallNumber, Timestamp};
 
-/// Brings the body up to date, and records which branches have lost.
+/// Polls the body or gives it a recorded answer. Once the body is up to date, records which branches have lost.
 pub(super) fn before_steps(at: &Situation<'_>) -> Option<Next> {
     match at.body {
         BodyState::Unknown => Some(Next::Poll),

@@ -7,8 +7,8 @@ use crate::journal::{By, CallState, Entry, Reason, Run, StepStatus, ValueKind, W
 use crate::payload::Payload;
 use crate::run::{CallNumber, RunId};
 
-/// Returns the next answer from the journal. Answers follow the order in which the calls settled, so that a replay
-/// issues its requests in the original order.
+/// Returns the next answer from the journal. Answers follow the order in which the calls got their results, so that a
+/// replay issues its requests in the original order.
 pub fn recorded_answer(run: &Run, requests: &[Request]) -> Option<Next> {
     let wanted = requests.iter().filter(|request| !matches!(request.kind, RequestKind::Withdrawn));
     let known = wanted.filter_map(|request| Some((request, run.calls.get(request.call.0 as usize)?)));
@@ -16,7 +16,7 @@ pub fn recorded_answer(run: &Run, requests: &[Request]) -> Option<Next> {
     settled.min_by_key(|(settled, ..)| *settled).map(|(_, request, known)| answer(request, known))
 }
 
-/// Checks that a request matches the unsettled call with the same number in the journal.
+/// Checks that a request matches `known`, the journal's call with the same number, which has no result yet.
 pub fn check_open_call(request: &Request, known: &CallState) -> Result<(), String> {
     let mut known = known.clone();
     match &mut known {

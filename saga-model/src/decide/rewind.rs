@@ -1,8 +1,8 @@
 //! Decides whether a run may be rewound to a step.
 //!
-//! The rewind is simulated on a copy of the run, and the result must meet two conditions. Earlier effects must be
-//! unchanged since that step started, because the body will use them again. Later effects must be undone or harmless,
-//! because the body will repeat them under new keys.
+//! The rewind is simulated on a copy of the run, and the result must meet two conditions. The effects of earlier steps
+//! must be as they were when the target step started, because the body will use them again. The effects of the target
+//! and of later steps must be undone or harmless, because the body will repeat them under new keys.
 
 use crate::contract::Reversibility;
 use crate::definition::{Definition, Lasting, StoredDefinition, Values};
@@ -10,7 +10,7 @@ use crate::journal::Run;
 use crate::run::CallNumber;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The result of undoing each step and child of a saga, by name.
+/// The names of a saga's steps and children that have an undo, and of those with an effect that no undo removes.
 #[derive(Debug, Default)]
 pub struct UndoRules {
     compensable: BTreeSet<String>,

@@ -14,7 +14,7 @@ use std::fmt;
 pub enum State {
     /// The run is executing forward.
     Running,
-    /// The run waits for a signal or for a time.
+    /// The run waits for a signal, a time, a child or its parent, or it is paused.
     Waiting,
     /// The run is undoing its effects.
     Unwinding,
@@ -24,7 +24,7 @@ pub enum State {
     Completed,
     /// Ended: the body returned an error, and all effects are undone.
     Refused,
-    /// Ended: the run was cancelled or its deadline passed, and all effects are undone.
+    /// Ended: a cancel, the deadline or an operator's decision stopped the run, and all effects are undone.
     Cancelled,
     /// Ended: a person abandoned the run. Effects may be left.
     Abandoned,

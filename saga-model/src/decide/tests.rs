@@ -269,7 +269,7 @@ fn a_key_that_may_be_forgotten_is_not_sent_again() {
     assert!(matches!(after("undo_output", &[], hours(900)), Entry::AttemptStarted { phase: Phase::Forward, .. }));
 }
 
-/// Runs that an earlier release started keep its rules.
+/// A run that an earlier release started keeps that release's rule: its keys never expire by default.
 #[test]
 fn keys_of_new_runs_expire_after_a_day_by_default() {
     let (old, new) = (RulesVersion::ORIGINAL, RulesVersion::EXPIRING_KEYS);

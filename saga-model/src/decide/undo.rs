@@ -6,7 +6,6 @@ use crate::contract::{Class, StepContract};
 use crate::journal::{Phase, Reason, RetryCause, StepState};
 use crate::run::{CallNumber, Timestamp};
 
-/// Decides the next action for the undo of one confirmed or possible effect.
 pub(super) fn undo(at: &Situation<'_>, call: CallNumber, step: &StepState, contract: &StepContract) -> Next {
     let last_report = step.undo.last.as_deref().map(|(report, _)| report.clone());
     if !can_undo(step, contract) {

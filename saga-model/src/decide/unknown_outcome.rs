@@ -40,8 +40,8 @@ pub(super) fn resolve_doubt(at: &Situation<'_>, call: CallNumber, step: &StepSta
     }
 }
 
-/// Returns whether the step is in doubt and the remote service may have forgotten its key. A retry would then count as
-/// a new request, and an undo would find nothing.
+/// Returns whether the step is in doubt and the remote service may have forgotten the idempotency key. The service
+/// would then treat a retry as a new request, and an undo would find nothing.
 pub(super) fn has_key_expired(at: &Situation<'_>, step: &StepState, contract: &StepContract) -> bool {
     KeyMemory::of(contract).is_some_and(|memory| is_key_expired(at.run, step, memory, at.now))
 }
@@ -69,7 +69,7 @@ fn give_up(at: &Situation<'_>, call: CallNumber, step: &StepState, contract: &St
         return at.review(Some(call), Reason::UnknownOutcome, key_expired(&last_failure(step)));
     }
     if contract.undo_is_safe_when_absent() && !must_succeed {
-        // Wait out the settle window, or the effect could arrive after its undo.
+        // Wait until the check's `settle` time has passed. Otherwise a late request could apply after its undo.
         let settled_at =
             step.doubt.zip(contract.verification).map(|(doubt, verification)| doubt.plus(verification.settle));
         at.not_before(settled_at, || undo(at, call, step, contract))

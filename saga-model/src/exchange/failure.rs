@@ -40,8 +40,8 @@ pub trait Failure: Journaled + std::error::Error + Send + Sync + 'static {
 
     /// Returns the delay that the remote service requests before a retry, as in HTTP's `Retry-After` header.
     ///
-    /// Such an attempt does not count towards the step's retry policy, but `within` and the saga's deadline still
-    /// apply. The delay is ignored if the class is refused.
+    /// An attempt that fails with such a delay does not count towards the step's retry policy, but `within` and the
+    /// saga's deadline still apply. The delay is ignored if the class is `refused`.
     fn retry_after(&self) -> Option<Duration> {
         None
     }
@@ -73,7 +73,7 @@ impl FailureReport {
         }
     }
 
-    /// Deserializes a stored report. Any other text becomes the message of a report with the class unknown.
+    /// Deserializes a stored report. If `text` is not one, it becomes the message of a report of class `Unknown`.
     pub fn stored(text: &str) -> FailureReport {
         serde_json::from_str(text).unwrap_or_else(|_| FailureReport {
             class: Class::Unknown,
@@ -154,7 +154,7 @@ pub enum Found<T> {
 /// has undone it.
 ///
 /// It does not always contain the step's own error `E`: a step whose attempts all timed out never returned one. Give
-/// the error type of your saga a variant for it:
+/// the error type of your saga a variant that wraps the `StepError`:
 ///
 /// ```
 /// # use saga_model::exchange::StepError;

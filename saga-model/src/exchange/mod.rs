@@ -93,7 +93,7 @@ pub enum RequestKind {
         /// The serialized answer.
         answer: Payload,
     },
-    /// The branches that made these calls have lost a race.
+    /// Ends and undoes the calls of branches that have lost a race, or of an `undo_on_error!` block that has failed.
     Withdraw {
         /// The calls to end and undo, in ascending order.
         calls: Vec<CallNumber>,
@@ -184,7 +184,7 @@ pub enum BodyFault {
     Panicked(String),
 }
 
-/// The version under which a run started, and the call numbers that its rewinds have withdrawn.
+/// The version under which a run started, and the call numbers that its body must skip because of rewinds.
 #[derive(Debug)]
 pub struct RunHistory {
     /// The version of the saga that started the run.
@@ -196,7 +196,6 @@ pub struct RunHistory {
 #[derive(Debug, Default)]
 struct State {
     next: u32,
-    /// The run's version and withdrawn calls; `None` until [`Exchange::set_history`] stores them.
     history: Option<Box<RunHistory>>,
     requests: Vec<Request>,
     answers: BTreeMap<CallNumber, Answer>,
@@ -206,7 +205,6 @@ struct State {
 }
 
 impl State {
-    /// Advances `next` past the withdrawn call numbers.
     fn skip_withdrawn(&mut self) {
         let withdrawn = self.history.as_ref().map_or(&[][..], |history| &history.withdrawn);
         while let Some(calls) = withdrawn.iter().find(|calls| calls.contains(&self.next)) {

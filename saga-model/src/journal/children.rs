@@ -1,4 +1,5 @@
 //! Folds the entries about parents and children. A child's report determines the status of the parent's call.
+//! `decide::children` explains how a child is held, recalled and released.
 
 use super::entry::Entry;
 use super::entry_fields::{By, ChildReport, End, Parent};
@@ -22,8 +23,8 @@ impl Run {
 
     /// Rejects entries that are invalid for a child call or a held run.
     ///
-    /// A child is never attempted or checked. If it has ended without a result, only an operator can settle its call. A
-    /// held run starts no calls, and completes only after its release.
+    /// A child has no attempts and no checks. If it has ended without a result, only an operator can supply the outcome
+    /// of the parent's call. A held run starts no calls, and completes only after its parent has released it.
     pub(super) fn validate_for_child(&self, entry: &Entry) -> Result<(), &'static str> {
         let begins = matches!(entry, Entry::StepIntended { .. } | Entry::WaitStarted { .. } | Entry::ValueDrawn { .. });
         let completes = matches!(entry, Entry::Ended { end: End::Completed { .. } });

@@ -11,8 +11,8 @@ impl Run {
         self.rare.as_ref()?.retries.get(&call).copied()
     }
 
-    /// Returns when the call was marked as undone, or else the start of the first undo attempt that may have taken
-    /// effect. Later attempts use the same key, so the remote service may only be repeating its first response.
+    /// Returns when an operator marked the call as undone, or else when the first undo attempt that may have taken
+    /// effect started. Later attempts use the same key, so the service may only be repeating its first response.
     pub(crate) fn undo_began(&self, call: CallNumber) -> Option<Timestamp> {
         self.rare.as_ref()?.undos.iter().find(|(undone, _)| *undone == call).map(|(_, at)| *at)
     }

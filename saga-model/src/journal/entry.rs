@@ -64,15 +64,15 @@ pub enum Entry {
         /// If the call is a child saga: the run that starts in the same commit.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         child: Option<RunId>,
-        /// The idempotency key that was used, if the step was sent before the run was adopted.
+        /// The original idempotency key, if another system sent the step and `Engine::adopt` imported it.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         key: Option<String>,
         /// The worker, if it differs from that of the previous attempt.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         worker: Option<String>,
     },
-    /// The step whose intent precedes this entry in the same commit is not sent yet. It waits for a permit while later
-    /// calls start. `attempt_started` records its first attempt. Since journal format 4.
+    /// The step waits for a permit and is not sent yet, but later calls may start. This entry follows the step's intent
+    /// in the same commit, and `attempt_started` later records the first attempt. Since journal format 4.
     StepQueued {
         /// The call number of the step.
         call: CallNumber,
@@ -104,7 +104,8 @@ pub enum Entry {
         #[serde(default, skip_serializing_if = "Option::is_none", with = "micros::option")]
         again_in: Option<Duration>,
     },
-    /// An attempt failed, and the remote service specified when to retry. Retry policies do not count it.
+    /// An attempt failed, but does not count against the retry policy. Either the remote service specified when to
+    /// retry, or the blob store failed.
     AttemptDeferred {
         /// The call number of the step.
         call: CallNumber,
@@ -166,12 +167,12 @@ pub enum Entry {
         /// The source of the confirmation.
         by: By,
     },
-    /// The effect stays, as declared.
+    /// The effect is not undone, because its step declares that it may stay.
     Kept {
         /// The call number of the step.
         call: CallNumber,
     },
-    /// A child is asked, in the same commit, to undo its effects.
+    /// The run asks a child to undo its effects. The request reaches the child's inbox in the same commit.
     ChildRecalled {
         /// The call that started the child.
         call: CallNumber,
@@ -234,7 +235,7 @@ pub enum Entry {
         /// The caller's reason.
         reason: String,
     },
-    /// Forward work stops, and effects are undone from here on.
+    /// Forward work stops, and the run starts to undo its effects.
     UnwindStarted {
         /// The event that stopped forward work.
         cause: Cause,
@@ -318,7 +319,8 @@ pub enum Entry {
         /// The time at which the wait elapses.
         until: Timestamp,
     },
-    /// A race was decided: the losers' waits end, and their steps are settled and undone. Since journal format 2.
+    /// Calls are withdrawn, because their branches lost a race or their `undo_on_error!` block failed. Their waits end,
+    /// and their effects are undone. Since journal format 2.
     BranchesLost {
         /// The call that waits for the undos.
         call: CallNumber,
@@ -327,7 +329,7 @@ pub enum Entry {
     },
     /// An independent run starts in the same commit. Since journal format 2.
     Detached {
-        /// The call that starts the run; `None` for the saga that follows an unwind.
+        /// The call that starts the run; `None` for the `after_undo` saga, which starts after an unwind.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         call: Option<CallNumber>,
         /// The name of its saga.
@@ -370,7 +372,7 @@ pub enum Entry {
         /// The runs that wrote them.
         owners: Vec<RunId>,
     },
-    /// The run has a label. Stores index these entries by their `step`. Since journal format 2.
+    /// The run has a label. Stores index the label in the `step` column of the entry's row. Since journal format 2.
     Labelled {
         /// The label's name.
         name: String,
@@ -382,7 +384,7 @@ pub enum Entry {
         /// The parent of the run's spans.
         context: TraceContext,
     },
-    /// The amount of the step that has just started. Since journal format 3.
+    /// The step that has just started has this amount, computed by its `worth(..)`. Since journal format 3.
     Valued {
         /// The call number of the step.
         call: CallNumber,

@@ -92,9 +92,9 @@ pub enum By {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Look {
-    /// Not found after the settle window, so the step is known not to be applied.
+    /// Not found, and the check's `settle` time has passed. The step is therefore known not to be applied.
     NotApplied,
-    /// Not found within the settle window, which proves nothing.
+    /// Not found, which proves nothing, because the check's `settle` time has not passed yet.
     NotYet,
     /// The remote service is still processing the request.
     Pending,
@@ -168,16 +168,16 @@ pub enum Cause {
 #[serde(rename_all = "snake_case")]
 #[non_exhaustive]
 pub enum PauseCause {
-    /// An operator paused a run. This pause holds that run and its descendants.
+    /// An operator paused a run. This pause applies to that run and its descendants.
     Operator {
         /// The run that the operator paused.
         run: RunId,
         /// The number of the request in that run's inbox.
         item: u64,
     },
-    /// A remote service does not have an effect that the journal confirms. This pause holds the whole family.
+    /// A remote service does not have an effect that the journal confirms. This pause applies to the whole family.
     MissingEffect {
-        /// The run that has the effect, and the review about it.
+        /// The run whose journal confirms the effect. The review about the effect belongs to this run.
         run: RunId,
         /// The number of that review.
         review: u32,

@@ -78,8 +78,8 @@ impl Run {
         Ok(())
     }
 
-    /// Recomputes the timestamps that an already applied entry set, using its commit time `at`, so that a replay gives
-    /// the same values.
+    /// Takes the commit time `at` of an entry that is already applied. Recomputes `updated`, the end of a wait and the
+    /// start of a retry from that time, so that they match those of a run that is loaded from the journal.
     pub fn written(&mut self, entry: &Entry, at: Timestamp) {
         self.updated = at;
         if let Entry::WaitStarted { call, wait } = entry
@@ -360,7 +360,7 @@ impl Run {
         Ok(())
     }
 
-    /// Reverts the first attempt that `step_intended` implies, because the step still waits for a permit.
+    /// Reverts the first attempt, which `step_intended` counted as started, because the step still waits for a permit.
     fn queue(&mut self, call: CallNumber) -> Result<(), &'static str> {
         let is_last = call.0 as usize + 1 == self.calls.len();
         let step = self.step_mut(call)?;
@@ -514,7 +514,6 @@ impl StepState {
     }
 }
 
-/// Returns the report for an attempt whose worker was lost.
 pub(crate) fn lost() -> FailureReport {
     FailureReport::internal(Class::Unknown, "worker_lost", "the worker was lost before the step's answer was recorded")
 }

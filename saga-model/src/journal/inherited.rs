@@ -13,7 +13,7 @@ impl Run {
         Ok(())
     }
 
-    /// Returns the first turn of the run's saga, or `None` for a later turn whose journal predates `FirstTurn` entries.
+    /// Returns the run of the first turn. Returns `None` for a later turn whose journal has no `FirstTurn` entry.
     #[doc(hidden)]
     pub fn first_turn(&self) -> Option<RunId> {
         if self.previous_turn.is_none() { Some(self.id) } else { self.rare.as_ref()?.first_turn }

@@ -75,7 +75,7 @@ pub enum Discrepancy {
     OnlyThere,
     /// The journal has the effect, and the service does not.
     OnlyHere,
-    /// Both have the effect, with different amounts; or the service has it more than once.
+    /// Both have the effect, but with different amounts or outputs, or the service may have it more than once.
     AmountDiffers,
 }
 

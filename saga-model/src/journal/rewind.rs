@@ -1,6 +1,6 @@
 //! Folds a rewind, and simulates one on a copy of the run.
 //!
-//! The fold must accept the journals of earlier releases, so it rejects only a rewind that it cannot represent.
+//! The fold must accept the journals of earlier releases, so it rejects a rewind only if `Run` cannot represent it.
 //! `decide::rewind` decides whether a rewind is safe, from the result of [`Run::simulate_undo`].
 
 use super::entry_fields::By;

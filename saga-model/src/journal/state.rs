@@ -64,9 +64,9 @@ pub struct Run {
     pub deadline: Option<Timestamp>,
     /// The parent, if the run is a child.
     pub parent: Option<Parent>,
-    /// The body's output, if the run is a child that was held for its parent.
+    /// The body's output, if the run is a child that stayed open after completing, so that its parent could undo it.
     pub held: Option<Payload>,
-    /// Whether the parent has released the run.
+    /// Whether the parent has released the run: the parent will no longer undo it, so it may end.
     pub released: bool,
     /// The number of entries in the journal.
     pub length: u64,
@@ -86,7 +86,7 @@ pub struct Run {
     pub reviews: Vec<Review>,
     /// The numbers of the consumed inbox items.
     pub inbox_taken: Vec<u64>,
-    /// The defaults that it started with.
+    /// The version of the engine's defaults that the run started with.
     #[doc(hidden)]
     pub rules: RulesVersion,
     pub(super) rare: Option<Box<Rare>>,
@@ -104,9 +104,9 @@ pub(super) struct Index {
     /// Irreversible steps with a confirmed or possible effect.
     pub(super) pivots: Sorted<CallNumber>,
     pub(super) waits: Sorted<CallNumber>,
-    /// Unfinished undos that the body requested.
+    /// The calls that wait for undos outside an unwind: calls of `undo`, and the calls that withdraw other calls.
     pub(super) undos: Sorted<CallNumber>,
-    /// The calls of branches that have lost a race.
+    /// The calls that were withdrawn: see [`Run::has_lost`].
     pub(super) lost: Sorted<CallNumber>,
     /// Whether a call has started while another one was open.
     pub(super) has_branched: bool,
@@ -181,8 +181,8 @@ impl CallState {
         OVERHEAD + values
     }
 
-    /// Returns the sequence number of the entry that settled the call. Concurrent branches are answered in this order,
-    /// also on replay.
+    /// Returns the sequence number of the entry that gave the call its result. Concurrent branches get their results in
+    /// this order, both in the original execution and on replay.
     pub fn settled(&self) -> Option<u64> {
         match self {
             CallState::Step(step) => step.settled,
@@ -225,7 +225,7 @@ pub enum ValueKind<'a> {
     Uuid,
     /// A call of `undo` for this step.
     Undo(CallNumber),
-    /// Waits until the steps of lost branches, or of a rewind, are undone.
+    /// A call that waits until the withdrawn steps of a race, an `undo_on_error!` block or a rewind are undone.
     Withdrawal,
     /// A placeholder for a call whose branch lost before the call started.
     NeverBegan,
@@ -256,13 +256,13 @@ pub struct StepState {
     pub transactional: bool,
     /// The state of the child, if the call is a child saga.
     pub child: Option<ChildState>,
-    /// The idempotency key of an adopted step, which was sent under a foreign key. See `Adoption`.
+    /// The original idempotency key, if another system sent the step and `Engine::adopt` imported it.
     pub key: Option<String>,
     /// The time of the intent or, for a step that was queued, of its first attempt.
     pub intended: Timestamp,
     /// The known status of the effect.
     pub status: StepStatus,
-    /// The sequence number of the entry that settled the step.
+    /// The sequence number of the entry that recorded the step as applied or as failed.
     pub settled: Option<u64>,
     /// The attempts of the step itself.
     pub forward: Attempts,
@@ -274,7 +274,7 @@ pub struct StepState {
     pub doubt: Option<Timestamp>,
     /// The first unknown outcome, for the review.
     pub first_unknown: Option<Box<FailureReport>>,
-    /// Whether the step is undone despite an unknown outcome: on an operator's request, or because that is safe.
+    /// Whether the undo is due although the outcome is unknown, because that is safe or an operator requested it.
     pub neutralise: bool,
     /// The call that consumed this step's evidence, and with it the obligation to undo the effect.
     pub consumed_by: Option<CallNumber>,
@@ -331,11 +331,11 @@ pub struct Attempts {
     pub last: Option<Box<(FailureReport, Option<Payload>)>>,
     /// The last answer of a check.
     pub look: Option<Look>,
-    /// The reason why another attempt is due regardless of the retry policy.
+    /// The reason why another attempt is due without a backoff.
     pub urge: RetryCause,
 }
 
-/// The reason why an attempt is due regardless of the retry policy.
+/// The reason why an attempt is due without a backoff.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub enum RetryCause {
     /// Only the retry policy applies.
@@ -343,7 +343,7 @@ pub enum RetryCause {
     None,
     /// The last attempt was lost or interrupted, which does not count as a failure.
     Repeat,
-    /// A check found that the effect was not applied.
+    /// A check found that the effect was not applied. The step is sent again if its retry policy allows that.
     Resend,
     /// An operator requested the attempt.
     Asked,
@@ -390,7 +390,8 @@ impl StepState {
         self.status == StepStatus::Open && self.forward.started == 0 && self.child.is_none()
     }
 
-    /// Returns whether an unwind may still have to handle this step.
+    /// Returns whether an unwind may still have to handle this step. Unlike [`StepState::settled`], this is not only
+    /// about the outcome: an applied step stays unsettled until it is undone, consumed or kept.
     #[doc(hidden)]
     pub fn is_unsettled(&self) -> bool {
         match self.status {
@@ -445,7 +446,7 @@ pub(super) struct Rare {
     pub(super) undone: Vec<(CallNumber, CallNumber)>,
     /// The shown states that a rewind can restore, each with the call that replaced it.
     pub(super) replaced_states: Vec<(CallNumber, Option<Box<Payload>>)>,
-    /// The rewound calls. The last call of each range waits until the others are undone.
+    /// The ranges of rewound calls. The last call of each range is the rewind itself, which waits for the undos.
     pub(super) withdrawn: Vec<Range<u32>>,
     /// For each decided race: the first call that lost, and the call that recorded the loss.
     pub(super) races: Vec<(CallNumber, CallNumber)>,
@@ -521,7 +522,6 @@ impl Run {
         !self.index.pivots.0.is_empty()
     }
 
-    /// Returns whether the run has ever had several open calls at once.
     pub(crate) fn has_branched(&self) -> bool {
         self.index.has_branched
     }
@@ -531,7 +531,6 @@ impl Run {
         self.index.pivots.0.iter().any(|pivot| *pivot != call)
     }
 
-    /// Updates the indexes after an entry about `call`.
     pub(super) fn reindex(&mut self, call: CallNumber) {
         let index = &mut self.index;
         match self.calls.get(call.0 as usize) {

@@ -8,7 +8,7 @@ impl Run {
     pub(super) fn show(&mut self, call: CallNumber, state: &Payload) -> Result<(), &'static str> {
         self.record_notice(call, ValueKind::ShowState)?;
         let replaced = self.shown.replace(Box::new(state.clone()));
-        // A rewind always targets a step, so keep the replaced state only if a step started while it was shown.
+        // A rewind restores the state that was shown at the start of a step. No other old state needs to be saved.
         let since = self.rare.iter().flat_map(|rare| rare.replaced_states.last()).next().map_or(0, |(call, _)| call.0);
         if (since..call.0).rev().any(|earlier| self.step(CallNumber(earlier)).is_some()) {
             self.rare().replaced_states.push((call, replaced));

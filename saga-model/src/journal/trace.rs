@@ -86,7 +86,6 @@ fn parse_state(header: &str) -> String {
     }
 }
 
-/// Returns the key of a `tracestate` entry, or `None` if the entry is invalid.
 fn valid_key(entry: &str) -> Option<&str> {
     let (key, value) = entry.split_once('=')?;
     let is_alphanumeric = |character: char| matches!(character, 'a'..='z' | '0'..='9');

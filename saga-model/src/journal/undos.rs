@@ -6,7 +6,8 @@ use crate::payload::Payload;
 use crate::run::CallNumber;
 
 impl Run {
-    /// Returns whether the call was withdrawn, because its branch lost a race or the run was rewound past it.
+    /// Returns whether the call was withdrawn: its branch lost a race, its `undo_on_error!` block failed, or the run
+    /// was rewound past it.
     pub fn has_lost(&self, call: CallNumber) -> bool {
         self.index.lost.contains(call)
     }
@@ -47,7 +48,7 @@ impl Run {
         Ok(())
     }
 
-    /// Returns the next step to undo for each unfinished undo that the body requested.
+    /// Returns the next step to undo for each unfinished `undo` call, and for each unfinished withdrawal of calls.
     #[doc(hidden)]
     pub fn open_undos(&self) -> impl Iterator<Item = (CallNumber, &StepState)> {
         self.index.undos.iter().filter_map(|request| {
@@ -77,7 +78,6 @@ impl Run {
         step.consumes.iter().rev().find_map(|consumed| self.left_to_undo(*consumed))
     }
 
-    /// Settles each requested undo that has no step left to undo.
     pub(super) fn settle_finished_undos(&mut self) {
         let open: Vec<CallNumber> = self.index.undos.iter().collect();
         for request in open {
@@ -90,7 +90,7 @@ impl Run {
         }
     }
 
-    /// Marks a step as undone. The effects that it consumed then need their own undos again.
+    /// Marks a step as undone. The steps whose evidence it consumed then need their own undos again.
     pub(super) fn step_undone(&mut self, call: CallNumber, by: By) -> Result<(), &'static str> {
         let step = self.step_mut(call)?;
         step.can_be_undone()?;

@@ -17,7 +17,6 @@ pub(super) struct Messages {
 }
 
 impl Walk {
-    /// Records the messages that belong to an entry that was just written.
     pub(super) fn record_messages(&mut self, entry: &Entry) {
         for effect in child_effects(&self.run, entry) {
             match effect {
@@ -73,7 +72,6 @@ impl Walk {
         true
     }
 
-    /// Returns whether a message from a child or the parent is outstanding.
     pub(super) fn waits_for_family(&self) -> bool {
         self.run.waits_for_parent().is_some() || self.child_due_to_report().is_some()
     }

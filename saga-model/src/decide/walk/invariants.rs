@@ -125,7 +125,6 @@ fn check_actions(forward: bool, step: &StepState, contract: &StepContract, actio
     assert!(!actions.contains(&Action::Compensate) || can_undo, "`{}` cannot be compensated", step.step);
 }
 
-/// Asserts that the end of a run accounts for every effect.
 fn check_end(at: &Situation<'_>, run: &Run, end: &End) {
     for (call, step) in run.steps() {
         let is_read_only = at.definition.step(&step.step).is_some_and(StepContract::is_read_only);
