@@ -69,8 +69,8 @@ impl Payload {
         value.journal()
     }
 
-    /// Serializes a value, and verifies that it can be deserialized. Otherwise a lossy value, such as a NaN that is
-    /// written as `null`, would only fail on the replay after a crash.
+    /// Serializes a value, and verifies that it can be deserialized. Without this check, a lossy value, such as a NaN
+    /// that is written as `null`, would cause no error until the replay after a crash.
     #[doc(hidden)]
     pub fn round_tripped<T: Journaled>(value: &T) -> Result<Payload, PayloadError> {
         let payload = Payload::of(value)?;

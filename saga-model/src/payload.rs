@@ -17,8 +17,8 @@ pub const LARGEST_PAYLOAD: usize = 1 << 20;
 
 /// A journaled value: JSON text exactly as it was serialized. `Debug` shows only the size, to keep it out of logs.
 ///
-/// With a codec, it also holds the encoded bytes, which are stored instead of the JSON. A payload that was loaded but
-/// not yet decoded has only the encoded bytes. A payload that was not fetched from the blob store has neither form.
+/// With a codec, a payload also holds the encoded bytes, which are stored instead of the JSON. A payload that was
+/// loaded but not yet decoded has only the encoded bytes. One that is still in the blob store has neither form.
 #[derive(Clone)]
 pub struct Payload {
     plain: Option<Arc<[u8]>>,

@@ -72,8 +72,8 @@ impl Definition {
         }
     }
 
-    /// Finds a child whose newer version would invalidate this saga's compile-time checks, and returns that version
-    /// with the reason. `serving` maps the child that this saga was compiled with to the version that continues it.
+    /// Finds a child whose newer version would invalidate this saga's compile-time checks. Returns that version and the
+    /// reason. `serving` takes the child's definition as compiled, and returns the version that `continues` it, if any.
     #[doc(hidden)]
     pub fn broken_by_a_child(
         &self,
@@ -173,7 +173,7 @@ impl Definition {
         self.reach(nodes, NodeSet::NONE, Follow::Done).meets(effects.or(nodes_where!(self, NodeKind::Signal { .. })))
     }
 
-    /// Returns, for each node of `theirs`, the nodes of `ours` that are indistinguishable from it in a journal.
+    /// Returns, for each old node in `theirs`, the new nodes in `ours` that a journal cannot distinguish from it.
     const fn equivalents(&self, old: &Definition, mut ours: NodeSet, mut theirs: NodeSet) -> [NodeSet; LONGEST_BODY] {
         const SLOTS: usize = 2 * LONGEST_BODY;
         let mut table = [(0, NodeSet::NONE); SLOTS];
@@ -195,7 +195,7 @@ impl Definition {
         match &self.nodes[node].kind {
             kind @ NodeKind::Fork => of_call(kind) ^ self.nodes[node].edges as u64,
             NodeKind::Signal { name, .. } => of_call(&NodeKind::Signal { name, bounded: true }),
-            // Constant evaluation cannot compare two signatures, so require the same function.
+            // Constant evaluation cannot compare the steps' types, so require the same module and name.
             kind @ NodeKind::Step(step) => text(of_call(kind), step.module),
             kind => of_call(kind),
         }
@@ -210,7 +210,7 @@ const fn slot_of(table: &[(u64, NodeSet)], hash: u64) -> usize {
     slot
 }
 
-/// The nodes of a definition that are recorded in a journal, and which of them come next from each node.
+/// A definition reduced to the nodes that a journal records, with the recorded nodes that can follow each node.
 struct Traces {
     calls: NodeSet,
     /// The heads of `for` and `while` loops.

@@ -1,4 +1,4 @@
-//! The summary of a definition together with all its descendants.
+//! The summary of the effects that a saga and all its descendants may have.
 //!
 //! Every rule that depends on what a call may do reads this summary: races, rewinds, approvals and `continues`. Moving
 //! a step into a child therefore never removes a check. A detached run counts as one lasting effect of the run that
@@ -14,8 +14,8 @@ use std::fmt;
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Lasting<Name> {
-    /// A step without an undo. A `may_stay` step without a check or review, such as a reminder, is harmless and does
-    /// not count.
+    /// A step without an undo. A `may_stay` step, such as a reminder, counts as harmless unless it declares a check or
+    /// `unknown = review`.
     Step(Name),
     /// The start of a detached run of this saga.
     Start(Name),
@@ -101,8 +101,8 @@ impl Definition {
         all
     }
 
-    /// Returns whether the node starts the `after_undo` saga, which is a declared part of the undo and not a leftover
-    /// effect. It is the only detached start without outgoing edges.
+    /// Returns whether the node starts the `after_undo` saga. That start belongs to the unwind, so it does not count as
+    /// a lasting effect. It is the only detached start without outgoing edges.
     const fn is_after_undo(&self, node: usize) -> bool {
         self.nodes[node].kind.is_detached() && self.nodes[node].edges == 0
     }

@@ -84,7 +84,7 @@ const fn node(mut hash: u64, kind: &NodeKind, next: &[Edge]) -> u64 {
             byte(byte(hash, contract.verification.is_some() as u8), contract.retriable as u8)
         }
         NodeKind::Child { contract, .. } if kind.is_detached() => text(byte(hash, 13), contract.name),
-        // A child's runs have their own fingerprint, so only its contract with this saga is hashed.
+        // A child's runs have their own fingerprint, so hash only the child's name and whether it is irreversible.
         NodeKind::Child { contract, .. } => byte(text(byte(hash, 12), contract.name), contract.is_irreversible() as u8),
         NodeKind::Signal { name, bounded } => byte(text(byte(hash, 3), name), bounded as u8),
         NodeKind::Sleep => byte(hash, 4),

@@ -3,29 +3,30 @@
 use super::Definition;
 use super::check::{Analysis, Violation};
 
-/// A rule that a node violates. A node has at most one fault: the first that applies, in the order of the variants.
+/// The first rule that a node violates, in the order of the variants, except that the deadline is checked last.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Fault {
     /// The node violates no rule.
     None,
-    /// An awaited future is neither a step nor a wait.
+    /// An awaited future is neither a step nor a wait. This is also the fault of an endless saga that is run as a
+    /// child, and of an `undo` of a step that has no undo.
     NotJournaled,
     /// A wait has no timeout, and is not declared `forever()`.
     EndlessWait,
     /// Two different steps of this saga have the same journal name.
     SameName,
-    /// The requirement with this index in the step's `requires` is not met on every path. `usize::MAX` means the
-    /// deadline instead: the effect can be undone only for a limited time, and the saga may start to undo it later.
+    /// The requirement with this index in the step's `requires` is not met on every path. The index `usize::MAX` means
+    /// that the saga's deadline is missing or too long: the step's undo window may close before the unwind starts.
     Missing(usize),
-    /// An effect or an answer that stays, in a branch that may lose a race or in a block that may be undone.
+    /// A race or block that may still be undone contains an answer, a published state or an effect without an undo.
     PivotBeside,
-    /// A second pivot can be refused after the pivot at this node, or concurrently with it.
+    /// A second pivot can be refused after the first, or concurrently with it. Holds the node of the first pivot.
     SecondPivot(usize),
-    /// A step can be refused after the pivot at this node, or concurrently with it.
+    /// A step can be refused, or an `undo` can run, after a pivot or concurrently with it. Holds the pivot's node.
     RefusableAfterPivot(usize),
-    /// The body returns `Err` after the pivot at this node.
+    /// The body returns `Err` after a pivot. Holds the pivot's node.
     ErrAfterPivot(usize),
-    /// The body returns an expression that may be an `Err` after the pivot at this node.
+    /// The body returns an expression that may be an `Err` after a pivot. Holds the pivot's node.
     MaybeErrAfterPivot(usize),
 }
 

@@ -83,13 +83,13 @@ pub enum NodeKind {
     Signal {
         /// The signal type's name.
         name: &'static str,
-        /// Whether the wait has a timeout (`within`) or is declared to have none (`forever`).
+        /// `true` if the wait has a timeout or is explicitly `forever()`. `false` is a compile error.
         bounded: bool,
     },
     /// The body sleeps.
     Sleep,
-    /// A journaled value is generated: `now` or `new_uuid`. A name with a space is a marker, such as `begin again`. Any
-    /// other name is the step that is undone here, or `undo` if that step is unknown.
+    /// A node whose name says what it is. `now` and `new_uuid` generate a journaled value. A name with a space is a
+    /// marker, such as `begin again`. Any other name is the step that is undone here, or `undo` if that is unknown.
     Value(&'static str),
     /// Control flow splits or merges: `if`, `match`, or the head or end of a loop.
     Branch(&'static str),
@@ -101,8 +101,8 @@ pub enum NodeKind {
     Joined,
     /// The body returns.
     Return(Returned),
-    /// An awaited future that the macro accepted, but that is neither a step nor a wait. It holds the name of a saga,
-    /// or an empty string, and is always an error.
+    /// An awaited future that is neither a step nor a wait, which is always an error. The string selects the message:
+    /// `saga`, `part` or `again` if one of those is misused, and empty for any other future.
     NotJournaled(&'static str),
 }
 
@@ -132,7 +132,7 @@ impl NodeKind {
         matches!(self, NodeKind::Child { contract: StepContract { reversibility: Reversibility::Kept, .. }, .. })
     }
 
-    /// Marks a wait as unbounded. Generated code calls this if the wait has neither `within` nor `forever`.
+    /// Clears the `bounded` flag of a wait. Generated code calls this if the wait has neither a timeout nor `forever`.
     pub const fn endless(self) -> NodeKind {
         match self {
             NodeKind::Signal { name, .. } => NodeKind::Signal { name, bounded: false },
@@ -311,7 +311,7 @@ impl Definition {
         self.children().find(|child| child.name == name)
     }
 
-    /// Returns the definitions of the children, once for each node that starts one.
+    /// Returns the definitions of the children and detached sagas, once for each node that starts one.
     pub fn children(&self) -> impl Iterator<Item = &'static Definition> {
         self.nodes.iter().filter_map(|node| match node.kind {
             NodeKind::Child { definition, .. } => Some(definition),

@@ -2,7 +2,7 @@
 
 use super::{Definition, NodeKind, On};
 
-/// The largest number of states in one saga body. Larger bodies do not compile: split them.
+/// The largest number of nodes ("states" in error messages) in one saga body. Larger bodies do not compile: split them.
 pub const LONGEST_BODY: usize = 256;
 
 #[derive(Debug, Clone, Copy)]

@@ -10,18 +10,18 @@ pub enum Note {
     Settles { from: u16, to: u16, calls: Calls, all: bool },
     /// The part returns the evidence of this node.
     Returns(u16),
-    /// The wait at this node selects among the signals of its type.
+    /// The wait at this node selects its signal with `.matching(..)` or `.any()`.
     Chooses(u16),
     /// The wait at this node receives a request.
     Request(u16),
-    /// The wait at this node accepts only a signal with a given value.
+    /// The wait at this node has `.matching(..)`, so it accepts only a signal with a given value.
     Matches(u16),
     /// The wait at this node has no timeout.
     Forever(u16),
-    /// The body reports a failure here without returning an error. On the call of a part, it means that the caller
-    /// returns the part's result.
+    /// The body reports a failure at this node without returning an error. If the node calls a part, the note instead
+    /// means that the caller returns the part's result.
     GivesUp(u16),
-    /// The `undo` at this node gets evidence that has entered or left a part.
+    /// The `undo` at this node gets evidence that was passed to a part or returned from one.
     Undoes(u16, Evidence),
     /// The race at this fork comes from `fail fast`, not from `first!`.
     FailsFast(u16),
@@ -52,7 +52,8 @@ macro_rules! noted {
 }
 pub(super) use noted;
 
-/// A hash of a call's inputs. It is linear in the body's parameters, so a part's caller can substitute its arguments.
+/// A hash of a call's inputs, as a linear combination of the body's parameters. A part's caller can therefore
+/// substitute the hashes of its arguments for the part's parameters.
 #[derive(Debug, Clone, Copy)]
 pub struct Inputs {
     /// The coefficients: a constant, one weight for all local variables, and one for each of the first six parameters.
@@ -78,7 +79,7 @@ impl Inputs {
         !matches!(self.terms, [_, 0, 0, 0, 0, 0, 0, 0])
     }
 
-    /// Substitutes the arguments of the part's call at node `call`. Returns `None` if `notes` lack an argument.
+    /// Substitutes the arguments that the caller passes to the part at node `call`. Returns `None` if one has no note.
     pub(super) const fn in_caller(&self, call: usize, mut notes: &[Note]) -> Option<Inputs> {
         let (mut result, mut missing) = (Inputs { terms: [0; 8], is_invariant: self.is_invariant }, self.terms);
         (result.terms[0], result.terms[Inputs::LOCALS]) = (self.terms[0], self.terms[Inputs::LOCALS]);
@@ -162,8 +163,8 @@ impl SinceCalls {
         removes
     }
 
-    /// Returns whether one of these `since` calls is new, yet would return `true` for runs of the continued version.
-    /// `all` holds the calls of the whole new saga, and `old` holds those of the continued version.
+    /// Returns whether one of these `since` calls is new, but its version is so low that it returns `true` for old
+    /// runs. `all` holds the calls of the whole new saga, and `old` holds those of the continued version.
     pub const fn has_a_stale_one(&self, all: &SinceCalls, old: &SinceCalls, old_version: u32) -> bool {
         let (mut own, mut parts) = (self.own, self.parts);
         while let [number, others @ ..] = own {

@@ -19,7 +19,6 @@ pub const fn part_node(definition: &'static Definition) -> NodeKind {
 }
 
 impl Definition {
-    /// Returns the definition of the part that this node calls.
     pub(super) const fn part_at(&self, index: usize) -> Option<&'static Definition> {
         match self.nodes[index].kind {
             NodeKind::Child { contract, definition } if contract.name.is_empty() => Some(definition),

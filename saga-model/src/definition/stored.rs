@@ -89,11 +89,11 @@ pub struct Promise {
     pub child: bool,
     /// Whether decisions about it need a second person.
     pub two_people: bool,
-    /// The owner of reviews about it; the saga's owner if none.
+    /// The owner of reviews about the step. If it is `None`, they go to the saga's owner.
     pub owner: Option<String>,
     /// The names of the masked values. `output` means the step's result.
     pub redacted: Vec<String>,
-    /// Whether all values are masked. Set for a child that has a redacting step, whose values the child may pass on.
+    /// Whether all values are masked. Set if a child's step redacts a value, which the child may receive or return.
     pub masked: bool,
 }
 

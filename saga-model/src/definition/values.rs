@@ -1,7 +1,7 @@
-//! The metadata that is stored in the same JSON as a [`StoredDefinition`], mainly the shapes of a saga's external
-//! values: its input, its signals, and the step results that operators may enter.
+//! The metadata that is stored in the same JSON as a [`StoredDefinition`]. It mainly holds the shapes of the values
+//! that come from outside a saga: its input, its signals, and the step results that operators may enter.
 //!
-//! It can change without changing the fingerprint, so readers reload it before they reject input.
+//! The metadata can change while the fingerprint stays the same, so a reader reloads it before rejecting any input.
 
 use super::{Lasting, StoredDefinition};
 use crate::contract::KeyMemory;
@@ -50,7 +50,7 @@ pub struct Values {
     /// The steps that declare `approval`, and the children that have such a step themselves or in a descendant.
     #[serde(default)]
     pub approvals: BTreeSet<String>,
-    /// The highest version that continues this one and has written this metadata, if any.
+    /// The highest saga version that `continues` this version and has written this metadata, if any.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub continued_by: Option<u32>,
 }
@@ -95,8 +95,8 @@ impl Values {
         serde_json::to_string(&Described { definition, values: self }).ok()
     }
 
-    /// Merges `own` into metadata that a later version has stored. Returns `None` if no later version wrote `stored`.
-    /// Keeps the entries that only the later version has, because runs may have reached its steps and waits.
+    /// Merges the metadata `own` with `stored`, if a later saga version wrote `stored`. Otherwise returns `None`. Keeps
+    /// the entries that only the later version has, because runs may have reached that version's steps and waits.
     pub fn merge(own: &str, stored: &str) -> Option<String> {
         fn fill<T>(own: &mut BTreeMap<String, T>, mut later: BTreeMap<String, T>) {
             later.append(own);

@@ -16,7 +16,7 @@ use uuid::Uuid;
 /// The form in which an idempotency key is sent. In every form, each call and each undo has a key of its own, which
 /// is the same for all attempts and workers.
 ///
-/// The remote service treats two formats of a key as different keys. A step, its check and its undo must therefore use
+/// To the remote service, two forms of one key are different keys. A step, its check and its undo must therefore use
 /// the same form, and a step must not change its form while runs that have called it are open.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 #[non_exhaustive]
@@ -32,8 +32,8 @@ pub enum KeyForm {
 impl KeyForm {
     /// Returns the form of a complete key, ignoring case. It does not check whether a run has sent the key.
     ///
-    /// Short keys and UUIDs have check bits. One in a million random UUIDs is mistaken for a key, and one in 40 million
-    /// random base32 strings. A string of 32 hexadecimal digits never is.
+    /// Short keys and UUIDs have check bits. One in a million random UUIDs is mistaken for a key, and so is one in 40
+    /// million random base32 strings. A string of 32 hexadecimal digits is never mistaken for one.
     pub fn of(text: &str) -> Option<KeyForm> {
         let is_name = |step: &str| {
             let name = step.strip_prefix("r#").or_else(|| step.strip_prefix("R#")).unwrap_or(step);
@@ -69,8 +69,8 @@ impl KeyTarget {
         KeyTarget { run, call, is_undo: false }
     }
 
-    /// Converts `key`, the long key of this request, to `form`. The key of an adopted effect is returned unchanged,
-    /// because the remote service knows the effect only by that key.
+    /// Converts `key`, the long key of this request, to `form`. If `Engine::adopt` imported the effect from another
+    /// system, its key is returned unchanged, because the remote service knows the effect only by that key.
     pub fn key_in(self, key: &str, form: KeyForm) -> String {
         match form {
             KeyForm::Short if key.starts_with(&self.prefix()) => short::encode(self),
@@ -100,7 +100,7 @@ pub enum ParsedKey<'a> {
     Long(KeyTarget, &'a str),
     /// A short key that contains the whole ID of its run.
     Exact(KeyTarget),
-    /// A key whose run a store has to look up.
+    /// A key that contains only part of its run's ID, so that a store has to look up the run.
     Partial(RunIdPattern),
 }
 

@@ -18,8 +18,8 @@ const CHECK_BITS: u32 = 20;
 const PREFIX_BITS: u32 = 43;
 const MASKED_BITS: u32 = 59;
 
-/// The flag for a prefix that holds the first 42 bits of the run ID. If the ID begins with 6 zero bits, as version 7
-/// UUIDs do until the year 2109, the flag is clear and the prefix holds the next 42 bits instead.
+/// The bit of the prefix that tells which 42 bits of the run ID it holds. If set, they are the first 42. It is clear if
+/// the ID begins with 6 zero bits, as version 7 UUIDs do until the year 2109. The prefix then holds the 42 after those.
 const FROM_FIRST_BIT: u64 = 1 << (PREFIX_BITS - 1);
 
 /// The part of a run's ID that a key in the [UUID form](super::KeyForm::Uuid) contains. See `Store::runs_matching`.
@@ -45,7 +45,7 @@ impl RunIdPattern {
     }
 
     /// Returns the request that the key identifies among these runs. An unrelated run in the range matches with a
-    /// probability of 2⁻²⁶, and then yields a random 32-bit call number. The lowest call number therefore wins.
+    /// probability of 2⁻²⁶, and yields a random 32-bit call number. Real call numbers are small, so the lowest wins.
     #[doc(hidden)]
     pub fn target_among(&self, runs: impl IntoIterator<Item = RunId>) -> Option<KeyTarget> {
         runs.into_iter().filter_map(|run| self.target_in(run)).min_by_key(|target| target.call)

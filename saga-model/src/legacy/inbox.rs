@@ -41,7 +41,7 @@ impl Item {
         }
     }
 
-    /// Returns the inbox number that the journal of an adopted run records for its `position`-th signal. The signal was
+    /// Returns the inbox number for the `position`-th signal of a run that `Engine::adopt` imported. The signal was
     /// never in the run's inbox, so the number must differ from that of every real item.
     #[doc(hidden)]
     pub fn adopted_number(position: u64) -> u64 {

@@ -6,9 +6,9 @@
 //! | 1 to 999,999 | blocking, in the order of the journal |
 //! | 1,000,000 + 10 × call | asks a person for the signal that call number `call` is waiting for |
 //! | the same + 1, 2 or 3 | a discrepancy in step `call` |
-//! | 1,000,000,011 and every tenth after it | a discrepancy that recurred after its review was settled |
+//! | 1,000,000,011, 1,000,000,021 and so on | a discrepancy that recurred after its review was settled |
 //!
-//! Of the discrepancies, 1 means that only the remote service has the effect, 2 that only the journal has it, and 3
+//! For a discrepancy, + 1 means that only the remote service has the effect, + 2 that only the journal has it, and + 3
 //! that the amounts differ.
 //!
 //! The number follows from the call and the topic, so finding the same problem twice opens only one review.

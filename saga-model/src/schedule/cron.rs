@@ -61,7 +61,7 @@ impl Cron {
         Ok(cron)
     }
 
-    /// Validates a new schedule. Stored schedules use the laxer `Cron::calendar`, as earlier releases accepted more.
+    /// Validates a new schedule. Stored ones only have to pass `Cron::calendar`, because earlier releases were laxer.
     #[doc(hidden)]
     pub fn validated_calendar(&self) -> Result<Calendar, CronError> {
         let (Cron { text, zone, .. }, calendar) = (self, self.calendar()?);

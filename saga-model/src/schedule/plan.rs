@@ -17,7 +17,7 @@ use std::time::Duration;
 pub enum Missed {
     /// None of them gets a run.
     RunNone,
-    /// The last one gets a run, unless a later time is due anyway.
+    /// Only the last of them gets a run. If a later time is due and is not missed, none of them gets a run.
     RunLast,
     /// All of them get a run, oldest first.
     #[default]
@@ -41,7 +41,7 @@ pub enum Overlap {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum ScheduleAction {
-    /// Skips all further times, and holds the backlog. Runs that have started continue.
+    /// Skips all further times. The backlog is kept, but starts no runs. Runs that have started continue.
     Pause,
     /// Ends a pause. Times that passed during the pause get no run.
     Resume,
@@ -130,7 +130,7 @@ impl Declaration {
     }
 }
 
-/// A range of consecutive scheduled times. It has its own cron expression, in case the schedule's is changed.
+/// A range of consecutive scheduled times. It keeps a copy of the cron expression, which may change in the schedule.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 struct Period {
     cron: Cron,
@@ -201,8 +201,8 @@ impl Plan {
     }
 
     /// Returns whether the stored declaration takes precedence over a declaration of `version`. `running` is the
-    /// highest version among the live workers. A newer stored version takes precedence unless it was rolled back, which
-    /// means that its workers were seen earlier and are gone.
+    /// highest version among the live workers. A newer stored version takes precedence unless it was rolled back. It
+    /// counts as rolled back if workers with that version were seen earlier, and none is left.
     pub fn outranks(&self, version: u32, running: Option<u32>) -> bool {
         version < self.declared.version && (self.awaits_rollout || running >= Some(self.declared.version))
     }

@@ -202,7 +202,6 @@ impl Explorer<'_> {
     }
 }
 
-/// A field with its aliases, and a JSON text that it accepts.
 struct SampledField {
     names: Vec<&'static str>,
     sample: String,

@@ -79,7 +79,6 @@ impl Misfit {
 }
 
 impl JsonShape {
-    /// Infers the shape of the JSON that `T` deserializes from.
     pub(crate) fn of<T: DeserializeOwned>() -> JsonShape {
         // The shape is unknown if the type's `Deserialize` panics.
         std::panic::catch_unwind(|| inference::explore(&probe::probe::<T>)).unwrap_or_default()

@@ -1,7 +1,7 @@
 //! A deserializer that records what a type requests: the kind of each value, and the names of fields and variants.
 //!
-//! It mirrors how serde_json handles each request. Invented values are only passed to serde's own and derived
-//! implementations, because custom code may not expect them.
+//! The deserializer mirrors how serde_json handles each request. It passes sample values only to serde's own and
+//! derived `Deserialize` implementations, because custom code may not expect them.
 
 use serde::de::value::StrDeserializer;
 use serde::de::{
@@ -12,7 +12,6 @@ use std::any::type_name;
 use std::cell::RefCell;
 use std::fmt;
 
-/// One segment of a path into a value.
 #[derive(Debug, Clone)]
 pub(super) enum Segment {
     /// The value of the field or map entry with this name.
@@ -62,7 +61,7 @@ pub(super) struct Request {
     pub(super) output_type: &'static str,
     /// Whether `output_type` is the field's own type, so that no conversion runs afterwards.
     pub(super) direct: bool,
-    /// `Some` if the value is wrapped in an `Option`. The flag is `direct` for that `Option`.
+    /// `Some` if the value is wrapped in an `Option`. The flag is whether that `Option` is the field's own type.
     pub(super) maybe: Option<bool>,
 }
 
@@ -76,7 +75,7 @@ pub(super) enum Outcome {
 }
 
 /// Follows a path into `T`, and returns what the type requests there. Given `text`, returns whether the type accepts
-/// that JSON instead. The value is discarded and the enclosing code gets an error, so no conversion ever runs on it.
+/// that JSON instead. The probe then discards the value and returns an error, so no `From` or `TryFrom` runs on it.
 pub(super) fn probe<T: DeserializeOwned>(path: &[Segment], text: Option<&str>) -> Outcome {
     let outcome = RefCell::new(Outcome::Unreachable);
     let text = text.map(str::as_bytes);

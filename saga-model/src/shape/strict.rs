@@ -21,7 +21,6 @@ impl JsonShape {
         self.find_mistake(&value, whole)
     }
 
-    /// Finds the first unknown field, or array in place of an object.
     fn find_mistake(&self, value: &Value, subject: &str) -> Option<String> {
         let inner = |name: &str| format!("`{name}` in {subject}");
         match (self, value) {

@@ -1,8 +1,8 @@
 //! The structure of a definition: which nodes call the same step, and how branches and blocks nest.
 //!
-//! Nodes are in source order, so each scope is a range of nodes: from a fork to its last `Joined`, or from the first to
-//! the last marker of an `undo_on_error!` block. The fields are arrays of integers, because the compiler validates each
-//! element of any other array when it stores a constant.
+//! A scope is a fork or an `undo_on_error!` block. Nodes are in source order, so each scope is a range of nodes: from
+//! the fork to its last `Joined`, or from the block's first marker to its last. `Layout` uses arrays of integers to
+//! save compile time: when the compiler stores a constant, it validates each element of any other array.
 
 use crate::contract::StepName;
 use crate::definition::const_str::same_text;
@@ -24,7 +24,7 @@ pub(in crate::definition) struct Layout {
     scope: [u16; LONGEST_BODY],
     /// For the first node of a scope, its last node.
     last: [u16; LONGEST_BODY],
-    /// The first node of the branch that a node is in, in its innermost scope.
+    /// For each node, the first node of its branch within its innermost scope.
     branch: [u16; LONGEST_BODY],
     /// For a call, the first node that calls the same step. That node represents the step.
     step: [u16; LONGEST_BODY],
@@ -265,7 +265,7 @@ impl Layout {
         self.inside(fork).without(NodeSet::range(first as usize, last))
     }
 
-    /// Returns the nodes that may run concurrently with `index` because of any of `forks`.
+    /// Returns the nodes that may run concurrently with `index`. Only the enclosing forks in `forks` are considered.
     pub(super) const fn concurrent_with(&self, index: usize, forks: NodeSet) -> NodeSet {
         let (mut others, mut scope) = (NodeSet::NONE, self.scope[index]);
         while scope != NONE {

@@ -36,7 +36,7 @@ pub struct Checked {
     analysis: Analysis,
     /// The nodes with a violation.
     violating: NodeSet,
-    /// The ends of turns that may leave an undo open.
+    /// The `again` nodes at which an effect may still need an undo, which the next turn could not perform.
     open_turns: NodeSet,
     /// Whether an earlier error has left the definition too incomplete to check.
     is_incomplete: bool,
@@ -90,7 +90,7 @@ impl Checked {
         Checked { written: Some((written, Offsets::of(written))), ..Checked::with_notes(definition, notes) }
     }
 
-    /// Returns the first and the last node that the written node `index` expands to.
+    /// Returns the first and the last inlined node for `index`, a node of the definition before inlining.
     const fn node_range(&self, index: usize) -> (usize, usize) {
         match &self.written {
             Some((_, offsets)) => (offsets.first(index), offsets.first(index + 1) - 1),
@@ -157,7 +157,7 @@ impl Checked {
         }
     }
 
-    /// Fails compilation if the turn that ends at node `index` may leave an undo open.
+    /// Fails compilation if an effect may still need an undo when the turn ends at node `index`.
     #[track_caller]
     #[doc(hidden)]
     pub const fn turn_ends(&self, index: usize) {
@@ -180,7 +180,7 @@ impl Checked {
     }
 
     /// Fails compilation if the signal at node `index` has the same name as a signal at one of the nodes `others`.
-    /// Those signals have other types, and a run's inbox identifies signals only by name.
+    /// Pass only nodes with other signal types. The names must differ, because an inbox identifies signals by name.
     #[track_caller]
     pub const fn signal_apart_from(&self, index: usize, mut others: &[usize]) {
         let name = self.signal(self.node_range(index).0);

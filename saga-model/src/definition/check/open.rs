@@ -1,7 +1,7 @@
-//! Finds open effects: those that may be neither undone nor consumed at the end of a turn, or after a compound fails.
+//! Finds open effects: effects that may be neither undone nor consumed when a turn ends or a compound fails.
 //!
-//! A compound is a part, `join!`, `all!` or `first!`. Unlike a step or a child, it can return `Err` and leave the
-//! effects of its completed steps, whether they are in the failing branch or in a branch that ran to its end.
+//! A compound is a part, `join!`, `all!` or `first!`. Unlike a step or a child, a compound can return `Err` and leave
+//! the effects of its completed steps in place. Those steps may be in the failing branch or in a branch that succeeded.
 
 use super::Checked;
 use super::layout::Layout;
@@ -35,7 +35,7 @@ impl Open {
         Open { any: self.any.without(calls), several: self.several.without(calls) }
     }
 
-    /// Removes one effect of these calls. Does nothing if several are open, because any of them could be meant.
+    /// Removes the one open effect of these calls. Does nothing if several are open, as an undo could target any.
     const fn without_one_of(self, calls: NodeSet) -> Open {
         if self.any.and(calls).len() == 1 && !self.several.meets(calls) { self.without(calls) } else { self }
     }
@@ -98,7 +98,7 @@ impl<'a> Search<'a> {
         self.open[node].any
     }
 
-    /// Returns the calls whose undo may be open at `end`, except those of the steps in `keeps(..)`.
+    /// Returns the calls whose effects may still need an undo at `end`, except calls of the steps in `keeps(..)`.
     pub(super) const fn open_undos(&self, end: usize) -> NodeSet {
         let (mut kept, mut notes, open) = (NodeSet::NONE, self.notes, self.open[end].any);
         while let [note, others @ ..] = notes {
@@ -192,7 +192,7 @@ impl<'a> Search<'a> {
                         && let Some(open) = self.on_edge(index, edge)
                         && self.add(to, open)
                     {
-                        // A fork's error exits depend on its branch ends but precede them, so they need another pass.
+                        // A fork's error exits depend on its branch ends, but have lower indices: make another pass.
                         let to_node = &self.definition.nodes[to];
                         changed |= to <= index && to_node.edges > 0 || matches!(to_node.kind, NodeKind::BranchEnd);
                     }
@@ -234,8 +234,8 @@ impl<'a> Search<'a> {
         if self.noted.has(from) {
             open = self.settled(from, to, open);
         }
-        // Fall back to matching the undo by step name. In a compound, skip that if a note matched no effect: the note
-        // then refers to an effect from outside the compound.
+        // Fall back to matching the undo by step name. Inside or after a compound, skip the fallback if the undo has a
+        // note that matched no effect: that undo targets an effect from outside the compound.
         if let Some(name) = kind.undoes()
             && open.any.is(before.any)
             && (!self.noted.has(from) || matches!(self.mode, Mode::Turn))

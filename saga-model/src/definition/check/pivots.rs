@@ -31,7 +31,7 @@ impl Pivots {
             refused_too_late: NodeSet::NONE,
         };
         let mut refusals = Refusals { failing: None, evaluated: NodeSet::NONE, too_late: NodeSet::NONE };
-        // For each node, the fork whose error exits count as coming after the concurrent pivot.
+        // For each node, the fork that also contains a concurrent pivot. Its error exits count as after that pivot.
         let exits_of = pivots.mark_branches(definition, layout, &mut refusals);
         pivots.before[0] = NO_PIVOT;
         let mut changed = true;
@@ -82,7 +82,7 @@ impl Pivots {
     }
 
     /// Fills `concurrent`. Returns, for each node, the fork that contains both the node and its concurrent pivot. Omits
-    /// a fork that already has a call with an error, to avoid follow-up errors.
+    /// a fork in which a call is already reported as a compile error, to avoid follow-up errors.
     const fn mark_branches(
         &mut self,
         definition: &Definition,

@@ -19,7 +19,7 @@ pub(super) enum Cause {
     InAnotherBranch,
     Undone,
     UndoneInAnotherBranch,
-    /// An `undo` of unknown evidence may have undone it.
+    /// An `undo` may have undone the step: the compiler cannot tell which step's evidence that `undo` gets.
     PerhapsUndone,
     BlockFailed,
     Refused,
@@ -126,7 +126,8 @@ impl Missing {
         None
     }
 
-    /// Walks back from `target` along the paths without the step, to the nearest node that explains its absence.
+    /// Returns why the step `id` is missing at `target`. Walks back along the paths that lack the step, to the nearest
+    /// node that explains its absence.
     pub(super) const fn cause(&self, definition: &Definition, layout: &Layout, target: usize, id: StepName) -> Cause {
         let Some(step) = layout.find_step(definition, id) else {
             let children = nodes_where!(definition, NodeKind::Child { definition: child, .. } if calls(child, id));
@@ -181,7 +182,7 @@ impl Missing {
         cause
     }
 
-    /// Returns whether an edge on which the step is missing leads from `from` to one of `to`.
+    /// Returns whether `from` has an edge to one of `to` on which the step is still missing.
     const fn leads_without(
         &self,
         definition: &Definition,
@@ -223,7 +224,7 @@ const fn undone_at(definition: &Definition, layout: &Layout, undo: usize) -> Nod
     }
 }
 
-/// Returns the `undo_on_error!` block whose errors pass through this node.
+/// If this node is the error exit of an `undo_on_error!` block, returns the first node of that block.
 pub(super) const fn failed_block(layout: &Layout, node: usize) -> Option<usize> {
     match layout.scope_of(node) {
         Some(block) if layout.blocks.has(block) && layout.last_of(block) == node => Some(block),

@@ -25,7 +25,7 @@ pub(in crate::definition) enum Violation {
     Unmet { requirement: usize },
     /// The call cannot be undone, but it is inside `scope`, a race or `undo_on_error!` block that may need to undo it.
     Outlives { scope: usize },
-    /// The body publishes a state or answers a request after this call, which its race or block may undo.
+    /// The body publishes a state or answers a request after `call`, which the race or block `scope` may still undo.
     PublishedBeforeUndo { scope: usize, call: usize },
     /// A refusal of the call fails the saga, although this pivot may have completed.
     RefusedAfter { pivot: usize },

@@ -81,8 +81,8 @@ impl Checked {
         has_later_refusal && !nodes_where!(definition, kind if kind.undoes().is_some()).meets(inside)
     }
 
-    /// Returns whether the block at `index` undoes an effect before it has made one of its own, and the saga may
-    /// continue after the block fails.
+    /// Returns whether the block at `index` can fail after undoing an effect from outside the block, and the saga may
+    /// then continue. An `undo` counts only if the block has made no effect of its own before it.
     pub const fn undoes_an_outer_effect(&self, index: usize) -> bool {
         let (definition, layout, block) = (self.definition, &self.analysis.layout, self.node_range(index).0);
         let (inside, ends) = (layout.inside(block), nodes_where!(definition, NodeKind::Return(Returned::Ok)));

@@ -13,8 +13,9 @@ use crate::definition::{NodeKind, Returned};
 
 #[doc(hidden)]
 impl Checked {
-    /// Returns whether the body or a branch gives up at `index`, and keeps an effect that it made for the abandoned
+    /// Returns whether the body or a branch gives up at `index`, and keeps an effect that it made for the unfinished
     /// work. If `index` calls a part, checks whether the part gives up and leaves its caller's effects in place.
+    /// `names_a_failure` is whether the returned value describes a failure, as `Ok(None)` does and `Ok(())` does not.
     pub const fn gives_up(&self, index: usize, names_a_failure: bool) -> bool {
         let (definition, layout, nodes) = (self.definition, &self.analysis.layout, self.nodes(index));
         let mut targets = noted!(self.notes, Note::GivesUp).and(nodes);
@@ -24,7 +25,7 @@ impl Checked {
         let search = Search::of_turn(self);
         while let Some(target) = targets.pop() {
             let scope = layout.scope_of(target);
-            // Skip a block that gets the `never_undoes` warning, and a scope in a part, which the part reports.
+            // Skip a block that gets the `never_undoes` warning. Skip a scope inside a part, as the part reports it.
             if matches!(scope, Some(scope) if nodes.has(scope) || layout.blocks.has(scope) && self.hides_a_refusal(scope))
             {
                 continue;
@@ -162,7 +163,7 @@ impl Checked {
         definition.leading_to(ends, within, Follow::Done)
     }
 
-    /// Returns the `calls` that, when they complete, have no forward edge to any of `nodes`.
+    /// Returns the subset of `calls` whose success does not lead directly to a later node in `nodes`.
     const fn without_edge_into(&self, mut calls: NodeSet, nodes: NodeSet) -> NodeSet {
         let mut kept = NodeSet::NONE;
         while let Some(call) = calls.pop() {

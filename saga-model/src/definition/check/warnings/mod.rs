@@ -1,7 +1,8 @@
 //! The conditions of the warnings that depend on control flow. Their messages are in `#[saga]`, because only a macro
 //! can emit a warning.
 //!
-//! Each condition takes a node index from before parts were inlined, so the call of a part covers all of its nodes.
+//! Each condition takes a node index from before parts were inlined. The index of a part's call stands for all the
+//! nodes of that part.
 
 mod failures;
 mod giving_up;

@@ -18,10 +18,11 @@ impl Checked {
         self.outlasts_an_iteration(effects, index, is_a_retry)
     }
 
-    /// Returns whether the effect of a compensable step at `index` stays when a search loop moves to its next item.
+    /// Returns whether the effect of a compensable step at `index` stays when a search moves on to its next item. A
+    /// search is a loop that tries items until one succeeds.
     ///
-    /// Only steps that are always called count, because the analysis cannot know what a child or a race has found, or
-    /// on which path a part has returned.
+    /// Only steps that are always called count. The analysis cannot know the result of a child or a race, or on which
+    /// path a part has returned.
     pub const fn is_kept_by_a_search(&self, index: usize) -> bool {
         let (definition, layout, nodes) = (self.definition, &self.analysis.layout, self.nodes(index));
         let (first, outside) = (NodeSet::one(self.node_range(index).0), NodeSet::ALL.without(nodes));
@@ -78,8 +79,8 @@ impl Checked {
         false
     }
 
-    /// Returns whether a refusal after an irreversible or kept step ends the turn at `index`, and the next turn repeats
-    /// that step. The step is repeated if the next turn has the same input, or if every path to `index` calls it.
+    /// Returns whether the next turn repeats an irreversible or kept step, because a later refusal ends this turn at
+    /// `index`. The step counts as repeated if the next turn has the same input, or if every path to `index` calls it.
     pub const fn retries_a_pivot(&self, index: usize, has_same_input: bool) -> bool {
         let (definition, happy_path, nodes) = (self.definition, self.without_refusals(), self.nodes(index));
         let ends = nodes_where!(definition, kind if kind.is_mark(AGAIN));
@@ -167,8 +168,8 @@ impl Checked {
         false
     }
 
-    /// Returns whether the turn that ends at `index` can busy-loop: an identical turn, or an endless series of turns,
-    /// follows it without a wait.
+    /// Returns whether the turn that ends at `index` can busy-loop. It can only if it does not wait, and either the
+    /// next turn gets the same input or the saga can never complete.
     pub const fn spins(&self, index: usize, has_same_input: bool) -> bool {
         let (definition, end) = (self.definition, self.node_range(index).0);
         let ends = nodes_where!(definition, kind if kind.is_mark(AGAIN));

@@ -59,8 +59,8 @@ impl Checked {
         false
     }
 
-    /// Returns whether the body calls both a step with an effect and a saga that calls the same step. `index` and
-    /// `earlier` are those two calls, in either order. The macro calls this if the saga gets all inputs of the step.
+    /// Returns whether the body calls a step with an effect, and also starts a saga that calls the same step. `index`
+    /// and `earlier` are those two calls, in either order. The macro calls this if the saga gets all the step's inputs.
     pub const fn repeats_in_a_child(&self, index: usize, earlier: usize) -> bool {
         let (first, second, nodes) = (self.node_range(earlier).0, self.node_range(index).0, self.definition.nodes);
         let ((NodeKind::Step(step), NodeKind::Child { definition: child, .. })
@@ -168,10 +168,10 @@ impl Checked {
 
     /// Returns whether both calls are made, one after the other.
     ///
-    /// The analysis does not know which conditions are mutually exclusive, so at least one call must imply the other.
-    /// If a wait separates them, the second call may be an intended renewal, so each call must imply the other. That
-    /// stricter test is skipped if the body calls `since`, or if the first call starts a detached saga, which may still
-    /// be running after the wait.
+    /// The analysis does not know which conditions are mutually exclusive. It therefore requires that the first call
+    /// always precedes the second, or that the second always follows the first. If a wait separates the calls, the
+    /// second may be an intended renewal, so both must hold. That stricter test is skipped if the body calls `since`,
+    /// or if the first call starts a detached saga, which may still be running after the wait.
     const fn run_in_sequence(&self, first: usize, second: usize) -> bool {
         let definition = self.definition;
         let (next, earlier) = (definition.successors(first, Follow::Done), NodeSet::range(0, first));

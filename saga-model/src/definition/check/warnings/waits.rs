@@ -47,7 +47,7 @@ impl Checked {
         false
     }
 
-    /// Returns whether a branch of an `all!` at `index` can fail on a signal for which every branch waits forever.
+    /// Returns whether a signal can fail one branch of an `all!` at `index`, while the others wait forever for theirs.
     pub const fn waits_after_a_rejection(&self, index: usize) -> bool {
         let (definition, layout) = (self.definition, &self.analysis.layout);
         let calls = nodes_where!(definition, NodeKind::Step(_) | NodeKind::Child { .. });
@@ -86,7 +86,7 @@ impl Checked {
         false
     }
 
-    /// Returns whether a wait at `index` matches on a value that depends only on the arguments at that call site.
+    /// Returns whether a wait at `index` has a `.matching(..)` value that depends only on the arguments at `index`.
     pub const fn matches_a_value(&self, index: usize) -> bool {
         let (definition, nodes) = (self.definition, self.nodes(index));
         let sources = nodes_where!(
@@ -129,7 +129,7 @@ impl Checked {
         false
     }
 
-    /// Returns whether a request is received at `index`, and no path answers one afterwards.
+    /// Returns whether a request is received at `index`, and no path from there answers any request.
     pub const fn never_answers(&self, index: usize) -> bool {
         let mut requests = noted!(self.notes, Note::Request).and(self.nodes(index));
         while let Some(request) = requests.pop() {
