@@ -19,7 +19,6 @@ pub(super) fn key_expired(last: &FailureReport) -> FailureReport {
     FailureReport::internal(Class::Unknown, "key_forgotten", message)
 }
 
-/// Returns the report for a call whose worker was lost in several consecutive attempts.
 pub(super) fn crash_loop(at: &Situation<'_>, step: &StepState, phase: Phase) -> FailureReport {
     let (lost, last) = (step.attempts(phase).lost, at.run.updated);
     let subject = match phase {

@@ -81,7 +81,6 @@ pub struct StepNotes {
     pub link: Option<String>,
 }
 
-/// The JSON that a worker stores for a definition.
 #[derive(Serialize)]
 struct Described<'a> {
     #[serde(flatten)]
