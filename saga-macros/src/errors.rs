@@ -6,7 +6,6 @@ use proc_macro2::{Ident, Span, TokenStream};
 use quote::{ToTokens, quote_spanned};
 use std::borrow::Borrow;
 
-/// The diagnostics of one item.
 #[derive(Debug, Default)]
 pub(crate) struct Errors {
     /// Errors that still have to be emitted.
@@ -69,7 +68,7 @@ impl Errors {
         self.warned.iter().filter(|(of, _)| *of == lint).map(|(_, condition)| condition.clone()).collect()
     }
 
-    /// Like [`Errors::warn_if`], for a condition that uses `__ORDER` or the alias of an awaited path.
+    /// Like [`Errors::warn_if`], but emits the warning where `__ORDER` and the aliases of awaited paths are in scope.
     pub(crate) fn warn_of_flow(&mut self, at: Span, condition: &TokenStream, warning: &Warning) {
         let code = self.warning(at, condition, warning);
         self.flow_warnings.extend(code);

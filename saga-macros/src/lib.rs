@@ -91,8 +91,8 @@ fn expand_saga(library: Library, properties: TokenStream, tokens: TokenStream) -
     })
 }
 
-/// Declares a part: an `async fn` of steps and waits that several sagas share. It is checked as if it were inlined in
-/// each.
+/// Declares a part: an `async fn` of steps and waits that several sagas share. Each saga is checked as if the part were
+/// inlined in it.
 #[proc_macro_attribute]
 pub fn part(properties: proc_macro::TokenStream, item: proc_macro::TokenStream) -> proc_macro::TokenStream {
     expand_part(Library::Core, properties.into(), item.into()).into()

@@ -54,7 +54,6 @@ lints! {
     OverriddenClass "overridden_class"
 }
 
-/// A warning and its text.
 #[derive(Debug, Clone)]
 pub(crate) struct Warning {
     pub(crate) lint: Lint,

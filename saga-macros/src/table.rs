@@ -149,7 +149,6 @@ pub(crate) fn find(place: Place, name: &str) -> Option<&'static Property> {
     PROPERTIES.iter().find(|property| property.place == place && property.name == name)
 }
 
-/// Returns the names of the properties that are allowed at `place`.
 pub(crate) fn names(place: Place) -> impl Iterator<Item = &'static str> {
     let offered = move |property: &&Property| property.place == place;
     PROPERTIES.iter().filter(offered).map(|property| property.name)

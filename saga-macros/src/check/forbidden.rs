@@ -94,7 +94,7 @@ fn is_counter_update(call: &syn::ExprMethodCall) -> bool {
     is_one_of(&call.method, &["fetch_add", "fetch_sub", "fetch_update"])
 }
 
-/// Checks the paths in the arguments of a macro. A name after a dot is a field or a method.
+/// Checks the paths in the arguments of a macro. Skips a name after a dot, which is a field or a method.
 fn check_tokens(tokens: TokenStream, errors: &mut Errors) {
     let mut path = PathBuilder::default();
     for tree in tokens {

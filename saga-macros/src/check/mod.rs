@@ -1,5 +1,5 @@
-//! The third pass: checks that need only the syntax and the model. The order of steps is checked later, by constant
-//! evaluation of the generated code.
+//! The third pass: checks that need only the syntax and the model. The *order rules*, such as "nothing may fail after
+//! the pivot", need the steps' contracts. rustc checks those rules later, by evaluating generated constants.
 //!
 //! The modules here enforce the rules of the library. Heuristic analyses are in [`lints`].
 

@@ -8,7 +8,6 @@ use crate::syntax::typed_inputs;
 use quote::quote;
 use syn::spanned::Spanned;
 
-/// Reports all errors and warnings of a saga.
 pub(crate) fn check(saga: &SagaModel, errors: &mut Errors) {
     let signature = &saga.item.signature;
     super::names(&signature.ident, &saga.inputs, errors);
@@ -79,8 +78,8 @@ fn requests_as_signals(saga: &SagaModel, errors: &mut Errors) {
         if requests.contains(&signal) {
             errors.at(&node.at, messages::REQUEST_AS_A_SIGNAL);
         } else if saga.is_part || !saga.parts().is_empty() {
-            // Only needed with parts. Without them, calling `ask` on a saga that never answers the request fails to
-            // compile.
+            // Only a body with parts needs this warning. Without parts, calling `ask` on a saga that never answers the
+            // request fails to compile.
             let is_request = is(&saga.krate, &signal.args, &quote!(REQUEST));
             errors.warn_if(node.at.span(), &is_request, messages::request_as_a_signal(&signal.args));
         }

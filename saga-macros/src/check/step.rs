@@ -13,7 +13,6 @@ use proc_macro2::{Span, TokenStream, TokenTree};
 use quote::quote;
 use syn::spanned::Spanned;
 
-/// Reports all errors and warnings of a step.
 pub(crate) fn check(step: &StepModel, errors: &mut Errors) {
     signature(step, errors);
     super::names(&step.item.signature.ident, &step.inputs, errors);

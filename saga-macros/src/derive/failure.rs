@@ -23,7 +23,6 @@ struct Declared {
     allows_its_class: bool,
 }
 
-/// The source of a failure's class.
 enum Class {
     /// A class that the attribute names.
     Fixed(Ident),
@@ -135,7 +134,6 @@ pub(crate) fn expand(input: &DeriveInput, library: Library, errors: &mut Errors)
     }
 }
 
-/// Returns whether the type is a primitive number.
 fn is_number(ty: &Type) -> bool {
     let Type::Path(path) = ty else { return false };
     let name = path.path.get_ident().map(ToString::to_string).unwrap_or_default();

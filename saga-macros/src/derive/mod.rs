@@ -83,7 +83,6 @@ fn members(fields: &Fields) -> impl Iterator<Item = Member> {
     })
 }
 
-/// Returns the field with this name or index.
 fn field<'a>(fields: &'a Fields, member: &Member) -> Option<&'a Field> {
     members(fields).position(|known| known == *member).and_then(|index| fields.iter().nth(index))
 }

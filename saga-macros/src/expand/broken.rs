@@ -1,6 +1,6 @@
 //! The fallback expansion of a step or saga with an invalid signature.
 //!
-//! Its associated types resolve to the compiler's error type, which suppresses follow-up errors wherever it is used.
+//! Its associated types resolve to rustc's internal `{type error}`, for which rustc reports no follow-up errors.
 
 use super::inputs::journal_name;
 use crate::errors::Errors;
@@ -10,7 +10,7 @@ use proc_macro2::TokenStream;
 use quote::quote;
 use syn::FnArg;
 
-/// Expands an invalid step. One of its errors is emitted inside `Output`, so that `Output` resolves to the error type.
+/// Expands an invalid step. One of its errors is emitted inside `Output`, which makes `Output` a `{type error}`.
 pub(super) fn step(step: &StepModel, errors: &mut Errors) -> TokenStream {
     let (krate, item) = (&step.krate, &step.item);
     if let Some(FnArg::Receiver(_)) = item.signature.inputs.first() {
@@ -84,8 +84,8 @@ pub(super) fn saga(saga: &SagaModel, errors: &mut Errors) -> TokenStream {
     }
 }
 
-/// Generates the item that users call. It is a constant of the error type, because a function would also cause argument
-/// mismatch errors.
+/// Generates the item that users call. It is a constant of type `{type error}`, because calls of a function would also
+/// get errors for mismatched arguments.
 fn callee(item: &FunctionItem, error_type: &TokenStream) -> TokenStream {
     let (visibility, name, everywhere) = (&item.visibility, &item.signature.ident, &item.attributes.everywhere);
     quote! {

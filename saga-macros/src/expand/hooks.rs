@@ -107,7 +107,7 @@ fn after_undo(saga: &SagaModel) -> Option<TokenStream> {
 fn read_inputs(krate: &Path, parameters: &[Parameter]) -> TokenStream {
     let read = parameters.iter().map(|input| {
         let (name, form) = (&input.name, inputs::form(krate, input));
-        // The form of an evidence input does not name its step, so the variable needs a type annotation.
+        // `inputs::form` does not name the step of an evidence input, so the variable needs a type annotation.
         let ty = matches!(input.passed, Passed::Evidence(_)).then_some(&input.ty).map(|ty| quote!(: #ty));
         quote!(#[allow(unused_variables)] let #name #ty = #krate::__private::Input::read(#form, __inputs)?;)
     });

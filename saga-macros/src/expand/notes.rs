@@ -48,7 +48,7 @@ pub(super) fn elements(saga: &SagaModel, graph: &Graph) -> String {
     notes.iter().map(|note| format!("::saga_core::__private::notes::Note::{note}, ")).collect()
 }
 
-/// Generates the constants `NOTES` and `NOTES_OF_PARTS` of a reading.
+/// Generates the constants `NOTES` and `NOTES_OF_PARTS` of a `Reading` impl.
 pub(super) fn constants(saga: &SagaModel, graph: &Graph) -> TokenStream {
     let (krate, own) = (&saga.krate, elements(saga, graph));
     let of_parts = graph.sites().filter_map(|(node, site)| {

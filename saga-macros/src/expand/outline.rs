@@ -15,7 +15,6 @@ pub(super) fn steps(graph: &Graph) -> Vec<usize> {
     steps
 }
 
-/// Encodes a saga with the given graph.
 pub(super) fn encode(saga: &SagaModel, graph: &Graph) -> String {
     let name = journal_name(&saga.item.signature.ident);
     let version = saga.settings.number("version").copied().unwrap_or(1);
@@ -78,7 +77,7 @@ fn one_line(label: &str) -> String {
     label.replace(['\n', '\x1f'], " ")
 }
 
-/// Returns whether nothing can fail after the step. A pivot in that position breaks no rule.
+/// Returns whether the body returns `Ok` after the step, with no further call. A pivot in that position breaks no rule.
 fn comes_last(graph: &Graph, step: usize) -> bool {
     let calls = graph.sites().filter(|(_, site)| site.path == step).map(|(node, _)| &graph.nodes[node]);
     let mut pending: Vec<usize> =

@@ -1,5 +1,5 @@
 //! Expands `#[saga]`. The result has a marker type, the function that users call, the graph as a constant, and the
-//! user's body. It also has an assertion wherever an order rule may be violated.
+//! user's body. It also has an assertion at each call or exit that may break a rule about the order of steps.
 
 use super::{continues, hooks, inputs, notes, outline, text};
 use crate::errors::Errors;
@@ -62,7 +62,7 @@ fn implementation(saga: &SagaModel, forms: &TokenStream, output: &Type, error: &
     // Use the span of the saga's name, so that a body that is not `Send` is reported there.
     let span = Span::call_site().located_at(name.span());
     let (begun, begin) = (spanned(krate, span), inputs::numbered("begin", &saga.inputs, span));
-    // Inside an endless saga, its own name must refer to the function that returns a `Start`.
+    // An endless saga calls its own name in `again(..)` to get a `Start`, so the nested function must not shadow it.
     let inner = if graph.is_endless() { Ident::new("__turn", name.span()) } else { name.clone() };
     let function = item.named(&inner);
     let begin = quote_spanned!(span=> #begun::__private::generated::#begin(__saga, __inputs, #inner, #forms));
@@ -170,8 +170,8 @@ pub(super) fn site(name: &Ident) -> String {
 
 /// Returns the source of the constant `__ORDER`, which the assertions evaluate.
 ///
-/// The `match` tests whether every awaited name resolves. If the name is a function, its alias in the pattern binds a
-/// new variable and matches. If it is unresolved, the alias refers to a fallback constant, which does not match.
+/// The `match` tests whether every awaited name resolves, by using each alias as a pattern. The alias of a function
+/// binds a new variable, and so matches. The alias of an unresolved name is a `fallback` constant, and does not match.
 pub(super) fn order(saga: &SagaModel, of: &str) -> String {
     let names = saga.graph.paths.iter().enumerate().filter(|(_, path)| path.get_ident().is_some());
     let (numbers, names): (String, String) = names.map(|(index, _)| ("1u8, ", format!("__s{index}, "))).unzip();
@@ -182,8 +182,8 @@ pub(super) fn order(saga: &SagaModel, of: &str) -> String {
     )
 }
 
-/// Generates a type called `name` that holds one reading of the body. `of_parts` is `RECORDED` or `PRECISE`, and
-/// selects which reading of the parts it inlines.
+/// Generates a type called `name` that holds `graph`. A body has a recorded and a precise graph (see `model/walk`).
+/// `of_parts` is `RECORDED` or `PRECISE`, and selects which graph of each part is inlined.
 pub(super) fn reading(saga: &SagaModel, graph: &Graph, name: &str, of_parts: &str, steps: &TokenStream) -> TokenStream {
     let (krate, name) = (&saga.krate, format_ident!("{name}"));
     let outline = outline::encode(saga, graph);
@@ -212,8 +212,8 @@ fn machine(graph: &Graph) -> String {
 
 /// Imports every awaited path under its alias.
 ///
-/// A plain function has no marker type, so its alias resolves to the fallback type instead. The library can then report
-/// "not a step" with its own message.
+/// A plain function has no marker type, so its alias resolves to the glob-imported `NotAStep` type instead. The library
+/// can then report "not a step" with its own message.
 pub(super) fn imports(graph: &Graph) -> Option<TokenStream> {
     let named = |(index, path): (usize, &Path)| {
         let alias = alias(index, path.span());
@@ -324,8 +324,8 @@ pub(super) fn assertions(saga: &SagaModel, graph: &Graph, method: &str) -> Vec<T
     node_assertions.chain(distinct_signal_names(graph)).chain(labels).collect()
 }
 
-/// Asserts that no two signal types have the same name. Types that are spelled differently must be distinct, because
-/// the macro implements `Awaits` for each spelling.
+/// Asserts that no two signal types have the same name. Different spellings can be assumed to be different types,
+/// because their `Awaits` impls would otherwise conflict.
 fn distinct_signal_names(graph: &Graph) -> Vec<TokenStream> {
     let nodes: Vec<usize> = signals(graph).into_iter().map(|(node, _)| node).collect();
     let is_distinct = |position: usize| {

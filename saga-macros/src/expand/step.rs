@@ -129,8 +129,8 @@ fn check(step: &StepModel, forms: &TokenStream) -> Option<TokenStream> {
     Some(quote!(.#method(#function, #forms)))
 }
 
-/// Generates an expression for the user's undo or check function. `made` is `None` for a check. For an undo, it holds
-/// the output type if the output is passed by reference.
+/// Generates an expression for the user's undo or check function. `made` is `None` for a check, and `Some` for an undo.
+/// The inner value is the step's output type, if the undo takes the output by reference.
 ///
 /// The function is wrapped in a closure only if deref coercion may be needed, because closures cost compile time. An
 /// example is a function that takes `&str` where the step takes `&String`.
@@ -283,7 +283,8 @@ pub(super) fn outline(step: &StepModel) -> String {
     format!("const OUTLINE: &'static str = ::core::concat!({outline:?}, ::core::module_path!());")
 }
 
-/// Generates the `NodeKind` of a path. As in a saga, a plain function falls back to "not a step".
+/// Generates the `NodeKind` of a path. If the path names a plain function, `__s0` resolves to the glob-imported
+/// `NotAStep` type. `#[saga]` resolves awaited paths in the same way.
 fn node(krate: &Path, path: &Path) -> TokenStream {
     quote_spanned! {path.span()=> {
         #[allow(unused_imports)]

@@ -111,7 +111,6 @@ pub(crate) fn bad_factor() -> String {
     "`factor` is a number from 1 to 1000: delays must not shrink".to_owned()
 }
 
-/// The reason why a string is not a valid duration.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) enum WrongDuration {
     Malformed,

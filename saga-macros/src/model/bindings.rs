@@ -21,8 +21,7 @@ pub(super) fn bound_by_macros(body: &Block) -> Vec<String> {
     Nodes::in_block(body).macros.into_iter().flat_map(bound_by).collect()
 }
 
-/// Like [`bound_by_macros`], but looks inside the blocks of branching macros, because the walk can analyze those
-/// blocks.
+/// Like [`bound_by_macros`], but looks inside the blocks of branching macros, which the `walk` module can analyze.
 pub(super) fn bound_by_opaque_macros(body: &Block, handle: &str) -> Vec<String> {
     let bound_by_macro = |mac| {
         let Some(Ok(branches)) = Branches::of(mac, handle) else { return bound_by(mac) };
@@ -83,7 +82,6 @@ pub(super) fn bound_twice(body: &Block) -> Vec<String> {
     finder.twice
 }
 
-/// Returns the names that a pattern binds.
 pub(crate) fn names(pat: &Pat) -> Vec<String> {
     Nodes::in_pat(pat).bindings.iter().map(|binding| binding.ident.to_string()).collect()
 }

@@ -10,7 +10,6 @@ use syn::parse::{ParseStream, Parser};
 use syn::punctuated::Punctuated;
 use syn::{Block, Expr, Ident, Macro, Pat, Token};
 
-/// The parsed arguments of a branching macro.
 pub(crate) enum Branches {
     /// `join!(cx, { .. }, { .. })`, `first!(cx, { .. }, { .. })`, or the single block of `undo_on_error!`.
     Join(Vec<Block>),
@@ -42,7 +41,7 @@ pub(super) fn has_syntax_error(mac: &Macro) -> bool {
         matches!(&tree, TokenTree::Group(block) if block.delimiter() == Delimiter::Brace)
             && syn::parse2::<Block>(tree.into()).is_err()
     };
-    // Other braces, such as those of a pattern, do not come after `,` or `=>`.
+    // A block comes after `,` or `=>`. Other braces, such as those of a pattern, do not.
     let trees: Vec<TokenTree> = mac.tokens.clone().into_iter().collect();
     trees.windows(2).any(|pair| matches!(&pair[0], TokenTree::Punct(_)) && is_broken(pair[1].clone()))
 }

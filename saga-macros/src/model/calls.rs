@@ -21,7 +21,7 @@ pub(crate) fn child_called(wait: &ExprAwait) -> Option<(&syn::Path, &syn::Ident)
     Some((saga, last_ident(saga)?))
 }
 
-/// Returns the callee's name if the awaited call returns a `Result`, as steps and `undo` do and waits do not.
+/// Returns the callee's name if the awaited call returns a `Result`. Steps, parts, `child` and `undo` do; waits do not.
 pub(crate) fn answers_with_a_result<'a>(wait: &'a ExprAwait, handle: &syn::Ident) -> Option<&'a syn::Ident> {
     let (step, call) = called(wait)?;
     let syn::PathSegment { ident: step, arguments } = step.segments.last()?;
@@ -39,7 +39,7 @@ pub(crate) fn starts_a_run(name: &syn::Ident, call: &ExprCall) -> bool {
     name == "again" && started_saga(call).is_some() || name == "start_detached"
 }
 
-/// Like [`called`], but only for calls of steps.
+/// Like [`called`], but only for calls of steps and parts.
 pub(crate) fn step_called<'a>(wait: &'a ExprAwait, handle: &syn::Ident) -> Option<(&'a syn::Path, &'a ExprCall)> {
     let step = answers_with_a_result(wait, handle)?;
     called(wait).filter(|_| step != "undo" && step != "child")

@@ -1,7 +1,7 @@
 //! Finds `#[cfg]` attributes in a body.
 //!
 //! Conditional code that awaits is rejected, because two builds would then have different graphs for the same journal.
-//! The walk treats other conditional code as optional.
+//! For other conditional code, the graph has a path with it and a path without it.
 
 use super::jumps::Awaits;
 use crate::errors::Errors;
@@ -62,7 +62,6 @@ impl<'a> Visit<'a> for OwnAttributes<'a> {
     fn visit_pat(&mut self, _: &'a Pat) {}
 }
 
-/// Rejects every `#[cfg]` on code that awaits.
 pub(super) fn reject_awaits(body: &Block, errors: &mut Errors) {
     Conditions(errors).visit_block(body);
 }

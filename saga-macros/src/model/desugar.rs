@@ -1,8 +1,8 @@
-//! Rewrites the shorthands of a body for the compiler. This runs after the walk, so it cannot change a definition.
+//! Rewrites the shorthands of a body for the compiler. The graph is already built, so this cannot change a definition.
 //!
 //! - A branch that ends in a bare `step(cx, ..).await` returns the step's evidence, or the saga's error.
 //! - An unused result is bound to `_`, because the macro has its own warning for it.
-//! - The branches of `first!` get the span at which a type mismatch is reported.
+//! - Each branch of `first!` gets a type check, so that a mismatch is reported at the branch's last statement.
 //! - If the body handles the error of a part or branching macro, the calls inside that part or macro are recorded for
 //!   the simulator.
 

@@ -1,4 +1,4 @@
-//! The control-flow graph of a body, and the unconnected edges that the walk carries while it builds the graph.
+//! The control-flow graph of a body, and the unconnected edges that the `walk` module holds while it builds the graph.
 
 use super::hashes::CallInputs;
 use crate::syntax::ends_in;
@@ -38,7 +38,7 @@ pub(crate) struct Graph {
     pub(crate) is_incomplete: bool,
 }
 
-/// A call of a part or a branching macro. Unlike a step, it can fail and leave effects behind.
+/// A call of a part, `join!`, `all!` or `first!`. Unlike a step, it can fail and leave effects behind.
 pub(crate) struct Compound {
     /// The node of the call or fork.
     pub(crate) node: usize,
@@ -72,11 +72,10 @@ pub(crate) enum Report {
 pub(crate) struct Fork {
     pub(crate) nodes: Range<usize>,
     pub(crate) is_per_item: bool,
-    /// Whether it is `first!`.
     pub(crate) is_first: bool,
 }
 
-/// An effect that needs no further undo, because it was undone, consumed or never applied.
+/// A *settled* effect: it needs no further undo, because it was undone, consumed or never applied.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Settle {
     pub(crate) source: Source,
@@ -93,7 +92,7 @@ impl Settle {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Source {
     Node(usize),
-    /// A call of this step, outside of the part.
+    /// A call of the named step, whose evidence the part receives as a parameter.
     Step(String),
 }
 
@@ -166,7 +165,6 @@ pub(crate) struct Site {
     pub(crate) is_alike_for_all_items: bool,
     /// Whether it is a wait with `.forever()`.
     pub(crate) is_forever: bool,
-    /// Whether the callee is a part.
     pub(crate) is_part: bool,
     /// Whether its arguments use no variable of the enclosing loops.
     pub(crate) repeats: bool,
@@ -315,7 +313,6 @@ impl Graph {
         self.nodes.iter().any(|node| matches!(node.kind, Kind::Again { .. }))
     }
 
-    /// Returns whether the call waits for a request.
     pub(crate) fn is_request(&self, site: &Site) -> bool {
         site.generics.is_some() && self.is_call_of(site, "request")
     }

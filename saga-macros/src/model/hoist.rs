@@ -1,5 +1,5 @@
-//! Hoists awaited expressions out of `matches!`, `vec!` and `format!`, so that the walk can see them. These macros
-//! evaluate each argument once and in order, so the meaning is preserved.
+//! Hoists awaited expressions out of `matches!`, `vec!` and `format!`, so that they become nodes of the graph. These
+//! macros evaluate each argument once and in order, so the meaning is preserved.
 
 use super::branches::Branches;
 use crate::syntax::{ends_in, mentions, mentions_any, parse_matches_arguments};

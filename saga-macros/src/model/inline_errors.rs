@@ -1,7 +1,7 @@
 //! Errors that are emitted in place of the faulty expression.
 //!
-//! The expression then has the compiler's error type, which suppresses follow-up errors about its value. The original
-//! is usually kept next to the error, so that editors can still analyze it.
+//! The expression then has rustc's internal `{type error}`, which suppresses follow-up errors about its value. The
+//! original is usually kept next to the error, so that editors can still analyze it.
 
 use crate::errors::Errors;
 use quote::ToTokens;

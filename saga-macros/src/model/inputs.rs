@@ -1,7 +1,7 @@
 //! Hashes the inputs of each call, so that the flow analysis can tell which calls get the same values.
 //!
-//! A hash is linear in the parameters of the body. The caller of a part can therefore substitute its own arguments; see
-//! `saga_core::__private::notes::Inputs`.
+//! A hash is a linear combination of the body's parameters. The caller of a part can therefore substitute the hashes of
+//! its own arguments; see `saga_core::__private::notes::Inputs`.
 
 use super::bindings::names;
 use super::branches::Branches;

@@ -18,7 +18,6 @@ pub(crate) struct Parameter {
     pub(crate) passed: Passed,
 }
 
-/// How an input is passed.
 pub(crate) enum Passed {
     Owned(Type),
     Borrowed(Borrowed),

@@ -22,7 +22,6 @@ const NOTHING: Cover = Cover { ok: false, err: false, all_ok: false, all_err: fa
 const SOME: Cover = Cover { ok: true, err: true, all_ok: false, all_err: false };
 const ALL: Cover = Cover { ok: true, err: true, all_ok: true, all_err: true };
 
-/// Returns the sides that the pattern matches.
 pub(crate) fn cover(pat: &Pat) -> Cover {
     match pat {
         Pat::TupleStruct(variant) => {

@@ -133,7 +133,6 @@ impl SagaModel {
         }
     }
 
-    /// Returns the paths in `parts(..)`.
     pub(crate) fn parts(&self) -> &[Path] {
         self.settings.paths("parts").map_or(&[], Vec::as_slice)
     }

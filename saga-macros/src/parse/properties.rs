@@ -155,7 +155,6 @@ impl Settings {
     }
 }
 
-/// Parses the properties that are allowed at `place`.
 pub(crate) fn read(place: Place, tokens: TokenStream, errors: &mut Errors) -> Settings {
     let mut settings = Settings::default();
     for entry in split(tokens) {

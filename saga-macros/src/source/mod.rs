@@ -50,7 +50,7 @@ fn read(path: PathBuf) -> Option<Rc<File>> {
 
 impl File {
     /// Finds an `async fn` by text search, and parses only that function. Returns `None` if several functions have this
-    /// name, or if the first parameter does not contain the text `context`.
+    /// name, or if the source of its first parameter does not contain `context`.
     pub(crate) fn function(&self, name: &Ident, context: &str) -> Option<ItemFn> {
         let prefix = format!("async fn {name}(");
         let start = self.text.find(&prefix)?;

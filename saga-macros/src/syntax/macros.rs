@@ -24,7 +24,7 @@ pub(crate) enum FlowEffect {
 /// The purpose of a macro, judging by its name.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum MacroKind {
-    /// Tests its arguments.
+    /// An assertion, or `matches!`.
     Test,
     Log,
     /// Writes to standard output.
@@ -89,7 +89,7 @@ fn returns(tokens: TokenStream) -> bool {
     false
 }
 
-/// Returns the identifiers in the macro's arguments, which it may rebind, unless the macro is well known.
+/// Returns the identifiers that the macro may rebind: all those in its arguments if it is unknown or panics, else none.
 pub(crate) fn bound_by(mac: &Macro) -> Vec<String> {
     match MacroKind::of(mac) {
         MacroKind::Unknown | MacroKind::Panic => words(mac.tokens.clone()),

@@ -188,7 +188,6 @@ fn malformed_branches_cause_one_error() {
     }
 }
 
-/// Returns the messages of the errors in a body.
 fn errors_in(body: &str) -> Vec<String> {
     let source = format!("async fn order(cx: &mut Saga, id: u64) -> Result<(), E> {{ {body} }}");
     let mut errors = Errors::default();

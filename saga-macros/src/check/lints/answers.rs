@@ -1,5 +1,5 @@
-//! Lints for ignored results: a timeout or a rejection that counts as approval, and a dropped refusal. Also compares
-//! waits and timeouts with the saga's deadline.
+//! Lints for ignored results: a dropped refusal, and an *answer* (a value that may mean "no") that the body treats as
+//! approval without checking it. Also compares waits and timeouts with the saga's deadline.
 
 use super::callees::Callees;
 use super::rejections::Rejections;
@@ -51,7 +51,7 @@ struct Finder<'a> {
     compared: Vec<Path>,
     /// For each variable that holds a result, the `.await` that produced it.
     results: HashMap<String, ExprAwait>,
-    /// For each variable that holds a part's return value, the condition under which that value is an answer.
+    /// For each variable that holds a part's return value, a constant expression that is true if it is an answer.
     answers: HashMap<String, TokenStream>,
     facts: PartFacts,
     errors: &'a mut Errors,
@@ -94,7 +94,7 @@ impl Finder<'_> {
         }
     }
 
-    /// Returns the condition under which a value is an answer. Only a wait or a part can return one.
+    /// Returns a constant expression that is true if the value is an answer. Recognizes only waits and parts.
     fn is_answer(&self, value: &Expr) -> Option<TokenStream> {
         match value {
             _ if let Some(wait) = as_tried_await(value) => {

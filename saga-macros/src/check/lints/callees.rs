@@ -77,8 +77,8 @@ impl Callees<'_> {
         self.either(callee, quote!(SUMMARY.may_be_there_twice), of_step)
     }
 
-    /// Whether a child returns a `bool` or a signal. The expression uses the alias of the child's path, so that a
-    /// missing saga causes no second error. It must therefore be passed to `Errors::warn_of_flow`.
+    /// Whether a child returns a `bool` or a signal. The expression names the child by its alias, so that a missing
+    /// saga causes no second error. Pass it to `Errors::warn_of_flow`, which emits it where the alias is in scope.
     pub(super) fn child_gives_an_answer(self, saga: &Path) -> Option<TokenStream> {
         let saga = alias(self.paths.iter().position(|known| known == saga)?, saga.span());
         let [is_bool, is_signal] =

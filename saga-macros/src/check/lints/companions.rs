@@ -42,7 +42,7 @@ pub(in crate::check) fn check(step: &StepModel, sent: &Sent, errors: &mut Errors
 struct Companion {
     function: ItemFn,
     context: Ident,
-    /// Whether it takes a `StepCx`, whose `key()` is the key of the companion and not of the step.
+    /// Whether it takes a `StepCx`. In an undo, `StepCx::key` returns the undo's own key, not the step's.
     takes_step_cx: bool,
     sent: Sent,
     text: String,
@@ -218,7 +218,6 @@ impl Call {
         }
     }
 
-    /// Returns whether the name suggests a read.
     fn is_read(&self) -> bool {
         let name = self.name.to_string();
         let prefixes = ["fetch", "find", "get", "is_", "list", "look", "query", "sleep", "status"];

@@ -219,8 +219,8 @@ impl Finder<'_> {
         }
     }
 
-    /// Returns the fields of `variant` that hold a reply. Returns none unless the value is known to be moved, because a
-    /// pattern on a reference drops nothing.
+    /// Returns the fields of `variant` that hold a reply. The list is empty unless the matched value is known to be
+    /// moved, because a pattern on a reference drops nothing.
     fn fields_of(&self, variant: &str, carrier: Option<&Carrier>) -> Vec<(Member, Carrier)> {
         carrier.and(self.fields.get(variant)).cloned().unwrap_or_default()
     }

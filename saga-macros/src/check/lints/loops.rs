@@ -103,7 +103,7 @@ impl Finder<'_> {
         }
     }
 
-    /// Warns about a loop that breaks on approval, if the same code follows when no iteration was approved. Examples
+    /// Warns about a loop that breaks on approval, but also reaches the code after it without any approval. Examples
     /// are `if *is_paid(cx).await? { break; }`, and a `match` on a signal with
     /// `Some(Answer::Yes) => break, None => {}`.
     fn check_break_on_approval(&mut self, statement: &Stmt) {

@@ -3,8 +3,8 @@
 //! They can miss a mistake or report correct code, so each finding is a warning that `allow(..)` turns off. There is
 //! one exception: an `idempotent(key)` step is rejected if [`key_usage`] finds no way in which it could send its key.
 //!
-//! An *answer* is a value that may mean "no": the result of a wait, of a race or of a yes/no step. A *refusal* is the
-//! `Err` of a step.
+//! An *answer* is a value that may mean "no": the result of a wait, of a race or of a yes/no step. A *rejection* is an
+//! answer that does mean "no". A *refusal* is the `Err` of a step.
 
 mod answers;
 mod callees;

@@ -12,8 +12,8 @@ use quote::quote;
 use syn::spanned::Spanned;
 use syn::{Expr, ExprIf, Ident, Pat, Path, Stmt, parse_quote};
 
-/// Checks one statement. Each method returns the condition under which the body continues after a rejection. In a part,
-/// that condition is used to lint the callers.
+/// Checks one statement. `answer` and `part` return a constant expression that is true if the body continues after a
+/// rejection. If the body is a part, the lints of its callers evaluate that expression.
 pub(super) struct Rejections<'a> {
     pub(super) callees: Callees<'a>,
     pub(super) handle: &'a Ident,
@@ -54,8 +54,8 @@ impl Rejections<'_> {
     /// as approval.
     fn check_timeout(&mut self, choice: &ExprIf, pat: &Pat, is_answer: &TokenStream) {
         let Some(Stmt::Expr(Expr::Return(end), _)) = choice.then_branch.stmts.last() else { return };
-        // If the arm returns `Ok` and no call follows, the matched answer is the approval, and a timeout correctly
-        // skips it.
+        // If the block returns `Ok` and no call follows the `if`, the pattern matches the approval. Skipping the block
+        // after a timeout is then correct.
         let is_wanted = callees_of(self.handle, self.rest).is_empty()
             && end.expr.as_deref().is_some_and(|value| is_call_of(value, "Ok"));
         if choice.else_branch.is_none() && is_one_answer_of_several(pat) && !is_wanted {
@@ -110,7 +110,7 @@ fn is_rejection(pat: &Pat) -> bool {
     name == "No" || ["Cancel", "Declin", "Den", "Refus", "Reject"].iter().any(|word| name.starts_with(word))
 }
 
-/// Returns whether an arm has no influence on the code after it: it does not exit, assign, undo or return a value.
+/// Returns whether an arm has no influence on the code after it: it does not exit, assign, undo or produce a value.
 fn changes_nothing(body: &Expr) -> bool {
     let has_influence = Nodes::in_expr(body).exprs.iter().any(|expr| match expr {
         Expr::Assign(_) | Expr::Break(_) | Expr::Continue(_) | Expr::Return(_) => true,

@@ -25,8 +25,8 @@ pub(in crate::check) fn find(sent: &Sent, needs_key: bool) -> Option<(Span, Warn
 
 /// Returns whether `whole`, rather than `cut`, identifies the request.
 ///
-/// The key with the greater role wins. On a tie, `whole` wins if it is an earlier argument of the same call. If `cut`
-/// is a part between separators, such as the run ID, it has legitimate uses, so `whole` may also be in another call.
+/// The key with the greater role wins. `whole` wins a tie if it is an earlier argument of the same call. It also wins a
+/// tie if `cut` is a segment of a split key with no known role, because a segment such as the run ID has other uses.
 fn is_the_key(whole: &Use, cut: &Use, is_part: bool) -> bool {
     let is_earlier = whole.call == cut.call && whole.argument < cut.argument;
 

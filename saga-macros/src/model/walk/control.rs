@@ -136,7 +136,7 @@ impl Walk<'_> {
         outcome
     }
 
-    /// Walks a `match` on a tuple whose elements have known sides.
+    /// Walks a `match` on a tuple. Each case says which elements are `Ok` and which are `Err`, where that is known.
     fn match_on_tuple(&mut self, match_expr: &ExprMatch, mut cases: Vec<(Vec<Option<bool>>, Frontier)>) -> Outcome {
         let (mut outcome, holds) = (Outcome::default(), self.held(&match_expr.expr));
         for (index, arm) in match_expr.arms.iter().enumerate() {

@@ -98,7 +98,7 @@ impl Walk<'_> {
             }
             return;
         }
-        // A part may fail after the pivot. That error is reported at this exit, which therefore needs its own node.
+        // If a part can fail after the pivot, the compile error points at this exit, so the exit needs its own node.
         let is_refusal = |exit: &Exit| exit.on == On::Refused && !self.graph.is_part(exit.from);
         let shared = match returned {
             Returned::Ok => &mut self.completed,

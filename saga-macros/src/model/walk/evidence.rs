@@ -1,5 +1,5 @@
 //! Tracks evidence through variables, tuples, options and lists, to record the edges on which an effect is settled:
-//! undone, consumed or never applied. The library's flow analysis reads these notes.
+//! undone, consumed or never applied. The library's flow analysis uses this to tell which effects still exist.
 //!
 //! A value that cannot be tracked is [`Holds::Nothing`], which settles nothing.
 
@@ -176,7 +176,7 @@ impl Holds {
     pub(super) fn absent(&self, earlier: &[&Pat], pat: Option<&Pat>) -> Vec<Settle> {
         let is_empty = pat.is_some_and(|pat| !cover(pat).ok) || earlier.iter().any(|pat| cover(pat).all_ok);
         match self {
-            // A part's `None` may hide dropped evidence, but a separate warning covers that.
+            // A part may return `None` although its effect exists, but a separate warning covers that case.
             Holds::Attempt(_) | Holds::OfPart { .. } if is_empty => self.settles(),
             Holds::Attempt(inner) | Holds::Wrapped(inner) => match pat.and_then(inside_ok) {
                 Some(pat) => {
@@ -309,7 +309,6 @@ impl Walk<'_> {
         }
     }
 
-    /// Tracks how an expression mutates a variable.
     fn track_mutation(&mut self, expr: &Expr) {
         match expr {
             Expr::MethodCall(call) if let Some(slot) = self.slot(&call.receiver) => {
@@ -413,7 +412,7 @@ impl Walk<'_> {
                     .next
                     .iter()
                     .filter(|edge| edge.settles.iter().all(|known| known.source != settle.source));
-                // Skip the edge from a fork that is taken when the list is empty.
+                // Skip the edge that bypasses a per-item branch when the list is empty.
                 for edge in unsettled.filter(|edge| !(node == head && edge.to == end && end > head + 1)) {
                     if edge.to == end {
                         return false;

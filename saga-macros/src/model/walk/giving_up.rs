@@ -1,5 +1,5 @@
-//! Marks the places where a body, a part or a branch may report a failure without an error: in `Ok(None)`,
-//! `Ok(Declined)`, or the answer to a request.
+//! Marks the places where a body, a part or a branch may *give up*, that is, report a failure without an error: in
+//! `Ok(None)`, `Ok(Declined)`, or the answer to a request.
 //!
 //! Each such place becomes a node in the precise graph (`Walked::precise`), so that the flow analysis can tell which
 //! effects still exist at that point.
@@ -44,7 +44,7 @@ impl Walk<'_> {
         let may_fail = is_named || is_neutral || is_a_flag || tails(value).into_iter().any(is_status);
         let is_a_result = as_ident(plain(value)).is_some_and(|name| self.known.results.contains_key(&name.to_string()));
         self.may_give_up |= may_fail || how == Report::Answered && is_a_result;
-        // The ordinary walk ignores an `unwrap` in such a value. Walking it here would add a new exit from the body.
+        // The ordinary walk ignores an `unwrap` in a value without jumps. Walking it here would add an exit.
         let unwraps = !jumps::in_expr(value) && mentions_any(value, &["unwrap", "expect"]);
         if !self.marks_giving_up || unwraps && !self.reports_a_failure(value) {
             return None;

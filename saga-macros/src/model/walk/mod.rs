@@ -75,7 +75,6 @@ pub(super) struct Walk<'a> {
     needs_precise: bool,
     /// Whether to add a node wherever the body may give up without an error.
     marks_giving_up: bool,
-    /// Whether the body may give up without an error.
     may_give_up: bool,
     errors: &'a mut Errors,
     scopes: Vec<Scope>,
@@ -88,7 +87,7 @@ pub(super) struct Walk<'a> {
     /// The variables that are the whole condition of an `if` without an `else`.
     flags: Vec<Ident>,
     known: Bindings,
-    /// Precise reading only: for each `Joined` node of a `join!`, the side on which each branch ended.
+    /// Precise reading only: for each `Joined` node of a `join!`, whether each branch's result is `Ok`, if known.
     branch_sides: HashMap<usize, Vec<Option<bool>>>,
     /// The number of paths into which the enclosing blocks have been split.
     path_count: usize,
@@ -142,7 +141,6 @@ struct Scope {
 }
 
 impl<'a> Walk<'a> {
-    /// Builds the graphs of a body.
     pub(super) fn body(context: Context<'a>, body: &Block, errors: &'a mut Errors) -> Walked {
         conditional::reject_awaits(body, errors);
         let mut inline_errors = InlineErrors::default();

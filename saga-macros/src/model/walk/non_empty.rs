@@ -8,7 +8,6 @@ use crate::syntax::{as_ident, as_int, is_one_of, mentions};
 use quote::ToTokens;
 use syn::{Expr, Stmt, UnOp};
 
-/// Methods that preserve the number of items.
 const LENGTH_PRESERVING: &[&str] = &["clone", "cloned", "copied", "enumerate", "into_iter", "iter", "rev", "to_vec"];
 
 impl Walk<'_> {
@@ -30,7 +29,6 @@ impl Walk<'_> {
         }
     }
 
-    /// Returns whether `items` certainly yields an item.
     pub(super) fn is_non_empty(&self, items: &Expr) -> bool {
         match items {
             Expr::Array(list) => !list.elems.is_empty(),

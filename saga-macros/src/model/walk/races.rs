@@ -1,5 +1,5 @@
-//! Restricts how a branch that can lose uses outer variables: it must not consume their evidence or store its results
-//! in them.
+//! Restricts how a racing branch or an `undo_on_error!` block uses outer variables, because its steps may be undone.
+//! Neither may store results in those variables, and a racing branch may not consume their evidence.
 
 use super::Walk;
 use crate::messages;

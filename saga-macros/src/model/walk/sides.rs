@@ -69,7 +69,6 @@ impl Outcome {
         sides.into_iter().filter(|(_, from)| !from.is_empty())
     }
 
-    /// Returns whether the side is known on some path.
     pub(super) fn has_known_side(&self) -> bool {
         !self.ok.is_empty() || !self.err.is_empty()
     }
@@ -95,7 +94,6 @@ impl Walk<'_> {
         }
     }
 
-    /// Walks `matches!(value, pattern)`.
     fn matches(&mut self, call: &ExprMacro, from: &Frontier) -> Option<Outcome> {
         // A `matches!` with a guard is not tracked.
         let (value, pat, None) = call.mac.parse_body_with(parse_matches_arguments).ok()? else { return None };
@@ -125,7 +123,7 @@ impl Walk<'_> {
                 Some(false) => value,
                 None => Outcome { ok: value.ok, err: Vec::new(), other: [value.err, value.other].concat() },
             },
-            // These panic on the other side, which ends the body as an error would.
+            // These panic on `Err` or `None`, which ends the body as an error would.
             "unwrap" | "expect" => {
                 self.leave(Returned::Err, call.method.to_token_stream(), value.err);
                 Outcome::unknown([value.ok, value.other].concat())

@@ -44,7 +44,7 @@ fn is_only_used_as_wait(tokens: TokenStream, variable: &syn::Ident) -> bool {
 }
 
 impl Walk<'_> {
-    /// Walks an `.await`. Also returns the evidence in its value, and whether it awaits a compound.
+    /// Walks an `.await`. Also returns the evidence in its value, and whether it awaits a [`Compound`].
     pub(super) fn awaited(&mut self, wait: &ExprAwait, from: Frontier) -> (Outcome, Holds, bool) {
         let base = plain(&wait.base);
         if let Expr::Macro(invocation) = base
@@ -85,7 +85,6 @@ impl Walk<'_> {
         !self.loop_names.iter().any(|name| uses(call, name))
     }
 
-    /// Returns whether the tokens use a variable that is declared `mut`.
     pub(super) fn uses_mutable(&self, tokens: &impl ToTokens) -> bool {
         self.mutable_names.iter().any(|name| uses(tokens, name))
     }

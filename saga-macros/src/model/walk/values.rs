@@ -146,7 +146,7 @@ impl Walk<'_> {
     }
 }
 
-/// Splits an outcome into the exits that may match the pattern and those that may not.
+/// Splits an outcome into the exits that may match the pattern and those that may fail to match it.
 pub(super) fn split_by_pattern(value: Outcome, pat: &Pat) -> (Frontier, Frontier) {
     let cover = cover(pat);
     let (mut matched, mut rest) = (value.other.clone(), value.other);

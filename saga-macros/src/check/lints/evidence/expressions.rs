@@ -1,4 +1,4 @@
-//! The effect of calls, branches and assignments on evidence: they consume, undo, keep, pass on or drop it.
+//! Follows evidence through calls, branching macros and assignments, which may consume, undo, keep, move or drop it.
 
 use super::state::{Call, CallId, Value};
 use super::syntax::gives_a_result;

@@ -57,7 +57,7 @@ impl Walk<'_> {
             walk.state.bind(&mut walk.calls, &loop_expr.pat, items.clone());
             walk.iteration(&loop_expr.body);
             crate::model::names(&loop_expr.pat).iter().for_each(|name| _ = walk.state.names.remove(name));
-            // If the loop never ran, the list was empty, so the effects that an iteration would settle do not exist.
+            // If the loop never ran, the list was empty, so the effects that an iteration would handle do not exist.
             let settled = |call: &CallId| !walk.state.unreachable && !walk.state.live.contains_key(call);
             for call in items.all().iter().filter(|call| settled(call)) {
                 otherwise.live.remove(call);

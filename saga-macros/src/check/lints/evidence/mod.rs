@@ -82,7 +82,7 @@ struct Walk<'a> {
     parsed_branches: HashMap<usize, Rc<Option<Branches>>>,
     /// The effects that a step consumes on some path.
     consumed_somewhere: BTreeSet<CallId>,
-    /// The effects that a loop consumes in every iteration. They get no warning, as rustc already rejects the loop.
+    /// The effects from before a loop that every iteration consumes. No warning is needed: rustc rejects the move.
     consumed_in_each_iteration: BTreeSet<CallId>,
     state: State,
     jumps: Vec<JumpTarget>,
@@ -241,7 +241,7 @@ impl Walk<'_> {
         value
     }
 
-    /// Unbinds the variables that are moved into a tuple to be matched.
+    /// Unbinds the variables that are moved into a matched tuple, as in `match (slot, car)`.
     fn moved(&mut self, value: &Expr) {
         let Expr::Tuple(parts) = value else { return };
         let holds_a_call = |value: &Value| !value.evidence.is_empty() || !value.results.is_empty();

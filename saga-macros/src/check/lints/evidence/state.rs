@@ -22,11 +22,11 @@ pub(super) struct Call {
     pub(super) left: BTreeSet<CallId>,
     /// The effects whose evidence it borrows.
     pub(super) borrows: BTreeSet<CallId>,
-    /// The content of its `Ok`, if that is not its own evidence.
+    /// For a branching macro: the content of its `Ok`. The `Ok` of any other call holds that call's own evidence.
     pub(super) holds: Option<Value>,
-    /// The method that selected some items of its list and dropped the others.
+    /// If its evidence is in a list: the method, such as `find`, that kept some items and dropped the others.
     pub(super) chosen_by: Option<Ident>,
-    /// Whether a later condition of the same `if` may drop its evidence.
+    /// Whether its evidence is bound in `if let .. && other`, and so is dropped if `other` is false.
     pub(super) under_a_condition: bool,
     /// For a wait: its span, and the condition under which its value is an answer.
     pub(super) signal: Option<(Span, TokenStream)>,
@@ -59,7 +59,7 @@ pub(super) struct Value {
     pub(super) parts: Vec<Value>,
     /// Whether it holds any number of values from one call site.
     pub(super) is_list: bool,
-    /// Whether it is only a part of a list, so that consuming it leaves the other effects.
+    /// Whether it holds only some items of a list. Consuming it then leaves the effects of the other items.
     pub(super) is_partial: bool,
     /// Whether an item was removed from this list. Code that removes a second item is assumed to handle all items.
     pub(super) picked: bool,

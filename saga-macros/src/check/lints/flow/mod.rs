@@ -1,5 +1,5 @@
-//! Warnings that depend on the flow analysis in `saga-model`. Each condition calls `const fn`s of that analysis, which
-//! rustc evaluates on the definition with its parts inlined.
+//! Warnings that depend on the flow analysis in `saga-model`. The generated constant `__ORDER` holds that analysis of
+//! the definition, with parts inlined. A warning's condition calls `const fn`s on `__ORDER`, and rustc evaluates it.
 //!
 //! Each condition adds to the user's compile time, so this module emits one only where it may be true.
 
@@ -164,8 +164,8 @@ fn retried(graph: &Graph, retries: &[Loop], index: usize, site: &Site, handle: &
     }
 }
 
-/// If this `again` passes a counter on unchanged, returns the other `again` nodes that advance that counter. Returns
-/// none if `inputs` advances any counter.
+/// Returns the other `again` nodes that advance a counter which `inputs` leaves unchanged. Yields nothing if `inputs`
+/// advances any counter.
 fn ends_that_advance<'a>(graph: &'a Graph, inputs: &'a [NextInput]) -> impl Iterator<Item = usize> + 'a {
     let is_left_out = |pair: (&NextInput, &NextInput)| pair == (&NextInput::Same, &NextInput::Advanced);
     let advances = move |node: &usize| matches!(&graph.nodes[*node].kind, Kind::Again { inputs: other } if inputs.iter().zip(other).any(is_left_out));
@@ -215,7 +215,7 @@ fn may_never_join(graph: &Graph, node: usize) -> bool {
     })
 }
 
-/// Returns whether the node calls a part, or is a `join!` or `all!` that contains a part or an unlimited wait.
+/// Returns whether the node calls a part, or is a `join!` or `all!` that contains a part or a `.forever()` wait.
 fn may_wait_forever(graph: &Graph, node: usize) -> bool {
     let joins = graph.forks.iter().filter(|fork| fork.nodes.start == node + 1 && !fork.is_first);
     let mut nodes = joins.flat_map(|fork| fork.nodes.clone()).chain([node]);

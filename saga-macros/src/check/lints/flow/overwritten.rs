@@ -12,7 +12,7 @@ pub(super) struct Overwrite {
     /// The source position of the callee.
     pub(super) place: String,
     pub(super) variable: String,
-    /// Whether the variable was initialized by the same callee. Otherwise it holds the result of a search.
+    /// Whether the same callee initialized the variable. If not, it holds the match that a search loop found.
     pub(super) replaces: bool,
     /// Whether the loop waits for a signal or a request.
     pub(super) waits: bool,

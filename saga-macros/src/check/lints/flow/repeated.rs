@@ -33,8 +33,7 @@ fn same_inputs(saga: &SagaModel, handle: &Ident, emit: Emit<'_>) {
             .filter(|(other, _)| is_part && part_at(*other) == part_at(*index) && is_another_call(*other))
             .peekable();
         let is_the_first = of_this_part.peek().is_none();
-        // A second call of a part counts as a copy only with the same arguments. With different ones, repeating it is
-        // intended.
+        // A second call of a part counts as a copy only if the arguments are the same. Otherwise it is intended.
         let is_a_copy = call.is_unused && of_this_part.any(|(_, earlier)| terms(earlier) == terms(call));
         let has_a_twin = earlier
             .iter()
@@ -103,7 +102,7 @@ fn refund_after_undo(saga: &SagaModel, emit: Emit<'_>) {
     let is_an_amount = |name: &String| name.split('_').any(|word| AMOUNTS.contains(&word));
     let mut names = next.call.args.iter().map(|argument| argument.to_token_stream().to_string()).filter(is_an_amount);
     if let Some(amount) = names.find(|name| mentions(saga.item.body.clone(), name)) {
-        // The start of the `after_undo` saga is the last node.
+        // The last node is the one that starts the `after_undo` saga.
         let index = saga.checked().nodes.len() - 1;
         let warning = messages::refunded_again(&next.saga, &amount);
         emit(&next.saga.to_token_stream(), quote!(may_refund_again(#index)), &warning);

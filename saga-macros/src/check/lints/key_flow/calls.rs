@@ -1,4 +1,4 @@
-//! The effect of functions and methods on the keys that they receive, guessed from their names.
+//! Guesses from its name what a function or method does with the keys that it receives.
 
 use super::role::Role;
 use super::value::{Shape, Value};
@@ -168,7 +168,7 @@ impl Reader {
                 self.store(&call.receiver, Value::any(arguments), |old, new| Value::any([old, new]).unbounded())
             }
             "push" | "extend" | "extend_from_slice" if self.variable(&call.receiver).is_some() => {
-                // Only a `String` has a known length. Other collections may be outboxes, so the item counts as sent.
+                // A known length implies a `String`. Any other collection may be an outbox, so the item counts as sent.
                 let item = Value::concat(arguments).placed(Role::named_by(&call.receiver).min(Role::Unknown));
                 if receiver.len.is_some() {
                     self.append(&call.receiver, item);
@@ -284,8 +284,8 @@ impl Reader {
         arguments.into_iter().enumerate().map(|(index, value)| value.placed(of_parameter(index)).placed(role)).collect()
     }
 
-    /// Records that the arguments are hashed. A truncated key still counts as sent, because hashing does not repair it.
-    /// So does a key inside a request, because that hash is a signature.
+    /// Records that the arguments are hashed. A hashed key counts as sent in two cases only: it is truncated, which
+    /// must still be reported, or it is inside a request, whose hash is taken to be a signature.
     fn hash(&mut self, arguments: Vec<Value>, at: impl FnOnce() -> Span) {
         let mut input = Value::any(arguments);
         let all = input.keys.len();

@@ -29,7 +29,7 @@ impl Reader {
         {
             let text = self.format(template, arguments);
             let [target] = target else { return text };
-            // Only a `String` has a known length. Any other target may be a socket.
+            // A known length implies a `String`. Any other target may be a socket, so the text counts as sent.
             if self.value(target).len.is_none() && self.variable(target).is_some() {
                 self.send(vec![text.clone()]);
             }

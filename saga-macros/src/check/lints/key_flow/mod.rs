@@ -35,7 +35,6 @@ pub(in crate::check) struct Sent {
     pub(super) hashed: Option<Span>,
 }
 
-/// A key that is sent.
 pub(super) struct Use {
     pub(super) key: Key,
     /// The ID of the call that sends the key. All arguments of a call share it.
@@ -422,7 +421,7 @@ impl Reader {
             ("Long", _) => Form::Long,
             ("Short", _) => Form::Short,
             ("Uuid", _) => Form::Uuid,
-            // Keep the path as written, because only that one is known to be in scope.
+            // Use the path that the user wrote, because the resolved path may not be in scope.
             (_, Some(Constant::Path(written))) => Form::Constant(written),
             _ => Form::Unknown,
         }

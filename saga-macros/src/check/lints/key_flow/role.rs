@@ -11,7 +11,7 @@ pub(in crate::check) enum Role {
     /// Human-readable text.
     Description,
     Unknown,
-    /// Some key or request ID.
+    /// A key of unknown purpose, a token or a request ID.
     Key,
     /// An idempotency key or a reference.
     Identity,

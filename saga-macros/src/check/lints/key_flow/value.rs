@@ -113,7 +113,7 @@ impl Value {
         value
     }
 
-    /// Concatenates strings. The literals among them suggest the roles of the keys.
+    /// Concatenates strings. A literal such as `?reference=` suggests the role of the key that follows it.
     pub(super) fn concat(mut values: Vec<Value>) -> Value {
         rejoin(&mut values);
         let literals: String = values.iter().filter_map(|value| value.literal.as_deref()).collect();
