@@ -97,7 +97,7 @@ impl<'a, E> CheckContext<'a, E> for &'a UndoCx<E> {
 
 /// A parameter type through which an undo can receive its step's output.
 #[diagnostic::on_unimplemented(
-    message = "an undo cannot take `{Self}` for what its step made",
+    message = "an undo cannot receive its step's output as `{Self}`",
     label = "the last parameter of this undo does not match the step's output",
     note = "the reply may have been lost, so write `made: Made<'_, {T}>`, or `made: Option<&{T}>`; with `needs = output` it is `made: &{T}`"
 )]

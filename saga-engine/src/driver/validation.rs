@@ -25,7 +25,7 @@ impl RunDriver {
         }
         let Entry::StepIntended { step, inputs, needs, consumes, .. } = entry else { return None };
         if needs.iter().chain(&*consumes).any(|call| self.run.has_lost(*call)) {
-            return Some(format!("`{step}` is given the result of a branch that has lost, and whose steps are undone"));
+            return Some(format!("`{step}` takes evidence from a branch that lost a race and was undone"));
         }
         if let Err(error) = shared.encoding.encode("all inputs together", inputs) {
             return Some(format!("the inputs of `{step}` cannot be journaled: {error}"));
@@ -38,7 +38,7 @@ impl RunDriver {
                 self.registered.steps.get(step)?.can_read(self.id(), &input).err()?
             }
         };
-        Some(format!("the inputs of `{step}` do not survive being journaled: {error}"))
+        Some(format!("the inputs of `{step}` cannot be deserialized from the journal: {error}"))
     }
 
     /// Replaces a `MarkApplied` decision with a refusal if its value is not a valid output. The review then stays open.

@@ -31,7 +31,7 @@ use tokio::time::Instant;
 const REPLAY_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// A builder that imports a run from another system. See [`Engine::adopt`].
-#[must_use = "nothing is adopted until that is asked for"]
+#[must_use = "an adoption does nothing until you call `by` or `dry_run`"]
 pub struct Adoption<'a, P, S> {
     engine: &'a Engine<P>,
     untyped: UntypedAdoption,

@@ -68,7 +68,7 @@ impl StepPolls {
             }
         };
         if let Err(error) = std::thread::Builder::new().name("saga-watch".to_owned()).spawn(watch) {
-            warn!(%error, "could not begin to watch for steps that block their thread");
+            warn!(%error, "could not start the watchdog for steps that block their thread");
         }
     }
 }

@@ -179,7 +179,7 @@ pub(crate) fn written_in_a_branch(name: &Ident, is_race: bool) -> String {
 pub(crate) const KEEPS_WITHOUT_AGAIN: &str =
     "`keeps` names the effects that stay when the next turn begins, but this saga never calls `again`: remove `keeps`";
 pub(crate) const AFTER_UNDO_ITSELF: &str =
-    "a saga cannot follow its own undo, because it could restart for ever: name another saga";
+    "a saga cannot be its own `after_undo`, because it could restart forever: name another saga";
 pub(crate) const PART_FORM: &str = "a part is an `async fn` without type parameters that returns a `Result`: write `async fn name(cx: &mut Saga, ..) -> Result<Output, Error>`";
 
 pub(crate) fn part_not_called(part: &syn::Path) -> String {

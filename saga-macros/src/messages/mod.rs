@@ -146,7 +146,7 @@ pub(crate) fn too_many_inputs(most: usize) -> String {
 pub(crate) const NOT_A_FUNCTION: &str = "this attribute belongs on an `async fn`";
 pub(crate) const STEP_NOT_ASYNC: &str = "a step is an `async fn`: write `async fn`";
 pub(crate) const STEP_GENERIC: &str =
-    "a step has one journal name and one journaled form, so it cannot be generic: write one step per type";
+    "a step has one journal name and one serialized format, so it cannot be generic: write one step per type";
 pub(crate) const STEP_LIFETIMES: &str = "the inputs of a step are read back from the journal, so a step cannot have lifetime parameters: write `&str` or `&T` without a lifetime";
 pub(crate) const RECEIVER: &str =
     "a method cannot be a step: write a free function, and get the fields of `self` from `cx.env()`";
@@ -319,7 +319,7 @@ pub(crate) const NO_INNER_FAILURE: &str =
 pub(crate) const SIGNAL_FORM: &str = "write `#[signal(name = \"..\")]`, `#[signal(answer = Type)]`, `#[signal(ask = \"editors\", remind = \"4h\")]`, `#[signal(matching = field)]`, or `#[signal(allow(skipped_field))]`";
 pub(crate) const MATCHING_NO_STRUCT: &str =
     "`matching` needs a field of a struct: wrap the enum in a struct that has that field";
-pub(crate) const SIGNAL_GENERIC: &str = "a signal has one name and one journaled form, so it cannot be generic";
+pub(crate) const SIGNAL_GENERIC: &str = "a signal has one name and one serialized format, so it cannot be generic";
 pub(crate) const ENVIRONMENT_STRUCT: &str = "an environment is a struct: each field is the environment of some steps";
 pub(crate) const ENVIRONMENT_BORROWS: &str =
     "an environment lives as long as its engine, so it cannot borrow: use owned fields, or share them in an `Arc`";

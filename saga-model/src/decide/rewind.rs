@@ -68,7 +68,7 @@ pub fn refusal_for_child(child: &Run, rules: &UndoRules) -> Option<String> {
 /// Describes an effect of call `from` or later that survives the undo and would be duplicated.
 fn duplicated_effect(after: &Run, from: CallNumber, rules: &UndoRules) -> Option<String> {
     if after.has_started_a_run(from) {
-        return Some("it has started another run since, which would be started twice".to_owned());
+        return Some("it has started a detached run after that step, and would start it again".to_owned());
     }
     after.steps().filter(|(call, _)| *call >= from && !after.is_rewound(*call)).find_map(|(_, step)| {
         let name = &step.step;

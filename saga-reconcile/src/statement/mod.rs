@@ -166,7 +166,9 @@ fn period(options: &Options, builder: &StatementBuilder<'_>) -> Result<(Date, Da
     let from = options.from.or(builder.days.map(|days| days.0)).ok_or_else(|| unknown(Setting::From, "first"))?;
     let to = options.to.or(builder.days.map(|days| days.1)).ok_or_else(|| unknown(Setting::To, "last"))?;
     if from > to {
-        return Err(Error::Setting(format!("the period begins on {from} and ends on {to}: check `--from` and `--to`")));
+        return Err(Error::Setting(format!(
+            "the period's first day ({from}) is after its last day ({to}): check `--from` and `--to`"
+        )));
     }
     Ok((from, to))
 }

@@ -48,7 +48,7 @@ pub(crate) const WAITS_AFTER_A_FAILURE: Warning = EndlessBranch.message(
 
 pub(crate) fn gives_up(handle: &Ident) -> Warning {
     EffectLeftBehind.formatted(format!(
-        "this gives up with `Ok`, so the effects of the earlier steps stay (only an error undoes them): return an \
+        "this reports a failure but returns `Ok`, so the effects of the earlier steps stay (only an error undoes them): return an \
          error, or write `undo({handle}, ..).await?` for them first"
     ))
 }

@@ -12,7 +12,7 @@ pub(crate) const MAP_KEY: Warning = MapKey.message(
      empty: use a `Vec` of pairs",
 );
 pub(crate) const MONEY_MAY_STAY: Warning = MoneyMayStay.message(
-    "this step moves money, and with `may_stay` the money stays moved when the saga is undone, and nobody is told: \
+    "this step moves money, and with `may_stay` an unwind neither reverses the payment nor tells anyone: \
      declare the step `compensable(undo = ..)` or `irreversible`",
 );
 pub(crate) const SETTLE_MISSING: Warning = MissingSettle.message(
