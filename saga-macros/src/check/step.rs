@@ -86,7 +86,8 @@ fn end_of_a_transaction(body: TokenStream) -> Option<Span> {
         TokenTree::Group(group) => end_of_a_transaction(group.stream()),
         TokenTree::Literal(literal) => {
             let sql = literal.to_string().trim_start_matches(['r', '#', '"', ' ']).to_uppercase();
-            let ends = sql.starts_with("COMMIT") || sql.starts_with("ROLLBACK") && !sql.starts_with("ROLLBACK TO");
+            let keyword = sql.split(|character: char| !character.is_alphanumeric() && character != '_').next();
+            let ends = keyword == Some("COMMIT") || keyword == Some("ROLLBACK") && !sql.starts_with("ROLLBACK TO");
             ends.then(|| literal.span())
         }
         _ => None,
@@ -242,5 +243,21 @@ fn policy(settings: &Settings, errors: &mut Errors) {
     let delay = ["base", "factor", "cap", "jitter"].into_iter().find_map(|name| retry.get(name));
     if let (Some(at), Some(1)) = (delay, retry.number("times")) {
         errors.warn(at.span(), messages::DELAY_OF_ONE_ATTEMPT);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::end_of_a_transaction;
+    use quote::quote;
+
+    #[test]
+    fn only_a_whole_keyword_ends_a_transaction() {
+        for body in [quote!(run("COMMIT")), quote!(run(r#" commit;"#)), quote!(run("Rollback work"))] {
+            assert!(end_of_a_transaction(body.clone()).is_some(), "{body}");
+        }
+        for body in [quote!(set("committed")), quote!(get("commit_id")), quote!(run("ROLLBACK TO point"))] {
+            assert!(end_of_a_transaction(body.clone()).is_none(), "{body}");
+        }
     }
 }
