@@ -10,7 +10,8 @@ const MAX_DELAY: Duration = Duration::from_secs(24 * 3_600);
 #[derive(Debug, Default)]
 pub(crate) struct Backoff(Mutex<State>);
 
-#[derive(Debug, Default, Clone, Copy)]
+/// Ordered from the weakest request to the strongest.
+#[derive(Debug, Default, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum State {
     #[default]
     Ready,
@@ -47,7 +48,9 @@ impl Backoff {
             (_, Some(delay)) => State::Until(Instant::now() + delay.min(MAX_DELAY)),
             _ => return,
         };
-        *self.0.lock().unwrap_or_else(PoisonError::into_inner) = state;
+        // Responses to concurrent requests arrive in any order.
+        let mut current = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        *current = state.max(*current);
     }
 }
 
@@ -63,6 +66,16 @@ fn parse_retry_after(text: &str, now: SystemTime) -> Option<Duration> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_later_response_does_not_weaken_the_backoff() {
+        for (status, retry_after, expected) in [(410, None, "410 Gone"), (429, Some("600"), "seconds left")] {
+            let backoff = Backoff::default();
+            backoff.record_failure(status, retry_after);
+            backoff.record_failure(503, Some("0"));
+            assert!(backoff.refusal().is_some_and(|reason| reason.contains(expected)), "{status}");
+        }
+    }
 
     #[test]
     fn retry_after_is_seconds_or_a_date() {
