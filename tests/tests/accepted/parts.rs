@@ -2,7 +2,7 @@
 //! that the saga ignores.
 
 use saga_tests::prelude::*;
-use typed_sagas::{first, part, start_detached, undo};
+use typed_sagas::{all, first, join, part, start_detached, undo};
 
 #[part]
 async fn book(cx: &mut Saga, ids: &[u64]) -> Result<Done<reserve>, StepError<Refused>> {
@@ -26,4 +26,16 @@ pub async fn order(cx: &mut Saga, id: u64) -> Result<(), Refusal> {
     let _extra = book_if_approved(cx, id).await.ok();
     start_detached(cx, publication(id)).await;
     Ok(())
+}
+
+#[part]
+async fn book_all(cx: &mut Saga, ids: Vec<u64>) -> Result<(), Refusal> {
+    join!(cx, { Ok(*reserve(cx, 0).await?) }, { Ok(*reserve(cx, 1).await?) }).await?;
+    all!(cx, id in ids => { Ok(*reserve(cx, id).await?) }).await?;
+    Ok(())
+}
+
+#[saga(version = 1, owner = "me", parts(book_all))]
+pub async fn group(cx: &mut Saga, ids: Vec<u64>) -> Result<(), Refusal> {
+    book_all(cx, ids).await
 }
