@@ -13,7 +13,7 @@ use ureq::http::Uri;
 ///
 /// | name | service | URL | secret |
 /// | --- | --- | --- | --- |
-/// | `standard` | any endpoint that supports [Standard Webhooks] | the endpoint's URL | `whsec_`, followed by 24 to 64 bytes in Base64 |
+/// | `standard` | any endpoint that supports [Standard Webhooks] | the endpoint's URL | 16 to 64 bytes in Base64, usually after `whsec_`; use at least 24 |
 /// | `slack` | [Slack] | the incoming webhook's URL | none |
 /// | `teams` | [Microsoft Teams] | the URL of a workflow that a Teams webhook request triggers | none |
 /// | `pagerduty` | [PagerDuty] | `https://events.pagerduty.com/v2/enqueue` | the integration key |

@@ -219,7 +219,7 @@
 /// | --- | --- |
 /// | `worth(amount = cents, currency = "EUR")` | the [`Amount`](crate::Amount) of the effect, in the currency's smallest unit. Both values are expressions over the inputs, and are stored in clear text |
 /// | `approval(above = 100_000)` | like `approval = "two"`, but only for amounts above this one |
-/// | `link = "https://.."` | a URL at which operators can find the effect. After the host, it may contain the placeholders `{key}` (the idempotency key) and `{reference}` (the reference of the last failure) |
+/// | `link = "https://.."` | a URL at which operators can find the effect. After the host, it may contain the placeholders `{key}`, `{short_key}` and `{uuid_key}` (the forms of the idempotency key), and `{reference}` (the latest reference that a failure reported) |
 /// | `limit = CONSTANT` | a [`Limit`](crate::Limit) on the attempts of all steps that name it, including their checks and undos, across all workers |
 /// ```
 /// # use typed_sagas::{Limit, PlainFailure, StepCx, step, time::seconds};
