@@ -26,7 +26,7 @@ pub struct Actor {
 pub enum ActorKind {
     /// A person who logged in.
     Person,
-    /// A program with its own key.
+    /// An external program with its own credentials, such as a service that sends webhooks.
     Key,
     /// This library, or the application that embeds it.
     System,
@@ -66,7 +66,7 @@ pub struct AuditRecord {
 }
 
 impl AuditRecord {
-    /// Returns whether this action rejected or withdrew a proposal by `person`, or made a different decision.
+    /// Returns whether this action ended a proposal by `person`: it rejected, withdrew or overruled that proposal.
     pub fn gave_up_proposal_of(&self, person: &str) -> bool {
         self.detail.contains(&format!("what {person} proposed"))
     }
@@ -81,7 +81,7 @@ impl AuditRecord {
                 format!("took back {detail}")
             }
             "withdraw" if !detail.is_empty() => format!("turned down {detail}"),
-            // The details of a decision begin with its name.
+            // A decision's `detail` already begins with the action's name.
             _ if detail.starts_with(&action) => detail.clone(),
             _ => format!("{action} {detail}").trim_end().to_owned(),
         }
@@ -150,7 +150,7 @@ impl AuditEntry {
         Err(StoreError::NotAStore(format!("the audit records are damaged: {cause}")))
     }
 
-    /// Returns the recorded result, as the response to a repeated request.
+    /// Returns the recorded result of the action. A request that repeats the action gets this result.
     pub fn answered(&self) -> Result<Changed, Refused> {
         match &self.recorded.refused {
             Some(reason) => Err(Refused::Rejected(reason.clone())),
@@ -164,8 +164,7 @@ impl AuditEntry {
         columns == (*number, record.actor.id.as_str(), record.action.as_str(), record.run, record.batch)
     }
 
-    /// Returns whether this entry is unmodified and follows the entry with the hash `before`. The first entry follows
-    /// `""`.
+    /// Returns whether this entry is unmodified and follows the entry with the hash `before` (`""` for the first).
     pub fn follows(&self, before: &str) -> bool {
         self.hash == chained(before, &self.text)
     }

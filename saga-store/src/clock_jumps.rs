@@ -1,7 +1,7 @@
 //! Protection of leases against clock jumps.
 //!
-//! When a clock jumps forward, as after a suspend or a correction, all leases appear to expire at once. Lease expiry
-//! therefore ignores the jump for one lease duration, which gives workers time to renew.
+//! When a clock jumps forward, as after a system suspend or a time correction, all leases appear to expire at once.
+//! Lease expiry therefore ignores the jump for one lease duration, which gives workers time to renew.
 
 use saga_model::run::Timestamp;
 use std::sync::{Mutex, PoisonError};

@@ -9,9 +9,9 @@ use saga_model::run::RunId;
 /// Such a store keeps an ID ([`InboxPost::once`](super::InboxPost::once)) for exactly as long as its message is
 /// relevant:
 ///
-/// - An ID applies to all turns of an endless saga. If a turn is removed while the saga is open, the open turn takes
-///   over the items that have an ID.
-/// - Removing the run that holds a key frees the IDs of all its turns, so a new run under that key inherits none.
+/// - An ID applies to all turns of an endless saga. If an ended turn is purged while a later turn is open, the open
+///   turn takes over the inbox items that have an ID.
+/// - Purging the last turn, which holds the key, frees the IDs of all turns. A new run under that key inherits none.
 /// - Committing a rewind (a `went_back` entry) frees the IDs of the signals received at call `to` or later.
 pub trait DeduplicationStore: Send + Sync {
     /// Returns the item that has this ID for `run`, consumed or not, and the turn whose inbox holds it.

@@ -37,7 +37,8 @@ pub enum StoreError {
     #[error("the store is not safe for sagas: {0}")]
     Unsafe(String),
     /// The store's file was deleted or replaced, or only a stale primary of a replicated database responds. New writes
-    /// would be lost. None is acknowledged until you reopen the store, or the file or a current primary returns.
+    /// would be lost. No write is acknowledged until the file is back, a current primary responds, or you reopen the
+    /// store.
     #[error("the store is no longer the one that was opened: {0}")]
     Replaced(String),
     /// The database was not created by this library, or is damaged.
@@ -86,8 +87,8 @@ pub enum Refused {
         key: String,
         /// The run that has the key.
         run: RunId,
-        /// The property that differs: `saga`, `input`, `start time` or `beginning`. A store can also return `version`;
-        /// the client then compares the inputs.
+        /// The property that differs: `saga`, `input` or `start time`. It is `beginning` if the request had to create a
+        /// new run, as an adoption does. A store can also return `version`; the client then compares the inputs.
         other: &'static str,
     },
     /// A different message was sent under this deduplication ID before.

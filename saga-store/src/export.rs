@@ -151,7 +151,8 @@ impl ExportedRun {
     }
 
     /// Returns the rows (except the inbox) for a view-only store: no worker can claim the run, and its open reviews
-    /// offer no action. Purging frees a key, so archived runs can share one. A taken key gets the run's ID appended.
+    /// offer no action. Purging frees a key, so archived runs can share one. If `is_key_taken`, the run's ID is
+    /// appended to its key.
     #[doc(hidden)]
     pub fn for_viewing(&self, input_digest: &str, is_key_taken: bool) -> Changes {
         let RunRow { run, key, .. } = &self.row;
@@ -174,8 +175,8 @@ impl ExportedRun {
         bodies.any(|body| self.is_blob_in(body))
     }
 
-    /// Returns whether `text` contains a `Blob` of this run, either in place of a large payload or, with escaped
-    /// quotes, inside a payload.
+    /// Returns whether `text` contains a `Blob` of this run. The blob may replace an offloaded payload, or be inside a
+    /// payload, where its quotes are escaped.
     #[doc(hidden)]
     pub fn is_blob_in(&self, text: &[u8]) -> bool {
         let text = String::from_utf8_lossy(text);

@@ -9,7 +9,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 /// The settings of a [`CommitQueue`].
 #[derive(Debug, Clone, Copy)]
 pub struct Grouping {
-    /// The weight at which a group is full. It bounds the latency of each job.
+    /// The total weight of jobs at which a group is full. It bounds the latency of each job.
     pub largest: usize,
     /// The number of waiting jobs at which a second, concurrent commit starts. `None` means never.
     pub second_from: Option<usize>,
@@ -72,7 +72,7 @@ impl<J> Committer<J> {
         self.queue.state().waiting.len()
     }
 
-    /// Takes as many of the oldest jobs as fit into one commit. The result is empty if another committer took them all.
+    /// Takes the oldest jobs until the group is full. The result is empty if another committer took them all.
     pub fn group<G: FromIterator<J>>(&self) -> G {
         let (mut state, mut total) = (self.queue.state(), 0);
         let fits = |(_, weight): &&(J, usize)| {

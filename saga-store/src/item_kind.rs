@@ -31,8 +31,8 @@ impl ItemKind {
         }
     }
 
-    /// Parses a stored name. `signal` is the name of a signal. A decision gets the review number 0, because the name
-    /// does not include it.
+    /// Parses the stored name of a kind. For the kind `signal`, pass the signal's own name as `signal`. A decision gets
+    /// the review number 0, because `name` does not include the number.
     pub fn named(name: &str, signal: Option<String>) -> ItemKind {
         match name {
             "signal" => ItemKind::Signal(signal.unwrap_or_default()),

@@ -1,4 +1,4 @@
-//! Conditions on labels, as ranges of terms in a store's index.
+//! Conditions on labels. A store indexes each label as a *term* (name, type and value), and a condition selects ranges.
 
 use saga_model::journal::LabelValue;
 use saga_model::run::Timestamp;
@@ -39,8 +39,8 @@ impl LabelFilter {
         LabelFilter { ranges: vec![(of(end(from, 1, i128::MIN)).term(name), of(end(to, -1, i128::MAX)).term(name))] }
     }
 
-    /// Returns the first and last term of each range. A run matches if it has a `labelled` entry whose `step` is in one
-    /// of them, compared byte by byte.
+    /// Returns the first and last index term of each range. A run matches if it has a `labelled` entry whose `step`
+    /// field is in one of the ranges, compared byte by byte.
     pub fn ranges(&self) -> &[(String, String)] {
         &self.ranges
     }

@@ -45,7 +45,7 @@ pub(crate) fn encode(mut filter: RunFilter, labels: Vec<LabelFilter>) -> RunFilt
     filter
 }
 
-/// Moves the conditions that `RunFilter::label` added to a query's filter into its labels. Backends see only those.
+/// Moves the conditions that `RunFilter::label` encoded in a query's filter to `labels`, where backends expect them.
 pub(crate) fn decode(RunQuery { filter, labels, after }: RunQuery) -> RunQuery {
     labels.into_iter().fold(RunQuery { after, ..filter.into() }, RunQuery::label)
 }

@@ -114,7 +114,7 @@ pub trait TransactionalStore<T>: Store + Clone {
     fn finish(&self, transaction: T, append: Append) -> StoreFuture<'_, Result<Written, Refused>>;
 }
 
-/// Storage for runs. The [module documentation](self) states the contract.
+/// Storage for runs. The documentation of the module `saga_core::store` states the contract.
 ///
 /// To support another database, implement [`Backend`](backend::Backend), which is much smaller than this trait.
 pub trait Store: Any + Send + Sync {
@@ -124,8 +124,8 @@ pub trait Store: Any + Send + Sync {
     /// Commits writes durably, and returns their results in order. If the store fails part-way, it returns the results
     /// up to that point, and the caller retries the rest.
     ///
-    /// An engine has up to two calls in flight, in no particular order. Both may affect the same run, as when one posts
-    /// to it and the other appends. Only the appends of one run are sequential.
+    /// An engine has up to two calls in flight, which may commit in either order. Both may affect the same run, as when
+    /// one posts to it and the other appends. Two appends to one run are never in flight together.
     ///
     /// # Errors
     /// Fails only if *nothing* was written and no particular write caused the failure; the caller then retries all of
@@ -136,8 +136,8 @@ pub trait Store: Any + Send + Sync {
     /// append.
     ///
     /// - `next` takes over the key, regardless of its own `key` field. The ended turn gets [`rules::retired_key`].
-    /// - Unconsumed signals move to `next`, with their numbers and times. Its inbox continues the numbering.
-    /// - [`InboxPost::once`] applies across all stored turns.
+    /// - Unconsumed signals move to `next`, with their numbers and times. The inbox of `next` continues the numbering.
+    /// - A deduplication ID ([`InboxPost::once`]) applies across all stored turns.
     fn begin_again(&self, append: Append, next: NewRun) -> StoreFuture<'_, Result<Written, Refused>> {
         drop((append, next));
         Box::pin(std::future::ready(Ok(Err(legacy::endless_sagas_unsupported()))))
@@ -158,14 +158,14 @@ pub trait Store: Any + Send + Sync {
         Box::pin(std::future::pending())
     }
 
-    /// Returns the channel on which all processes announce the end of each turn, and the writes that
-    /// [`RunUpdates::among`] selects. Without a channel, clients that wait for a run poll four times a second.
+    /// Returns a channel that announces, across processes, each ended turn and each run that [`RunUpdates::among`]
+    /// selects. Without a channel, clients that wait for a run poll four times a second.
     fn news(&self) -> Option<RunUpdates> {
         None
     }
 
     /// Extends all leases of a worker to `lease` from now, in one statement, and keeps the worker listed as live.
-    /// Returns the leases that it still holds; it has lost any others.
+    /// Returns the leases that the worker still holds. A lease that is not returned has been lost.
     fn renew(&self, worker: &WorkerId, lease: Duration) -> StoreFuture<'_, Vec<Lease>>;
 
     /// Returns up to `limit` journal entries with a sequence number above `after`, in order.
@@ -197,8 +197,8 @@ pub trait Store: Any + Send + Sync {
         })
     }
 
-    /// Returns the IDs of the stored runs that match the pattern, in any order; almost always one or none. It resolves
-    /// effect keys in the [UUID form](saga_model::key::KeyForm::Uuid).
+    /// Returns the IDs of the stored runs that match the pattern, in any order; almost always one or none. This finds
+    /// the run of a step's idempotency key in the [UUID form](saga_model::key::KeyForm::Uuid).
     ///
     /// Read [`RunIdPattern::range`] from the index of run IDs, and keep those that [`RunIdPattern::matches`]. The
     /// default has no index: it lists runs, newest first, until a page has a match.
@@ -262,8 +262,8 @@ pub trait Store: Any + Send + Sync {
     /// Takes up to `limit` due notices for the owners of open reviews, longest due first. Concurrent callers get
     /// different notices.
     ///
-    /// A notice is due when its review is opened or escalated. Because the caller may crash before sending it, it
-    /// becomes due again at [`rules::notify_again`] unless [`Store::notified`] is called.
+    /// A notice is due when its review is opened or escalated. The caller may crash before sending it, so the notice
+    /// becomes due again at [`rules::notify_again`] unless [`Store::notified`] is called. `wait` is the first backoff.
     fn notices(&self, wait: Duration, limit: u32) -> StoreFuture<'_, Vec<Notice>>;
 
     /// Records that a notice was delivered. Does nothing if the review has since been reopened or has changed owner,
@@ -279,10 +279,10 @@ pub trait Store: Any + Send + Sync {
 
     /// Quarantines a run that cannot be decoded or does not match its code.
     ///
-    /// The run keeps its state and loses its lease. Review 0 is opened with the given reason, for the owner that the
-    /// run was created with. If that review is already open, it keeps its age and its owner. The run becomes due again
-    /// after `retry_in`, in case it has been repaired; the next append that [makes progress](rules::is_progress)
-    /// settles the review.
+    /// The run keeps its state and loses its lease. The quarantine review (number 0) is opened with the given reason,
+    /// for the owner that the run was created with. If that review is already open, it keeps its age and its owner. The
+    /// run becomes due again after `retry_in`, in case it has been repaired; the next append that [makes
+    /// progress](rules::is_progress) settles the review.
     ///
     /// Like an append, this is refused if the run has ended or the fence is stale.
     fn quarantine(&self, request: QuarantineRequest, retry_in: Duration) -> StoreFuture<'_, Result<(), Refused>>;
@@ -290,8 +290,8 @@ pub trait Store: Any + Send + Sync {
     /// Quarantines up to `limit` runs as `DefinitionMissing`, and returns them, longest due first. A run qualifies if
     /// it has been due for `grace`, and no live worker had its definition during that time.
     ///
-    /// They stay due, so a worker with the definition claims them immediately. Any worker may call this at any time:
-    /// runs that are already quarantined are skipped.
+    /// The runs stay due, so a worker with the definition claims them immediately. Any worker may call this at any
+    /// time: runs that are already quarantined are skipped.
     fn sweep(&self, grace: Duration, limit: u32) -> StoreFuture<'_, Vec<RunId>>;
 
     /// Returns a page of the quarantined runs, including runs whose row cannot be decoded.

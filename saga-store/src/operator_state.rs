@@ -13,7 +13,7 @@ pub trait OperatorState: Serialize + DeserializeOwned {
     const KIND: &'static str;
 }
 
-/// An [`OperatorState`] as it was read.
+/// An [`OperatorState`] that was read from the store.
 #[derive(Debug, Clone)]
 #[non_exhaustive]
 pub struct StoredState<T> {

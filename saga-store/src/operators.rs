@@ -21,7 +21,7 @@ pub trait OperatorStore: Store {
     /// Applies a change and appends its audit record, in one transaction. A refused change stores only the record, with
     /// the reason for the refusal.
     ///
-    /// An action with both a batch and a run is idempotent: repeating it returns the first result and records nothing.
+    /// If `record` names both a batch and a run, a repeated call returns the first result and records nothing.
     ///
     /// # Errors
     /// The outer error means that nothing was recorded, and so nothing was changed.
@@ -80,10 +80,10 @@ pub trait OperatorStore: Store {
         refuse(self, rules::no_such_message(message), record)
     }
 
-    /// Changes a non-blocking review without a worker and appends the audit record, in one transaction.
+    /// Changes a non-blocking review directly, not through a worker, and appends the audit record, in one transaction.
     ///
     /// It can settle or escalate a review, or open one about a [`Discrepancy`](saga_model::journal::Discrepancy), even
-    /// for an ended run. Refuses if the review to open already exists, or the review to change is not open.
+    /// for an ended run. Refuses to open a review that already exists, or to change one that is not open.
     fn change_review(
         &self,
         run: RunId,
@@ -99,7 +99,7 @@ pub trait OperatorStore: Store {
     /// - while it is open, or has an open review about a discrepancy;
     /// - while one of its ancestors or descendants is open;
     /// - while an open run names it in a `uses_blobs` entry;
-    /// - while a later turn is open, if the run both answered a request and received a message with a deduplication ID.
+    /// - while a later turn is open, if this turn answered a request and received a message with a deduplication ID.
     ///
     /// The result is only a forecast: [`OperatorStore::remove`] checks again. The default returns all runs.
     fn removable(&self, runs: Vec<RunId>) -> StoreFuture<'_, Vec<RunId>> {
@@ -149,7 +149,7 @@ impl dyn OperatorStateStore + '_ {
         StoredState::find(self.states_from(&name, 1).await?, &name)
     }
 
-    /// Like `get`, for the state that is stored under a run's ID. A view of shards reads only that run's shard.
+    /// Like `get`, for the state that is stored under a run's ID. A `ShardedStore` reads only that run's shard.
     pub async fn get_for_run<T: OperatorState>(&self, run: RunId) -> Result<Option<StoredState<T>>, StoreError> {
         let name = operator_state::register_name::<T>(&run.to_string());
         StoredState::find(self.run_state_from(run, &name).await?, &name)
@@ -160,7 +160,7 @@ impl dyn OperatorStateStore + '_ {
         let (mut states, mut from) = (Vec::new(), operator_state::register_name::<T>(""));
         loop {
             let (page, before) = (self.states_from(&from, LONGEST_BATCH).await?, states.len());
-            // Append a space to get the next possible name: IDs contain no control characters, which sort lower.
+            // Continue at the last name plus a space. Only control characters sort lower, and IDs have none.
             from = page.last().map(|(last, _)| format!("{last} ")).unwrap_or_default();
             for state in page.into_iter().filter_map(StoredState::decode) {
                 states.push(state?);
@@ -226,7 +226,7 @@ pub enum Change {
     /// Records that the caller has already refused the action, for this reason.
     Refuse(String),
     /// Posts an item to a run's inbox. If the item decides a review, any proposal for that review is deleted. A
-    /// decision is refused with `WrongLength` unless the journal's length equals [`AuditRecord::seen`].
+    /// decision is refused with `WrongLength` if [`AuditRecord::seen`] is set and differs from the journal's length.
     Post(InboxPost),
     /// Starts a run. Refused with `KeyTaken` if the key exists, even with the same input.
     Begin(Box<NewRun>),
@@ -274,8 +274,7 @@ pub enum Change {
     Freeze(NewBatch),
     /// Stops a batch, leaving its remaining items unprocessed.
     Stop(Uuid),
-    /// Removes at most `limit` [removable](OperatorStore::removable) runs that ended longer than `ended_for` ago,
-    /// oldest first.
+    /// Removes up to `limit` [removable](OperatorStore::removable) runs that ended over `ended_for` ago, oldest first.
     Purge {
         /// The minimum time since the run ended.
         ended_for: Duration,

@@ -1,5 +1,5 @@
-//! Registers: named strings that all workers share and update by compare-and-swap. Limits, `alone` and alerts keep
-//! their state in them.
+//! Registers: named strings that all workers share and update by compare-and-swap. They hold the state of limits,
+//! `alone` keys, alerts and operator actions, and the ownership records of blobs.
 
 use super::StoreFuture;
 
@@ -9,6 +9,6 @@ pub trait RegisterStore: Send + Sync {
     fn registers_from(&self, from: &str, limit: u32) -> StoreFuture<'_, Vec<(String, String)>>;
 
     /// Sets a register to `value` if its current value is `expected`, and returns whether it did. `None` stands for an
-    /// absent register. At least one of the two is `Some`.
+    /// absent register. `expected` and `value` are never both `None`.
     fn swap_register(&self, name: &str, expected: Option<String>, value: Option<String>) -> StoreFuture<'_, bool>;
 }

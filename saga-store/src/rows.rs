@@ -64,8 +64,7 @@ pub struct RunRow {
     /// The due time or, for a leased run, the end of the lease. `None` if the run waits for an inbox item or has ended.
     pub due: Option<Timestamp>,
     /// The number of claims since the last append, including a claim at creation. It is used to detect crash loops. Any
-    /// append resets it, even an empty one that releases the run. A quarantine also resets it, unless its reason is a
-    /// crash loop.
+    /// append resets it, even an empty one. So does a quarantine, unless the quarantine is for a crash loop.
     pub claims: u32,
     /// The cause of the quarantine, if the run is quarantined.
     pub quarantined: Option<String>,
@@ -159,7 +158,7 @@ pub struct ReviewRow {
     pub level: u32,
     /// The report of the latest failure.
     pub last: FailureReport,
-    /// The report of the first failure, if it is known.
+    /// The original failure or the cause of the unwind, if it differs from `last`.
     pub first: Option<FailureReport>,
     /// The actions that the review offers.
     pub actions: Vec<Action>,
@@ -200,7 +199,7 @@ pub struct Notice {
     pub opened: Timestamp,
     /// The number of this attempt to notify the owner: 1 for the first.
     pub attempt: u32,
-    /// The number of the signal's `remind` periods that have passed since the review opened: 0 in the first notice.
+    /// The number of reminder intervals (`#[signal(remind = ..)]`) since the review opened: 0 in the first notice.
     pub reminder: u32,
 }
 
@@ -235,7 +234,7 @@ pub struct Quarantined {
 pub struct WorkerRow {
     /// The ID of this worker process.
     pub worker: WorkerId,
-    /// The time after which it counts as stopped, unless it renews.
+    /// The time after which the worker counts as stopped. Each lease renewal extends it.
     pub until: Timestamp,
     /// The definitions of the sagas that it can run.
     pub definitions: Vec<DefinitionRow>,

@@ -126,8 +126,8 @@ impl Standing {
         }
     }
 
-    /// Checks an assignment or a proposal. `pending` and the refusals are as in [`Standing::decision`]; pass
-    /// `Some(None)` to ignore a pending decision.
+    /// Checks an assignment or a proposal, like [`Standing::decision`], except that a review about a discrepancy is
+    /// accepted after the run has ended. Pass `Some(None)` as `pending` to ignore a pending decision.
     pub fn arrange(&self, review: u32, pending: Option<Option<(String, Timestamp)>>) -> Result<(), Refused> {
         if !ReviewKind::of(review).is_discrepancy() {
             self.open()?;
@@ -197,8 +197,8 @@ pub fn begun(written: Written) -> Result<(), Refused> {
     }
 }
 
-/// Returns the filter that finds an earlier record of the same action, if the action is a batch item. Such an action is
-/// performed once, and repeats get the recorded result.
+/// If the action is a batch item, returns the filter that finds an earlier audit record of it. A batch item is
+/// performed only once, and a repeated request gets the recorded result.
 pub fn done_once(record: &AuditRecord) -> Option<AuditFilter> {
     let is_item = record.batch.is_some() && record.run.is_some();
     is_item.then(|| AuditFilter { run: record.run, batch: record.batch, ..AuditFilter::default() })
@@ -349,15 +349,14 @@ pub fn set_aside_review(run: RunId, saga: &str, owner: &str, reason: Reason, cau
 }
 
 /// Returns whether an append shows that a quarantined run works again, which settles its review. The append must
-/// suspend the run, or have an entry other than `attempt_lost` and `attempt_started`. Failed retries thus share one
-/// review.
+/// suspend the run, or have an entry other than `attempt_lost` and `attempt_started`. A retry that crashes again writes
+/// only those two, so the review stays open.
 pub fn is_progress(append: &Append) -> bool {
     let suspends = matches!(append.then, LeaseAction::Release(Due::At(_) | Due::Never));
     suspends || append.entries.iter().any(|entry| !matches!(entry.kind, "attempt_lost" | "attempt_started"))
 }
 
-/// Returns whether a quarantine for this reason shows that the run does not crash its worker. If so, its claim count is
-/// reset.
+/// Returns whether `reason` is anything but a crash loop. A quarantine for such a reason resets the run's claim count.
 pub fn is_no_crash(reason: Reason) -> bool {
     reason != Reason::CrashLoop
 }

@@ -27,8 +27,8 @@ impl RunQuery {
     }
 }
 
-/// Iterates over all matching runs, newest first, in constant memory. Concurrent inserts and deletes never make it skip
-/// another run.
+/// Iterates over all matching runs, newest first, in constant memory. Inserting or deleting runs in the meantime never
+/// causes the remaining runs to be skipped.
 #[derive(Debug, Clone)]
 pub struct RunPages(RunQuery);
 

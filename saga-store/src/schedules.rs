@@ -9,8 +9,8 @@ pub trait ScheduleStore: Send + Sync {
     /// Returns up to `limit` schedules, in byte order of their names, starting at `from`.
     fn schedules_from(&self, from: &str, limit: u32) -> StoreFuture<'_, Vec<ScheduleRow>>;
 
-    /// Returns up to `limit` schedules that are due at `at` or wait for a run that is no longer open, earliest due
-    /// first. `None` for `sagas` selects all sagas.
+    /// Returns up to `limit` schedules that are due at `at`, or whose [`ScheduleRow::waits_for`] run is no longer open,
+    /// earliest due first. `None` for `sagas` selects all sagas.
     fn due_schedules(&self, sagas: Option<Vec<String>>, at: Timestamp, limit: u32)
     -> StoreFuture<'_, Vec<ScheduleRow>>;
 
@@ -49,8 +49,8 @@ pub struct ScheduleWrite {
 }
 
 impl ScheduleWrite {
-    /// Checks the result of one of the starts. A taken key is not an error: it means that this occurrence already has
-    /// its run.
+    /// Checks the result of creating one of the `starts`. A taken key is not an error: it means that the run for this
+    /// scheduled time already exists.
     pub fn started<T>(result: Result<T, Refused>) -> Result<(), Refused> {
         match result {
             Ok(_) | Err(Refused::KeyTaken { .. }) => Ok(()),

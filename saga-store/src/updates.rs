@@ -5,7 +5,7 @@ use saga_model::run::RunId;
 use std::sync::Arc;
 use tokio::sync::broadcast;
 
-/// The number of notifications buffered per listener. A listener that lags further is notified about all runs.
+/// The number of notifications buffered per listener. After an overflow, a listener treats every run as changed.
 const CAPACITY: usize = 64;
 
 /// A channel on which a store announces that runs have ended, answered a request or opened a review. Clones share the

@@ -39,8 +39,7 @@ pub struct NewRun {
     pub entries: Vec<NewEntry>,
     /// The run's summary after those entries.
     pub head: RunSummary,
-    /// The worker and lease duration, if the creator claims the run (with fence 1). Ignored if the run has already
-    /// ended.
+    /// The worker and lease duration, if the creator claims the run (with fence 1). Ignored if `head` is terminal.
     pub claim: Option<(WorkerId, Duration)>,
     /// The due time of a run that is not claimed. [`LeaseAction::Keep`] makes it due now.
     pub then: LeaseAction,
@@ -200,8 +199,8 @@ pub enum InboxKind {
         /// The review's number within the run.
         review: u32,
     },
-    /// A decision on a quarantine review. Accepted while that review is open and offers the action. No worker may be
-    /// able to load the run, so the store applies the decision itself and stores the item as consumed.
+    /// A decision on a quarantine review. Accepted while that review is open and offers the action. The run may be
+    /// impossible to load, so the store applies the decision itself and stores the item as consumed.
     Aside(QuarantineDecision),
 }
 
@@ -215,7 +214,7 @@ pub enum QuarantineDecision {
         /// The new owner.
         owner: String,
     },
-    /// Ends the run, even if it is leased, and settles its reviews. Refused if the note is empty.
+    /// Ends the run, even if it is leased, and settles all reviews but discrepancies. Refused if the note is empty.
     Abandon {
         /// The journal length on which the decision is based.
         length: u64,

@@ -25,7 +25,7 @@ pub trait DueRuns {
     fn leased(&mut self) -> impl Future<Output = Result<HashMap<String, usize>, Self::Error>>;
 }
 
-/// Chooses up to `limit` runs for a claim: round-robin among tenants, and within their limits.
+/// Chooses up to `limit` runs for a claim: round-robin among tenants, and within each tenant's concurrency limit.
 pub async fn select_due<D: DueRuns>(due: &mut D, claim: &Claim, limit: usize) -> Result<Vec<D::Run>, D::Error> {
     let leased = if claim.limits.is_none() { HashMap::new() } else { due.leased().await? };
     let capacity = |tenant: &str| claim.limits.room(tenant, leased.get(tenant).copied().unwrap_or(0), limit);
@@ -46,7 +46,7 @@ pub async fn select_due<D: DueRuns>(due: &mut D, claim: &Claim, limit: usize) ->
             None if !wrapped => (next, wrapped) = (due.next_tenant(None).await?, true),
             Some(tenant) if !wrapped || tenant <= claim.after => {
                 let runs = due.oldest(Some(&tenant), capacity(&tenant)).await?;
-                // A name that is not valid UTF-8 is decoded lossily. Without this filter, it would repeat forever.
+                // A tenant name that is not valid UTF-8 is decoded lossily. This filter prevents an endless loop.
                 next = due.next_tenant(Some(&tenant)).await?.filter(|next| *next > tenant);
                 if !runs.is_empty() {
                     waiting.insert(tenant, runs.into_iter().map(|(_, run)| run).collect());

@@ -25,7 +25,7 @@ use std::pin::{Pin, pin};
 use std::task::{Context, Poll, Waker};
 use std::time::Duration;
 
-/// A database, as the [`Kernel`] uses it. Six methods are required; the others make a store faster.
+/// A database, as the [`Kernel`] uses it. The optional methods add speed, except for [`Backend::has_one_writer`].
 ///
 /// Every write must be durable before it is acknowledged. Text and bytes must come back exactly as they were written,
 /// and text is compared and sorted byte by byte.
@@ -43,8 +43,8 @@ pub trait Backend: Send + Sync + 'static {
     ///
     /// After a deadlock, or a conflict on a unique key, roll back and run the job again. If the database rejects the
     /// data itself (a constraint or a trigger), or a row cannot be decoded, roll back and return [`Refused::Rejected`].
-    /// The kernel then retries the job's other writes. If the connection is lost during the commit, run the job again
-    /// only if it [is repeatable](Job::is_repeatable) or is known not to have committed.
+    /// The kernel then splits the job to isolate the rejected write. If the connection is lost during the commit, run
+    /// the job again only if it [is repeatable](Job::is_repeatable) or is known not to have committed.
     fn transact(&self, job: Job) -> StoreFuture<'_, Result<JobOutput, Refused>>;
 
     /// Leases due runs to a worker, as [`Store::claim`](crate::Store::claim) describes. [`select_due`] chooses them.
@@ -59,7 +59,7 @@ pub trait Backend: Send + Sync + 'static {
     fn claim(&self, claim: Claim) -> StoreFuture<'_, Vec<Claimed>>;
 
     /// Extends the worker's leases: sets `due` of its runs to now plus `lease`. Sets the worker's `until` to the same
-    /// time, unless it has left. Returns the leases, in any order. This must not wait long for other writes.
+    /// time, unless it has deregistered. Returns the leases, in any order. This must not wait long for other writes.
     fn renew(&self, worker: &WorkerId, lease: Duration) -> StoreFuture<'_, Vec<Lease>>;
 
     /// Commits operations on runs, and returns their results in order. This is the hot path.

@@ -11,10 +11,10 @@ use uuid::Uuid;
 #[non_exhaustive]
 #[allow(missing_docs, reason = "the documentation of each variant describes its fields")]
 pub enum Mutation {
-    /// Deletes the workers whose `until` is more than `retention` ago. Then upserts this worker: marks it as not having
-    /// left, sets `until` to now plus `lease`, and replaces its definitions, which are sorted and distinct.
+    /// Deletes the workers whose `until` is more than `retention` ago. Then upserts this worker: clears its "has left"
+    /// flag, sets `until` to now plus `lease`, and replaces its definitions, which are sorted and distinct.
     EnrollWorker { worker: WorkerId, definitions: Vec<DefinitionRow>, lease: Duration, retention: Duration },
-    /// Marks the worker as having left, and lowers its `until` to now. Its runs lose their worker and become due now.
+    /// Sets the worker's "has left" flag, and lowers its `until` to now. Its runs lose their lease and become due now.
     ReleaseWorker(WorkerId),
     /// Replaces the worker's claim statistics, if the worker exists.
     SetClaimFigures(WorkerId, ClaimFigures),
@@ -26,13 +26,13 @@ pub enum Mutation {
 
     /// Gives each ended turn of an endless saga its [retired key](Handover::retired_key).
     RetireKeys(Vec<Handover>),
-    /// Moves the unconsumed signals of each ended turn to the next turn. If a remaining item has a deduplication ID, it
-    /// is *remembered*: indexed by the saga's tenant and key, so that later turns can find it.
+    /// Moves the unconsumed signals of each ended turn to the next turn. Each item that stays in the ended turn and has
+    /// a deduplication ID is *remembered*: indexed by [`Handover::tenant`] and [`Handover::key`] for later turns.
     HandOverInboxes(Vec<Handover>),
     /// Clears the deduplication IDs of these inbox items.
     ClearDeduplicationIds { run: RunId, numbers: Vec<u64> },
-    /// Deletes each run with its journal, inbox, reviews, assignments and blobs. If a pair has a second run, move the
-    /// deleted run's remembered items to it first. Forget the items remembered under the deleted run's tenant and key.
+    /// Deletes the first run of each pair with its journal, inbox, reviews, assignments and blobs, after moving its
+    /// remembered items to the second run, if any. Forget the items remembered under the deleted run's tenant and key.
     DeleteRuns(Vec<(RunId, Option<RunId>)>),
 
     /// Sets when the notices of these reviews are next due.
@@ -57,7 +57,7 @@ pub enum Mutation {
     /// Deletes the schedule with this name.
     DeleteSchedule(String),
 
-    /// Moves a dead letter back into the outbox, with its old number or as the last message of its key.
+    /// Moves a dead letter back into the outbox. Unless `keep_number` is set, it becomes the last message of its key.
     RequeueDeadLetter { message: Uuid, keep_number: bool },
     /// Deletes a dead letter.
     DeleteDeadLetter(Uuid),

@@ -8,7 +8,7 @@ use std::ops::RangeInclusive;
 use std::time::Duration;
 use uuid::Uuid;
 
-/// A read that takes no locks. Each variant names the type of its [`Rows`].
+/// A read that takes no locks. The documentation of each variant starts with the type of its [`Rows`].
 ///
 /// Rows may come in any order unless one is given. Leave out a row that cannot be decoded, and log it. "Now" is the
 /// time on the backend's clock, and an open run is one whose state is not terminal.
@@ -28,16 +28,16 @@ pub enum Query {
     EndedRuns(Vec<RunId>),
     /// [`RunId`]: the stored IDs in this range.
     RunIds(RangeInclusive<RunId>),
-    /// `(RunId, String, String, bool)`: the ID, tenant and key of each run whose key is in one of these ranges of a
-    /// tenant, and whether the run is open. Read each range in a single statement.
+    /// `(RunId, String, String, bool)`: the ID, tenant and key of each matching run, and whether it is open. Each
+    /// argument is a tenant and a range of keys. Read each range in a single statement.
     RunKeys(Vec<(String, RangeInclusive<String>)>),
     /// [`RunRow`](crate::RunRow): ended runs that were created and last updated before `before`, in ascending order of
     /// creation time and ID, starting after the position `after`.
     OldRuns { before: Timestamp, after: (Timestamp, RunId), limit: u32 },
     /// [`Quarantined`](crate::Quarantined): a page of the quarantined runs, ordered by ID.
     Quarantined(Page),
-    /// [`RunId`]: runs that have been due for at least `grace` and are not quarantined, longest due first. Skip a
-    /// run if a worker that [`Query::Workers`] returns for the same `grace` has its definition.
+    /// [`RunId`]: runs that have been due for at least `grace` and are not quarantined, earliest due time first. Skip a
+    /// run if its definition belongs to any worker that [`Query::Workers`] returns for the same `grace`.
     Orphans { grace: Duration, limit: u32 },
     /// `u64`: for each definition in order, the number of open runs with its saga and version but another fingerprint.
     OtherFingerprints(Vec<DefinitionRow>),
@@ -76,10 +76,10 @@ pub enum Query {
     Description(DefinitionRow),
     /// [`DescriptionRow`](crate::DescriptionRow): all descriptions, ordered by saga, version and fingerprint.
     Descriptions,
-    /// [`PausedRow`](crate::PausedRow): all pauses, ordered by saga and version. Workers read this before each renewal.
+    /// [`PausedRow`](crate::PausedRow): all pauses, ordered by saga and version. Read before each lease renewal.
     Pauses,
-    /// [`BatchRow`](crate::BatchRow): a page of batches, newest first, or only the batch `id`. `done` and `refused`
-    /// count the audit records that have the batch's ID and a run.
+    /// [`BatchRow`](crate::BatchRow): a page of batches, newest first, or only the batch `id`. To compute `done` and
+    /// `refused`, count the accepted and the refused audit records that name both the batch and a run.
     Batches { id: Option<Uuid>, page: Page },
     /// [`AuditEntry`](crate::audit::AuditEntry): the matching records with a number above `after`, in ascending order.
     /// With `newest_first`, return those below `after`, in descending order. Decode each one with
@@ -93,8 +93,8 @@ pub enum Query {
 
     /// [`ScheduleRow`](crate::ScheduleRow): the schedules whose name is `from` or later, ordered by name.
     Schedules { from: String, limit: u32 },
-    /// [`ScheduleRow`](crate::ScheduleRow): the schedules that are due at `at` or wait for a run that is not open,
-    /// ordered by due time with nulls first. If `sagas` is set, return only the schedules of those sagas.
+    /// [`ScheduleRow`](crate::ScheduleRow): the schedules that are due at `at`, or whose `waits_for` run is not open.
+    /// Order them by due time, nulls first. If `sagas` is set, return only the schedules of those sagas.
     DueSchedules { sagas: Option<Vec<String>>, at: Timestamp, limit: u32 },
     /// `(String, String)`: the names and values of the registers whose name is `from` or later, ordered by name.
     Registers { from: String, limit: u32 },
@@ -107,9 +107,8 @@ pub enum Query {
     Warnings,
 }
 
-/// A read that precedes a write in the same transaction. Each variant names the type of its [`Rows`].
-///
-/// A backend with a single writer needs no locks.
+/// A read that precedes a write in the same transaction. The documentation of each variant starts with the type of its
+/// [`Rows`]. A backend with a single writer needs no locks.
 #[derive(Debug, Clone)]
 #[non_exhaustive]
 #[allow(missing_docs, reason = "the documentation of each variant describes its fields")]
@@ -135,8 +134,8 @@ pub enum Load {
     /// [`OpenReview`]: reviews whose notice is due now, ordered by that due time, run and number. Lock them, and skip
     /// those that are already locked.
     ///
-    /// The kernel cannot update a row whose run or number cannot be decoded, so handle it yourself: omit it, count the
-    /// attempt, and postpone its notice to [`notify_again`](crate::rules::notify_again) with this `backoff`.
+    /// The kernel cannot update a row whose run ID or review number cannot be decoded. Omit such a row, increment its
+    /// attempts, and postpone its notice to [`notify_again`](crate::rules::notify_again) with this `backoff`.
     DueNotices { limit: u32, backoff: Duration },
     /// `(u64, String)`: the number and hash of the newest audit record, if any. Lock the end of the audit log even if
     /// it is empty, so that the records form one chain.
@@ -148,7 +147,7 @@ pub enum Load {
     UndeliveredMessage(Uuid),
 }
 
-/// The result of a [`Query`] or a [`Load`]. Convert a `Vec` of the documented row type into it. The default is empty.
+/// The result of a [`Query`] or a [`Load`]. Build it with `From<Vec<T>>` or `collect`. The default is empty.
 #[derive(Debug, Default)]
 pub struct Rows(Option<Box<dyn Any + Send>>);
 

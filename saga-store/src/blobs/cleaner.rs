@@ -1,7 +1,7 @@
 //! Garbage collection of the pieces of deleted runs.
 //!
-//! A run that is missing from this store may belong to another one, so pieces are deleted only with evidence that this
-//! store wrote them.
+//! A run that is missing from this saga store may belong to another one. Its pieces are therefore deleted only if an
+//! ownership record, or a rule for unmarked pieces, attributes them to this store.
 
 use super::BlobStore;
 use super::ownership::{Marker, Record, Records};
@@ -11,15 +11,15 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 use uuid::Uuid;
 
-/// How long an ownership record is kept after its run and pieces are gone. A worker with the wrong blob store sees no
-/// pieces either, so deleting the record at once could remove evidence that the other workers need.
+/// How long an ownership record is kept after its run and pieces are gone. A worker with the wrong blob store also
+/// finds no pieces. If it deleted the record at once, the other workers could never remove the pieces.
 const KEEP_RECORDS: Duration = Duration::from_secs(7 * 86_400);
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Caller {
     /// A worker, which may have been given any blob store.
     Worker,
-    /// An application that explicitly cleans this blob store. It needs less evidence to delete unmarked pieces.
+    /// An application that calls `Blobs::clean`. The rules for deleting unmarked pieces are less strict for it.
     Program,
 }
 
@@ -40,7 +40,7 @@ impl<'a> Cleaner<'a> {
     /// Removes the pieces of this store's deleted runs, unless they are younger than `grace`.
     pub async fn clean(&mut self, grace: Duration) -> Result<(), StoreError> {
         let now = self.runs.now().await?;
-        // List the owners before reading the records. A record is written first, so no listed run's record is missed.
+        // List the runs with pieces first. A record is written before its run's pieces, so none is then missed.
         let owners: BTreeSet<RunId> = self.blobs.owners().await?.into_iter().collect();
         let mut store = None;
         if let Some(records) = self.runs.registers().map(Records) {
@@ -65,7 +65,7 @@ impl<'a> Cleaner<'a> {
         Ok(())
     }
 
-    /// Adds the record and the marker for a run of this store, if the writer of its pieces did not.
+    /// Adds the ownership record and the marker of a run in this store, if they were not written with its pieces.
     async fn adopt(&mut self, run: RunId, store: Option<Uuid>) -> Result<(), StoreError> {
         if self.records.contains_key(&run) {
             return Ok(());
@@ -105,7 +105,7 @@ impl<'a> Cleaner<'a> {
         before: Timestamp,
         unmarked_before: Option<Timestamp>,
     ) -> Result<Vec<(RunId, Timestamp)>, StoreError> {
-        // Without registers, records exist only in the cleaner's memory, so a one-off call has none from earlier.
+        // Without registers, records exist only in memory. `Blobs::clean` starts with none, so it cannot require one.
         let ignores_anonymous_markers = store.is_none() && self.caller == Caller::Program;
         let (mut removals, mut unproven) = (Vec::new(), 0_usize);
         for &run in orphans {

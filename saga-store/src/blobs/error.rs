@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum BlobError {
-    /// The blob store is unreachable. This and [`BlobError::Misplaced`] are transient; all others are refusals.
+    /// The blob store is unreachable. This and [`BlobError::Misplaced`] have the class `transient`; others, `refused`.
     #[error("the blob store does not answer: {0}")]
     Unavailable(String),
     /// The engine or the client has no blob store.

@@ -56,7 +56,7 @@ pub struct Blobs {
     store: Arc<dyn BlobStore>,
     #[doc(hidden)]
     pub above: usize,
-    /// The store of the engine or client that uses it.
+    /// The saga store of the engine or client that this blob store was given to.
     runs: Option<Arc<dyn Store>>,
 }
 
@@ -86,13 +86,13 @@ impl Blobs {
     /// warning is logged.
     ///
     /// Releases up to 0.1.1 did not mark pieces with their store. Unmarked pieces are removed only if `runs` contains
-    /// the blob store's oldest run, or contains a run whose pieces were also unmarked.
+    /// either the oldest run that has pieces in the blob store, or any run whose pieces were found unmarked.
     ///
-    /// With shards, pass the combined view of all shards to clean up for each of them.
+    /// With shards, pass the `ShardedStore` as `runs` to clean up for every shard.
     pub async fn clean(&self, runs: &dyn Store, grace: Duration) -> Result<(), StoreError> {
         Cleaner::new(&*self.store, runs, Caller::Program).clean(grace).await?;
-        // Only a shard has the records that prove which marked pieces are its own. A shard cannot see the runs of the
-        // other shards, so it uses a worker's stricter rules.
+        // The ownership records are in the individual shards, so clean each shard too. A shard cannot see the runs of
+        // the other shards, so it uses a worker's stricter rules.
         for shard in runs.shards() {
             self.cleaner(shard).clean(grace).await?;
         }
@@ -101,7 +101,7 @@ impl Blobs {
 
     /// Removes the pieces of **all** runs that are not in `runs`, whichever store wrote them, unless they are younger
     /// than `grace`. Call it after a restore, when no other store uses the blob store. If shards share the blob store,
-    /// pass the combined view of all shards.
+    /// pass the `ShardedStore` as `runs`.
     pub async fn clean_unchecked(&self, runs: &dyn Store, grace: Duration) -> Result<(), StoreError> {
         let before = runs.now().await?.minus(grace);
         let owners = self.store.owners().await?.into_iter().collect();

@@ -61,7 +61,7 @@ impl BlobStore for ObjectBlobs {
             for piece in listed.objects.iter().filter(|piece| piece.last_modified.timestamp_micros() < written_before.0)
             {
                 match self.objects.delete(&piece.location).await {
-                    // Another worker was faster.
+                    // Another worker may have deleted the piece first.
                     Ok(()) | Err(Error::NotFound { .. }) => {}
                     Err(error) => return Err(unavailable(error)),
                 }

@@ -1,7 +1,7 @@
-//! The evidence that the pieces of a run belong to one store: a record in that store, and a marker among the pieces.
+//! Tracks which saga store owns a run's blob pieces, so that any number of saga stores can share one blob store.
 //!
-//! The record is written first. If a marker names a store that lacks the record, that store must have been copied or
-//! restored. Ownership is tracked per run, so any number of stores can share one blob store.
+//! Ownership is written twice: first as a record in the saga store's registers, then as a marker beside the pieces. If
+//! a marker names a saga store that lacks the record, that store must have been copied or restored.
 
 use super::BlobStore;
 use crate::{RegisterStore, StoreError, limits};
@@ -17,7 +17,7 @@ const STORE_ID: &str = "blob-store-id";
 /// The prefix of a record's register name. The run ID follows it.
 const RECORD_PREFIX: &str = "blobs-of ";
 
-/// A piece that names the store of its run. Releases up to 0.1.1 wrote none.
+/// A piece that holds the ID of the saga store that owns the run. Releases up to 0.1.1 wrote no markers.
 #[derive(Clone, Copy, Default, Serialize, Deserialize)]
 pub(super) struct Marker {
     /// `None` if the writer could not use the store's registers.
@@ -91,7 +91,7 @@ impl Records<'_> {
     }
 }
 
-/// Marks a run's pieces before the first of them is written.
+/// Writes a run's ownership record and marker. Call it before the run's first piece is written.
 pub(super) async fn mark(
     blobs: &dyn BlobStore,
     records: Option<Records<'_>>,
@@ -109,7 +109,7 @@ pub(super) async fn mark(
             }
         }
     }
-    // An anonymous marker must not replace one that names a store.
+    // A marker without a store ID must not replace one that has an ID.
     if marker.store.is_none() {
         match Marker::read(blobs, run).await {
             Ok(Some(_)) => return Ok(()),

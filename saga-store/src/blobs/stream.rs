@@ -122,8 +122,8 @@ impl BlobAccess {
         read.await.inspect_err(|error| self.observe(error))
     }
 
-    /// Returns whether a "not found" points to a wrong blob store, such as a missing bucket or an unmounted folder. It
-    /// does if the blob's run still exists and even the blob's list of pieces is missing.
+    /// Returns whether a missing piece suggests a misconfigured blob store, such as a wrong bucket or an unmounted
+    /// folder. That is assumed if the blob's run still exists and even the blob's list of pieces is missing.
     async fn is_misplaced(&self, blob: &Blob) -> Result<bool, BlobError> {
         let Some(runs) = self.blobs.runs.as_ref().filter(|_| is_digest(&blob.sha256)) else { return Ok(false) };
         Ok(runs.run(blob.run).await?.is_some() && self.blobs.store.get(blob.run, &blob.sha256).await?.is_none())
@@ -184,7 +184,7 @@ impl BlobWriter {
         Ok(())
     }
 
-    /// Flushes the last piece, and returns the reference to the blob. Fails if this or any earlier write does.
+    /// Flushes the last piece, and returns the reference to the blob. Fails if the flush or any earlier write failed.
     pub async fn finish(mut self) -> Result<Blob, BlobError> {
         self.send_piece().await?;
         let sha256 = self.access.put(self.digests.into_bytes()).await?;

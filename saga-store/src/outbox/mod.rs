@@ -52,9 +52,9 @@ pub struct Delivery {
 
 /// A queue of messages that are committed but not yet delivered.
 pub trait Outbox: Send + Sync + 'static {
-    /// Reserves up to `limit` messages for the duration `hold`. Each is the first of its key and is not already
-    /// reserved, so a key has at most one message in flight and its order is preserved. If the caller crashes, the
-    /// messages become available again when the reservation expires.
+    /// Reserves up to `limit` messages for the duration `hold`. Only the first message of a key can be reserved, and
+    /// only by one caller at a time, so each key's order is preserved. If the caller crashes, the messages become
+    /// available again when the reservation expires.
     ///
     /// Keys are served round-robin in byte order, starting after `after` and wrapping around.
     fn take(&self, after: &str, limit: u32, hold: Duration) -> StoreFuture<'_, Vec<Message>>;
@@ -79,7 +79,7 @@ pub trait Outbox: Send + Sync + 'static {
     }
 }
 
-/// The next step for a message whose delivery failed.
+/// The way to handle a message whose delivery failed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum AfterFailure {
     /// Retry it after a backoff.
@@ -97,7 +97,7 @@ pub enum AfterFailure {
 /// A delivery error. The relay logs its message.
 pub type PublishError = Box<dyn std::error::Error + Send + Sync>;
 
-/// Delivers messages to a broker, a queue or a webhook.
+/// A *target* of the outbox: it delivers messages to a broker, a queue or a webhook.
 ///
 /// The relay calls it at least once for each message, and in order for messages with the same key. After a crash it
 /// repeats the call.

@@ -1,4 +1,4 @@
-//! Messages that a target can never accept. They fail the step that writes them, and a relay does not retry them.
+//! Detection of messages that a target (a [`Publish`] implementation) can never accept.
 
 use super::Publish;
 use std::error::Error;
@@ -7,7 +7,7 @@ use std::sync::{Arc, Mutex, PoisonError, Weak};
 
 /// A permanent delivery error, such as an invalid topic or an oversized body. Retrying does not help.
 ///
-/// The message becomes a dead letter if [`Publish::publish`] fails with this error, or with one that it caused.
+/// The message becomes a dead letter if [`Publish::publish`] fails with this error, directly or as an error's source.
 ///
 /// ```
 /// # use saga_store::outbox::{PublishError, Undeliverable};
@@ -27,16 +27,15 @@ use std::sync::{Arc, Mutex, PoisonError, Weak};
 pub struct Undeliverable(String);
 
 impl Undeliverable {
-    /// Creates the error. `reason` should say what was expected and how to fix it. It is stored, and shown to
-    /// operators.
+    /// Creates the error. `reason` is stored and shown to operators: say what was expected and how to fix it.
     pub fn new(reason: impl Into<String>) -> Undeliverable {
         Undeliverable(reason.into())
     }
 
-    /// Searches an error and its sources for an `Undeliverable`. Use it on the error of `publish` in a step: a message
-    /// that the target can never accept should fail the step permanently.
+    /// Searches an error and its sources for an `Undeliverable`. In a step, use it on the error from writing a message
+    /// to the outbox: a message that the target can never accept should fail the step permanently.
     pub fn within<'a>(error: &'a (dyn Error + 'static)) -> Option<&'a Undeliverable> {
-        // An error may name itself as its source.
+        // Bounded, because an error may name itself as its source.
         std::iter::successors(Some(error), |error| (*error).source()).take(64).find_map(|error| error.downcast_ref())
     }
 }

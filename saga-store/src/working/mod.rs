@@ -261,7 +261,7 @@ impl WorkingSet {
     }
 
     /// Ends a turn: see [`crate::Store::begin_again`]. Also returns the changes that create the next turn. The caller
-    /// must retire the ended turn's key, then store these changes, and then move the signals.
+    /// must give the ended turn its [`rules::retired_key`], store these changes, and move the signals, in that order.
     pub fn end_turn(&mut self, append: Append, next: NewRun, now: Timestamp) -> Result<(Written, Changes), Refused> {
         let ended = &self.table.runs.get(&append.run).ok_or(Refused::NoSuchRun(append.run))?.row;
         let mut own = WorkingSet::default();

@@ -23,7 +23,7 @@ pub(crate) struct RunTable {
     pub(crate) reviews: BTreeMap<(RunId, u32), ReviewRow>,
     /// The due time and attempt count of each pending notice.
     pub(crate) notices: BTreeMap<(RunId, u32), ToTell>,
-    /// The turn that holds each remembered item, by tenant, key and deduplication ID.
+    /// The ended turn of an endless saga whose inbox has an item, by tenant, key and the item's deduplication ID.
     pub(crate) remembered: HashMap<(String, String, String), RunId>,
 }
 
@@ -93,7 +93,7 @@ impl RunTable {
         }
     }
 
-    /// Sets a run's worker and due time, and keeps the indexes in step.
+    /// Sets a run's worker and due time, and updates the indexes.
     pub(crate) fn set_lease(&mut self, run: RunId, worker: Option<WorkerId>, due: Option<Timestamp>) {
         let Some(record) = self.runs.get_mut(&run) else { return };
         if let Some(before) = record.row.due {

@@ -33,7 +33,7 @@ macro_rules! accept {
     };
 }
 
-/// Performs an action, changes its stored state if it has any, and appends its audit record.
+/// Performs an action and appends its audit record. `state`, if given, is applied only if the action is accepted.
 pub(super) async fn perform<T: Transaction>(
     tx: &mut T,
     action: &Action,
@@ -79,7 +79,7 @@ impl<T: Transaction> Context<'_, T> {
             expected: expected.clone(),
             value: value.clone(),
         };
-        // An absent register cannot be locked. Swap it first instead, and swap it back if the action is refused.
+        // A register that does not exist cannot be locked, so swap first, and swap back if the action is refused.
         if !self.tx.apply(&swap(expected, value)).await? {
             return Ok(Err(Refused::StateChanged));
         }

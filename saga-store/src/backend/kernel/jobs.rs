@@ -71,7 +71,7 @@ pub(in crate::backend) async fn commit_in_transactions<B: Backend + ?Sized>(
     Ok(results)
 }
 
-/// Changes a schedule and starts its runs. Returns `false` if its plan is not the expected one.
+/// Changes a schedule and starts its runs. Returns `false` if the stored plan differs from `write.expected`.
 async fn write_schedule<T: Transaction>(tx: &mut T, write: &ScheduleWrite) -> Result<bool, T::Error> {
     if load::<_, String>(tx, Load::SchedulePlan(write.name.clone())).await?.pop() != write.expected {
         return Ok(false);
@@ -118,9 +118,8 @@ async fn take_notices<T: Transaction>(tx: &mut T, backoff: Duration, limit: u32)
     Ok(notices)
 }
 
-/// Records that a notice was sent, unless the review has since been settled, reopened or escalated.
-///
-/// A reminder is scheduled even if another worker has already reported the delivery.
+/// Records that a notice was sent, unless the review has since been settled, reopened or escalated. `due` is the time
+/// of the next reminder, which is scheduled even if another worker has already reported this notice as sent.
 async fn finish_notice<T: Transaction>(tx: &mut T, notice: &Notice, due: Option<Timestamp>) -> Result<(), T::Error> {
     let (run, review) = (notice.run, notice.review);
     if let Some(OpenReview { row: Some(row), attempts, .. }) = load(tx, Load::OpenReview { run, review }).await?.pop()

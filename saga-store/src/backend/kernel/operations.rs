@@ -67,7 +67,7 @@ impl Operation {
 
     /// Returns the write if a backend may try it as one conditional statement, without loading its run.
     ///
-    /// - A [`Write::Create`] inserts the run, leased under fence 1 with one claim, unless its ID or key exists.
+    /// - A [`Write::Create`] inserts the run as leased, with `fence` and `claims` at 1, unless its ID or key exists.
     /// - A [`Write::Append`] sets the run's summary, `length` and `updated`, and resets `claims`. A terminal state also
     ///   clears `worker` and `due`. The run must be open, leased and not quarantined. Its fence and length must match
     ///   the append, its inbox must have no item above `inbox_seen`, and `updated` must not be in the future.
@@ -142,7 +142,7 @@ fn duplicates<T: Ord + Copy>(values: impl Iterator<Item = T>) -> Vec<T> {
 /// Applies operations in a transaction, and returns their results in order. The number of statements hardly depends on
 /// the number of operations. The caller commits, or rolls back after an error.
 ///
-/// Use it also in the transaction of a transactional step, and in a user's own transaction.
+/// Also call it to write to runs from a transactional step's transaction, or from an application's own transaction.
 pub async fn execute<T: Transaction>(
     tx: &mut T,
     operations: &[impl Borrow<Operation>],
@@ -170,7 +170,7 @@ pub async fn execute<T: Transaction>(
     Ok(results)
 }
 
-/// Checks again under the run's lock: a worker may have enrolled, or another sweep may have quarantined the run.
+/// Quarantines a run if it still has no worker. Since the sweep chose it, one may have enrolled, or another sweep won.
 fn quarantine_orphan(
     set: &mut WorkingSet,
     run: RunId,
@@ -239,7 +239,7 @@ pub(super) async fn load_set<T: Transaction>(
     let now = tx.now().await?;
     if !keys.is_empty() {
         for run in load::<_, LoadedRun>(tx, Load::RunsByKey(Vec::from_iter(keys))).await? {
-            // A repeated start reports the number of unconsumed signals.
+            // Starting an existing run again returns its summary, which counts the unconsumed signals.
             inboxes.insert(run.row.run);
             if !runs.contains(&run.row.run) {
                 set.load(run);

@@ -22,7 +22,7 @@ pub(super) async fn purge<T: Transaction>(tx: &mut T, before: Timestamp, limit: 
         let page: Vec<RunRow> = tx.rows(Query::OldRuns { before, after, limit: LONGEST_BATCH }).await?;
         let mut candidates = ids(&removable(tx, &page).await?);
         let remaining = limit - locked.len();
-        // Stop the cursor at the last candidate tried. If some are locked, the next page still has the untried ones.
+        // Advance the cursor only to the last candidate tried. If some cannot be locked, the next page has the rest.
         let last_used = candidates.get(remaining - 1).and_then(|last| page.iter().find(|row| row.run == *last));
         let Some(last) = last_used.or(page.last()) else { break };
         after = (last.created, last.run);
@@ -93,7 +93,7 @@ async fn removable<R: Reader>(reader: &mut R, ended: &[RunRow]) -> Result<Vec<Re
 /// Returns the runs in `ended` that have an open ancestor or descendant. The set may also contain other runs.
 ///
 /// A child's key starts with its parent's ID and a colon. A detached run has the same kind of key, but is not part of
-/// the family. Only the first journal entry tells the two apart.
+/// the family. Only a run's first journal entry shows whether it is a child.
 async fn in_open_families<R: Reader>(reader: &mut R, ended: &[RunRow]) -> Result<HashSet<RunId>, R::Error> {
     let mut parents: HashMap<RunId, RunId> = HashMap::new();
     let may_be_child = |row: &&RunRow| row.key.split_once(':').is_some_and(|(id, _)| id.parse::<RunId>().is_ok());
@@ -116,7 +116,7 @@ async fn in_open_families<R: Reader>(reader: &mut R, ended: &[RunRow]) -> Result
         let runs: Vec<RunId> = started.iter().map(|(run, ..)| *run).collect();
         parents.extend(read_parents(reader, &runs).await?);
         for (run, tenant, _, is_open) in started.into_iter().filter(|(run, ..)| parents.contains_key(run)) {
-            // Use the state from before its children are read. A run that had ended by then cannot start another.
+            // `is_open` was read before this run's children are. If the run had ended by then, no child is missed.
             open.extend(is_open.then_some(run));
             downwards.push((run, tenant));
         }
@@ -154,8 +154,8 @@ async fn open_turns<R: Reader>(reader: &mut R, ended: &[RunRow]) -> Result<HashM
         }
     }
     let ranges: Vec<_> = turns.keys().map(|(tenant, key)| (tenant.clone(), key.clone()..=key.clone())).collect();
-    // The holder and its state must come from one read. If the next turn started between two reads, the saga would
-    // appear to have ended.
+    // Read the key's current holder and its state in one query. If the next turn started between two queries, the saga
+    // would appear to have ended.
     let holders: Vec<RunKey> = reader.rows_for(&ranges, Query::RunKeys).await?;
     let mut heirs = HashMap::new();
     for (holder, tenant, key, _) in holders.into_iter().filter(|(.., is_open)| *is_open) {
@@ -173,7 +173,7 @@ async fn holding_answers<R: Reader>(
     let created: HashMap<RunId, Timestamp> = ended.iter().map(|row| (row.run, row.created)).collect();
     let turns: Vec<RunId> = heirs.keys().copied().collect();
     let mut items: Vec<(RunId, Timestamp)> = reader.rows_for(&turns, Query::RememberedItems).await?;
-    // Ignore items consumed before the turn was created: it inherited them from a deleted turn.
+    // Ignore items consumed before the turn was created: the turn inherited those items from a deleted turn.
     items.retain(|(run, consumed)| created.get(run).is_some_and(|created| consumed >= created));
     let receivers = Vec::from_iter(items.into_iter().map(|(run, _)| run).collect::<HashSet<_>>());
     let answers: Vec<(RunId, StoredEntry)> =

@@ -24,7 +24,7 @@ use uuid::Uuid;
 
 type Acted<'a> = StoreFuture<'a, Result<Changed, Refused>>;
 
-/// Maps a future's result. The backend is called eagerly, so a synchronous one acts even if this is never polled.
+/// Maps a future's result. The caller creates `future`, so a synchronous backend has acted before the first poll.
 fn then<'a, T: 'a, U>(
     future: StoreFuture<'a, T>,
     map: impl FnOnce(T) -> Result<U, StoreError> + Send + 'a,
