@@ -8,8 +8,8 @@ pub use saga_store::outbox::{
 
 /// The conformance suite for outboxes.
 ///
-/// It checks that messages are ordered per key, that a relay cannot settle a message after losing its lease, and that
-/// dead letters wait for an operator. The caller supplies the code that inserts a message.
+/// It checks that messages are ordered per key, that a relay cannot acknowledge a message that another relay has since
+/// reserved, and that dead letters wait for an operator. The caller supplies the code that inserts a message.
 #[cfg(feature = "conformance")]
 pub mod conformance {
     pub use saga_store_suite::outbox::{check, dead_letters};

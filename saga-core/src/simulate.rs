@@ -18,7 +18,7 @@
 //! is deterministic. A crashed worker gets no more responses from its store and steps. Payload codecs and notifiers
 //! are left out, because they do not affect what a saga does.
 //!
-//! [`Explore::everything`] adds operators, providers, competing runs and deploys, which act through the same functions
-//! as in production.
+//! [`Explore::everything`] also simulates operators, reports from remote services and competing runs, and
+//! [`Explore::deploy_from`] simulates a deploy. They act through the same functions as in production.
 
 pub use saga_simulate::{Choice, Counterexample, End, Event, Explore, Summary, World, explore};

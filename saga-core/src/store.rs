@@ -1,6 +1,6 @@
 //! The storage interface. A store keeps journals, run summaries, inboxes and leases; it decides nothing about sagas.
 //!
-//! To support another database, implement a [`backend`]. The traits of this module are what engines and operators call.
+//! To support another database, implement a [`backend`]. Engines and operators call the traits of this module.
 //!
 //! # The contract
 //!
@@ -55,7 +55,7 @@ pub mod limits {
 /// The storage rules: which writes are refused, in which order of precedence, and when a run is due next.
 ///
 /// These are pure functions, so all stores agree. A store that implements [`Store`] directly loads a `Standing`, calls
-/// them in its transaction, and writes the result. A [`backend`] does not need them.
+/// them in its transaction, and writes the result. A [`backend`] needs only the few that its documentation links to.
 pub mod rules {
     #[allow(deprecated, reason = "released names")]
     pub use crate::legacy::SET_ASIDE;
@@ -69,7 +69,7 @@ pub mod rules {
 
 /// Working sets: the rows that a batch of writes touches, loaded into memory so that the rules can be applied.
 ///
-/// A database locks and loads the rows that `Touched` names, and then stores the `Changes`. That takes a few statements
+/// A store locks and loads the rows that `Touched` names, and then writes the `Changes`. That takes a few statements
 /// for any number of writes, and gives the same results in every store.
 pub mod working {
     pub use saga_store::working::{Changes, ItemKind, LoadedItem, LoadedRun, NewItem, ToTell, Touched, WorkingSet};
@@ -92,7 +92,7 @@ pub mod working {
 /// ```
 ///
 /// Each case starts with a new, empty store and returns lines of text, which are compared with the expected ones.
-/// `answers` returns those lines, so that two stores can be compared. If your store's clock cannot be set, omit
+/// `answers` returns the actual lines, so that two stores can be compared. If your store's clock cannot be set, omit
 /// `Fresh::with_clock`: the cases then wait in real time, and those that set the clock back are skipped.
 #[cfg(feature = "conformance")]
 pub mod conformance {

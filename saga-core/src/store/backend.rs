@@ -21,8 +21,8 @@
 //! Four features have separate, optional traits: transactional steps
 //! ([`TransactionalStore`](super::TransactionalStore)), starting runs in the caller's transaction
 //! ([`JoinsTransactions`](crate::inside::JoinsTransactions)), the [outbox](crate::outbox::Outbox) and
-//! [blobs](crate::blobs::BlobStore). Implement them on a type of your own, and let [`impl_store!`] forward the other
-//! traits to its kernel. To write to runs, implementations of the first two traits call [`execute`].
+//! [blobs](crate::blobs::BlobStore). Implement them on your own type that holds the kernel, and let [`impl_store!`]
+//! implement the other store traits. To write to runs, implementations of the first two traits call [`execute`].
 //!
 //! # Example
 //!

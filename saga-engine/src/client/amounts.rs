@@ -1,5 +1,5 @@
-//! Totals of the amounts that runs hold, have in doubt or have left behind. They are computed from the journals, so
-//! they cannot drift from them.
+//! Totals of the amounts (of money, for example) that steps declare for their effects. They are computed from the
+//! journals each time, so they are never stale.
 
 use crate::storage::codec;
 use crate::storage::encoding::Encoding;
@@ -14,7 +14,7 @@ use std::fmt;
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct Sums {
-    /// Confirmed effects of open runs that are neither undone nor consumed.
+    /// Confirmed effects of open runs, unless they were undone or a later step consumed their evidence.
     pub held: u64,
     /// Effects of open runs whose outcome is unknown.
     pub in_doubt: u64,
@@ -68,7 +68,7 @@ impl fmt::Display for Amounts {
     }
 }
 
-/// Sums the amounts of the runs that match `filter`. Reads the journal of each open or abandoned run.
+/// Sums the amounts of the runs that match `query`. Reads the journal of each open or abandoned run.
 pub async fn total(store: &dyn Store, encoding: &Encoding, mut query: RunQuery) -> Result<Amounts, StoreError> {
     let (mut total, all) = (Amounts::default(), State::ALL.into_iter());
     let wanted = all.filter(|state| query.filter.states.is_empty() || query.filter.states.contains(state));

@@ -1,4 +1,4 @@
-//! Builds directives for a run, and predicts the effect of those still in its inbox.
+//! Builds directives (inbox items that pause, resume or rewind a run), and predicts the effect of unread ones.
 
 use super::Client;
 use super::error::ClientError;
@@ -68,7 +68,7 @@ impl Client {
         Ok(active)
     }
 
-    /// Returns whether the run has received this inbox item, and a pending rewind will revert the receipt.
+    /// Returns whether the run has received the signal `item`, and a pending rewind will discard that signal.
     pub(crate) async fn is_about_to_be_rewound(&self, run: RunId, item: u64) -> Result<bool, ClientError> {
         let later = self.store.inbox(run, item, limits::LONGEST_BATCH).await?;
         let rewinds =

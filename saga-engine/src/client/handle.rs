@@ -119,7 +119,7 @@ pub enum RunOutcome<T, E> {
 impl<S: SagaType> Handle<S> {
     /// Returns the ID of the run.
     ///
-    /// For an endless saga, this is the turn in which the handle was created. All other methods use the current turn.
+    /// For an endless saga, this is the turn in which the handle was created. Other methods follow the current turn.
     pub fn run(&self) -> RunId {
         self.untyped.run
     }
@@ -176,7 +176,7 @@ impl<S: SagaType> Handle<S> {
 
     /// Sends a signal to the run. Compiles only if the saga waits for `M`.
     ///
-    /// The signal is durable when the future completes, and the run receives it when it waits for one. Signals arrive
+    /// The signal is durable when the future completes. The run receives it when the body waits for `M`. Signals arrive
     /// in the order in which they were stored, so concurrent sends may arrive in either order.
     ///
     /// # Errors

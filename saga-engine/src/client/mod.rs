@@ -95,7 +95,7 @@ impl Client {
     /// # Errors
     /// Fails if the client has no blob store, the blob store is unavailable, or the blob is missing or corrupt.
     pub async fn read_blob(&self, blob: &Blob) -> Result<BlobReader, BlobError> {
-        // Only writing a blob needs a run ID.
+        // The run ID is used only for writing blobs, so any ID will do.
         BlobReader::open(self.encoding.blob_access(RunId(uuid::Uuid::nil()), false), blob).await
     }
 
@@ -146,7 +146,7 @@ impl Client {
     /// Decides a review. [`ReviewRow::actions`] lists the possible decisions.
     ///
     /// A worker applies the decision after this call returns. For a quarantined run (review [`QUARANTINE_REVIEW`]), the
-    /// store applies it before the call returns, because no worker may be able to load the run.
+    /// store applies it before the call returns, because the run may be impossible to load.
     ///
     /// # Errors
     /// Fails with [`Refused::ReviewNotOpen`], or with [`Refused::AlreadyRequested`] if another decision is pending. For

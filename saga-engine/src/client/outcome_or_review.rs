@@ -18,7 +18,7 @@ use saga_store::RunRow;
 pub enum OutcomeOrReview<T, E> {
     /// The run has ended.
     Outcome(RunOutcome<T, E>),
-    /// A person has to decide about the run with this status: either this run, or a child that it waits for.
+    /// A review is open. The status is that of the run under review: either this run, or a child that it waits for.
     /// [`Client::reviews`] lists the review, and [`Status::why`] names its owner.
     Review(Status),
 }

@@ -1,7 +1,7 @@
 //! Prepares decisions about a quarantined run, which the store applies.
 //!
-//! If an abandoned run's journal cannot be read, every intended effect counts as left behind, unless it is known to
-//! have failed or been undone.
+//! If an abandoned run's journal cannot be decoded, every step with a stored intent counts as having left its effect
+//! behind, unless the step is known to have failed or been undone.
 
 use super::Client;
 use super::error::ClientError;
@@ -85,8 +85,8 @@ async fn abandon(client: &Client, row: &RunRow, by: &str, note: &str) -> Result<
     // Without a readable journal, the run's parent and children are unknown.
     let messages = match run {
         Some(mut run) => {
-            // A pause that is still in this run's inbox has already reached its descendants. Record it in this copy of
-            // the run, so that the run's final messages end that pause too.
+            // A pause that is still in this run's inbox has already reached its descendants. Record the pause in this
+            // in-memory copy of the run, so that the run's final messages end it in the descendants too.
             for cause in client.requested_pauses(row.run).await? {
                 let lifted = Entry::pause_ended(cause, by.to_owned());
                 run.apply(&lifted, row.updated).map_err(|error| ClientError::Journal(error.to_string()))?;

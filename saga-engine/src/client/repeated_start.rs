@@ -23,7 +23,7 @@ pub(crate) struct StartRequest {
 impl StartRequest {
     /// Fails unless this request duplicates the one that created `run`. `entries` are the run's first two entries.
     ///
-    /// It compares the inputs itself. With a codec, the store keeps no digest, because a digest would let anyone
+    /// The inputs are compared here, because with a codec the store keeps no digest of them. A digest would let anyone
     /// confirm a guess of the input.
     pub(crate) fn check(
         &self,
@@ -43,7 +43,7 @@ impl StartRequest {
         let second =
             entries.get(1).map(|stored| codec::decode(stored, encoding)).transpose().map_err(LoadError::from)?;
         let is_same_time = match (second, self.delay) {
-            // Only the first turn records the start time.
+            // A later turn of an endless saga has no start time to compare: only the first turn records one.
             (Some(Entry::TurnBegan { .. }), _) => true,
             (Some(Entry::StartDelayed { delay: Delay::After(theirs) }), Some(Delay::After(ours))) => {
                 theirs.as_micros() == ours.min(LONGEST).as_micros()

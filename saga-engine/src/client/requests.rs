@@ -1,4 +1,4 @@
-//! Reads a run's shown state and its answers to requests from the journal, without a worker.
+//! Reads the state that a run published with `show_state`, and its answers to requests, from the journal.
 
 use super::Client;
 use super::error::{ClientError, ClientFuture};
@@ -19,8 +19,8 @@ type Reading<'a, T> = std::pin::Pin<Box<dyn Future<Output = Result<T, ClientErro
 impl<S: SagaType> Handle<S> {
     /// Returns the state that the body last published with [`show_state`](crate::authoring::show_state()).
     ///
-    /// It reads the journal, so it needs no worker and works after the run has ended. A turn of an endless saga that
-    /// has published nothing yet returns the state of the previous turn.
+    /// It reads the journal, so it needs no worker and works after the run has ended. If the current turn of an endless
+    /// saga has published nothing yet, it returns the state of the previous turn.
     ///
     /// # Errors
     /// Fails if the state cannot be deserialized as `State`.
@@ -56,7 +56,7 @@ impl<S: SagaType> Handle<S> {
 }
 
 impl UntypedHandle {
-    /// Reads the state that the run, or an earlier turn, showed last.
+    /// Reads the state that the run, or an earlier turn, published last.
     pub fn shown_state(&self) -> ClientFuture<'_, Option<Payload>> {
         Box::pin(async move {
             let mut turn = self.client.inspect(self.row().await?.run).await?;

@@ -1,6 +1,6 @@
-//! Validates a signal against the shape that the workers registered, so that an incompatible sender fails early.
+//! Validates a signal against the JSON shape that workers registered for its type, so that a mismatch fails early.
 //!
-//! A signal is rejected only after a fresh read of the store, and never because the shape is unknown.
+//! A signal is never rejected because of a cached shape, or because the shape is unknown.
 
 use super::error::ClientError;
 use crate::sync::Mutex;

@@ -118,7 +118,7 @@ impl UntypedStart {
         }
     }
 
-    /// Validates the start and builds the run to store. See `new_run::prepare_run` for the use of `now`.
+    /// Validates the start and builds the run to store. `now` is provisional: the store assigns the real start time.
     pub fn prepare(
         self,
         options: StartOptions,

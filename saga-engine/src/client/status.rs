@@ -62,7 +62,7 @@ pub struct StatusContext {
 }
 
 impl StatusContext {
-    /// Reads the store's clock, its health, its workers and its paused sagas.
+    /// Reads the store's clock, any problem that blocks writes, the live workers and the paused sagas.
     pub async fn of(store: &dyn Store) -> Result<StatusContext, StoreError> {
         let (now, trouble) = (store.now().await?, store.trouble().await?);
         if trouble.is_some() {

@@ -28,7 +28,7 @@ pub struct UntypedHandle {
     pub(crate) tenant: String,
     pub(crate) key: String,
     pub(crate) origin: Origin,
-    /// The first turn of an endless saga that was looked up. It detects that a later saga has reused the key.
+    /// The first turn, if the saga is endless and the run was looked up. Used to detect that a new run reused the key.
     pub(crate) first_turn: Option<RunId>,
 }
 
@@ -190,8 +190,8 @@ impl UntypedHandle {
     pub(crate) async fn row(&self) -> Result<RunRow, ClientError> {
         let store = &self.client.store;
         let own = store.run(self.run).await?;
-        // If a later version made the saga endless, this purged run was its first turn. Follow the key only if the
-        // current turn's journal proves that.
+        // This purged run can have later turns only if a newer version made the saga endless. Use the run that now
+        // has the key only if its journal names this run as the first turn.
         let needs_proof = own.is_none() && !self.saga.is_endless();
         let row = match own {
             Some(row) if row.key == self.key => Some(row),
@@ -295,7 +295,7 @@ impl UntypedHandle {
             if let Some(turn) = self.confirm(posted, &message, &once).await? {
                 return Ok((turn, posted.1));
             }
-            // The post may have been dropped as a duplicate, and a rewind has since freed the ID. Post again.
+            // The store may have dropped the post as a duplicate just before a rewind freed the ID. Post again.
             let again = self.post(InboxPost { run: posted.0, ..item.clone() }).await?;
             if std::mem::replace(&mut posted, again) == again {
                 return Ok(posted);

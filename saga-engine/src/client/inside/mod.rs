@@ -1,6 +1,6 @@
-//! Starts, signals and cancels inside the caller's own transaction.
+//! Starting, signalling and cancelling runs inside the caller's own transaction.
 //!
-//! No worker sees the run before the commit, so waiting for it before the commit does not compile.
+//! No worker sees the run before the commit, so code that waits for an uncommitted run does not compile.
 
 pub mod request;
 
@@ -116,6 +116,7 @@ impl<S: SagaType, D: JoinsTransactions> Uncommitted<S, D> {
     }
 
     /// Like [`Handle::cancel`], but inside the transaction. [`CancelAnswer::Accepted`] applies only once you commit.
+    /// It does not end the pause of an unwinding run.
     pub fn cancel<'a>(&self, tx: D::Connection<'a>, by: &str, reason: &str) -> Answer<'a, D, CancelAnswer> {
         let post = self.handle.untyped.client.cancel_item(self.run(), by, reason);
         let operation =

@@ -1,5 +1,4 @@
-//! The database-independent logic of requests inside the caller's transaction. It serves both blocking and async
-//! drivers.
+//! The database-independent logic of requests inside the caller's transaction, for both blocking and async drivers.
 
 use crate::client::deduplication::Message;
 use crate::client::error::ClientError;
@@ -156,7 +155,7 @@ async fn post(open: &mut impl OpenTransaction, item: Item) -> Result<(), ClientE
     }
     let (run, once) = (post.run, post.once.clone());
     open.post(&tenant, &key, post).await?;
-    // It is safe to check after posting: if the ID was taken, the store dropped the post and wrote nothing.
+    // It is safe to compare after posting: if the deduplication ID was taken, the store wrote nothing.
     if let (Some(message), Some(once)) = (message, once)
         && let Some(stored) = open.sent_once(&tenant, &key, &once).await?
     {

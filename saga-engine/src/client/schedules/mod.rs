@@ -19,7 +19,7 @@ use saga_store::{Refused, ScheduleRow, ScheduleWrite, limits};
 use std::pin::Pin;
 use std::time::Duration;
 
-/// Leaves room for the time that is appended to the name to form a run's key.
+/// The longest schedule name. A run's key is the name plus a timestamp, and must fit the limit for keys.
 const MAX_NAME_LEN: usize = 200;
 
 impl Client {
@@ -127,7 +127,7 @@ impl NewSchedule {
         self.with(|declared| declared.overlap = overlap)
     }
 
-    /// Skips occurrences before `instant`. Occurrences before the schedule was created run only in a backfill.
+    /// Skips occurrences before `instant`. Even so, occurrences before the schedule's creation run only in a backfill.
     pub fn not_before(self, instant: impl Into<Timestamp>) -> Self {
         self.with(|declared| declared.from = instant.into())
     }
@@ -148,7 +148,7 @@ impl NewSchedule {
 
     /// Replaces the stored declaration even if it is for a newer version of the saga.
     ///
-    /// By default, an older version's declaration takes effect only once no live worker runs the newer version.
+    /// By default, an older version's declaration is ignored until workers ran the newer version and have all stopped.
     pub fn rollback(self) -> Self {
         NewSchedule { is_rollback: true, ..self }
     }
