@@ -29,7 +29,7 @@ pub(crate) struct PgBackend {
     pub(crate) pool: Pool,
     pub(crate) claims: Arc<Mutex<DedicatedConnection>>,
     pub(crate) cursor: ClaimCursor,
-    /// For lease renewals and the requests that a worker makes before one. They must not wait for an exhausted pool.
+    /// For enrollment, lease renewals and the list of paused sagas. These must not wait for an exhausted pool.
     pub(crate) leases: Arc<Mutex<DedicatedConnection>>,
     /// For reads of many runs at once. Its plans use the indexes, whatever the table statistics say.
     pub(crate) journals: Arc<Mutex<DedicatedConnection>>,

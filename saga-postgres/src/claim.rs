@@ -19,16 +19,16 @@ use std::sync::LazyLock;
 use std::time::Duration;
 use uuid::Uuid;
 
-/// Serializes claims that have tenant limits, so that each counts the leases of the previous one. The timeout keeps a
-/// stalled worker from blocking the others.
+/// Serializes claims that have tenant limits, so that each claim counts the leases that earlier claims took. The
+/// timeout keeps a stalled worker from blocking the others.
 const LOCK_CLAIMS: &str = "
     SET LOCAL idle_in_transaction_session_timeout = '2s';
     SELECT FROM {schema}.saga_turn FOR UPDATE";
 
 /// Selects and leases due runs.
 ///
-/// `front` reads one range of a partial index per definition. If more runs are due than requested, the statement also
-/// skip-scans the tenants, one index lookup each, from the last tenant served until it has enough runs.
+/// The CTE `front` reads one range of a partial index per definition. If more runs are due than requested, the
+/// statement also skip-scans the tenants. It starts after the last tenant served, and stops when it has enough runs.
 ///
 /// The statement computes each tenant's share, and then locks that many rows. Rows that are already locked are left for
 /// the next claim.

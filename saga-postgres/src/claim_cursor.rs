@@ -20,7 +20,7 @@ const FULL_SCAN_RATIO: u32 = 50;
 /// A due time is computed before it is committed, so every claim scans at least this far into the past.
 const LOOKBACK: Duration = Duration::from_millis(500);
 
-/// The maximum number of cached cursors. Pausing or resuming a saga changes the definitions, and so adds a cursor.
+/// The maximum number of cached floors. Pausing or resuming a saga changes the list of definitions, which adds a floor.
 const MAX_FLOORS: usize = 16;
 
 /// A position in the claim order: by due time, then by ID.

@@ -53,12 +53,10 @@ pub(crate) struct DedicatedConnection {
 struct Open {
     connection: PgConnection,
     primary: Arc<Primary>,
-    /// The time of the last request.
     last_used: Instant,
 }
 
 impl DedicatedConnection {
-    /// Creates a connection with the store's session settings.
     pub(crate) fn to(servers: &Servers) -> DedicatedConnection {
         let session = Session::new(servers.timeout);
         DedicatedConnection { session, servers: servers.clone(), connection: None, in_use: false, counter: None }
@@ -96,7 +94,7 @@ impl DedicatedConnection {
     }
 
     /// Starts to count commits, so that the outcome of a commit can be looked up if its response is lost. Also deletes
-    /// the counters of old writers.
+    /// counters unused for a week.
     pub(crate) async fn count_commits(&mut self, schema: &str) -> Result<(), Fault> {
         let delete = format!("DELETE FROM {schema}.saga_writers WHERE seen < clock_timestamp() - interval '7 days'");
         self.transact(work!(connection, [delete] connection.execute(AssertSqlSafe(delete)))).await?;
@@ -184,7 +182,6 @@ impl DedicatedConnection {
         outcome
     }
 
-    /// Ends a request, and discards the connection if it was lost.
     fn end_request<T>(&mut self, outcome: &Result<T, Fault>) {
         if matches!(outcome, Err(fault) if fault.is_lost()) {
             self.close();
@@ -224,7 +221,7 @@ impl DedicatedConnection {
         }
     }
 
-    /// Returns the number of the last commit. Locking the row waits for the old session, which may still be committing.
+    /// Returns the number of the last commit. The row lock waits for the old session, which may still be committing.
     /// The lookup is a write so that it waits for the standby: a read could see a commit that a failover then loses.
     async fn last_commit(&mut self, counter: &CommitCounter) -> Result<i64, Fault> {
         let Open { connection, primary, .. } = self.open(false).await?;

@@ -31,7 +31,6 @@ impl From<StoreError> for Fault {
     }
 }
 
-/// The class of an error, which determines how it is handled.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum ErrorClass {
     /// A conflict with another transaction. A retry may succeed.
@@ -130,7 +129,6 @@ impl Fault {
         }
     }
 
-    /// Converts the fault to the public error type.
     pub(crate) fn into_store_error(self) -> StoreError {
         match self {
             Fault::Store(error) => error,

@@ -9,8 +9,8 @@ use saga_store::RunQuery;
 ///
 /// - `$7` could match half of an [escape] sequence, so each sequence becomes one character. NUL becomes `N`, which
 ///   cannot occur after `lower`. With the collation "C", `lower` folds only ASCII, as the filter documents.
-/// - `$9` is escaped, but the reference is stored in JSON, so it is escaped there too. Escaped backslashes are replaced
-///   first, so that the text `\\u0000` is not taken for NUL.
+/// - `$9` is escaped, but the stored reference is plain JSON, so the SQL escapes the JSON in the same way. It replaces
+///   escaped backslashes first, so that the text `\\u0000` is not mistaken for NUL.
 const CONDITION: &str = r#"
     ($1::text[] IS NULL OR r.state = ANY($1)) AND ($2::text IS NULL OR r.saga = $2)
     AND ($3::bigint IS NULL OR r.version = $3) AND ($4::text IS NULL OR r.tenant = $4)
@@ -28,8 +28,8 @@ const CONDITION: &str = r#"
     AND ($12::timestamptz IS NULL OR r.updated < $12)
     AND ($16::timestamptz IS NULL OR (r.created, r.run) < ($16, $17::uuid))"#;
 
-/// The label condition, in two variants: without and with labels. A single plan for both would not use the index. For
-/// each range, the parameters hold its first term, its last term and the number of its label.
+/// The label condition, without and with labels. A single plan for both variants would not use the index. `$13` and
+/// `$14` hold the bounds of each range of values, and `$15` numbers the label filter that the range belongs to.
 const LABELS: [&str; 2] = [
     "$13::text[] = $14::text[] AND cardinality($15::bigint[]) = 0",
     r#"r.run = ANY(ARRAY(
@@ -51,7 +51,7 @@ impl Filtered {
         let RunQuery { filter, labels, after, .. } = query;
         let (mut firsts, mut lasts, mut numbers) = (Vec::new(), Vec::new(), Vec::new());
         for (label, number) in labels.iter().zip(1_i64..) {
-            // Adds an empty range, so that a label without ranges is still counted.
+            // Add an empty range, so that a filter without ranges is counted too, and matches no run.
             for (first, last) in label.ranges().iter().map(|(first, last)| (&**first, &**last)).chain([("b", "a")]) {
                 firsts.push(escape(first).into_owned());
                 lasts.push(escape(last).into_owned());

@@ -4,8 +4,8 @@ use crate::fault::Fault;
 use crate::statements::Statements;
 use sqlx::PgConnection;
 
-/// Finds missing tables, and privileges that workers lack. It checks the roles that are listening for notifications. It
-/// checks the current role only if `$1` is true, because a read-only client needs fewer privileges. A column-level
+/// Finds missing tables, and privileges that workers lack. Each role that listens for notifications counts as a worker.
+/// The current role counts only if `$1` is true, because a read-only client needs fewer privileges. A column-level
 /// privilege is accepted, because it may be enough.
 const MISSING: &str = "
     WITH needed (name, privileges) AS (VALUES

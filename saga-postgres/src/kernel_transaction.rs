@@ -1,4 +1,4 @@
-//! An open PostgreSQL transaction, as the kernel uses it.
+//! The transaction in which the [`Kernel`](saga_store::backend::Kernel) applies the storage rules.
 
 use crate::fault::Fault;
 use crate::statements::Statements;
@@ -16,7 +16,7 @@ pub(crate) struct Tx<'c> {
     clock: Option<Timestamp>,
     /// The cached time. Loading runs also reads the time, which saves a round trip.
     now: Option<Timestamp>,
-    /// The earliest due time among the stored runs that are due and not leased. Idle workers are woken for them.
+    /// The earliest due time of the runs that this transaction left due and unleased. Idle workers are woken for them.
     pub(crate) due: Option<Timestamp>,
 }
 

@@ -14,9 +14,9 @@ const VALID_FOR: Duration = Duration::from_secs(1);
 #[derive(Debug, Default)]
 pub(crate) struct LeaseClock {
     jumps: Pace,
-    /// The last time that [`LeaseClock::observe`] returned, and when it was computed.
+    /// The latest result of [`LeaseClock::observe`], and when it was computed.
     last: Mutex<Option<(Timestamp, Instant)>>,
-    /// Whether the server's clock was ahead of that time, because it had jumped.
+    /// Whether that result ignored a forward jump of the server's clock.
     ahead: AtomicBool,
 }
 
@@ -35,7 +35,7 @@ impl LeaseClock {
         time
     }
 
-    /// Returns whether the clock has jumped, and workers may not have renewed their leases since.
+    /// Returns whether the clock jumped forward so recently that workers may not have renewed their leases yet.
     pub(crate) fn has_jumped(&self) -> bool {
         self.ahead.load(Ordering::Relaxed)
     }

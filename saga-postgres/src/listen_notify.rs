@@ -23,7 +23,6 @@ const UPDATES: &str = "typed_sagas_news";
 /// The maximum number of runs in one notification, whose payload must be shorter than 8,000 bytes.
 const MAX_RUNS: usize = 200;
 
-/// The notifications that are waiting to be sent.
 #[derive(Default)]
 struct Pending {
     due: bool,
@@ -48,10 +47,10 @@ fn locked(pending: &Mutex<Pending>) -> MutexGuard<'_, Pending> {
 /// woken at most 20 times a second.
 const PAUSE: Duration = Duration::from_millis(50);
 
-/// Returns whether the run started less than two pauses ago, by the timestamp in its ID.
+/// Returns whether the run started less than twice [`PAUSE`] ago, according to the timestamp in its ID.
 ///
-/// Such a run is not announced: a waiting client still polls so often that a notification may not be faster. A worker
-/// with only short sagas therefore sends no notifications, each of which would cost a WAL flush.
+/// Other processes are not notified of such a run, because a waiting client polls often at first anyway. A worker with
+/// only short sagas therefore sends no notifications, each of which would cost a WAL flush.
 fn is_young(run: RunId, now: SystemTime) -> bool {
     let Some((seconds, nanos)) = run.0.get_timestamp().map(|started| started.to_unix()) else { return false };
     now.duration_since(SystemTime::UNIX_EPOCH + Duration::new(seconds, nanos)).is_ok_and(|age| age < 2 * PAUSE)

@@ -55,7 +55,7 @@ pub(crate) async fn runs(
 const POSTPONE_NOTICE: &str =
     "UPDATE {schema}.saga_reviews SET notify_at = $3, notify_tries = $4 WHERE run = $1 AND review = $2";
 
-/// Performs [`Load::DueNotices`]. It handles out-of-range review numbers, because a user can drop their constraint.
+/// Performs [`Load::DueNotices`]. A review number can be out of range if a user has dropped the column's constraint.
 pub(crate) async fn due_notices(
     connection: &mut PgConnection,
     statements: &Statements,

@@ -56,12 +56,12 @@ impl PgOptions {
         PgOptions::new(Pool::Own(connect::parse(url)))
     }
 
-    /// Uses the application's pool for reads.
+    /// Uses the application's pool for reads, transactional steps, blobs, the outbox and some small writes.
     ///
     /// The store opens up to seven more connections with the same options, for work that must not wait for the pool:
     /// two for commits, and one each for claims, journal reads, lease renewals, operator actions and notifications.
-    /// Each new connection uses the pool's current options, so `Pool::set_connect_options` renews their credentials
-    /// too.
+    /// [`PgOptions::replicated`] adds one to watch the server. Each new connection uses the pool's current options, so
+    /// `Pool::set_connect_options` renews their credentials too.
     pub fn pool(pool: PgPool) -> PgOptions {
         PgOptions::new(Pool::Shared(pool))
     }
@@ -107,8 +107,8 @@ impl PgOptions {
     }
 
     /// Requires every acknowledged commit to survive the loss of the primary. The store refuses a primary whose
-    /// `synchronous_standby_names` is empty, both when it opens and later. It also watches the server's timeline if the
-    /// URL has a single host, such as HAProxy.
+    /// `synchronous_standby_names` is empty, both when it opens and later. With this option, the store also detects
+    /// failovers behind a single host, such as HAProxy, by watching the server's timeline.
     ///
     /// Give the workers [`Settings::replicated`](saga_engine::Settings::replicated), whose leases outlast a failover.
     #[must_use]
@@ -141,9 +141,9 @@ impl PgOptions {
     /// });
     /// ```
     ///
-    /// [`PgStore::pool`](crate::PgStore::pool) also calls the function, so cache a token that is slow to get. An error
-    /// is logged, and fails that connection with [`StoreError::Unavailable`]. A pool passed to [`PgOptions::pool`]
-    /// keeps its own options.
+    /// Each call of [`PgStore::pool`](crate::PgStore::pool) also calls the function, so cache the token if it is slow
+    /// to get. An error is logged, and fails that connection with [`StoreError::Unavailable`]. A pool passed to
+    /// [`PgOptions::pool`] keeps its own options.
     #[must_use]
     pub fn before_connect<F>(mut self, prepare: impl Fn(PgConnectOptions) -> F + Send + Sync + 'static) -> PgOptions
     where

@@ -129,7 +129,6 @@ fn message(from: &mut Columns<'_>) -> Result<Message, sqlx::Error> {
     })
 }
 
-/// Returns the attempt number in its column's type.
 fn attempt(delivery: &Delivery) -> i32 {
     i32::try_from(delivery.attempt).unwrap_or(i32::MAX)
 }

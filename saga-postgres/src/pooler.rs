@@ -8,8 +8,8 @@ const PROBES: u32 = 2;
 
 const PROCESS: &str = "SELECT pg_backend_pid()";
 
-/// Returns whether two connections share server sessions. Without pooling, each keeps its own server process. With
-/// transaction pooling, both use the same process in turn, and a connection gets another one while that is busy.
+/// Returns whether two connections share server sessions. Without a pooler, each connection keeps its server process. A
+/// transaction pooler gives both the same process, or moves one to another process while the first is busy.
 pub(crate) async fn shares_sessions(one: &mut PgConnection, two: &mut PgConnection) -> Result<bool, sqlx::Error> {
     let own = process(one, PROCESS).await?;
     // Probe without a transaction first, because statement pooling rejects transactions.
@@ -36,7 +36,6 @@ async fn process(connection: &mut PgConnection, sql: &str) -> Result<i32, sqlx::
     sqlx::raw_sql(AssertSqlSafe(sql.to_owned())).fetch_one(connection).await?.try_get(0)
 }
 
-/// Returns the error for such a pooler, with advice.
 pub(crate) fn refusal() -> StoreError {
     let message = "the connection URL points to a transaction pooler, but the store needs a session for each \
                    connection: set `pool_mode = session` for this database in PgBouncer, or connect to the server \

@@ -143,7 +143,7 @@ fn select(statements: &Statements, query: &Query, clock: Option<Timestamptz>) ->
             strict(select.bind(ids(runs)).bind(*kind), |from| Ok((from.run()?, rows::entry(from)?)))
         }
         Query::BlobUses(owners) => {
-            // The GIN index holds the quoted strings of each body, which include the IDs of the blobs' owners.
+            // The GIN index holds each body's quoted strings, which include the IDs of the runs that own the blobs.
             let select = sql!(
                 statements,
                 "SELECT {ENTRY} FROM {{schema}}.saga_journal e

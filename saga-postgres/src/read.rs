@@ -1,4 +1,4 @@
-//! Reads of journals, runs and workers. A row that cannot be decoded is left out of a list and logged.
+//! Reads of journals, quarantined runs, workers and health counts.
 
 use crate::fault::Fault;
 use crate::rows::{self, Columns, ENTRY, bigint, bind_page, ids};

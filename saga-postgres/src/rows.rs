@@ -154,7 +154,7 @@ pub(crate) fn run_with_signals(from: &mut Columns<'_>) -> Read<RunRow> {
 
 pub(crate) const ENTRY: &str = "sequence, at, kind, call, step, body";
 
-/// Decodes a journal entry. Its body is validated later, when the journal is folded.
+/// Decodes a journal entry. Its body is validated later, when it is deserialized.
 pub(crate) fn entry(from: &mut Columns<'_>) -> Read<StoredEntry> {
     Ok(StoredEntry {
         sequence: from.number()?,
@@ -184,7 +184,7 @@ pub(crate) const REVIEW: &str = "run, saga, review, call, step, reason, owner, l
 
 const REVIEW_COLUMNS: usize = 19;
 
-/// Decodes a review and its pending notice.
+/// Decodes a review, and the pending notification to its owner.
 pub(crate) fn review(from: &mut Columns<'_>) -> Read<(ReviewRow, Option<ToTell>)> {
     let review = ReviewRow {
         run: from.run()?,

@@ -43,7 +43,7 @@ const MIGRATIONS: &[(&str, &str)] = &[
 const NEWEST: u32 = MIGRATIONS.len() as u32;
 
 /// The locks that migrations need on busy tables: migration number, table and mode. They are taken up front, in the
-/// order that workers use. Taking them after building an index would deadlock with the workers on every attempt.
+/// order in which workers lock the tables. Taken after an index build, they would deadlock with workers every time.
 const LOCKS: &[(u32, &str, &str)] = &[
     (5, "saga_outbox", "ACCESS EXCLUSIVE"),
     (7, "saga_runs", "ACCESS EXCLUSIVE"),

@@ -30,7 +30,6 @@ pub(crate) async fn with_timeout<T>(
 /// Disables `transaction_timeout` (PostgreSQL 17 and later), which must not abort a commit or a migration.
 const NO_TRANSACTION_TIMEOUT: &str = ", CASE WHEN current_setting('transaction_timeout', true) <> '0' THEN set_config('transaction_timeout', '0', false) END";
 
-/// The application name and the settings of a session.
 #[derive(Clone)]
 pub(crate) struct Session {
     name: &'static str,

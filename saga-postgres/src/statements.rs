@@ -10,7 +10,6 @@ const SCHEMA: &str = "{schema}";
 /// A statement with the parameters that are bound so far.
 pub(crate) type Statement = sqlx::query::Query<'static, Postgres, PgArguments>;
 
-/// The statements of one schema.
 #[derive(Debug)]
 pub(crate) struct Statements {
     schema: String,
@@ -40,7 +39,7 @@ impl Statements {
     }
 }
 
-/// Starts a query. The text is a format string that is evaluated once, so `{{schema}}` stands for the schema.
+/// Creates a query from a format string, which is evaluated only once. Write `{{schema}}` for the schema name.
 macro_rules! sql {
     ($statements:expr, $($text:tt)+) => {{
         static TEXT: std::sync::LazyLock<String> = std::sync::LazyLock::new(|| format!($($text)+));

@@ -99,7 +99,7 @@ impl PgOptions {
     /// - [`StoreError::NotAStore`] if the URL or the schema name is not valid, or the role may not create the tables.
     /// - [`StoreError::NewerSchema`] if a later release has migrated the schema.
     /// - [`StoreError::OlderSchema`] if the schema needs a migration and [`PgOptions::existing`] is set.
-    /// - [`StoreError::Unsafe`] if the server runs without `fsync`, the database's encoding is not UTF-8, a pooler
+    /// - [`StoreError::Unsafe`] if the server runs without `fsync`, a new store's database is not UTF-8, a pooler
     ///   shares sessions between clients, or a [replicated](PgOptions::replicated) primary has no synchronous standby.
     /// - [`StoreError::Unavailable`] if the server is unreachable or is a standby.
     pub async fn open(self) -> Result<PgStore, StoreError> {

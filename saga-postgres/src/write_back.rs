@@ -1,4 +1,4 @@
-//! Stores the changes of a working set, with one statement per kind of change.
+//! Stores the changes of a [working set](saga_store::working), with one statement per kind of change.
 
 use crate::escape::escape;
 use crate::fault::{Fault, check_row_count};
@@ -10,7 +10,7 @@ use saga_store::working::{Changes, LoadedRun, NewItem, ToTell};
 use saga_store::{ReviewRow, StoredEntry};
 use sqlx::PgConnection;
 
-/// If another transaction has taken a key or an ID meanwhile, this conflicts, and the kernel's transaction is retried.
+/// Fails with a conflict if another transaction has inserted the same key or ID. The transaction is then retried.
 const CREATE_RUNS: &str = "
     INSERT INTO {schema}.saga_runs (run, state, step, why, error, past_pivot, cancel, length, inbox_last, fence, worker, due, claims,
                                     quarantined, quarantined_as, updated, key, saga, version, fingerprint, input_digest, owner, created,
@@ -79,7 +79,6 @@ pub(crate) async fn write_back(
     Ok(())
 }
 
-/// Writes all rows in one statement, unless there are none.
 async fn write<R>(
     connection: &mut PgConnection,
     statements: &Statements,

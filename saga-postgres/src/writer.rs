@@ -27,8 +27,8 @@ type SharedOperation = Arc<Operation>;
 type WriteResult = Result<Outcome, Refused>;
 type WriteResults = Vec<WriteResult>;
 
-/// A job's weight is its number of writes. No job waits for the first connection while the second is free, because the
-/// first may be blocked on a lock.
+/// A group is full at 1,024 writes. A single waiting job is enough to use the second connection, because the first
+/// connection may be blocked on a lock.
 const GROUPING: Grouping = Grouping { largest: 1_024, second_from: Some(1) };
 
 /// The delay before retrying a second connection that could not be opened.
@@ -140,7 +140,6 @@ async fn connect(mut second: OwnedMutexGuard<WriteConnection>) {
 
 type Reply = (oneshot::Sender<Result<WriteResults, StoreError>>, Result<WriteResults, StoreError>);
 
-/// One of the two connections, and what it needs to commit.
 struct WriteConnection {
     dedicated: DedicatedConnection,
     statements: Arc<Statements>,
@@ -171,8 +170,8 @@ impl WriteConnection {
         self.in_doubt.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Handles a failure in the middle of a job, by acknowledging the writes before the first one without a result. The
-    /// caller retries all others, so any of those that did commit are marked as in doubt.
+    /// Handles a job that failed partway. Acknowledges its writes up to the first one that has no result. The caller
+    /// retries the remaining writes, so those that did commit are marked as in doubt.
     fn partial_results(
         &mut self,
         operations: &[SharedOperation],

@@ -117,7 +117,7 @@ fn split(url: &str) -> Result<(Parameters, Vec<&str>), String> {
             parameters.set(name, &decode(value)?);
         }
     }
-    // Part of a password with an unescaped `?` or `&` parses as a parameter, so messages must not quote its name.
+    // An unescaped `?` or `&` turns the rest of a password into a parameter. Messages must not quote such a parameter.
     let mut may_be_secret = query.contains('@');
     for (number, parameter) in (1..).zip(query.split('&').filter(|parameter| !parameter.is_empty())) {
         let (name, value) = parameter.split_once('=').unwrap_or((parameter, ""));

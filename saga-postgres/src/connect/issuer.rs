@@ -24,7 +24,7 @@ use tokio_rustls::rustls::{
 /// The protocol's `SSLRequest`: its length, and the code 1234.5679.
 const SSL_REQUEST: [u8; 8] = [0, 0, 0, 8, 4, 210, 22, 47];
 
-/// The name that a certificate is valid for.
+/// A name that a certificate is valid for: the URL's host, another name, or none.
 #[derive(Debug, Clone)]
 enum Name {
     Host,

@@ -100,7 +100,7 @@ const PARAMETERS: &[(&str, &str, Support)] = &[
     ("load_balance_hosts", "PGLOADBALANCEHOSTS", Any),
 ];
 
-/// Translates the spellings of sqlx, and one of node-postgres.
+/// Translates sqlx's parameter names, and node-postgres's `sslmode=no-verify`, to their libpq equivalents.
 fn canonical<'a>(name: &'a str, value: &'a str) -> (&'a str, &'a str) {
     match (name, value) {
         ("sslmode", "no-verify") => (name, "require"),
@@ -221,7 +221,6 @@ impl Parameters {
         Ok(())
     }
 
-    /// Warns that a parameter is not honoured.
     pub(super) fn ignore(&mut self, name: &str, reason: &str) {
         self.warnings.insert(format!("`{}` is ignored: {reason}", self.source(name)));
     }

@@ -175,7 +175,7 @@ impl Tls {
         let unreadable = files.into_iter().find_map(|(name, path)| {
             let path = path.as_ref().filter(|path| !is_inline(path))?;
             let cause = std::fs::File::open(path).err()?;
-            // Do not print the key's path: unrecognized inline PEM text counts as a path, so it may be the key.
+            // Do not print the `sslkey` value: malformed inline PEM is treated as a path, so it may be the key itself.
             let location = if name == "sslkey" { String::new() } else { format!(" at {path}") };
             text.contains(&cause.to_string()).then(|| format!("cannot read `{name}`{location}"))
         });

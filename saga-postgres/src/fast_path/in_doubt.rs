@@ -39,7 +39,6 @@ impl InDoubtWrites {
     }
 }
 
-/// Selects the time of a run's last entry, if the run has this fence and this length.
 const WRITTEN: &str = "
     SELECT e.at FROM {schema}.saga_runs r JOIN {schema}.saga_journal e ON e.run = r.run AND e.sequence = r.length
     WHERE r.run = $1 AND r.fence = $2 AND r.length = $3";

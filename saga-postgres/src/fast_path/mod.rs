@@ -1,6 +1,6 @@
 //! The fast path: commits writes in a single statement, without loading their runs first.
 //!
-//! A write that the statement does not apply goes through the kernel, which also produces every refusal.
+//! Other writes go through the [`Kernel`](saga_store::backend::Kernel). Only the kernel refuses a write.
 
 mod in_doubt;
 mod statement;

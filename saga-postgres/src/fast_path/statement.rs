@@ -28,8 +28,8 @@ const NEW_RUN: &str =
     "run tenant key saga version fingerprint input_digest owner state step why error past_pivot entries worker lease";
 const ENTRY: &str = "run sequence kind call step body";
 
-/// The conditions mirror [`saga_store::rules::Standing::append`]. They also exclude quarantined runs, whose review must
-/// be settled. `IS TRUE` hides the conditions from the planner, which might otherwise scan all open runs.
+/// The conditions mirror [`saga_store::rules::Standing::append`]. Quarantined runs are left to the kernel, which closes
+/// their review. `IS TRUE` hides the conditions from the planner, which might otherwise scan all open runs.
 const CHANGE: &str = "
     UPDATE {schema}.saga_runs r
     SET state = a.state, step = a.step, why = a.why, error = a.error, past_pivot = a.past_pivot, length = a.length + a.entries, claims = 0,
@@ -69,7 +69,7 @@ fn text(appends: usize, new: usize) -> String {
         let values: Vec<String> = names.split(' ').zip(&mut numbers).map(value).collect();
         part.replace("{rows}", &format!("SELECT {}", values.join(", ")))
     };
-    // `ANY(..)` leaves the planner one way to join, even on a small table: an index lookup per append, in order.
+    // `ANY(..)` forces one join plan, even on a small table: an index lookup per append, in order.
     let change = CHANGE.replace("{run}", if appends > 1 { "ANY(ARRAY[a.run])" } else { "a.run" });
     let done = match (appends, new) {
         (_, 0) => format!("done AS ({})", with_rows(&change, APPEND, appends)),

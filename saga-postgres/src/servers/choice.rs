@@ -1,4 +1,4 @@
-//! Chooses the primary from the latest report of each server. Performs no I/O.
+//! Chooses the primary from the latest status of each server. Performs no I/O.
 
 use super::report::Report;
 use crate::session::DURABLE_STORAGE;
@@ -8,7 +8,6 @@ use saga_store::StoreError;
 pub(super) const NO_STANDBY: &str = "has no synchronous standby, so a failover would lose acknowledged commits: set `synchronous_standby_names`, \
                                      or in Patroni `synchronous_mode` and `synchronous_mode_strict`";
 
-/// A server's name, and its latest report or error.
 #[derive(Debug, Clone)]
 pub(super) struct Answer {
     pub(super) name: String,

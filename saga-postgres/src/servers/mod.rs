@@ -1,8 +1,8 @@
 //! Tracks which of the store's servers is the primary. An external tool such as Patroni elects it; the store only
 //! follows.
 //!
-//! If the URL has a single host, that host is watched only with `replicated()`, because other databases that speak the
-//! PostgreSQL protocol have no timelines.
+//! A single host is watched only with `replicated()`. Watching reads the server's timeline, which other databases that
+//! speak the PostgreSQL protocol do not have.
 
 mod choice;
 mod primary;

@@ -1,6 +1,6 @@
-//! The current primary, from the time it is chosen until the store leaves it.
+//! The current primary, from the time the store chooses it until the store abandons it, as in a failover.
 //!
-//! Leaving a primary interrupts every request to it. The requests would otherwise hang: a deposed primary never
+//! Abandoning a primary interrupts every request to it. The requests would otherwise hang: a deposed primary never
 //! acknowledges a commit, and a failed machine never closes its connections.
 
 use super::choice::Choice;
@@ -20,7 +20,7 @@ pub(crate) struct Primary {
     pub(crate) pool: PgPool,
     /// Whether the store created the pool. Such a pool checks each connection itself.
     pub(crate) has_own_pool: bool,
-    /// `None` for a single host that is not watched. The store never leaves such a host.
+    /// `None` for a single host that is not watched, and therefore never abandoned.
     pub(super) choice: Option<Choice>,
     /// The timeout for one response.
     pub(crate) timeout: Duration,
@@ -79,7 +79,7 @@ impl Primary {
         self.abandoned.initialized()
     }
 
-    /// Awaits a request, but gives up if the store leaves this server. That counts as a lost connection, so the
+    /// Awaits a request, but gives up if the store abandons this server. That counts as a lost connection, so the
     /// request's outcome is unknown.
     pub(crate) async fn until_abandoned<T>(
         &self,
