@@ -1,4 +1,4 @@
-//! Starts, signals and cancels inside the caller's own transaction.
+//! Starts, signals and cancels runs in the caller's transaction.
 //!
 //! The write lock is taken before the first read, so the results stay valid until the caller commits.
 

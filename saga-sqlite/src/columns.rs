@@ -1,6 +1,6 @@
 //! Validated decoding of a row's columns. Each error names its column.
 //!
-//! The view `saga_unreadable` repeats these checks in SQL, so keep the two in step.
+//! The view `saga_unreadable` repeats these checks in SQL, so change both together.
 
 use rusqlite::Row;
 use rusqlite::types::ValueRef;
@@ -36,7 +36,6 @@ impl<'r> Columns<'r> {
         self.row.get_ref(self.next - 1).map_err(|error| error.to_string())
     }
 
-    /// Reads text that must be valid UTF-8.
     pub(crate) fn text(&mut self) -> Result<String, Unreadable> {
         match self.value()? {
             ValueRef::Text(bytes) => String::from_utf8(bytes.to_vec()).map_err(|_| self.invalid("is not UTF-8 text")),

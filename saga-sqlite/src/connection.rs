@@ -15,8 +15,8 @@ const CACHED_STATEMENTS: usize = 64;
 
 const READER_CACHE_KIB: i64 = 16 * 1_024;
 
-/// Just enough for a batch. A larger cache is slower: after a commit that rebalanced a B-tree, SQLite may scan all of
-/// it.
+/// Just enough for one batch. A larger cache is slower, because SQLite may scan the whole cache after a commit that
+/// rebalanced a B-tree.
 const WRITER_CACHE_KIB: i64 = 4 * 1_024;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -32,7 +32,6 @@ fn file_id(_path: &Path) -> Option<FileId> {
 }
 
 impl Database {
-    /// Records the file that was just opened.
     pub(crate) fn new(location: Location, timeouts: LockTimeouts) -> Database {
         Database { opened: location.path().and_then(file_id), location, timeouts }
     }

@@ -1,4 +1,4 @@
-//! Writes that need not load their run: one conditional statement, which changes nothing if its condition fails.
+//! The fast path: writes to a run without loading it, using a statement that changes nothing if its condition fails.
 
 use crate::columns::to_i64;
 use crate::fault::{Fault, exactly_one};

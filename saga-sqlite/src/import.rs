@@ -32,7 +32,7 @@ impl SqliteStore {
             .await
     }
 
-    /// Returns the reason why [`SqliteStore::import`] would refuse every import into this store, if it would.
+    /// Returns `None` if [`SqliteStore::import`] can use this store, or else the reason why it cannot.
     pub async fn import_refused(&self) -> Result<Option<String>, StoreError> {
         self.backend()
             .read(|connection| Ok((!is_for_viewing(connection)? && is_used(connection)?).then(|| USED.to_owned())))

@@ -16,7 +16,6 @@ pub(crate) const NEXT_NUMBER: &str = "1 + max(
     coalesce((SELECT max(number) FROM saga_outbox WHERE key = ?2), 0),
     coalesce((SELECT max(number) FROM saga_dead_letters WHERE key = ?2 AND holds_key = 1), 0))";
 
-/// Executes a cached statement, and returns the number of changed rows.
 pub(crate) fn execute(connection: &Connection, sql: &str, values: impl Params) -> Result<usize, Fault> {
     Ok(connection.prepare_cached(sql)?.execute(values)?)
 }

@@ -1,4 +1,4 @@
-//! Finds orphans: due runs whose definition no worker has. The search reads no ended runs and takes no write lock.
+//! Finds orphans: due runs whose definition no worker has registered. It reads no ended runs and takes no write lock.
 
 use crate::claim::{quarantine_unreadable, summary};
 use crate::columns::to_i64;
@@ -30,7 +30,7 @@ pub(crate) fn find(connection: &Connection, before: Timestamp, limit: u32) -> Re
     Ok((runs, has_unreadable))
 }
 
-/// Quarantines the orphans whose rows cannot be decoded. Claims do that for other runs, but never read an orphan.
+/// Quarantines the orphans whose rows cannot be decoded. Normally a claim does that, but no worker claims an orphan.
 pub(crate) fn quarantine_undecodable(
     connection: &Connection,
     before: Timestamp,

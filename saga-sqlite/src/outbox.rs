@@ -89,7 +89,7 @@ impl Outbox for SqliteStore {
 }
 
 /// Leases the first message of each key, starting with the keys after `after` and wrapping around. The query does one
-/// index seek per key. It skips keys that a dead letter holds.
+/// index seek per key. It skips keys that a dead letter blocks.
 fn take(
     connection: &Connection,
     after: &str,
@@ -123,7 +123,7 @@ fn take(
         set_hold.execute(params![row_id, now.plus(hold).0])?;
         match message {
             Ok(message) => messages.push(message),
-            // Skip a damaged row without blocking other keys. It is read again when its hold expires.
+            // Skip a damaged row without blocking other keys. It is read again when its lease expires.
             Err(error) => tracing::error!(row_id, %error, "cannot read a message of the outbox"),
         }
     }

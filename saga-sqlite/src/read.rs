@@ -1,4 +1,4 @@
-//! Reads of runs, journals and workers. Each one names its index, so that none scans ended runs needlessly.
+//! Reads of runs, journals and workers. `INDEXED BY` keeps them from scanning ended runs needlessly.
 
 use crate::columns::{Columns, Unreadable, to_i64};
 use crate::fault::Fault;
@@ -14,7 +14,6 @@ use saga_store::{
 };
 use std::time::Duration;
 
-/// A page without a limit.
 pub(crate) const ALL: Page = Page::first(u32::MAX);
 
 /// Returns a page of the rows that can be decoded. The others are skipped and logged.
@@ -68,7 +67,7 @@ pub(crate) fn find(connection: &Connection, tenant: &str, key: &str) -> Result<O
     Ok(page(connection, &sql, [tenant, key], ALL, rows::run)?.pop())
 }
 
-/// Selects the item with the deduplication ID `?2` for the run `?1`, whichever turn holds it.
+/// The conditions for an inbox item with the deduplication ID `?2`: in the run `?1`, or in one of its earlier turns.
 pub(crate) const WITH_ID: [&str; 2] = [
     "run = ?1 AND once = ?2",
     "turn_of = (SELECT tenant || char(10) || key FROM saga_runs WHERE run = ?1) AND once = ?2",

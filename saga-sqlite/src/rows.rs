@@ -48,7 +48,7 @@ pub(crate) fn cancel(columns: &Columns<'_>) -> Result<Option<u64>, Unreadable> {
 
 pub(crate) const ENTRY: &str = "sequence, at, kind, call, step, body";
 
-/// Decodes a journal entry. Its body is validated later, when the journal is folded.
+/// Decodes a journal entry. Its body is validated later, when it is deserialized.
 pub(crate) fn entry(columns: &mut Columns<'_>) -> Result<StoredEntry, Unreadable> {
     Ok(StoredEntry {
         sequence: columns.number()?,

@@ -27,7 +27,6 @@ const MIGRATIONS: Migrations = &[
     ("retention", include_str!("migrations/010_retention.sql")),
 ];
 
-/// The newest schema that this library knows.
 pub(crate) const NEWEST: u32 = MIGRATIONS.len() as u32;
 
 /// Returns the file's schema version, or 0 if it is empty. Fails if the file belongs to another application, or if its

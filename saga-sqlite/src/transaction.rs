@@ -140,7 +140,8 @@ fn append_and_commit(
     };
     match connection.execute_batch("COMMIT") {
         Ok(()) => Ok(Ok(written)),
-        // A deferred constraint or the disk failed. If the commit did succeed, the journal shows it.
+        // A deferred constraint or the disk failed. After a disk error, the commit may still have succeeded. The
+        // journal then has the step's outcome, which was in the same transaction.
         Err(error) => Fault::Sql(error).into_refusal().map(Err),
     }
 }

@@ -1,7 +1,7 @@
 //! Notifies other processes of updated runs, through an empty file next to the database: `<file>-news`.
 //!
-//! Watching the database's own files would not work: a commit becomes visible through shared memory, only after its
-//! last write to a file. The first process that waits for a run creates `<file>-news`. Notifications are only hints.
+//! Watching the database's own files would signal too early: a commit becomes visible only after its last file write,
+//! through shared memory. The first process that waits for a run creates `<file>-news`. Notifications are only hints.
 
 use crate::options::{Location, with_suffix};
 use notify::{RecommendedWatcher, RecursiveMode, Watcher};
@@ -16,7 +16,6 @@ use std::time::Duration;
 /// The pause after each notification. Updates during it are coalesced.
 const PAUSE: Duration = Duration::from_millis(25);
 
-/// The update notifications of one store, within and across processes.
 pub(crate) struct SharedUpdates {
     updates: RunUpdates,
     /// `None` for an in-memory store.

@@ -20,8 +20,8 @@ const WARN_ABOVE: u64 = 4 * TRUNCATE_ABOVE;
 /// The initial and the maximum pause of the writer. They are short, because the same thread renews leases.
 const PAUSES: (Duration, Duration) = (Duration::from_millis(250), Duration::from_secs(1));
 
-/// The busy timeout of one checkpoint attempt. It is short because SQLite waits for a reader's slot, not for the
-/// reader. If a new reader reuses the slot at once, only a new attempt notices that the old reader has finished.
+/// The busy timeout of one checkpoint attempt. It is short because SQLite waits for a read lock, which readers share.
+/// If a new reader takes that lock at once, only a new attempt notices that the old reader has finished.
 const ATTEMPT_TIMEOUT: Duration = Duration::from_millis(20);
 
 /// The ratio of working time to pause time, after a pause that failed to truncate the log.
@@ -29,10 +29,9 @@ const WORK_PER_PAUSE: u32 = 10;
 
 const WARNING_INTERVAL: Duration = Duration::from_secs(60);
 
-/// The writer's state for truncating the log.
 pub(crate) struct Wal {
     path: Option<PathBuf>,
-    /// The open log file. SQLite holds no POSIX locks on it, so closing this handle cannot release any.
+    /// The open log file. Closing a file drops the process's POSIX locks on it, but SQLite holds none on the log.
     file: Option<File>,
     pause: Duration,
     /// The earliest time of the next pause, after a failed one.
@@ -73,8 +72,8 @@ impl Wal {
         self.file = None;
     }
 
-    /// Returns the log's size, using a seek because `stat` would slow down commits. `stat` reads the file's timestamps,
-    /// so Linux would update them on the next write, and `fsync` would have to write the inode too.
+    /// Returns the log's size. It seeks, because `stat` would slow down commits: once a file's timestamps have been
+    /// read, Linux updates them on the next write, and `fsync` must then write the inode too.
     fn size(&mut self) -> u64 {
         if self.file.is_none() {
             self.file = self.path.as_ref().and_then(|path| File::open(path).ok());

@@ -1,4 +1,4 @@
-//! Writes the changes of a working set.
+//! Writes the changes of a [working set](saga_store::working).
 
 use crate::columns::to_i64;
 use crate::fault::{Fault, exactly_one};
@@ -86,7 +86,6 @@ fn update(connection: &Connection, run: &LoadedRun) -> Result<(), Fault> {
     exactly_one(with_columns(run, |columns| statement.execute(columns))?)
 }
 
-/// The parameters are the run, sequence number, time, kind, call, step and body.
 pub(crate) const ADD_ENTRY: &str =
     "INSERT INTO saga_journal (run, sequence, at, kind, call, step, body) VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7)";
 

@@ -34,7 +34,6 @@ pub(crate) enum Savepoints {
     On,
 }
 
-/// Work to do in a transaction, and the channel for its result.
 trait Job: Send {
     fn priority(&self) -> Priority;
     /// May be called again after the transaction was rolled back.
