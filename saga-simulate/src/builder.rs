@@ -86,7 +86,7 @@ impl<S: SagaType, P> Explore<S, P> {
         self.signal_of::<S, M>(message)
     }
 
-    /// Registers a saga that the explored saga or one of its children starts. It runs on the same workers.
+    /// Registers a saga that is started by the explored saga or by one of its children. It runs on the same workers.
     pub fn child<C: RunsOn<P>>(mut self) -> Self
     where
         P: Send + Sync + 'static,
@@ -95,9 +95,9 @@ impl<S: SagaType, P> Explore<S, P> {
         self
     }
 
-    /// Also simulates the actions of operators, providers and other runs. These *events* are reports, disputes, pauses,
-    /// rewinds, review decisions, answers, competing runs, adoption and archiving. Enables the steps' limits, and
-    /// checks the related invariants.
+    /// Also simulates the actions of operators, providers (the services that steps call) and other runs. These *events*
+    /// are reports, disputes, pauses, rewinds, review decisions, answers, competing runs, adoption and archiving. It
+    /// also enforces the steps' rate and concurrency limits, and checks the invariants of all these features.
     ///
     /// Each schedule has up to one such event in addition to its faults; see [`Explore::events`]. To simulate deploys,
     /// use [`Explore::deploy_from`].
@@ -108,15 +108,16 @@ impl<S: SagaType, P> Explore<S, P> {
 
     /// Like [`Explore::everything`], with up to this many events per schedule.
     ///
-    /// Responses that a run asks for, such as review decisions, do not count. Random schedules ignore this bound.
+    /// Responses that a run asks for, such as review decisions, do not count. Abandoning a run and answering late do
+    /// count. Random schedules ignore this bound.
     pub fn events(mut self, events: usize) -> Self {
         self.setup.events = Some(events);
         self
     }
 
-    /// Also starts the run on workers that have this earlier version, and then deploys the explored one:
-    /// `.deploy_from(|| v1::order(7))`. Old and new workers overlap, and the deploy may be rolled back. Implies
-    /// [`Explore::everything`].
+    /// Also simulates a deploy: the run starts on workers with this earlier version, and new workers then bring the
+    /// explored version. Write `.deploy_from(|| v1::order(7))`. Old and new workers overlap, and the deploy may be
+    /// rolled back. Implies [`Explore::everything`].
     pub fn deploy_from<Old: RunsOn<P>>(mut self, start: impl Fn() -> Start<Old> + Send + Sync + 'static) -> Self
     where
         P: Send + Sync + 'static,
@@ -254,14 +255,14 @@ impl<S: SagaType, P> Explore<S, P> {
 
     /// Sets the duration of a worker's lease. The default is one hour.
     ///
-    /// When a worker dies, the next one takes over only after the lease expires. Any shorter time limit of a step has
-    /// expired by then.
+    /// When a worker dies, the next one takes over only after the lease expires. If a step's time limit is shorter than
+    /// the lease, it has also expired by then.
     pub fn lease(mut self, lease: Duration) -> Self {
         self.setup.lease = lease;
         self
     }
 
-    /// Sets how many schedules may run before the simulation fails. The default is one million.
+    /// Sets how many non-random schedules may run before the simulation fails. The default is one million.
     pub fn at_most(mut self, schedules: usize) -> Self {
         self.setup.max_schedules = schedules;
         self

@@ -38,7 +38,7 @@ struct ChooserState {
     pruned_at: Option<u64>,
     /// The states of this execution, to detect cycles.
     states: HashSet<u64>,
-    /// The calls and phases that had a fault injected.
+    /// The calls into which a fault was injected, each with the phase that it hit.
     disturbed: HashSet<(RunId, CallNumber, Phase)>,
     /// Attempt outcomes that may not be in the journal yet, each with its worker, in order of completion.
     ended: Vec<(u32, RunId, CallNumber, Outcome)>,
@@ -86,7 +86,7 @@ impl Chooser {
         }
     }
 
-    /// Whether the next choice point belongs to the exhaustive search.
+    /// Whether `reduction` may omit options at the next choice point, which is neither random nor in the schedule.
     pub(crate) fn is_searching(&self) -> bool {
         let inner = self.inner();
         !matches!(inner.strategy, Strategy::Random(_)) && !inner.schedule.contains_key(&inner.visited.len())
@@ -135,7 +135,7 @@ impl Chooser {
                 Strategy::Random(state) => {
                     let roll = next_random(state);
                     let candidate = options[(next_random(state) % options.len().max(1) as u64) as usize];
-                    // Choice points without faults are rare, so their events get higher odds.
+                    // Few choice points offer events but no faults, so take their events more often.
                     let odds = if options.iter().all(|option| option.cost().faults == 0) { 3 } else { 8 };
                     if candidate.is_free() || roll.is_multiple_of(odds) { candidate } else { default }
                 }
@@ -241,7 +241,7 @@ impl Chooser {
         std::future::pending().await
     }
 
-    /// Stalls the worker. `pending_work` is a hash of its pending work.
+    /// Stalls the worker. `pending_work` is a hash of what it will do when it resumes.
     pub(crate) fn freeze(&self, worker: u32, duration: Duration, pending_work: u64) {
         self.inner().frozen.insert(worker, (Instant::now() + duration, pending_work));
         self.wake_driver.notify_one();

@@ -56,7 +56,7 @@ pub(crate) struct Context {
     /// Whether events and their invariants are enabled.
     pub(crate) has_events: bool,
     pub(crate) is_scheduled: bool,
-    /// The delay with which a program starts the run.
+    /// The run's start delay, from `Explore::after`.
     pub(crate) delay: Option<Duration>,
     pub(crate) operators: OperatorClient,
     pub(crate) record: Mutex<Record>,
@@ -84,25 +84,25 @@ impl Context {
         locked(&self.pace)
     }
 
-    /// Records a change that is not in any journal.
+    /// Tells [`Pace`] about a change that is not in any journal, and wakes the delayed reads.
     pub(crate) fn change(&self) {
         self.pace().change(self.now());
         self.changed.notify_waiters();
     }
 
-    /// Excuses the delays caused by a dead or frozen worker: its lease must expire, and its requests still count
-    /// against rate limits.
+    /// Keeps the invariants from reporting the delays that a dead or frozen worker causes. Other workers must wait for
+    /// its lease to expire, and its requests still count against rate limits.
     pub(crate) fn excuse_lost_worker(&self) {
         let period =
             self.sagas.limits().filter_map(|limit| limit.rate).map(|(_, period)| period).max().unwrap_or_default();
         self.record().excuse_until(self.now().plus(self.lease * 4 + period * 2));
     }
 
-    /// Disconnects the worker until its leases have expired, and returns when it reconnects.
+    /// Disconnects the worker until its leases have expired. Completes when the worker reconnects.
     pub(crate) async fn disconnect(&self, worker: u32) {
         self.excuse_lost_worker();
         self.chooser.disconnect(worker, self.lease * 2);
-        // Drop the leases now. Simulated leases are so long that every step would time out before they expire.
+        // Drop the leases now. Simulated leases are so long that every step would time out before its lease expired.
         self.workers().get(worker as usize - 1).into_iter().for_each(|engine| engine.lose_leases());
         self.chooser.gate(worker).await;
     }
@@ -227,7 +227,7 @@ impl Context {
         self.definitions.get(&*run.saga)?.step(step)
     }
 
-    /// Returns the contract of a call, or `None` if it is a child or not a step.
+    /// Returns the contract of the step at this call, or `None` for a child, a wait or a recorded value.
     pub(crate) fn contract(&self, run: &Run, call: CallNumber) -> Option<&'static StepContract> {
         let step = run.step(call).filter(|step| step.child.is_none())?;
         self.declarations(run)?.definition.step(&step.step)
@@ -247,7 +247,7 @@ impl Context {
         self.has_branches && self.with_run(run, is_concurrent).await.unwrap_or(false)
     }
 
-    /// Returns the indices of the matching messages that may still arrive.
+    /// Returns the indices of the messages whose name `waits_for` accepts, and that may still arrive.
     pub(crate) fn messages_for(&self, waits_for: impl Fn(&str) -> bool) -> Vec<usize> {
         let messages = self.messages.iter().enumerate();
         let left = |(number, message): &(usize, &Message)| {
@@ -286,7 +286,7 @@ impl Context {
         }
     }
 
-    /// Makes a choice outside the workers. Returns `None` if the execution is pruned.
+    /// Hashes the current state, and picks one of `options`. Returns `None` if the execution is pruned.
     pub(crate) async fn choose(&self, run: Option<RunId>, label: String, options: Vec<Choice>) -> Option<Choice> {
         let run = run.unwrap_or(RunId(uuid::Uuid::nil()));
         let state = self.state_hash(run, &label, &[]).await;

@@ -14,12 +14,12 @@ type BuildBody = fn(RunId, Payload) -> Body;
 #[derive(Debug, Clone)]
 pub(crate) struct Declarations {
     pub(crate) definition: &'static Definition,
-    /// The earlier versions whose runs it continues.
+    /// The earlier versions whose open runs this version takes over.
     pub(crate) continues: Vec<u32>,
     pub(crate) alone: Option<Alone>,
     /// The limits, by step name.
     pub(crate) limits: BTreeMap<&'static str, Limit>,
-    /// The largest amount that needs no second person, by step name.
+    /// The largest amount that an operator can act on without a second person's approval, by step name.
     pub(crate) two_people_above: BTreeMap<&'static str, u64>,
     /// The signals that a person sends by answering a review.
     pub(crate) asked: Vec<&'static str>,

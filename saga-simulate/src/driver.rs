@@ -85,7 +85,6 @@ impl Simulation {
         self.execute_on(None, Chooser::new(schedule, strategy, known))
     }
 
-    /// Executes a schedule on `other`, or on the memory store if that is `None`.
     pub(crate) fn execute_on(&self, other: Option<&OtherStore>, chooser: Chooser) -> Execution {
         let drive = async || {
             let clock = VirtualClock::start();
@@ -194,7 +193,7 @@ impl<'a> Driver<'a> {
         }
     }
 
-    /// Executes the choices that precede the first worker.
+    /// Makes the choices that come before the first worker starts, such as adopting the run.
     async fn prepare(&self) -> Result<(), String> {
         let (context, Simulation { setup, adoptable, .. }) = (&*self.context, self.simulation);
         if context.has_events && !context.is_scheduled {
@@ -218,8 +217,8 @@ impl<'a> Driver<'a> {
         }
     }
 
-    /// Returns the time at which a worker must claim the run, or `None` if no claim is due: for example, only external
-    /// input can advance the run, or a healthy worker holds it and renews its lease.
+    /// Returns the time at which a worker must claim the run, or `None` if it needs no claim. That is the case if only
+    /// external input can advance the run, or if a healthy worker already holds it, for example.
     async fn due(&self, row: &RunRow) -> Option<Timestamp> {
         let context = &self.context;
         let due = row.due.filter(|_| !context.has_healthy_worker(row) && context.record().can_be_claimed(row))?;
@@ -317,8 +316,8 @@ impl<'a> Driver<'a> {
                 return false;
             }
             if self.context.pace().is_polling(row.run) {
-                // The run is waiting for an `alone` key. It may be idle, because the key's holder may be waiting for a
-                // message.
+                // The run is waiting for an `alone` key. If the key's holder is waiting for a message, this run
+                // eventually stops polling and counts as idle.
                 all &= self.due(row).await.is_none();
             } else if row.state == State::Waiting {
                 let Some(waits_forever) = self.respond_to_wait(row).await else { return false };

@@ -78,7 +78,7 @@ impl Simulation {
         for offset in (0..random).step_by(BATCH) {
             let executions = in_parallel(BATCH.min(random - offset), |number| {
                 let strategy = Strategy::Random(self.setup.seed.wrapping_add((offset + number) as u64));
-                // Random schedules are never pruned. This only turns on state hashing, for the state count.
+                // An empty set of explored states prunes nothing, but enables the hashing that the state count needs.
                 let known = (!self.setup.only_walks).then(Default::default);
                 self.compare_stores(self.execute(&Schedule::default(), strategy, known))
             });
@@ -115,7 +115,7 @@ impl Simulation {
         }
     }
 
-    /// Repeats the execution on the test's other store, if any. A different end is a violation.
+    /// Repeats the execution on the test's other store, if any. A different final state is a violation.
     fn compare_stores(&self, execution: Execution) -> Execution {
         let (Some(store), ScheduleEnd::Idle(end)) = (&self.setup.other_store, &execution.end) else { return execution };
         let other = self.execute_on(Some(store), Chooser::new(&schedule_of(&execution), Strategy::HappyPath, None));
@@ -132,8 +132,8 @@ impl Simulation {
         Execution { end: ScheduleEnd::Violation(violation), ..execution }
     }
 
-    /// Fails if a message has no `.times(..)` and the saga waits for it again after every delivery. The search would
-    /// never end.
+    /// Fails if a message has no `.times(..)` and the saga waits for it again after every delivery, because the search
+    /// would then never end.
     fn check_messages_are_bounded(&self) -> Result<(), Box<Counterexample>> {
         for (number, message) in self.setup.messages.iter().enumerate().filter(|(_, message)| message.times.is_none()) {
             let execution = self.execute(&Schedule::default(), Strategy::Always(number), None);
@@ -207,7 +207,6 @@ fn in_parallel(count: usize, execute: impl Fn(usize) -> Execution + Sync) -> Vec
     results.into_iter().map(|(_, execution)| execution).collect()
 }
 
-/// Returns the schedule that reproduces an execution.
 fn schedule_of(execution: &Execution) -> Schedule {
     let deviations = execution.visited.iter().enumerate().filter(|(_, visited)| visited.deviates());
     Schedule(deviations.map(|(point, visited)| (point, visited.taken)).collect())

@@ -186,8 +186,8 @@ impl FaultInjector {
         }
     }
 
-    /// Whether a check may miss an existing effect. It may within the `settle` window, and at any time if the step is
-    /// `not_idempotent` and declares no window.
+    /// Whether a check may miss an existing effect. That is allowed within the `settle` window. If the step is
+    /// `not_idempotent` and declares no window, it is allowed at any time.
     async fn may_lag(&self, phase: Phase, cx: &AttemptCx) -> bool {
         let (contract, context) = (self.contract(), &self.context);
         let (Phase::Check, Some(verification)) = (phase, contract.verification) else { return false };
@@ -309,7 +309,7 @@ impl FaultInjector {
                 } else {
                     ""
                 };
-                // Released programs compare the text of this finding.
+                // Users' tests compare this message, so it must not change.
                 self.report_bug(format!(
                     "the undo of {label} says that it is undone, and the effect is still there{hint}"
                 ));

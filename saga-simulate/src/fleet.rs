@@ -91,7 +91,7 @@ impl<'a> Fleet<'a> {
         settings.lease = self.setup.lease;
         settings.renew = self.setup.lease / 2;
         settings.poll = Duration::from_secs(3_600);
-        // Allow enough slots, because with events the invariants would report a run that waits for a slot as late.
+        // With events, the invariants report any delay, so a run must never have to wait for a slot.
         settings.concurrency = if context.has_events { 256 } else { 4 };
         settings.missing_after = Duration::from_secs(86_400);
         let injector = |step: Arc<dyn AnyStep>| -> Arc<dyn AnyStep> {

@@ -4,9 +4,10 @@
 //!
 //! # How it works
 //!
-//! The real engine runs on the memory store, in virtual time. Each commit, step attempt and wait is a *choice point*
-//! (a "place" in messages) with several options. The first option is the happy path. A *schedule* lists the choice
-//! points at which an execution takes another option, so it reproduces that execution exactly.
+//! The real engine runs on the memory store, in virtual time. Each commit, step attempt and wait is a *choice point* (a
+//! "place" in messages) with several options. The first option is the happy path. A *schedule* lists the choice points
+//! at which an execution takes another option, so it reproduces that execution exactly. An option can be a fault, or an
+//! *event*: an action by an operator, another run, a deploy or a *provider* (the remote service that a step calls).
 //!
 //! `exploration` searches the schedules, starting with the fewest faults, and prunes those that reach an explored state
 //! (`state_hash`). `driver` executes one schedule. `store` and `fault_injector` intercept commits and attempts, and ask

@@ -108,8 +108,8 @@ macro_rules! blocking {
     )*};
 }
 
-/// Forwards all methods but three. `changed` and `news` would fire in real time and make schedules nondeterministic.
-/// `has_one_writer` is irrelevant, because simulated steps open no transaction.
+/// Forwards all methods but four. `changed` and `news` would fire in real time and make schedules nondeterministic.
+/// `has_one_writer` and `shards` are irrelevant, because simulations use neither step transactions nor shards.
 impl Store for Blocking {
     blocking! {
         now() -> Timestamp;

@@ -48,7 +48,7 @@ impl Pace {
         self.rates.push(at);
     }
 
-    /// Whether the append only releases a run that was due and had nothing to do.
+    /// Whether the append is an empty poll: a worker claimed the due run, found nothing to do, and is releasing it.
     pub(crate) fn is_poll(&self, append: &Append) -> bool {
         append.entries.is_empty() && self.released.get(&append.run).is_some_and(|due| *due <= self.claimed)
     }

@@ -46,7 +46,7 @@ pub(crate) struct Record {
     pub(crate) stopping: Option<Generation>,
     pub(crate) restarts: u32,
     pub(crate) archived: Vec<RunSnapshot>,
-    /// Delays until this time are explained by a lost worker, a pause or an outage.
+    /// The invariants ignore delays until this time, because a lost worker, a pause or an outage explains them.
     pub(crate) excused_until: Option<Timestamp>,
     /// The time to which the clock last jumped, to simulate an expired deadline.
     pub(crate) jumped_to: Option<Timestamp>,

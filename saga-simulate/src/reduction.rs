@@ -1,6 +1,7 @@
 //! Search-space reduction: omits redundant choices, so that combinations of a fault and an event stay affordable.
 //!
-//! Random schedules and replays keep all choices. The search omits faults only after a schedule's first event.
+//! Random schedules and replays keep all choices. Except for disconnects, the search omits faults only after a
+//! schedule's first event.
 
 use super::choice::Choice;
 use super::choice::event::{Event, Kind};
@@ -44,9 +45,9 @@ pub(crate) fn filter_commit_faults(context: &Context, append: &Append, options: 
     options.retain(|option| match option {
         // The worker retries the same commit.
         Choice::StoreFails => false,
-        // Others see a freeze as a death, unless the frozen worker holds an `alone` key or a share of a limit.
+        // To other workers, a freeze looks like a death, unless the worker holds an `alone` key or a share of a limit.
         Choice::Freeze => context.sagas.is_contested(),
-        // An unwind reads no signals. Otherwise, keep one early signal: each wait tries every signal anyway.
+        // An unwind reads no signals. Outside an unwind, one early signal is enough, as each wait tries every signal.
         Choice::Post(_) => !is_undoing && Some(*option) == first_post,
         _ => true,
     });
@@ -59,7 +60,7 @@ pub(crate) fn skips_events_before(context: &Context, append: &Append) -> bool {
     becomes_idle && append.relatives.is_empty() && context.chooser.is_searching()
 }
 
-/// Whether the search skips events until a lost worker's lease expires. They are offered at the next worker's commits.
+/// Whether the search skips events, because a lost worker still has a lease. The next worker's commits offer them.
 pub(crate) fn skips_events_when_idle(context: &Context, runs: &Runs) -> bool {
     context.chooser.is_searching()
         && runs.iter().any(|run| run.row.worker.is_some() && !context.has_healthy_worker(&run.row))
@@ -85,8 +86,8 @@ pub(crate) fn filter_commit_events(context: &Context, runs: &Runs, events: &mut 
     });
 }
 
-/// After a fault, removes the events whose result does not depend on the run's history. `ReportMissing` stays, so that
-/// lost effects are still covered.
+/// In a schedule that has had a fault, removes the events whose result does not depend on the run's history.
+/// `ReportMissing` stays, so that lost effects are still covered.
 pub(crate) fn filter_idle_events(context: &Context, events: &mut Vec<Event>) {
     if context.chooser.is_searching() && !context.chooser.is_happy_path() && !context.chooser.has_had_event() {
         events.retain(|event| match event.kind {

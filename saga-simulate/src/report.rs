@@ -18,7 +18,7 @@ pub struct Summary {
     pub pruned: usize,
     /// The number of distinct states. A state counts once for each remaining fault budget with which it is reached.
     pub states: usize,
-    /// A description of each distinct end, and the number of schedules that reach it.
+    /// A description of each distinct final state, and the number of schedules that reach it.
     pub ends: BTreeMap<String, usize>,
     /// The steps that no schedule reached. They are unreachable, or the test lacks an input, a message or an output.
     pub never_ran: Vec<&'static str>,

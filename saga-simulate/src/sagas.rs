@@ -84,7 +84,7 @@ pub(crate) struct SagaSet {
 }
 
 impl SagaSet {
-    /// `others.children[0]` must be the explored saga.
+    /// The caller must first insert the explored saga at the front of `others.children`.
     pub(crate) fn new<P: Send + Sync + 'static>(
         make_start: MakeStart,
         read_outcome: ReadOutcome,
@@ -92,7 +92,8 @@ impl SagaSet {
         others: OtherSagas<P>,
     ) -> SagaSet {
         let OtherSagas { children: new, old, old_start } = others;
-        // As in a real deploy, new workers keep the old versions that they do not continue.
+        // As in a real deploy, new workers also register each old version, unless a new saga can execute its runs (same
+        // version, or `continues`).
         let is_kept = |old: &&Registration<P>| {
             !new.iter().any(|new| new.declarations.runs(old.name(), old.declarations.definition.version))
         };
@@ -122,7 +123,7 @@ impl SagaSet {
         self.declarations.iter().any(|saga| saga.alone.is_some() || !saga.limits.is_empty())
     }
 
-    /// Prepares the run as a program of this generation would.
+    /// Prepares the run with the old or the new version of the saga, depending on `generation`.
     pub(crate) fn prepare_run(
         &self,
         generation: Generation,
@@ -143,7 +144,7 @@ impl SagaSet {
         Ok(client.clone().untyped_start((self.make_start)(), options(key, delay)).await?.run)
     }
 
-    /// Reads the explored run's shown state through its handle. Fails if the handle cannot be awaited.
+    /// Returns the state that the explored run has published with `show_state`. Fails if awaiting its handle fails.
     pub(crate) async fn read(&self, client: &Client) -> Result<Option<serde_json::Value>, ClientError> {
         let Some(handle) = client.untyped_find(self.definition(), "", KEY).await? else { return Ok(None) };
         if let Ok(ended) = tokio::time::timeout(Duration::ZERO, handle.completion_or_review()).await
@@ -154,7 +155,7 @@ impl SagaSet {
         Ok(handle.shown_state().await?.map(|state| state.read()).transpose()?)
     }
 
-    /// Adopts the run with this evidence. Returns whether that was accepted.
+    /// Adopts the run with this evidence. Returns whether the engine accepted the adoption.
     pub(crate) async fn adopt(&self, world: &World, evidence: Vec<Evidence>, by: &Operator) -> bool {
         // This engine only supplies the saga definitions. The adopted run is written to the operator's store.
         let builder = (self.build_worker)(0, Generation::New, Arc::new(MemoryStore::new()), world, &|step| step);

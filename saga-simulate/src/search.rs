@@ -1,7 +1,7 @@
 //! The queue of the exhaustive search, and the set of explored states.
 //!
-//! Schedules with the fewest faults come first. The set is updated only between batches, in schedule order, so the
-//! result does not depend on the number of processors.
+//! Schedules with the fewest faults come first. The explored states are updated only between batches, in schedule
+//! order, so the result does not depend on the number of processors.
 
 use super::choice::{Budget, Choice, Schedule};
 use super::state_graph::{Next, StateGraph};

@@ -17,8 +17,8 @@ use std::hash::{DefaultHasher, Hash, Hasher};
 use std::mem::discriminant;
 
 impl Context {
-    /// Hashes the whole simulation as `run` reaches a choice point, or returns 0 if no hash is needed. `pending` holds
-    /// the entries that its worker has not committed yet.
+    /// Hashes the whole simulation when `run` reaches a choice point, or returns 0 if no hash is needed. `pending`
+    /// holds the entries that the run's worker has not committed yet.
     pub(crate) async fn state_hash(&self, run: RunId, label: &str, pending: &[NewEntry]) -> u64 {
         if !self.chooser.needs_state_hash() {
             return 0;

@@ -1,7 +1,7 @@
 //! The store as one simulated worker sees it.
 //!
-//! Each commit is a choice point at which the worker can die or freeze, the store can fail, or an event can occur. The
-//! requests then go to a real store.
+//! Each commit is a choice point at which the worker can die or freeze, the store can fail, or an event can occur.
+//! Requests are then forwarded to the store that all workers share.
 
 use super::choice::Choice;
 use super::context::Context;
@@ -135,7 +135,6 @@ impl SimulatedStore {
         written
     }
 
-    /// Forwards writes to the store, and checks the invariants if they are accepted.
     async fn write(&self, writes: Vec<Write>, next_turn: Option<NewRun>) -> CommitResults {
         let context = &self.context;
         let commit = if context.has_events { self.describe_commit(&writes, next_turn.as_ref()).await } else { None };
@@ -191,7 +190,8 @@ impl SimulatedStore {
             if !self.context.chooser.was_cancelled() {
                 options.push(Choice::Cancel);
             }
-            // Do not jump the clock while a late request is in flight, because that would skip its `settle` window.
+            // With events, do not jump the clock while a request is in flight, or while an attempt occupies a limit
+            // that competitors need. A jump would skip the `settle` window of a late request.
             let is_congested = {
                 let record = self.context.record();
                 !record.competitors.is_empty() && record.limited.iter().any(|attempt| attempt.ended.is_none())
@@ -298,8 +298,8 @@ impl Store for SimulatedStore {
             if !claimed.is_empty() {
                 context.pace().claim(context.now());
                 deploys::claimed(context, self.generation);
-                // Renew now, because idle simulated workers do not. Other workers would otherwise consider this one
-                // lost, and take its share of a limit.
+                // Renew now, because an idle simulated worker does not renew. Other workers would otherwise consider
+                // this worker lost, and take its share of a limit.
                 if context.has_events && context.sagas.limits().next().is_some() {
                     context.store.renew(&worker, lease).await?;
                     context.changed.notify_waiters();
@@ -324,7 +324,7 @@ impl Store for SimulatedStore {
                 self.context.record().excuse_until(self.context.now().plus(retry_in));
                 self.context.chooser.wake_driver.notify_one();
             } else if request.reason != Reason::CrashLoop && matches!(result, Ok(Ok(()))) {
-                // Any other quarantine is a violation: every journal is readable and every definition is registered.
+                // Only a crash loop may quarantine a run: all journals are readable, and all sagas are registered.
                 self.context.chooser.report_violation(match request.cause.split_once(": run the code that fits") {
                     // The code has not changed, so the body must be nondeterministic.
                     Some((difference, _)) => format!(

@@ -1,10 +1,10 @@
 //! The simulated remote services: a ledger of effects by idempotency key.
 //!
 //! Like a well-behaved service, the world can deduplicate by key, and refuses a request that arrives after its undo. It
-//! treats two formats of a key (`KeyForm`) as different keys.
+//! treats the long, short and UUID *forms* of a key (`KeyForm`) as different keys.
 //!
-//! The public methods take the key as a step sends it. The crate-private methods take a request's *name*, which is
-//! [`World::sent_as`] applied to its long key, and cover all forms of that key.
+//! The public methods take the key as a step sends it. The crate-private methods cover all forms of a key, and identify
+//! it by the request's *name*: the long form, transformed by [`World::sent_as`].
 
 use super::record::hash;
 use saga_model::key::{KeyForm, KeyTarget};
@@ -54,7 +54,7 @@ struct Ledger {
     requests: BTreeMap<String, (Arc<str>, KeyTarget)>,
     /// The short keys and UUIDs that steps have used, with the name of their request.
     aliases: BTreeMap<String, (String, KeyForm)>,
-    /// Requests that the simulator has applied or reverted on behalf of a step. Every form of their keys matches.
+    /// The requests whose effect was applied or reverted by the simulator, not by a step. Any form of the key matches.
     in_any_form: BTreeSet<String>,
 }
 
@@ -142,7 +142,8 @@ impl World {
     fn entry_for(&self, text: &str) -> (MutexGuard<'_, Ledger>, String) {
         let mut ledger = self.ledger();
         if !ledger.requests.contains_key(text) && !ledger.aliases.contains_key(text) {
-            // The function passed to `.keys(..)` may expect a long key, so call it only if `text` contains this form.
+            // The function passed to `.keys(..)` may assume a long key. Pass it another form only if `text` contains
+            // that form.
             let is_sent_as = |key: &str| {
                 key == text || text.to_lowercase().contains(&key.to_lowercase()) && self.sent_as(key) == text
             };
@@ -210,7 +211,6 @@ impl World {
         self.count(name) > 0
     }
 
-    /// Counts the effects of a request, under all formats of its key.
     pub(crate) fn count(&self, name: &str) -> u32 {
         self.0.locked().effects_of(name).map(|effect| effect.count).sum()
     }
@@ -230,7 +230,7 @@ impl World {
         self.0.locked().key_forms(name).count() > 1
     }
 
-    /// Lets every form of the key match the request. Needed for a modelled effect, because no step has chosen a form.
+    /// Lets every form of the key match the request. A modelled step runs no code, so it never chooses a form.
     pub(crate) fn accept_any_form(&self, name: &str) {
         self.0.locked().in_any_form.insert(name.to_owned());
     }

@@ -53,7 +53,7 @@ pub(crate) enum Kind {
     Archive,
 }
 
-/// Marks an event of normal operation, such as a review decision, which does not count against the bound.
+/// Marks an event of normal operation, such as a review decision. It does not count against `Explore::events`.
 const FREE: bool = true;
 const COUNTED: bool = false;
 

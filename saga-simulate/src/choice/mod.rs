@@ -36,7 +36,7 @@ pub enum Choice {
     DieAfter,
     /// The store is unavailable, and nothing is written.
     StoreFails,
-    /// The worker stalls for longer than its lease, and another takes over.
+    /// The worker stalls for longer than its lease (half a lease at a cron schedule's commit), and another takes over.
     Freeze,
     /// The run is cancelled.
     Cancel,

@@ -32,12 +32,12 @@ impl Adoptable {
             let in_doubt = (!contract.is_transactional() && !contract.is_read_only()).then_some(Kind::AdoptInDoubt);
             [Kind::Adopt].into_iter().chain(in_doubt).map(|kind| kind.event().at(*call)).collect::<Vec<_>>()
         };
-        // A run that starts with a wait or a child is adopted without evidence.
+        // If the saga starts with a wait or a child, adopt the run with no completed steps.
         let without_evidence = self.0.is_empty().then(|| Kind::Adopt.event());
         self.0.iter().flat_map(step_events).chain(without_evidence).collect()
     }
 
-    /// Adopts the run. If the engine refuses the evidence, the run starts as usual.
+    /// Adopts the run. If the engine refuses the adoption, the run starts as usual.
     pub(crate) async fn adopt(&self, context: &Context, event: Event) {
         let steps = || self.0.iter().filter(|(call, ..)| *call <= event.call());
         let key = |call: CallNumber| format!("adopted-{call}");

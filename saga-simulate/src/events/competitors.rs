@@ -7,7 +7,7 @@ use crate::sagas::SagaSet;
 use saga_engine::ClientError;
 use saga_model::contract::Limit;
 
-/// The maximum number of competitors. Each multiplies the number of schedules, so a wider limit is never saturated.
+/// Kept low, because each competitor multiplies the number of schedules. Limits above this number are never saturated.
 const MAX_COMPETITORS: u32 = 2;
 
 pub(super) fn options(context: &Context) -> Option<Event> {
@@ -21,7 +21,7 @@ fn width(limit: Limit) -> Option<u32> {
     limit.at_once.into_iter().chain(limit.rate.map(|(attempts, _)| attempts)).min()
 }
 
-/// Returns how many competitors saturate the narrowest limit. Returns 1 if there is only an `alone` key.
+/// Returns how many competitors saturate the lowest limit, or 1 if there is only an `alone` key.
 fn count(sagas: &SagaSet) -> u32 {
     sagas.limits().filter_map(width).min().unwrap_or(1).min(MAX_COMPETITORS)
 }

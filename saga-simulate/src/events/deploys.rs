@@ -1,6 +1,6 @@
 //! Deploys, overlaps of old and new workers, rollbacks and clean restarts.
 //!
-//! These events only select the generation that may claim runs. The driver starts and stops the workers.
+//! These events only select which workers (old or new) may claim runs. The driver starts and stops the workers.
 
 use crate::choice::event::{Event, Kind};
 use crate::context::Context;

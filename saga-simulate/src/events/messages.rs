@@ -45,7 +45,7 @@ pub(super) fn options(context: &Context, runs: &Runs, run: &RunSnapshot, reviews
     if run.is_open() && context.record().messages.iter().any(|sent| sent.run == run.id && !sent.is_dropped) {
         events.push(run.event(Kind::Resend));
     }
-    // To answer late, all workers must be down until the timer expires, which requires that no worker holds a run.
+    // A late answer needs all workers to be down until the timer expires. They can be down only if they hold no run.
     let can_be_down = !context.is_scheduled && runs.iter().all(|run| run.row.worker.is_none());
     if can_be_down && first_timer(run).is_some() && !context.record().may_delay_runs() {
         for (call, name) in awaited(run).filter(|(call, _)| answer_review(reviews, run.id, *call).is_some()) {
@@ -80,7 +80,7 @@ async fn deliver(context: &Context, run: RunId, message: usize, id: &str) -> Res
     Ok(Some(item > before))
 }
 
-/// Sends the message that a run waits for. If a rewind has dropped an earlier copy, tries that copy's ID first.
+/// Sends the message that a run waits for. If a rewind discarded an earlier copy, tries its deduplication ID first.
 pub(super) async fn send(context: &Context, run: RunId, message: usize) -> Result<(), ClientError> {
     let (fresh, repeated) = {
         let record = context.record();

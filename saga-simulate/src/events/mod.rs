@@ -1,7 +1,7 @@
 //! The events of [`Explore::everything`](super::Explore::everything): their preconditions and their execution.
 //!
-//! Events use the same functions as real operators and programs. A refused event changes nothing, so its schedule is
-//! pruned.
+//! Events call the same APIs as real operators and programs. If the engine refuses an event, the state stays the same,
+//! so the search prunes that schedule.
 
 pub(super) mod adoption;
 mod archive;
@@ -72,7 +72,7 @@ pub(super) async fn when_idle(context: &Context, runs: &Runs) -> Vec<Choice> {
     events.into_iter().map(Choice::Event).collect()
 }
 
-/// Chooses a response to the first wait, review or pause that has none. Returns whether there was one.
+/// Chooses a response to the first wait, review or pause that has none. Returns `false` if all have a response.
 pub(super) async fn respond(context: &Context, runs: &Runs) -> bool {
     let reviews = context.open_reviews().await;
     let prompt = messages::prompt(context, runs, &reviews)

@@ -102,7 +102,7 @@ pub(crate) async fn resume_saga_when_due(context: &Context) {
     context.change();
 }
 
-/// Makes the workers reload the list of paused sagas, instead of waiting 30 simulated minutes for their next renewal.
+/// Makes the workers reload the list of paused sagas now. Their next renewal may be half a lease away.
 async fn notify_workers(context: &Context) {
     // The call would hang for a dead or frozen worker.
     for (_, worker) in (1..).zip(context.workers()).filter(|(number, _)| context.chooser.is_healthy(*number)) {

@@ -1,5 +1,5 @@
-//! The simulated provider. It records each request and reports on it later, any number of times and in any order. It
-//! can also lose a confirmed effect, which a report or a reconciliation then reveals.
+//! The simulated provider (remote service). It records each request and reports on it later, any number of times and in
+//! any order. It can also lose a confirmed effect, which a report or a reconciliation then reveals.
 
 use crate::choice::event::{Event, Kind};
 use crate::context::Context;
@@ -62,7 +62,7 @@ pub(super) fn truthful(
     requests.applied.iter().map(|_| run.event(applied).at(call)).chain(failures).collect()
 }
 
-/// Whether the effect is confirmed, exists, and is relied on by its family.
+/// Whether the journal has confirmed the effect, the effect exists, and the run's family still relies on it.
 fn can_go_missing(context: &Context, runs: &Runs, run: &RunSnapshot, call: CallNumber, step: &StepState) -> bool {
     step.output().is_some()
         && runs.relies_on(run.id, call)
@@ -85,7 +85,7 @@ pub(super) fn options(context: &Context, runs: &Runs, run: &RunSnapshot) -> Vec<
     events
 }
 
-/// Returns the events that involve no worker, and therefore need not race with commits.
+/// Returns the disputes and altered outputs. They involve no worker, so they need not be offered at commits.
 pub(super) fn discrepancies(context: &Context, runs: &Runs, run: &RunSnapshot) -> Vec<Event> {
     let mut events = Vec::new();
     for (call, step) in calls(context, run).filter(|(call, step)| can_go_missing(context, runs, run, *call, step)) {
@@ -185,8 +185,8 @@ async fn lose(context: &Context, run: &RunSnapshot, call: CallNumber, kind: Kind
     Ok(())
 }
 
-/// Sends a truthful report. If the report is new and the engine says that it settles the call, checks that it reaches
-/// the run's inbox.
+/// Sends a truthful report. If the report is new and the engine responds that it settles the call, checks that the
+/// report has reached the run's inbox.
 async fn report_and_check(
     context: &Context,
     run: &RunSnapshot,

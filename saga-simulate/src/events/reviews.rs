@@ -1,4 +1,4 @@
-//! Review decisions. The simulated operator only makes marks that match the world, but tries all other decisions.
+//! Review decisions. The simulated operator marks a step only with its true outcome, but tries all other decisions.
 
 use super::{pauses, reports};
 use crate::choice::Choice;
@@ -40,7 +40,7 @@ pub(super) fn prompt(context: &Context, runs: &Runs, reviews: &[ReviewRow]) -> O
         }
     }
     let mut options: Vec<Choice> = [Choice::Nothing].into_iter().chain(events.into_iter().map(Choice::Event)).collect();
-    // This review blocks nothing, so leaving it open would only double the number of later states.
+    // Always decide this non-blocking review in the search. Leaving it open would only double the later states.
     if review.last.code.as_deref() == Some(Discrepancy::AmountDiffers.name()) {
         options.rotate_left(1);
         options.truncate(if context.chooser.is_searching() { 1 } else { options.len() });
@@ -71,7 +71,6 @@ fn decision(context: &Context, run: &RunSnapshot, review: &ReviewRow, kind: Kind
     review.actions.contains(&decision.action()).then_some(decision)
 }
 
-/// Decides the review that blocks the run.
 pub(super) async fn decide(context: &Context, runs: &Runs, run: &RunSnapshot, kind: Kind) -> Result<(), ClientError> {
     let number = run.open_review().map(|review| review.number);
     let reviews = context.open_reviews().await;

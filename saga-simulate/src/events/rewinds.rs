@@ -8,7 +8,7 @@ use saga_engine::ClientError;
 use saga_model::run::CallNumber;
 use saga_operator::Answer;
 
-/// Offers a rewind to every step that no race or earlier rewind has withdrawn. The engine must refuse invalid rewinds.
+/// Offers a rewind to every step that is not withdrawn. Some of these are invalid, and the engine must refuse them.
 pub(super) fn options(run: &RunSnapshot) -> impl Iterator<Item = Event> {
     let steps = run.steps().filter(|(call, _)| run.is_forward() && !run.has_lost(*call));
     steps.map(|(call, _)| run.event(Kind::Rewind).at(call))

@@ -52,7 +52,7 @@ pub(super) async fn check_inboxes(context: &Context, runs: &Runs) -> Option<Stri
     for (id, item, event) in accepted {
         let run = runs.by_id(id)?;
         let may_wait = run.open_review().is_some() || run.row.state == State::Abandoned;
-        // Skip signals and children's reports. They may have arrived during the action, and need not be consumed.
+        // Skip signals and children's reports. They can arrive while an event is performed, and need not be consumed.
         let is_action = |stored| {
             codec::decode_item(stored, &context.encoding)
                 .is_ok_and(|item| item.signal().is_none() && !matches!(item.command, Command::ChildReported { .. }))

@@ -13,7 +13,8 @@ fn key_of(context: &Context, run: &RunSnapshot) -> Option<(&'static str, String)
     Some((name, catch_panic(|| value(&InputReader::new(run.id, &run.inputs, &[])?))?.ok()?))
 }
 
-/// Returns the other open runs with the same key, except ancestors and descendants. Those share it to avoid deadlock.
+/// Returns the other open runs with the same key. Omits the run's next turn, and its ancestors and descendants, which
+/// share the key to avoid deadlock.
 fn rivals<'a>(context: &'a Context, runs: &'a Runs, run: &'a RunSnapshot) -> impl Iterator<Item = &'a RunSnapshot> {
     let own = key_of(context, run);
     runs.iter().filter(move |other| {
@@ -23,7 +24,7 @@ fn rivals<'a>(context: &'a Context, runs: &'a Runs, run: &'a RunSnapshot) -> imp
     })
 }
 
-/// Whether `holder` blocks `run` from taking the key. `has_calls` tells whether a run has made a call.
+/// Whether `holder` blocks `run` from taking the key. A run holds its key once `has_calls` returns `true` for it.
 fn excludes(
     context: &Context,
     runs: &Runs,
@@ -51,7 +52,7 @@ pub(super) fn check(context: &Context, runs: &Runs, run: &RunSnapshot, commit: &
     if !commit.makes_a_call() || commit.generation == Generation::Old || context.record().has_rolled_back {
         return None;
     }
-    // A run that is cancelled in the queue starts its `after_undo` saga without the key.
+    // A run that is cancelled while it waits for the key starts its `after_undo` saga without the key.
     if run.cause.is_some() {
         return None;
     }
@@ -61,8 +62,8 @@ pub(super) fn check(context: &Context, runs: &Runs, run: &RunSnapshot, commit: &
     let knew_the_key = |run: &RunSnapshot| {
         context.sagas.old_declarations.iter().all(|old| old.definition.name != run.saga || old.alone.is_some())
     };
-    // Exempt runs that were already concurrent when a deploy introduced the key. Also exempt a run that may have taken
-    // the key while the other run's saga did not declare one yet.
+    // Exempt two runs that were both active before a deploy introduced the key. Also exempt this run if it may have
+    // taken the key before the other run's saga declared it.
     let is_older_than_key = |other: &RunSnapshot| {
         // If the other run's current turn has made no calls, judge it by its latest turn that has.
         let last_active = runs.turns_back_from(other.id).find(|turn| is_active(turn));

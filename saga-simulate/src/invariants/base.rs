@@ -25,7 +25,7 @@ pub struct End {
     pub world: World,
     /// Whether a cancel was accepted.
     pub cancelled: bool,
-    /// The open review, if any.
+    /// The open review, if any. If there are several, this is the one with the lowest number.
     pub review: Option<ReviewRow>,
     /// The run's descendants, detached runs and later turns, in start order. They share the same world.
     pub children: Vec<End>,
@@ -91,7 +91,6 @@ fn keys_of(world: &World, run: &Run) -> impl Iterator<Item = String> {
     keys.map(|key| world.sent_as(&key))
 }
 
-/// Checks the final state of all runs against the world.
 pub(crate) fn check_end(context: &Context, end: &End, runs: &Runs, reviews: &[ReviewRow]) -> Option<String> {
     let all = || std::iter::once(end).chain(&end.children);
     let known: Vec<String> = all().flat_map(|end| keys_of(&end.world, &end.run)).collect();
@@ -242,7 +241,7 @@ fn check_effects(context: &Context, end: &End, definition: &Definition) -> Optio
 fn check_final_state(context: &Context, end: &End, is_held: bool) -> Option<String> {
     let run = &end.run;
     let mut taken = run.inbox_taken.clone();
-    // Several entries of one commit may refer to the same operator action or report. A signal has only one entry.
+    // Several entries of one commit may consume the same operator action or report, but only one may consume a signal.
     let is_a_signal = |item: u64| context.record().messages.iter().any(|sent| (sent.run, sent.item) == (run.id, item));
     taken.dedup_by(|item, before| context.has_events && item == before && !is_a_signal(*item));
     taken.sort_unstable();
@@ -317,7 +316,7 @@ fn check_call(end: &End, contract: &StepContract, call: CallNumber, count: u32) 
             let owed = contract.is_compensable() && !step.consumed_by.is_some_and(is_in_effect) && !step.kept;
             (undone && owed).then(|| "the run was unwound, but this effect was not undone".to_owned())
         }
-        // The contract may allow the effect to remain unverified.
+        // Some contracts allow the body to see a failure while the outcome is still unknown.
         StepStatus::Failed { .. } if count > 0 && !contract.may_be_left_unknown() => {
             Some("the body was told that the step failed, but its effect exists".to_owned())
         }
@@ -328,7 +327,7 @@ fn check_call(end: &End, contract: &StepContract, call: CallNumber, count: u32) 
     }
 }
 
-/// Builds the end of the first run, with all others as its children.
+/// Builds the [`End`] of the first run, with all other runs in `children`.
 pub(crate) fn build_end(context: &Context, runs: &Runs, reviews: &[ReviewRow]) -> Result<End, String> {
     let mut ends = runs.iter().map(|run| end_of_run(context, runs, run, reviews));
     let first = ends.next().ok_or("the run is not in the store")??;

@@ -19,7 +19,7 @@ const CALLS: &[&str] = &[
     "request_answered",
 ];
 
-/// The other kinds of entries that are not outcomes, that is, give the body no new result.
+/// The kinds of entries that neither start a call nor give the body a result. All remaining kinds are *outcomes*.
 const NEUTRAL: &[&str] = &["valued", "labelled", "traced", "step_queued", "attempt_started"];
 
 #[derive(Debug)]
@@ -56,14 +56,14 @@ impl Commit {
             .filter(|(_, step)| step.running() == Some(Phase::Forward))
     }
 
-    /// Whether the commit sends the step with no outcome before it. If so, the step has been ready since the previous
-    /// commit, and something else has delayed it.
+    /// Whether the commit sends the step without recording an outcome first. If so, the step was already ready at the
+    /// previous commit, and something outside the run has delayed it.
     pub(super) fn was_ready_to_send(&self, call: CallNumber) -> bool {
         self.was_ready_for("step_intended", call) || self.was_ready_for("attempt_started", call)
     }
 
-    /// Whether the commit has this entry with no outcome before it. If so, the run could have written it at any time
-    /// after its previous commit.
+    /// Whether the commit has this entry, and no outcome precedes it. If so, the run could have written the entry at
+    /// any time after its previous commit.
     pub(super) fn was_ready_for(&self, kind: &str, call: CallNumber) -> bool {
         let mut entries = self.entries.iter();
         let first = entries

@@ -1,5 +1,5 @@
-//! A completed run keeps no compensable effect of a failed part or of failed branches. Every exploration checks this,
-//! even without events.
+//! If a part or a group of branches fails, its compensable effects must not remain when the run completes. Every
+//! exploration checks this, even without events.
 
 use crate::context::Context;
 use crate::runs::Runs;

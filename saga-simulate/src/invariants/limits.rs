@@ -1,4 +1,4 @@
-//! A limit is never exceeded and never leaks: no step waits while its limit has capacity.
+//! Rate and concurrency limits are never exceeded, and no step waits while its limit has capacity.
 
 use super::commit::{Commit, TOLERANCE};
 use crate::context::Context;

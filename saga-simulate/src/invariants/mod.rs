@@ -51,7 +51,6 @@ fn check_commit(context: &Context, runs: &Runs, commit: &Commit) -> Option<Strin
         .or_else(|| turns::check(runs, run, commit))
 }
 
-/// Checks the invariants that hold once the workers have consumed all input.
 pub(super) async fn when_settled(context: &Context, runs: &Runs) -> Option<String> {
     pauses::note_settled(context, runs);
     if !context.chooser.is_past_schedule() {

@@ -26,7 +26,7 @@ pub(super) fn check(context: &Context, runs: &Runs, run: &RunSnapshot, commit: &
     if record.excused_until > Some(pause.since) && context.chooser.has_frozen_a_worker() {
         return None;
     }
-    // A run that is already leased continues until its next wait.
+    // A saga pause does not stop a leased run until its next wait, so only a step that follows a wait is a violation.
     let since = [commit.previous, Some(pause.since), record.excused_until].into_iter().flatten().max()?;
     (commit.was_ready_to_send(call) && now.since(since) > TOLERANCE)
         .then(|| format!("`{}` ({call}) is sent after a wait, although its saga is paused", step.step))
@@ -49,7 +49,7 @@ pub(super) fn note_settled(context: &Context, runs: &Runs) {
 /// ends the remaining pauses.
 pub(crate) fn check_ends(context: &Context, runs: &Runs) -> Option<String> {
     context.record().pauses.iter().find_map(|pause| {
-        // Skip a run that is still due, because it is only waiting for a worker that has its version.
+        // Skip a run that is still due. It is only waiting for a worker that can execute its saga version.
         let run = runs.by_id(pause.run).filter(|run| run.open_review().is_none() && run.row.due.is_none())?;
         // Check only this pause. It may have ended, while a later pause of a related run still blocks the run.
         let is_own = |cause| matches!(cause, PauseCause::Operator { run, .. } if run == pause.run);

@@ -1,5 +1,5 @@
-//! A rewind repeats only the effects in its preview and restores the shown state. A branch that loses a race leaves no
-//! detached run.
+//! A rewind repeats only the effects in its preview, and resets the state that `show_state` published. A branch that
+//! loses a race leaves no detached run.
 
 use super::commit::Commit;
 use crate::context::Context;

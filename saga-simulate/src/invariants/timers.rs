@@ -1,5 +1,5 @@
-//! Timers start and fire on time, and steps without a limit are sent on time, regardless of other branches. An answer
-//! that arrives after a timer has expired never wins against that timer.
+//! Timers start and fire on time, whatever other branches do. The same holds for sending a step that has no rate or
+//! concurrency limit. An answer that arrives after a timer has expired never wins against that timer.
 
 use super::commit::{Commit, TOLERANCE};
 use crate::context::Context;

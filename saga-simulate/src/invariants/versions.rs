@@ -1,5 +1,5 @@
 //! Invariants of deploys. An old worker never completes a run whose journal has calls that only the new version makes.
-//! Open runs get the deadline of the version that continues them.
+//! When a new version takes over an open run (`continues`), the run gets that version's deadline.
 
 use super::commit::Commit;
 use crate::context::Context;
@@ -21,14 +21,14 @@ pub(super) fn check(context: &Context, run: &RunSnapshot, commit: &Commit) -> Op
 pub(super) fn check_deadlines(context: &Context, runs: &Runs) -> Option<String> {
     let can_be_undone =
         |run: &&RunSnapshot| run.is_forward() && !run.past_pivot() && run.held.is_none() && run.open_review().is_none();
-    // A suspended run adopts the new version only when a new worker first commits for it.
+    // A suspended run switches to the new version only when a new worker first commits for it.
     let is_continued = |run: &&RunSnapshot| {
         let record = context.record();
         record.rollout != Rollout::None && record.active.get(&run.id) == Some(&Generation::New)
     };
     let has_a_deadline =
         |run: &&RunSnapshot| context.declarations(run).is_some_and(|new| new.definition.deadline.is_some());
-    // Check only runs without a deadline. One that has a deadline may legitimately be waiting for a child's undo.
+    // Check only runs that have no deadline stored. A run with one may still be open because it awaits a child's undo.
     let without_deadline = runs.iter().filter(|run| run.deadline.is_none());
     let run = without_deadline.filter(can_be_undone).filter(is_continued).find(has_a_deadline)?;
     Some(format!("`{}` waits forever, although the version that continues it has a deadline", run.saga))
