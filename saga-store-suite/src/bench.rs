@@ -178,7 +178,7 @@ impl Bench {
         self.create(new).await.map(|_| run)
     }
 
-    /// Creates runs one tick apart, so that their creation and due times differ.
+    /// Creates runs one tick apart, so that each has a later creation time and due time than the previous one.
     pub(crate) async fn create_in_order(&self, runs: impl IntoIterator<Item = NewRun>) -> Result<()> {
         for new in runs {
             self.create(new).await?;

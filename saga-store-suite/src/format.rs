@@ -58,7 +58,7 @@ pub(crate) fn refusal(refused: &Refused) -> String {
 }
 
 /// Describes a run's row, as in `running length 2 fence 1 leased due later claims 0 inbox 3 signals 1`. `claims` counts
-/// the claims without progress, `inbox` is the last item's number, and `signals` counts the unconsumed ones.
+/// the claims without progress, `inbox` is the last item's number, and `signals` counts the unconsumed signals.
 pub(crate) fn summary(row: &RunRow, now: Timestamp) -> String {
     let due = match row.due {
         None => "never due",

@@ -71,8 +71,8 @@ impl Fresh {
         Fresh { store: store.clone(), operators: Some(store), clock: None }
     }
 
-    /// Passes the manual clock that the store uses. Without one, cases wait in real time, and those that must set the
-    /// clock are skipped.
+    /// Tells the suite which manual clock the store uses. Without one, cases wait in real time, and the cases that must
+    /// set the clock are skipped.
     #[must_use]
     pub fn with_clock(self, clock: ManualClock) -> Fresh {
         Fresh { clock: Some(clock), ..self }
@@ -194,9 +194,9 @@ pub async fn run<F: Future<Output = Fresh>>(fresh: impl Fn() -> F) {
     run_part(0, 1, fresh).await;
 }
 
-/// Splits the suite into `parts` parts, and runs the one with the zero-based index `part`.
+/// Splits the suite into `parts` subsets, and runs the subset with the zero-based index `part`.
 ///
-/// Without a manual clock, most cases wait for leases to expire, so running the parts concurrently saves time.
+/// Without a manual clock, most cases wait for leases to expire, so running the subsets concurrently saves time.
 ///
 /// # Panics
 /// Panics like [`run`].

@@ -43,7 +43,7 @@ async fn ended(bench: &Bench) -> Lines {
     Ok(vec![format!("the ended and the unknown run {}", ended == BTreeSet::from([completed, unknown]))])
 }
 
-/// Three run IDs have the same millisecond. Two of them are the lowest and highest possible ID in it.
+/// Three of the run IDs share a timestamp: a fresh ID, and the lowest and highest ID of its millisecond.
 async fn by_pattern(bench: &Bench) -> Lines {
     let pattern = |run| RunIdPattern::of(KeyTarget::effect(run, CallNumber(3)));
     let time_ordered = RunId::fresh();

@@ -1,4 +1,4 @@
-//! The stored state of operator actions.
+//! Operator state: values that an action updates by compare-and-set, in the same commit as its audit record.
 
 use super::bench::{Bench, Lines};
 use super::requests::{audit_record, post};

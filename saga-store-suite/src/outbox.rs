@@ -11,7 +11,7 @@ use uuid::Uuid;
 /// A duration that outlasts any test.
 const HOLD: Duration = Duration::from_secs(600);
 
-/// Takes one message, starting with the key that follows `after`.
+/// Takes one message, starting with the key that follows `after`. No other relay can take it for `hold`.
 async fn next(outbox: &impl Outbox, after: &str, hold: Duration) -> Result<Option<Message>, StoreError> {
     Ok(outbox.take(after, 1, hold).await?.pop())
 }
@@ -99,7 +99,7 @@ async fn deliver_next(store: &impl Outbox, expected: Option<&Message>) -> Result
     store.delivered(taken.iter().map(Message::delivery).collect()).await
 }
 
-/// Checks the lookup of the message, and returns whether the store accepted the operator's action.
+/// Applies the action, and returns whether the store accepted it. First checks that lookups by ID match the list.
 async fn settle(store: &impl OperatorStore, message: Uuid, action: MessageAction) -> Result<bool, StoreError> {
     let row = listed(store).await?.into_iter().find(|row| row.message == message);
     assert_eq!(store.undelivered_message(message).await?, row, "a lookup by ID must agree with the list");
@@ -161,7 +161,7 @@ async fn released_key(store: &(impl Outbox + OperatorStore), write: &impl AsyncF
     deliver_next(store, Some(&dead)).await
 }
 
-/// Checks a message that a relay is retrying. An operator can end its backoff, but cannot skip it while in flight.
+/// Checks a message that a relay is retrying. An operator can end its backoff, but cannot skip it during a delivery.
 async fn retried_message(store: &(impl Outbox + OperatorStore), write: &impl AsyncFn(&str)) -> Result<(), StoreError> {
     write("a").await;
     let first = fail_next(store, ("a", 1), AfterFailure::Retry { pause: Duration::ZERO }).await?;

@@ -21,7 +21,7 @@ async fn pages(bench: &Bench) -> Lines {
         query.after = rows.last().map(|row| (row.created, row.run));
         lines.push(format::keys(&rows));
     }
-    // An offset counts from the position.
+    // `Page::skip` counts from `query.after`, not from the first run.
     query.after =
         bench.store.query_runs(RunQuery::default(), Page::first(2)).await?.last().map(|row| (row.created, row.run));
     lines.push(format::keys(&bench.store.query_runs(query, Page { skip: 1, limit: 9 }).await?));

@@ -238,7 +238,7 @@ async fn abandon(bench: &Bench) -> Lines {
     report_broken(bench, run).await?;
     let mut lines = vec![bench.wait_and_claim(10, "w2").await?];
     lines.push(bench.decide_quarantine(run, abandonment(2, 0), "seen in the bank's list").await?);
-    // The order depends on the clock: with a running one, review 1 is older than the quarantine review.
+    // Sort, because review 1 is older than the quarantine review on a real clock, but equally old on a manual clock.
     let mut reviews: Vec<String> = bench.reviews().await?.split("; ").map(str::to_owned).collect();
     reviews.sort();
     lines.extend([bench.summary(run).await?, reviews.join("; ")]);

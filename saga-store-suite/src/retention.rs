@@ -40,7 +40,7 @@ fn claimed(key: &str) -> NewRun {
     NewRun { claim: Some((worker_id("w0"), HOUR)), ..new_run(key) }
 }
 
-/// Creates a child of `starter`, or a detached run.
+/// Creates a run that `starter` has started: a child if `is_child`, and otherwise a detached run.
 async fn started_by(bench: &Bench, starter: RunId, call: u32, is_child: bool) -> Result<RunId> {
     let new = claimed(&format!("{starter}:{call}:approval"));
     let first = Entry::Started {
@@ -193,7 +193,7 @@ async fn rewind(bench: &Bench) -> Lines {
     let received = |call, signal| stored(&Entry::SignalReceived { call: CallNumber(call), signal, payload: null() });
     let (by, why) = ("anna".to_owned(), "wrong data".to_owned());
     let rewound = stored(&Entry::WentBack { call: CallNumber(4), to: CallNumber(1), item: 9, by, why });
-    // An adopted run has signal numbers near `u64::MAX`.
+    // The third signal is numbered like those that an adoption imports, which count down from `u64::MAX`.
     let entries = vec![received(0, 1), received(2, 2), received(3, u64::MAX - 1), rewound];
     bench.append(Append { entries, inbox_taken: vec![1, 2], ..append(run, 1) }).await?;
     let mut lines = Vec::new();

@@ -1,4 +1,4 @@
-//! Worker enrollment, health figures, and the sweep for runs whose definition no worker has.
+//! Worker enrollment, health figures, and the sweep, which quarantines runs whose definition no worker has registered.
 
 use super::bench::{Bench, Lines, Result};
 use super::format::{self, join, join_or};
