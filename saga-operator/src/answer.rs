@@ -92,8 +92,8 @@ pub enum CarriedOut {
 pub enum Reported {
     /// The journal already agrees, or the report is about an attempt that is known to be over. Nothing was written.
     Agrees,
-    /// The step had no outcome yet. The report is in the run's inbox, and a worker will use it to continue the run. If
-    /// the step gets a different outcome before then, the worker opens a review.
+    /// The step had no outcome yet, or is being undone. The report is in the run's inbox, and a worker will use it to
+    /// continue the run. If the step gets a different outcome before then, the worker opens a review.
     Settles {
         /// The run that called the step.
         run: RunId,

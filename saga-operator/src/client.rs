@@ -96,7 +96,7 @@ impl OperatorClient {
         if let Some(text) = self.store.described(definition).await? {
             return Ok(Some(text));
         }
-        // Fallback for stores that only implement the list.
+        // Fallback for stores that do not implement `described`: search the list of all definitions.
         let row = self.store.machines().await?.into_iter().find(|row| row.definition == *definition);
         Ok(row.map(|row| row.machine))
     }
@@ -112,7 +112,7 @@ impl OperatorClient {
         Ok(self.store.run(run).await?.ok_or(Refused::NoSuchRun(run))?.definition)
     }
 
-    /// Not cached, because a worker may register other types under the same fingerprint.
+    /// Returns a definition's metadata. Not cached: a worker may register other types under the same fingerprint.
     pub(crate) async fn values(&self, definition: &DefinitionRow) -> Result<Option<Values>, ClientError> {
         Ok(self.description(definition).await?.and_then(|text| Values::read(&text)))
     }
@@ -134,8 +134,8 @@ impl OperatorClient {
         Ok(rows.into_iter().find(|row| row.review.review == review))
     }
 
-    /// Returns up to `limit` matching audit records that follow the record number `after`. Skips refused attempts, and
-    /// does not count them: anyone can produce enough of them to fill a page.
+    /// Returns up to `limit` matching audit records that follow the record number `after`. Refused attempts are skipped
+    /// and do not count towards `limit`. Otherwise anyone could hide a record by causing many refusals.
     pub(crate) async fn scan_accepted(
         &self,
         filter: AuditFilter,

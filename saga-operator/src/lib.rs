@@ -5,7 +5,7 @@
 //! - `actions` changes state. Each [`OperatorAction`] goes through [`Operator::plan`] and [`Operator::apply`].
 //! - `views` only reads.
 //! - `rules` has the checks that actions and views share, such as the two-person rule.
-//! - `run_state` stores what an action keeps for a run between requests.
+//! - `run_state` stores per-run data that must outlive a request, such as rewind proposals.
 //! - `text` has the wording and the formats that the front ends share.
 //! - `legacy` has the deprecated names. Old stored forms are decoded in `actions::legacy`.
 

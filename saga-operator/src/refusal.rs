@@ -34,7 +34,7 @@ pub enum Refusal {
     /// The action needs a reason, and the given one is blank.
     #[error("a reason is required: say why")]
     ReasonRequired,
-    /// The run's payloads are encoded, and this client has no codec to encode another one.
+    /// The run's payloads are encoded, and this client has no codec to encode the new value.
     #[error(
         "the payloads of this run are encoded, but the codec is not set here: the value would be stored as plain text"
     )]

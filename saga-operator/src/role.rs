@@ -95,9 +95,9 @@ pub enum Right {
     Look,
     /// Add notes, assign and escalate reviews.
     Arrange,
-    /// Retry or verify steps; retry messages; start, cancel, pause or resume runs.
+    /// Retry or verify steps; retry messages; start, cancel, pause or resume runs; trigger schedules; dispute effects.
     Act,
-    /// Undo effects or mark their outcome; send signals; rewind runs; skip messages.
+    /// Undo effects or mark their outcome; answer or send signals; rewind runs; report effects; skip messages.
     Decide,
     /// Read the whole audit log.
     Audit,
@@ -105,9 +105,9 @@ pub enum Right {
     Approve,
     /// Abandon a run, and leave its effects.
     Abandon,
-    /// Pause and resume a saga.
+    /// Pause and resume sagas; pause, resume, backfill and delete schedules.
     Pause,
-    /// Export, archive and purge runs.
+    /// Export, import, archive and purge runs; restore a store from a backup.
     Purge,
     /// Adopt runs that started in another system.
     Adopt,

@@ -21,7 +21,7 @@ pub(crate) trait RunState: Serialize + DeserializeOwned {
     const NAME: &'static str;
 }
 
-/// The states of one run by name, stored under the run's ID. Raw JSON preserves the states of newer releases.
+/// The states of one run by name, stored under the run's ID. As raw JSON, states from newer releases survive a write.
 #[derive(Serialize, Deserialize)]
 struct RunStates {
     run: RunId,
@@ -40,7 +40,7 @@ impl RunStates {
     }
 }
 
-/// One state of a run as it was read.
+/// A snapshot of one state of a run, for a later compare-and-swap.
 pub(crate) struct StateSlot<T> {
     /// `None` if the run has no state of this type.
     pub(crate) value: Option<T>,

@@ -26,11 +26,11 @@ pub enum OperatorAction {
     /// Pauses a run and its descendants. Attempts in flight finish, and no new attempt starts. Cancelling the run or
     /// reaching the saga's deadline ends the pause. Detached runs continue.
     PauseRun { run: RunId },
-    /// Resumes a run and its descendants. If a family was paused because an effect is missing, resuming any of its runs
-    /// resumes the whole family.
+    /// Resumes a run and its descendants. If a family was paused because a remote service reported an effect as
+    /// missing, resuming any of its runs resumes the whole family.
     ResumeRun { run: RunId },
-    /// Undoes a run's effects back to the call `to`, and repeats those calls under new keys. If two people are needed,
-    /// the first request is a proposal, and the same request from an approver carries it out.
+    /// Undoes the effects of the call `to` and all later calls, and repeats those calls under new keys. If two people
+    /// are needed, the first request is a proposal, and the same request from an approver carries it out.
     Rewind { run: RunId, to: CallNumber, seen: SeenRewind },
     /// Withdraws a proposed rewind. Only an approver may withdraw another person's proposal. `seen_proposal` is
     /// [`RewindProposal::at`](crate::RewindProposal::at).
@@ -79,10 +79,10 @@ pub enum OperatorAction {
     /// Stops a batch. Its remaining runs are not changed.
     StopBatch { batch: Uuid },
     /// Removes up to 1000 [removable](saga_store::OperatorStore::removable) runs that ended more than `ended_for` ago,
-    /// oldest first, with their journals and keys. Audit records remain. A plan fixes the
-    /// [cutoff](crate::PlanDetails::cutoff), which then moves only by the latency of the write.
+    /// oldest first, with their journals and keys. Audit records remain. Applying a plan uses the
+    /// [cutoff](crate::PlanDetails::cutoff) that planning computed, plus the latency of the write.
     Purge { ended_for: Duration },
-    /// Removes the given runs, except those that are not removable. `file` names the archive with their copies.
+    /// Removes the given runs, except those that are not removable. `file` is the archive that holds copies of them.
     Archive { runs: Vec<RunId>, file: String },
     /// Authorizes and audits an export of unmasked runs. [`Operator::export`](crate::Operator::export) reads the runs.
     Export { filter: Box<RunFilter> },
@@ -194,7 +194,8 @@ impl OperatorAction {
     }
 }
 
-/// Returns the name of a decision in the audit log. Non-blocking reviews rename `MarkApplied` and `MarkUndone`.
+/// Returns the name of a decision in the audit log. In a non-blocking review, `MarkApplied` answers a request for a
+/// signal and `MarkUndone` closes a discrepancy, so they get other names.
 pub(crate) fn decision_name(review: u32, action: Action) -> &'static str {
     match action {
         Action::MarkApplied if ReviewKind::of(review).is_non_blocking() => "answer",
@@ -219,7 +220,8 @@ pub struct SeenRewind {
     pub calls: Option<u32>,
     /// The time of the proposal, or `Some(None)` if the preview had none.
     pub proposal: Option<Option<Timestamp>>,
-    /// Whether the rewind needed two people. If it did, a request that was meant as a proposal never rewinds the run.
+    /// Whether the rewind needed two people. If it did, but one person now suffices, the request is refused as stale:
+    /// it was meant only as a proposal, so it must not rewind the run.
     pub two_people: bool,
 }
 
@@ -279,7 +281,7 @@ impl BatchAction {
         }
     }
 
-    /// Returns the action for one item of a batch, or `None` if a decision lacks its review.
+    /// Returns the action for one item of a batch, or `None` if the action is a decision and `review` is `None`.
     #[doc(hidden)]
     pub fn for_item(&self, run: RunId, review: Option<u32>) -> Option<OperatorAction> {
         match self.decision() {

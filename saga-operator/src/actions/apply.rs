@@ -24,8 +24,7 @@ impl Operator {
         self.require(action.right())
     }
 
-    /// Like [`Operator::authorize`], but audits a refusal. Use it for a submitted request that is too incomplete to be
-    /// performed.
+    /// Like [`Operator::authorize`], but audits a refusal. Use it for a request that is too incomplete to perform.
     #[doc(hidden)]
     pub async fn admit(&self, action: &OperatorAction, reason: &str) -> Result<Result<(), Refusal>, ClientError> {
         let Err(refusal) = self.authorize(action) else { return Ok(Ok(())) };
@@ -96,7 +95,7 @@ impl Operator {
         match self.dispatch(action, &mut attempt).await {
             Ok(outcome) => Ok(Ok(outcome)),
             Err(Stop::Refused(refusal)) => {
-                // The store would reject the record of this refusal too, which would leave the attempt unaudited.
+                // Truncate an oversized reason. Otherwise the store would also reject the audit record of the refusal.
                 if matches!(attempt.mode, Mode::Apply(_)) && attempt.reason().len() > limits::LONGEST_NOTE {
                     attempt.record.why = cut(attempt.reason());
                 }

@@ -1,4 +1,4 @@
-//! The execution of one action, and helpers for its writes to the store.
+//! The execution of one action, and helpers for its writes. An [`Attempt`] is unrelated to the attempts of a step.
 //!
 //! Each action is one function: it runs its checks, calls [`Attempt::proceed`], and then writes. Planning runs the same
 //! function and stops at `proceed`, so a plan cannot drift from the action.
@@ -55,7 +55,7 @@ impl Attempt<'_> {
                 "the state has changed since this was planned: check it and try again".to_owned(),
             )),
             Mode::Apply(plan) if !plan.use_up() => refuse(Refusal::AlreadyApplied),
-            // The store compares `seen` within the transaction of the write.
+            // The store compares `seen` with the journal's length, within the transaction of the write.
             Mode::Apply(_) => {
                 Ok(AuditRecord { seen: self.record.seen.or(self.details.journal_length), ..self.record.clone() })
             }
@@ -79,7 +79,7 @@ impl Stop {
     }
 
     /// Refuses a withdrawal or an assignment that is based on an outdated view. The refusal is not audited, because the
-    /// person did not intend to change the current state.
+    /// request was about an earlier proposal or assignee, not about the current one.
     pub(super) fn outdated(message: impl Into<String>) -> Stop {
         Stop::Final(Refusal::Stale(message.into()))
     }
@@ -103,7 +103,7 @@ impl From<StoreError> for Stop {
     }
 }
 
-/// Returns the time of a change that removes no runs.
+/// Extracts the time from the store's reply. Not for a purge, whose reply has no time.
 pub(super) fn completed_at(changed: Result<Changed, Refused>) -> Result<Timestamp, Refused> {
     match changed? {
         Changed::Done { at } => Ok(at),
@@ -120,8 +120,8 @@ impl Operator {
         self.write(change, record).await?.map_err(Stop::by_store)
     }
 
-    /// Commits `change` and a change of the run's state in one transaction. First removes the states of ended runs, so
-    /// that they cannot accumulate.
+    /// Commits `change` and an update of the run's operator state (see `run_state`) in one transaction. First removes
+    /// the operator state of ended runs, so that it cannot accumulate.
     pub(super) async fn commit_with_state(
         &self,
         change: Change,

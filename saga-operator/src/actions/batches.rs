@@ -27,7 +27,6 @@ const MAX_RUNS: usize = 100_000;
 /// The largest batch for which [`Operator::batch_states`] looks up each run.
 const MAX_COUNTED_RUNS: usize = 200;
 
-/// The interval at which a running batch checks whether it was stopped.
 const STOP_POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The progress of a batch.
@@ -44,8 +43,8 @@ pub struct Progress {
 }
 
 impl Operator {
-    /// Returns the open runs that match the filter, as items for a batch. If the action is a review decision, returns
-    /// only the runs whose open review offers that decision, each with the number of the review. Changes nothing.
+    /// Returns up to 100,000 open runs that match the filter and allow the action, as items for a batch. A run allows a
+    /// decision if its open review offers it, and the item then has the number of that review. Changes nothing.
     pub async fn matching(
         &self,
         filter: RunFilter,
@@ -193,7 +192,7 @@ impl Operator {
     }
 
     /// Runs a batch, one run at a time with a `pause` in between, and calls `progress` after each. Call it again to
-    /// resume an interrupted batch. It returns within a second after the batch is stopped.
+    /// resume an interrupted batch. Between runs, at most once a second, it checks whether the batch was stopped.
     ///
     /// # Errors
     /// Fails if the batch does not exist, the principal may not perform its action, or the store is unavailable.

@@ -74,7 +74,7 @@ impl Operator {
     }
 
     /// Finds or opens the review about a finding. Returns the review's number and, if this call opened the review, the
-    /// time of opening. `has_recurred` is called only if all earlier reviews are settled.
+    /// time of opening. If the latest such review is settled, `has_recurred` decides whether to open another.
     async fn review_finding(
         &self,
         run: &Run,

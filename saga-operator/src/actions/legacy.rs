@@ -18,7 +18,7 @@ pub(super) const WITHDRAW_REWIND: &str = "withdraw_going_back";
 /// The audit action that starts a rewind, and so approves its proposal.
 pub(super) const REWIND: &str = "go_back";
 
-/// The number of recent accepted records to read for each of the three actions above, when reading about all runs.
+/// The maximum number of accepted records that a scan of all runs reads for each of the three actions above.
 const SCAN_LIMIT: usize = 100;
 
 pub(super) fn encode_rewind(RewindTarget { to, step, calls, .. }: &RewindTarget) -> String {
@@ -35,8 +35,8 @@ fn decode_rewind(run: RunId, detail: &str) -> Option<RewindTarget> {
 pub(super) struct RewindLog(Vec<(RewindTarget, Recorded)>);
 
 impl RewindLog {
-    /// Reads all records of one run, or the recent records of all runs. The latter may lack the end of a proposal, so
-    /// they only yield candidates, which the caller must check against the log of their run.
+    /// Reads all records of one run, or only the recent records of all runs. The recent records may omit the withdrawal
+    /// or approval of a proposal, so the caller must check each such proposal against the log of its run.
     pub(super) async fn read(client: &OperatorClient, run: Option<RunId>) -> Result<RewindLog, ClientError> {
         let limit = if run.is_some() { usize::MAX } else { SCAN_LIMIT };
         let mut records: Vec<Recorded> = Vec::new();
@@ -65,7 +65,7 @@ impl RewindLog {
         })
     }
 
-    /// Returns whether the audit log withdraws, approves or replaces a stored proposal. Older clients write only there.
+    /// Returns whether an older client, which writes only the audit log, has ended or replaced a stored proposal.
     pub(super) fn overrides(&self, PendingRewind { target, proposal }: &PendingRewind) -> bool {
         self.0.iter().find(|(logged, _)| logged == target).is_some_and(|(_, Recorded { deed: record, .. })| {
             record.action != PROPOSE_REWIND || record.actor.id != proposal.by || record.why != proposal.why
@@ -76,9 +76,9 @@ impl RewindLog {
 /// The link between a run and its restart. Each of the two has an audit record that names the other.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum RestartLink {
-    /// In the record of the old run: the new run.
+    /// The new run, as named in the old run's audit record.
     To(RunId),
-    /// In the record of the new run: the old run.
+    /// The old run, as named in the new run's audit record.
     From(RunId),
 }
 

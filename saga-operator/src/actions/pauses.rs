@@ -148,7 +148,7 @@ impl Operator {
                 continue;
             }
             let pause = Directive::PauseWithFamily { cause, by: self.id(), why: reason.to_owned(), from: Some(parent) };
-            // A completed child starts no attempt, unless it is recalled.
+            // Skip a completed child: it starts no attempt unless its parent undoes it.
             let is_active =
                 |call| run.step(call).is_some_and(|step| step.output().is_none() || !run.goes_forward(call));
             for (_, child) in run.live_children().filter(|(call, _)| is_active(*call)).collect::<Vec<_>>() {

@@ -12,7 +12,7 @@ use uuid::Uuid;
 /// The result of checking an action against the current state. See [`Operator::plan`](crate::Operator::plan).
 ///
 /// A plan grants nothing: [`Operator::apply`](crate::Operator::apply) repeats every check. A plan and its clones take
-/// effect at most once, except that a [purge](OperatorAction::Purge) continues with its next page.
+/// effect at most once. The exception is a [purge](OperatorAction::Purge): each `apply` removes the next page of runs.
 #[derive(Debug, Clone)]
 #[non_exhaustive]
 #[must_use = "a plan changes nothing until it is applied"]
@@ -23,7 +23,7 @@ pub struct ActionPlan {
     pub refusal: Option<Refusal>,
     /// The state that the plan depends on. It may be incomplete if the action is refused.
     pub details: PlanDetails,
-    /// Set before the first write. A plan cannot leave its process, so this flag covers every `apply` and every store.
+    /// Set before the first write. An in-memory flag suffices, because a plan cannot be sent to another process.
     pub(super) used: Arc<AtomicBool>,
 }
 
@@ -63,7 +63,7 @@ impl ActionPlan {
         }
     }
 
-    /// Returns whether the caller may write. A purge is applied once per page, and cannot remove a run twice.
+    /// Marks the plan as used, and returns `false` if it already was. A purge is exempt: it cannot remove a run twice.
     pub(super) fn use_up(&self) -> bool {
         matches!(self.action, OperatorAction::Purge { .. }) || !self.used.swap(true, Ordering::Relaxed)
     }

@@ -58,7 +58,7 @@ impl Report {
     }
 
     /// Like [`Report::at`], for a Unix time in whole seconds, which most providers send. If an attempt or the undo
-    /// started within that second, their order counts as unknown.
+    /// started within that second, the engine cannot tell whether it started before or after the event.
     pub fn at_second(self, second: u64) -> Report {
         let first = Timestamp(0).plus(Duration::from_secs(second));
         Report { at: Some(first..=first.plus(Duration::from_micros(999_999))), ..self }
@@ -114,7 +114,7 @@ impl Operator {
             Ok(output) => output.map(|output| [output]),
             Err(message) => return self.refuse_report(record, Refusal::InvalidInput(message)).await,
         };
-        // If the run ends concurrently, no worker would evaluate the report. Retry once to evaluate it here.
+        // If the run ends concurrently, the store refuses the inbox item. The second pass then sees the ended run.
         let mut refused = String::new();
         for _ in 0..2 {
             let folded = match target {

@@ -54,7 +54,7 @@ impl Operator {
             return self.propose_decision(attempt, &row, decision).await;
         }
         if let Some(Proposal { by, action, .. }) = &row.proposal {
-            // `AuditRecord::gave_up_proposal_of` looks for "what … proposed".
+            // Keep the words "what … proposed": `AuditRecord::gave_up_proposal_of` searches for them.
             attempt.record.detail += &format!("; what {by} proposed ({action}) is given up");
         }
         let outcome = self.submit_decision(attempt, &row, &decision, &self.id(), attempt.reason()).await?;
@@ -144,7 +144,7 @@ impl Operator {
         let Some(Proposal { by, at, action, .. }) = row.and_then(|row| row.proposal) else {
             return refuse(Refused::NothingProposed { run, review });
         };
-        // `AuditRecord::in_words` looks for "what … proposed".
+        // Keep the words "what … proposed": `AuditRecord::in_words` searches for them.
         attempt.record.detail = format!("what {by} proposed: {}", decision_name(review, action).replace('_', " "));
         attempt.details.proposal = Some(at);
         self.authorize_withdrawal(&by)?;
@@ -229,7 +229,7 @@ impl Operator {
         }
     }
 
-    /// Converts the store's reply to a decision. After a lost race, the refusal names the winner.
+    /// Interprets the store's reply. If another person decided the review first, the refusal names that person.
     async fn explain(&self, written: Result<Timestamp, Refused>, run: RunId, review: u32) -> Step {
         let refused = match written {
             Ok(at) => return Ok(ActionOutcome::Done { at }),
@@ -268,7 +268,7 @@ impl Operator {
     }
 }
 
-/// Refuses a withdrawal if the person saw another proposal than the open one. Each is identified by its time.
+/// Refuses a withdrawal if the proposal that the person saw is no longer open. A proposal is identified by its time.
 pub(super) fn check_seen_proposal(seen: Option<Timestamp>, open: Option<Timestamp>) -> Step<()> {
     if seen.is_some() && seen != open { Err(Stop::outdated("that proposal is no longer open")) } else { Ok(()) }
 }

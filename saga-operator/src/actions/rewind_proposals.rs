@@ -40,7 +40,7 @@ impl Proposals {
     }
 }
 
-/// A run's stored proposals as they were read, or `None` if only the audit record can be written.
+/// A snapshot of a run's stored proposals. It is `None` if they were not read, or if the store has no operator state.
 pub(crate) struct ProposalState(Option<StateSlot<Proposals>>);
 
 impl ProposalState {
@@ -48,7 +48,8 @@ impl ProposalState {
         self.0.as_ref().and_then(|slot| slot.value.clone()).unwrap_or_default()
     }
 
-    /// Returns the change that sets or removes the proposal for `target`. The change also drops lapsed proposals.
+    /// Returns the change that sets or removes the proposal for `target`. The change also drops the proposals that have
+    /// lapsed because the run has made more calls.
     pub(super) fn set(
         &self,
         target: &RewindTarget,

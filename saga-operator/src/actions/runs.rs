@@ -10,8 +10,7 @@ use saga_model::run::RunId;
 use saga_store::{Change, InboxKind, Refused, RunRow};
 
 impl Operator {
-    /// Returns the run, and refuses if it is missing or has ended. For an ended turn, the refusal names the current
-    /// turn.
+    /// Returns the run, or a refusal if it is missing or has ended. The refusal names an endless saga's current turn.
     pub(super) async fn require_open(&self, run: RunId) -> Step<RunRow> {
         let Some(row) = self.client.store.run(run).await? else { return refuse(Refused::NoSuchRun(run)) };
         if !row.state.is_terminal() {

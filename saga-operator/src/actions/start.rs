@@ -164,7 +164,7 @@ impl Operator {
         seen: Option<usize>,
     ) -> Step {
         let Some(row) = self.client.store.run(old).await? else { return refuse(Refused::NoSuchRun(old)) };
-        // Check the key before counting, so that a concurrent restart is not misreported as a key conflict.
+        // Check the key before counting the restarts. Otherwise a restart in between would look like a key conflict.
         let key_check = self.check_key(&row.tenant, key).await?;
         let run = match seen {
             Some(seen) => restart_id(old, self.count_restarts(old, seen).await??),
@@ -244,7 +244,7 @@ impl Operator {
         Ok(entries.first().and_then(|first| codec::decode(first, self.encoding()).ok()))
     }
 
-    /// Returns the restarts from and to a run, each with its actor and time.
+    /// Returns the links to this run's restarts and to the run that it restarted, each with its actor and time.
     async fn restart_links(&self, run: RunId) -> Result<Vec<(RestartLink, String, Timestamp)>, ClientError> {
         let accepted = self.client.accepted_records(run, "start_again").await?.into_iter();
         Ok(accepted

@@ -65,7 +65,7 @@ impl Operator {
     }
 
     pub(super) async fn settle_message(&self, attempt: &Attempt<'_>, message: Uuid, action: MessageAction) -> Step {
-        // Without a plan, the store's own check suffices.
+        // Only a plan needs this lookup, to predict the refusal. The store makes the same check when it writes.
         if !matches!(attempt.mode, Mode::Perform) && self.client.store.undelivered_message(message).await?.is_none() {
             return refuse(saga_store::rules::no_such_message(message));
         }
@@ -81,7 +81,7 @@ impl Operator {
         };
         let record = attempt.proceed()?;
         self.expire_run_states().await;
-        // The store takes an age, so convert the cutoff as late as possible.
+        // The store takes an age, not a time. Convert the cutoff just before the write, to minimize its drift.
         let now = self.client.now().await?;
         let ended_for = attempt.details.cutoff.map_or(ended_for, |cutoff| now.since(cutoff).max(ended_for));
         removed(self.client.store.act(Change::Purge { ended_for, limit: limits::LONGEST_BATCH }, record).await?, now)

@@ -55,7 +55,7 @@ impl Operator {
             .map(|refusal| refusal.to_string())
     }
 
-    /// Returns how many times [`Operator::change_schedule`] would add to the backlog, or the message of its refusal.
+    /// Returns the number of scheduled times that [`Operator::change_schedule`] would queue, or its refusal message.
     #[cfg(feature = "schedules")]
     #[deprecated(since = "0.1.2", note = "use `plan`")]
     pub async fn preview_schedule(

@@ -1,4 +1,4 @@
-//! Methods that parse the descriptions of entries, because the released [`RunPage`] cannot get fields.
+//! Deprecated methods that parse the text of history entries, because the released [`RunPage`] cannot gain fields.
 
 use crate::{HistoryEntry, RunPage};
 use saga_model::run::RunId;

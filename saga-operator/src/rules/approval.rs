@@ -1,5 +1,5 @@
 //! The two-person rule: an irrevocable decision about a step that declares `approval` needs a second person, unless the
-//! amount is known to be below the threshold. Steps of descendants count like the run's own.
+//! amount is known and does not exceed the threshold. Steps of descendants count like the run's own.
 
 use super::family::{Descendants, Member};
 use crate::client::if_readable;
@@ -32,7 +32,7 @@ pub(crate) fn needs_two_for(top: &Member, calls: &[CallNumber], descendants: &De
         || descendants.unknown.iter().any(|call| may_need_approval(top, *call))
 }
 
-/// Returns whether this call can reach a step with `approval`, including through descendants.
+/// Returns whether this call is a step with `approval`, or a child that has such a step itself or in a descendant.
 pub(crate) fn may_need_approval(member: &Member, call: CallNumber) -> bool {
     member.run.step(call).is_some_and(|step| member.values.approvals.contains(&step.step))
 }

@@ -18,7 +18,7 @@ pub(crate) struct Member {
     pub(crate) values: Values,
 }
 
-/// The descendants of a run. Each descendant is paired with the call in that run from which it descends.
+/// The descendants of a run. Each is paired with the call by which the run started it, or started its ancestor.
 #[derive(Default)]
 pub(crate) struct Descendants {
     pub(crate) members: Vec<(CallNumber, Member)>,
@@ -32,7 +32,7 @@ impl Member {
         preview(&self.run, |step| self.definition.as_ref()?.step(step).map(|promise| promise.reversibility))
     }
 
-    /// Returns the effects that an earlier undo, such as that of a losing branch, left in place. `plan` omits them.
+    /// Returns the `may_stay` effects that were already left in place, such as in a losing branch. `plan` omits them.
     pub(crate) fn already_kept(&self) -> impl Iterator<Item = Planned> {
         let may_stay = |step: &str| {
             let promise = self.definition.as_ref().and_then(|definition| definition.step(step));
@@ -47,7 +47,7 @@ impl Member {
         kept.map(|(call, step)| Planned { call, step: step.step.clone(), plan: Plan::Keep })
     }
 
-    /// Returns the `may_stay` steps that this run, or a child that it starts, may still send before it is recalled.
+    /// Returns the `may_stay` steps that this run or its future children may still send before its parent undoes it.
     fn may_still_keep(&self) -> impl Iterator<Item = &String> {
         let is_running = self.run.phase == RunPhase::Forward && self.run.held.is_none();
         let own = self.definition.iter().flat_map(|definition| &definition.steps);
@@ -57,7 +57,7 @@ impl Member {
 }
 
 impl Descendants {
-    /// Adds the effects that descendants would keep to the ancestor's plan, each under the call that led to it.
+    /// Extends a run's plan with the effects that its descendants would keep, each under the run's call of the child.
     pub(crate) fn add_kept_effects(&self, plan: &mut Vec<Planned>) {
         for (call, member) in &self.members {
             let stays =
@@ -91,7 +91,7 @@ impl OperatorClient {
         wanted: impl Fn(CallNumber) -> bool,
     ) -> Result<Descendants, ClientError> {
         let children = |run: &Run| -> Vec<(CallNumber, RunId)> {
-            // A child that a rewind has recalled is included until its effects are undone.
+            // Include a child whose call was rewound, until its effects are undone.
             let steps = run.steps().filter(|(call, step)| !run.is_rewound(*call) || step.may_have_an_effect());
             steps.filter_map(|(call, step)| Some((call, step.child?.run))).collect()
         };

@@ -4,7 +4,7 @@ use crate::Operator;
 use saga_engine::ClientError;
 use saga_model::key::{KeyTarget, ParsedKey};
 
-/// The request that a key identifies. Its run or its call may not exist.
+/// The step or undo that a key identifies. Its run or its call may not exist.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct ResolvedKey<'a> {
     pub(crate) target: KeyTarget,

@@ -62,7 +62,7 @@ impl OperatorClient {
             return Ok(false);
         }
         let Some(row) = self.store.run(run).await? else { return Ok(false) };
-        // The input alone is not conclusive: it may be in the blob store, or the run may have been started from SQL.
+        // Check the definition first: the input may be in the blob store, or be plain in a run started from SQL.
         let workers_encode = self.values(&row.definition).await?.map(|values| values.is_coded);
         if workers_encode == Some(true) {
             return Ok(true);

@@ -11,7 +11,7 @@ pub use wording::{DecisionText, decision, decision_name, stall_or_error, stall_r
 
 use saga_store::audit::AuditEntry;
 
-/// The caveat below the effects that a cancel would undo. A cancel is not refused because its run has moved on.
+/// The caveat shown below the preview of a cancel. A cancel is accepted even if the run has progressed since.
 pub const LATER_EFFECTS: &str = "Effects that the run makes in the meantime are undone too.";
 
 /// Parses a saga version: `2`, or `v2` as lists print it.

@@ -39,8 +39,8 @@ impl Operator {
         Ok(self.all_values().await?.into_iter().filter(has_amounts).map(|(saga, _)| saga).collect())
     }
 
-    /// Sums, by saga, the amounts that the matching runs hold, have in doubt or have left behind. This reads the
-    /// journal of every matching run that is open or abandoned.
+    /// Sums the [`Amounts`] of the matching runs by saga: held, in doubt and left behind. This reads the journal of
+    /// every matching run that is open or abandoned.
     pub async fn amounts(&self, filter: RunFilter) -> Result<Vec<(String, Amounts)>, ClientError> {
         self.query_amounts(filter.into()).await
     }
@@ -89,7 +89,7 @@ impl Operator {
         Ok(found)
     }
 
-    /// Returns the amounts and links of the given steps. Steps with neither are omitted.
+    /// Returns the amounts and links of the given steps, omitting steps with neither. Fails if the run does not exist.
     pub async fn step_facts(
         &self,
         run: RunId,

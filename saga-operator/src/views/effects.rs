@@ -65,7 +65,7 @@ pub struct EffectDetails {
     pub output: Option<Payload>,
 }
 
-/// A cursor over the effects of a step, newest runs first. It uses constant memory. See [`Operator::effects`].
+/// A constant-memory cursor over the effects of a step: saga by saga, newest runs first. See [`Operator::effects`].
 #[derive(Debug)]
 pub struct Effects<'a> {
     operator: &'a Operator,
@@ -112,7 +112,7 @@ fn effect(row: &RunRow, run: &Run, call: CallNumber, step: &StepState) -> Effect
 }
 
 impl Effects<'_> {
-    /// Also yields effects from before the period if their run has changed since the period began, as after an undo.
+    /// Also yields earlier effects if their run has changed since the period began, for example because of an undo.
     #[must_use]
     pub fn with_earlier(self) -> Self {
         Effects { includes_earlier: true, ..self }

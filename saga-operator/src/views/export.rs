@@ -132,8 +132,8 @@ impl Export<'_> {
         Ok(runs.iter().map(reason).collect())
     }
 
-    /// Call this at the start of each file. An export attaches a definition only to the first run that uses it, and
-    /// this makes it attach each definition once more.
+    /// Makes the export attach each definition again. Normally, only the first run that uses a definition carries it.
+    /// Call this at the start of each file, so that the file is self-contained.
     pub fn describe_again(&mut self) {
         self.described.clear();
     }

@@ -118,7 +118,7 @@ pub(crate) fn history(page: &[StoredEntry], encoding: &Encoding, filter: Payload
             Err(broken) => (format!("cannot be read: {broken}"), None),
         };
         let StoredEntry { sequence, at, kind, call, step, .. } = stored.clone();
-        // A label entry stores its index term in the `step` column.
+        // For a label entry, the `step` column holds the label's index term, not the name of a step.
         let step = step.filter(|_| kind != "labelled");
         HistoryEntry { sequence, at, kind, call, step, words, payload }
     };

@@ -124,8 +124,7 @@ impl Operator {
         Ok(reviews)
     }
 
-    /// Lists quarantined runs, and runs whose row cannot be read. Use [`Operator::quarantined_after`] for the next
-    /// page.
+    /// Lists quarantined runs, and runs whose row is unreadable. Use [`Operator::quarantined_after`] for the next page.
     pub async fn quarantined(&self, page: Page) -> Result<Vec<Quarantined>, ClientError> {
         Ok(self.client.store.quarantined(page).await?)
     }

@@ -36,9 +36,9 @@ pub struct ReviewView {
     pub level: u32,
     /// The person that the review is assigned to.
     pub assignee: Option<String>,
-    /// The last response of the remote service.
+    /// The most recent failure. For a review that asks for a signal or reports a discrepancy, the review's message.
     pub last: FailureReport,
-    /// The first error, if there was an earlier one.
+    /// The original failure or the cause of the unwind, if it differs from `last`.
     pub first: Option<FailureReport>,
     /// The time when the review was opened.
     #[serde(serialize_with = "saga_model::run::as_text")]

@@ -23,8 +23,8 @@ pub struct RewindPreview {
     pub step: String,
     /// The number of calls that the run has made. The rewind happens only if this number has not changed by then.
     pub calls: u32,
-    /// What happens to each effect from call `to` onwards, in order. If a child keeps an effect, the new child will
-    /// repeat that effect. Such effects, and any that a running child may still keep, appear under the child's call.
+    /// What happens to each effect from call `to` onwards, in order. A child's `may_stay` effects appear under its
+    /// call, even those that it has yet to make. They are not undone, so the new child will repeat them.
     pub plan: Vec<Planned>,
     /// The value of the effects that are undone in the run and its descendants: one sum for each currency.
     pub amounts: Vec<Amount>,
@@ -102,7 +102,7 @@ fn undone_amounts(top: &Member, plan: &[Planned], descendants: &Descendants) -> 
 }
 
 impl Operator {
-    /// Returns the calls that a rewind can name, each with the name of its step.
+    /// Returns the calls that a run can be rewound to, each with the name of its step.
     ///
     /// # Errors
     /// Fails if the run does not exist, its journal cannot be read, or the store is unavailable.
@@ -135,7 +135,7 @@ impl Operator {
         let is_cancelled = self.client.store.run(run).await?.is_some_and(|row| row.cancel_requested);
         let refused =
             refusal(&member, to, &descendants).or_else(|| is_cancelled.then(|| "a cancel was accepted".into()));
-        // A running child may reach a step with `approval` before it is recalled.
+        // A running child may reach a step with `approval` before the rewind stops it.
         let may_grow = folded
             .open_steps()
             .any(|(call, step)| call >= to && step.child.is_some() && may_need_approval(&member, call));

@@ -96,7 +96,7 @@ impl Operator {
         Ok(self.load_run(run, whole).await?.0)
     }
 
-    /// Like [`Operator::run`], but also returns the stored entries, and the folded journal if it is readable.
+    /// Like [`Operator::run`], but also returns the stored entries and, if they are readable, the run built from them.
     pub(crate) async fn load_run(
         &self,
         run: RunId,

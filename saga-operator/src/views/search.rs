@@ -1,5 +1,4 @@
-//! Lookup and search of runs. Text search is limited to recent and open runs, so that it stays fast with a million
-//! runs.
+//! Lookup and search of runs. Text search covers only recent and open runs, to stay fast with a million runs.
 
 use crate::{Operator, open_states};
 use saga_engine::{ClientError, Status};
@@ -8,7 +7,7 @@ use saga_store::{Page, RunFilter, RunQuery, RunRow};
 use serde::Serialize;
 use std::collections::BTreeSet;
 
-/// The number of recent runs that a text search scans. Older open runs are included unless more than this are open.
+/// The number of recent runs that a text search scans. It also scans older open runs if at most this many are open.
 const SCAN_LIMIT: u64 = 20_000;
 
 const MAX_RESULTS: u32 = 50;
@@ -17,7 +16,7 @@ const MAX_RESULTS: u32 = 50;
 #[derive(Debug, Clone, Serialize)]
 #[non_exhaustive]
 pub struct SearchResult {
-    /// At most 50 runs: first the one with this ID or key, then the newest.
+    /// At most 50 runs: the one with this ID or key, then the newest matches by label, then those by reference or text.
     pub runs: Vec<Status>,
     /// Ended runs that started before this time were searched only by ID, key and label. `None` if there was no cutoff.
     #[serde(serialize_with = "saga_model::run::optional_as_text")]

@@ -11,7 +11,7 @@ use std::cmp::Reverse;
 
 type Entries = Result<Vec<AuditEntry>, StoreError>;
 
-/// Splits a record's number in the view into its shard and its number on that shard.
+/// Splits a combined record number (see [`ShardedStore::AUDIT_NUMBERS`]) into a shard and a number on that shard.
 fn split_number(number: u64) -> (usize, u64) {
     let shard = usize::try_from(number / ShardedStore::AUDIT_NUMBERS).unwrap_or(usize::MAX);
     (shard, number % ShardedStore::AUDIT_NUMBERS)
@@ -22,7 +22,7 @@ fn sort_key(entry: &AuditEntry) -> (Timestamp, u64) {
 }
 
 impl ShardedStore {
-    /// Reads one shard's records. `after` uses the shard's own numbering, but the results use the view's numbering.
+    /// Reads one shard's records. `after` is a number on that shard, but the results have combined numbers.
     async fn audit_of(&self, shard: usize, filter: AuditFilter, after: u64, limit: u32) -> Entries {
         let mut entries = self.read(shard, |store| store.audit(filter, after, limit)).await?;
         entries.iter_mut().for_each(|entry| entry.recorded.number += shard as u64 * ShardedStore::AUDIT_NUMBERS);

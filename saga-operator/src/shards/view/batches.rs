@@ -1,6 +1,6 @@
 //! Batches that span shards.
 //!
-//! Each shard counts progress from its own audit log, so it stores only its own runs of a batch, under the batch's ID.
+//! Each shard stores its share of the runs under the batch's ID, because it counts progress from its own audit log.
 
 use super::{ShardedStore, paginate};
 use saga_model::run::RunId;
@@ -11,7 +11,8 @@ use uuid::Uuid;
 
 impl ShardedStore {
     pub(super) async fn split_batch(&self, batch: &NewBatch) -> Result<Vec<(usize, Change)>, StoreError> {
-        // Send a duplicate to a shard that has the ID, which refuses it. An outage must not block new batches.
+        // If a shard already has a batch with this ID, send the whole batch there to be refused. Ignore a failed
+        // lookup, so that the outage of one shard does not block new batches.
         let id = batch.batch;
         if let Ok(Some((shard, _))) = self.any(move |store| store.batch(id)).await {
             return Ok(vec![(shard, Change::Freeze(batch.clone()))]);

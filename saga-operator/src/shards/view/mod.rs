@@ -26,7 +26,7 @@ const CACHE_CAPACITY: usize = 200_000;
 /// The stores of all shards as one, for an [`OperatorClient`](crate::OperatorClient) or a
 /// [`Client`](saga_engine::Client). It cannot run workers: start an engine on each shard's store instead.
 ///
-/// Lists and counts query every shard. If one is down, they fail with its name rather than return a partial result.
+/// Lists and counts query every shard. If a shard is down, they return an error that names it, not a partial result.
 /// Runs on the other shards can still be read and acted on.
 #[derive(Clone)]
 pub struct ShardedStore {
@@ -44,8 +44,8 @@ impl fmt::Debug for ShardedStore {
 }
 
 impl ShardedStore {
-    /// The offset between the audit numbers of consecutive shards. Each shard has its own audit log and hash chain; the
-    /// view adds this offset to the second shard's numbers, twice the offset to the third's, and so on.
+    /// The offset between the audit numbers of consecutive shards. Each shard has its own audit log and hash chain.
+    /// This store adds the offset to the second shard's numbers, twice the offset to the third's, and so on.
     pub const AUDIT_NUMBERS: u64 = 1_000_000_000;
 
     /// Combines these stores into one. [`Shards::view`] does the same for stores of one type.
@@ -169,7 +169,6 @@ impl ShardedStore {
         self.cache.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Finds a run and its shard.
     async fn locate(&self, run: RunId) -> Result<Option<(usize, RunRow)>, StoreError> {
         let cached = self.cache().get(&run).copied();
         if let Some(shard) = cached {

@@ -1,4 +1,4 @@
-//! [`OperatorStore`] for the view. Each shard that an action affects records its own part.
+//! [`OperatorStore`] for [`ShardedStore`]. An action that affects several shards is audited on each of them.
 
 use super::runs::{is_paused, sum_by_state};
 use super::{ShardedStore, paginate};
@@ -200,7 +200,7 @@ impl OperatorStateStore for ShardedStore {
     fn run_state_from(&self, run: RunId, from: &str) -> StoreFuture<'_, Vec<(String, String)>> {
         let from = from.to_owned();
         Box::pin(async move {
-            // The shard of a purged run is unknown.
+            // The shard of a purged run is unknown, so search all shards.
             let Some((shard, _)) = self.locate(run).await? else { return self.states_from(&from, 1).await };
             self.read(shard, |store| Box::pin(async { state_of(store)?.states_from(&from, 1).await })).await
         })

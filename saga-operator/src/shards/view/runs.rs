@@ -1,4 +1,4 @@
-//! [`Store`] for the view. It serves clients but rejects workers, because leases and clocks belong to one shard.
+//! [`Store`] for [`ShardedStore`]. It serves clients but rejects workers, as leases and clocks belong to one shard.
 
 use super::ShardedStore;
 use saga_model::decide::State;

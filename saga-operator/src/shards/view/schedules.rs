@@ -1,5 +1,5 @@
-//! [`ScheduleStore`] for the view. It changes existing schedules but creates none, because a schedule belongs on its
-//! tenant's shard.
+//! [`ScheduleStore`] for [`ShardedStore`]. It changes existing schedules but creates none, because a schedule belongs
+//! on its tenant's shard.
 
 use super::ShardedStore;
 use saga_model::run::Timestamp;
