@@ -1,11 +1,11 @@
-//! Splits an archive into lines, one per run. Runs have no size limit, so only the gap between entries is limited.
+//! Splits an archive into lines, one per run. Runs have no size limit, so only each entry within a line is limited.
 
 use std::io::{self, BufRead, Read};
 
 /// The read size in bytes. It exceeds the Base64 size of the largest entry that a store accepts.
 const WINDOW: usize = 2 * saga_core::store::limits::LARGEST_ENTRY;
 
-/// The JSON keys that start a journal entry, a review and an inbox item. Each full window must contain one.
+/// The JSON keys that start a journal entry, a review and an inbox item. A full [`WINDOW`] without one is invalid.
 const KEYS: [&str; 3] = ["\"sequence\":", "\"review\":", "\"number\":"];
 
 /// Reads the next line. Fails with `FileTooLarge`, and a message that names the limit, if the line exceeds a limit.

@@ -49,8 +49,8 @@ pub(crate) struct Arguments {
     /// Uses only this shard, for example while another one is unreachable
     #[arg(long, global = true, value_name = "NAME")]
     pub(crate) shard: Option<String>,
-    /// Rejects a PostgreSQL primary without a synchronous standby. If the cluster has a single address, `store check`
-    /// needs this flag to check the standbys
+    /// Rejects a PostgreSQL primary without a synchronous standby. If the URL names only one host, such as a proxy,
+    /// `store check` needs this flag to check the standbys
     #[arg(long, global = true)]
     pub(crate) replicated: bool,
     /// Declares that PostgreSQL's storage layer makes commits durable and replicates them, as on Neon and Aurora.
@@ -165,7 +165,7 @@ pub(crate) enum RunCommand {
         /// The text to search for
         text: String,
     },
-    /// Sums the amounts that runs hold, have in doubt or have left behind, by saga and currency
+    /// Sums the amounts of effects by saga and currency: held by open runs, in doubt, or left behind by abandoned runs
     #[command(mut_arg("until", rename_until_flag))]
     Amounts {
         #[command(flatten)]
@@ -212,8 +212,8 @@ pub(crate) enum RunCommand {
         /// with an example
         #[arg(long)]
         input: String,
-        /// The key of the new run; defaults to its ID. Each key starts only one run. Without a key, each input starts
-        /// only one
+        /// The key of the new run; defaults to its ID. Each key starts only one run. Without a key, a second restart
+        /// with the same input is refused unless you add `--yes`
         #[arg(long = "new-key")]
         new_key: Option<String>,
         #[command(flatten)]
@@ -493,7 +493,7 @@ pub(crate) enum StoreCommand {
         /// A file that `saga store backup` created
         file: PathBuf,
     },
-    /// Writes ended runs to compressed files, then deletes them in small batches. Their audit records are kept
+    /// Copies ended runs to compressed files, then deletes the runs in small batches. Their audit records are kept
     Archive(Archive),
     /// Deletes ended runs that are no longer needed, with their journals and keys. Their audit records are kept
     Purge {

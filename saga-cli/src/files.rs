@@ -5,14 +5,14 @@ use std::fs::File;
 use std::io::Read;
 use std::path::Path;
 
-/// The maximum file size in bytes. It fits a 1 MiB payload that is indented and encoded as UTF-16.
+/// The maximum file size in bytes. It leaves room for a 1 MiB payload that is indented and encoded as UTF-16.
 const MAX_BYTES: u64 = 16 << 20;
 
 /// Reads a file as UTF-8 or UTF-16 (which PowerShell writes), and strips any byte-order mark.
 pub(crate) fn text(path: &Path) -> Result<String, Exit> {
     let usage_error = |message: String| Exit::Usage(format!("{}: {message}", path.display()));
     let mut bytes = Vec::new();
-    // A pipe has no size to check beforehand.
+    // Limit the read instead of checking the size first, because a pipe has no size.
     let read = File::open(path).and_then(|file| file.take(MAX_BYTES + 1).read_to_end(&mut bytes));
     if read.map_err(|error| usage_error(error.to_string()))? as u64 > MAX_BYTES {
         return Err(usage_error("the file exceeds the limit of 16 MiB".to_owned()));

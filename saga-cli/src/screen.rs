@@ -110,7 +110,6 @@ impl Screen {
     }
 }
 
-/// Returns whether standard input is a terminal.
 pub(crate) fn has_terminal() -> bool {
     std::io::stdin().is_terminal()
 }

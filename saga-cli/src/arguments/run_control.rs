@@ -35,7 +35,7 @@ pub(crate) enum InputCommand {
 pub(crate) struct Start {
     /// The name of the saga
     pub(crate) saga: String,
-    /// The version of the saga; defaults to the newest that a running worker has
+    /// The version of the saga; defaults to the newest on a running worker, or else to the newest registered version
     #[arg(long = "saga-version", value_name = "VERSION", value_parser = version)]
     pub(crate) version: Option<u32>,
     /// The tenant of the run

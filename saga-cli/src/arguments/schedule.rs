@@ -5,7 +5,7 @@ use clap::{Args, Subcommand};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum ScheduleCommand {
-    /// Lists the schedules by name, each with its next five times
+    /// Lists the schedules by name, each with its next five start times
     #[command(visible_alias = "ls")]
     List {
         /// The maximum number of schedules
@@ -15,14 +15,14 @@ pub(crate) enum ScheduleCommand {
         #[arg(long, default_value = "", hide_default_value = true, value_name = "NAME")]
         after: String,
     },
-    /// Shows a schedule with its policies, open run, skipped times and next five times
+    /// Shows a schedule with its policies, its open run, its skipped start times and its next five start times
     Show {
         /// The name of the schedule
         name: String,
     },
     /// Pauses a schedule. Runs that have already started continue
     Pause(ScheduleArgs),
-    /// Resumes a schedule. Times that fell within the pause get no run unless you backfill them
+    /// Resumes a schedule. Runs that were due during the pause do not start unless you backfill them
     Resume(ScheduleArgs),
     /// Starts one run immediately, even if the schedule is paused
     #[command(visible_alias = "run")]
@@ -38,7 +38,7 @@ pub(crate) enum ScheduleCommand {
         #[arg(long)]
         to: String,
     },
-    /// Deletes a schedule. A program that declares it recreates it at startup
+    /// Deletes a schedule. If a program still declares the schedule, that program recreates it at startup
     Delete(ScheduleArgs),
 }
 

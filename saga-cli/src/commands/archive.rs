@@ -86,7 +86,7 @@ fn ended_runs(args: &Archive, before: Timestamp) -> RunFilter {
     RunFilter {
         saga: args.saga.clone(),
         tenant: args.tenant.clone(),
-        // Implied by `still_since`, but lets the store skip newer runs with an index.
+        // Implied by `ended_before`, but lets the store skip newer runs with an index.
         created_before: Some(before),
         ..ended_before(before)
     }
@@ -137,7 +137,7 @@ async fn write(
     now: Timestamp,
     totals: &mut Archived,
 ) -> Result<Option<(PathBuf, Vec<RunId>)>, Exit> {
-    // Each file needs its own definitions. If the run that carries one is not archived, the next run inherits it.
+    // Each file needs its own definitions. If a skipped run carries one, attach it to the next run that uses it.
     export.describe_again();
     let (mut file, mut runs, mut definitions) = (None, Vec::new(), HashMap::new());
     while runs.len() < RUNS_PER_FILE

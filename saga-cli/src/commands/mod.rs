@@ -55,7 +55,7 @@ pub(crate) async fn perform(arguments: Arguments) -> Result<(), Exit> {
     }
 }
 
-/// A description of what a command would do. The JSON wording is separate, because scripts depend on it.
+/// A description of what a command would do. `json` may keep an older wording, because scripts depend on it.
 struct Intent {
     text: String,
     json: String,

@@ -168,7 +168,7 @@ struct ReviewPage<'a> {
     /// The format that `--result` expects.
     #[serde(skip_serializing_if = "Option::is_none")]
     result: Option<Expected>,
-    /// The form of `saga run answer`.
+    /// The fields that `saga run answer` asks for.
     #[serde(skip_serializing_if = "Option::is_none")]
     form: Option<saga_core::operator::Form>,
     /// Notes on the review and on its run.

@@ -1,4 +1,4 @@
-//! `saga run pause`, `resume` and `rewind`.
+//! `saga run pause`, `resume` and `back`, which rewinds a run.
 
 use super::Intent;
 use super::decision::describe_undos;

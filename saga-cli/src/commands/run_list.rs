@@ -91,7 +91,7 @@ fn csv_cells(Listed { status, amounts }: &Listed<'_>) -> Vec<String> {
     ]
 }
 
-/// Returns the state to display. The store reports a quarantined run as `running`.
+/// Returns the state to display. In the store, a quarantined run has an ordinary state, such as `running`.
 fn state(status: &Status) -> String {
     if status.quarantined.is_some() { "quarantined".to_owned() } else { status.state.to_string() }
 }

@@ -27,6 +27,7 @@ pub(super) async fn perform(arguments: &Arguments, command: &StoreCommand, scree
             let address = StoreAddress::of(arguments)?;
             let intent = Intent::new(
                 "create the store, or upgrade it to the newest schema. Workers with an older version of this library can no longer use it afterwards",
+                // The JSON wording, which must stay because scripts depend on it.
                 "make the store, or bring it to the newest schema: older workers can then not use it",
             );
             if screen.dry_run {
