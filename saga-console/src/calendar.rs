@@ -33,7 +33,8 @@ pub(crate) fn end(text: &str, zone: &TimeZone) -> Option<Timestamp> {
     Some(if end.since(start) == Duration::from_micros(1) { start } else { end })
 }
 
-/// Returns the type of input that can show the text. A date input clears other formats, which drops the filter.
+/// Returns the HTML input type that can show the text. A `date` input would discard a value in another format, and
+/// submitting the form would then drop the filter.
 pub(crate) fn input_type(text: &str) -> &'static str {
     match text.parse::<DateTime>() {
         Ok(local) if local.date().to_string() == text => "date",

@@ -108,7 +108,7 @@ pub(crate) fn paginate<T>(context: &RequestContext, rows: &mut Vec<T>, cursor: i
     }
 }
 
-/// Wraps a filter form in a section that the script collapses on a phone, unless a field is set.
+/// Wraps a filter form in a section that `console.js` collapses on a phone, unless a field is set.
 pub(crate) fn collapsible_filter(query: &Fields, filter: &Markup) -> Markup {
     let is_used = query.first_page().filled().any(|(name, _)| !matches!(name, "state" | "before" | "zone" | "by"));
     html! { details.filters open data-used[is_used] { summary { "Filter" } (filter) } }
@@ -147,7 +147,7 @@ pub(crate) fn form_key() -> Markup {
 /// The number of characters after which a quotation is collapsed.
 const MAX_QUOTE_CHARS: usize = 400;
 
-/// Renders user text of any length as a quotation with its own text direction.
+/// Renders user text as a quotation, collapsed if it is long. Right-to-left text does not affect its surroundings.
 pub(crate) fn quote(text: &str) -> Markup {
     let end = text.char_indices().nth(MAX_QUOTE_CHARS).map(|(end, _)| end);
     html! {

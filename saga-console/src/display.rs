@@ -11,7 +11,7 @@ pub(crate) fn instant(at: Timestamp) -> String {
     exact.get(..19).map_or_else(|| exact.clone(), |text| format!("{} UTC", text.replace('T', " ")))
 }
 
-/// Renders a timestamp to the second. The script converts it to local time.
+/// Renders a timestamp to the second. `console.js` converts it to local time.
 pub(crate) fn time(at: Timestamp) -> Markup {
     html! { time datetime=(at) title=(at) data-local="whole" { (instant(at)) } }
 }

@@ -1,4 +1,4 @@
-//! Totals of the amounts that runs hold, have in doubt or have left behind.
+//! Totals of the amounts of effects: held by open runs, in doubt, or left behind by abandoned runs.
 //!
 //! Computing a total reads each run's journal, so the run list shows totals only for a limited number of runs.
 
@@ -39,7 +39,7 @@ pub(crate) fn nonzero_sums(amounts: &Amounts) -> Markup {
     }
 }
 
-/// Renders the totals above the run list. `counts` has the number of matching runs in every state.
+/// Renders the totals above the run list. `counts` counts the matching runs by state, ignoring the state filter.
 pub(crate) async fn totals(
     context: &RequestContext,
     run_query: &RunQuery,

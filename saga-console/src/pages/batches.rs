@@ -1,4 +1,4 @@
-//! Batch pages: the list, the preview and the progress page. Also resumes batches that a stopped server left behind.
+//! Batch pages: the list, the preview, and the progress page, on which a user can stop or resume a batch.
 //!
 //! A batch contains exactly the runs of its preview. The operator API ensures that each run is handled once.
 

@@ -1,6 +1,6 @@
 //! The forms on a review's page: decisions, proposals, answers, assignment and notes.
 //!
-//! The operator API determines which decisions are offered. This module adds the typed confirmations.
+//! The operator API determines which decisions are offered. This module adds the words that a user types to confirm.
 
 use crate::context::RequestContext;
 use crate::fields::Fields;
@@ -18,7 +18,7 @@ pub(crate) struct ReviewForms<'a> {
     pub(crate) context: &'a RequestContext,
     pub(crate) review: &'a ReviewView,
     pub(crate) step: Option<&'a StepPage>,
-    /// The steps that unwinding the whole run would undo.
+    /// The undo plan for the whole run.
     pub(crate) plan: &'a [Planned],
     /// Whether the run is being cancelled, and will therefore undo its effects.
     pub(crate) cancelled: bool,
@@ -74,7 +74,7 @@ pub(crate) fn decisions(forms: &ReviewForms<'_>) -> Markup {
 fn proposal(forms: &ReviewForms<'_>, proposed: &Proposed) -> Markup {
     let is_own = forms.context.operator.is_self(&proposed.by);
     let DecisionText { label: name, description, .. } = text::decision(forms.review, proposed.action, forms.cancelled);
-    // Both the approval and the withdrawal form have a reason field. Only the approval form has `confirm`.
+    // The approval and the withdrawal form both have a reason field. Tell them apart by the approval's `confirm` field.
     let submitted = |is_approval: bool| {
         let was_submitted = forms.submitted.has("proposed") && forms.submitted.has("confirm") == is_approval;
         forms.submitted.get("why").filter(|_| was_submitted)

@@ -119,7 +119,7 @@ fn state_class(node: &StoredNode, run: Option<&RunPage>) -> &'static str {
     let Some(run) = run else { return "" };
     match (node.shape, run.status.state) {
         (Shape::Start, _) | (Shape::Completed, State::Completed) => "completed",
-        // The journal does not record which other end node was reached, so those nodes are not coloured.
+        // End nodes other than `Completed` stay uncoloured, because the journal does not record which one was reached.
         (Shape::Step | Shape::Child, _) => {
             run.steps.iter().rev().find(|step| step.view.step == node.text).map_or("", |step| colour(step.view.state))
         }

@@ -51,7 +51,7 @@ pub(crate) fn runs(query: &mut Query<'_>, now: Timestamp) -> RunQuery {
     labels.into_iter().fold(filter.into(), RunQuery::label)
 }
 
-/// Parses an age such as `90 min` or `1 d 2 h` like the command does. Saved links may also have a leading `+`.
+/// Parses an age such as `90 min` or `1 d 2 h`, as the `saga` command does. Saved links may also have a leading `+`.
 fn parse_age(text: &str) -> Option<Duration> {
     parse_duration(text.strip_prefix('+').unwrap_or(text)).ok()
 }
@@ -68,7 +68,7 @@ pub(crate) fn form(query: &Fields) -> Markup {
         html! { label { span { (label) } input type=(kind) name=(name) value=[query.get(name)]; } }
     };
     let age_field = |name: &str, label: &str, any: &str| {
-        // Offer the age from a link too. Otherwise submitting the form would drop that filter.
+        // If the URL has an age that is not in `AGES`, offer it too. Otherwise submitting the form would drop it.
         let other =
             query.get(name).filter(|age| parse_age(age).is_some() && AGES.iter().all(|(known, _)| known != age));
         select(query, name, label, any, AGES.into_iter().chain(other.map(|age| (age, age))))

@@ -68,7 +68,7 @@ pub(crate) fn lay_out(widths: &[i32], edges: &[Edge]) -> Layout {
         .map(|(index, edge)| (index, oriented(index, edge)))
         .collect();
     let mut layers = vec![0_usize; widths.len()];
-    // Layer by longest path from the start. With back edges reversed the graph is acyclic, so this converges.
+    // Assign layers by longest path from the start. With back edges reversed the graph is acyclic, so this converges.
     for _ in 0..widths.len() {
         for (_, (from, to)) in &forward {
             layers[*to] = layers[*to].max(layers[*from] + 1);

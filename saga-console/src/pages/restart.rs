@@ -1,6 +1,6 @@
 //! The form that starts a new run of the same saga with another input.
 //!
-//! The page lists earlier restarts. The operator API ensures that identical submissions start only one run.
+//! The page lists earlier restarts and submits their count, so the operator API can refuse a repeated submission.
 
 use crate::components::{self, FormError};
 use crate::context::RequestContext;

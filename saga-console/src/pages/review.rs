@@ -69,7 +69,7 @@ pub(crate) async fn page(
         approval,
         withdrawal,
     };
-    // If `version` changes while the user is editing a form, the script shows a warning.
+    // If `version` changes while the user is editing a form, `console.js` shows a warning.
     let proposed = view.proposed.as_ref().map_or(0, |proposed| proposed.at.0);
     let version = format!("{}-{proposed}-{cancelled}-{}", view.length, view.decided.is_some());
     let run_url = context.run_url(run);

@@ -16,7 +16,7 @@ use saga_operator::text::{duration, stall_reason};
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-/// The shortest gap between journal entries that gets its own row.
+/// The minimum time between two journal entries for which the page inserts a row that shows the gap.
 const MIN_GAP: Duration = Duration::from_secs(60);
 
 /// The number of most recent journal entries shown by default.

@@ -59,8 +59,7 @@ pub(crate) async fn list(context: RequestContext) -> PageResult {
                 }
             } @else {
                 form #chosen action=(context.url("/batches/new")) {
-                    // Without this marker, an empty selection would look like an empty filter, which matches all
-                    // runs.
+                    // Without this marker, an empty selection would be read as an empty filter: all open runs.
                     input type="hidden" name="chosen" value="yes";
                     (render_table(&context, &runs, &run_amounts, selectable, now))
                 }

@@ -71,7 +71,7 @@ impl Served {
     /// Serves the console until `stop` completes, which also ends all sessions.
     ///
     /// This server has no TLS. If other machines can reach the listener, put a TLS proxy in front of it and pass that
-    /// to [`Served::behind`]. Without TLS, browsers do not send the session cookie, and nobody can log in.
+    /// to [`Served::behind`]. The session cookie is `Secure` on such a listener, so nobody can log in without TLS.
     ///
     /// # Errors
     /// Returns an error if the listener's local address cannot be read.
@@ -115,7 +115,7 @@ fn session(headers: &HeaderMap) -> Option<&str> {
 
 impl Login {
     fn principal(&self, request: &Parts) -> Option<Principal> {
-        // Background polling does not keep a session alive.
+        // `console.js` marks its background polls with this header. They do not keep a session alive.
         let is_poll = request.headers.contains_key("x-by-itself");
         let id = self.sessions.person(session(&request.headers)?, !is_poll)?;
         let person = self.people.with_id(&id)?;
