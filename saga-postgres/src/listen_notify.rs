@@ -174,7 +174,7 @@ impl Task {
                 },
                 Err(fault) => {
                     let error = fault.into_store_error();
-                    tracing::debug!(%error, "cannot listen for notifications: runs that another process wakes wait for the next poll");
+                    tracing::debug!(%error, "cannot listen for notifications: runs that another process makes due are found only at the next poll");
                 }
             }
             tokio::time::sleep(self.pause).await;

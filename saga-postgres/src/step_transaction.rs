@@ -132,7 +132,9 @@ impl PgStore {
                 Some(Ok(Outcome::Written(written))) => written,
                 Some(Err(refused)) => return Ok(Err(refused)),
                 _ => {
-                    return Err(StoreError::Unavailable("the store gave an unexpected answer to an append".to_owned()));
+                    return Err(StoreError::Unavailable(
+                        "the store returned an unexpected result for an append".to_owned(),
+                    ));
                 }
             },
             Err(fault) => return rejected(fault).map(Err),

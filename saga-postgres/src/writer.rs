@@ -89,7 +89,7 @@ impl Writer {
 }
 
 fn writer_stopped() -> StoreError {
-    StoreError::Unavailable("the store's writer has ended with its async runtime".to_owned())
+    StoreError::Unavailable("the store cannot write, because the async runtime that opened it has shut down".to_owned())
 }
 
 /// Commits the queued groups until the queue is empty.

@@ -55,8 +55,7 @@ fn identify_up_to(connection: &Connection, newest: u32) -> Result<u32, StoreErro
     match (application, version, objects) {
         // The tables and the version are committed together, so someone must have reset the version by hand.
         (APPLICATION_ID, 0, _) => {
-            let message =
-                "the SQLite database has the tables of a store, but user_version 0: restore that number, or the file";
+            let message = "the SQLite database has the tables of a store, but user_version 0: restore that number, or restore the file from a backup";
             Err(StoreError::NotAStore(message.to_owned()))
         }
         (APPLICATION_ID, version, _) if version > newest => {

@@ -51,7 +51,7 @@ pub(super) async fn perform(arguments: &Arguments, command: &RunCommand, screen:
             if let Some(since) = found.since {
                 let which = if found.many_open { "runs" } else { "ended runs" };
                 eprintln!(
-                    "{which} that started before {since} were searched only by ID and key: use `saga run list --all` with \
+                    "{which} that started before {since} were searched only by ID, key and label: use `saga run list --all` with \
                      `--text` or `--reference` for a full search"
                 );
             }

@@ -27,7 +27,7 @@ pub(crate) async fn show(context: RequestContext) -> PageResult<Markup> {
         @if let Some(since) = found.since {
             p.hint {
                 @if found.many_open { "Runs" } @else { "Ended runs" }
-                " that started before " (display::time(since)) " were searched only by ID and key. Search all of them by "
+                " that started before " (display::time(since)) " were searched only by ID, key and label. Search all of them by "
                 a href=(full_search_url("text")) { "text" } " or by " a href=(full_search_url("reference")) { "reference" } ": this takes longer."
             }
         }

@@ -40,7 +40,7 @@ pub fn decision(review: &ReviewView, action: Action, is_cancelled: bool) -> Deci
         Action::Compensate => ("Undo it", "Undoes the effect if it exists. The saga sees the step as failed."),
         Action::MarkApplied if is_cancelled => (
             "It is applied",
-            "The effect exists. The run was cancelled: it undoes this effect too, unless its step lets it stay.",
+            "The effect exists. The run was cancelled: it undoes this effect too, unless the step declares that its effect may stay.",
         ),
         Action::MarkApplied => {
             ("It is applied", "The effect exists. The run continues with the result that you enter.")

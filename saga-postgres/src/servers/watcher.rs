@@ -98,7 +98,7 @@ impl Watcher {
             }
             Err(error) => {
                 if before.is_some() {
-                    tracing::warn!(%error, "the store leaves its primary; runs wait for the next one");
+                    tracing::warn!(%error, "the store stopped using its primary; runs wait until there is a new primary");
                 }
                 Err(error)
             }

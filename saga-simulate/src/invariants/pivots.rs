@@ -11,7 +11,7 @@ pub(super) fn check(context: &Context, runs: &Runs, run: &RunSnapshot, commit: &
         let mut evidence = step.needs.iter().chain(&step.consumes).filter_map(|call| run.step(*call));
         if let Some(undone) = evidence.find(|evidence| evidence.undone.is_some()) {
             let (step, undone) = (&step.step, &undone.step);
-            return Some(format!("`{step}` ({call}) is sent on the evidence of `{undone}`, which is undone"));
+            return Some(format!("`{step}` ({call}) is sent with the evidence of `{undone}`, which is undone"));
         }
         let record = context.record();
         let is_relied_on =

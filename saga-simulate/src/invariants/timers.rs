@@ -41,7 +41,7 @@ pub(super) async fn check_late_answers(context: &Context, runs: &Runs) -> Option
         let run = runs.by_id(id)?;
         let is_overtaken = matches!(first, Some(Entry::BranchesLost { .. })) || first.is_none() && !run.is_open();
         if is_received && is_overtaken && run.cause.is_none() {
-            return Some(format!("a late answer has overtaken the expired timer of `{}`", run.saga));
+            return Some(format!("a late answer won against the expired timer of `{}`", run.saga));
         }
     }
     None

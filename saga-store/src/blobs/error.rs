@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 #[non_exhaustive]
 pub enum BlobError {
     /// The blob store is unreachable. This and [`BlobError::Misplaced`] have the class `transient`; others, `refused`.
-    #[error("the blob store does not answer: {0}")]
+    #[error("the blob store is unavailable: {0}")]
     Unavailable(String),
     /// The engine or the client has no blob store.
     #[error("no blob store is set: pass one to `.blobs(..)` of the engine, and to `.with_blobs(..)` of a client")]

@@ -106,7 +106,7 @@ async fn a_large_value_crosses_children_and_turns_despite_blob_store_failures() 
     );
     backend.failures.store(1, Ordering::SeqCst);
     assert!(
-        client.start(outer(text.clone(), false)).key("a").await.unwrap_err().to_string().contains("does not answer")
+        client.start(outer(text.clone(), false)).key("a").await.unwrap_err().to_string().contains("is unavailable")
     );
     let run = client.start(outer(text.clone(), false)).key("a").await.unwrap();
     assert_eq!(client.start(outer(text.clone(), false)).key("a").await.unwrap().run(), run.run());

@@ -12,7 +12,7 @@ use std::fmt;
 
 /// A store that can write inside a transaction that you began. See [`StartRun::inside`](crate::StartRun::inside).
 #[diagnostic::on_unimplemented(
-    message = "`{Self}` cannot write in a transaction of yours",
+    message = "`{Self}` cannot write inside your own transaction",
     label = "pass the store of the transaction's database: a `PgStore` for sqlx, a `SqliteStore` for rusqlite"
 )]
 pub trait JoinsTransactions: Clone + Send + 'static {
