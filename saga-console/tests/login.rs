@@ -59,7 +59,8 @@ async fn login_returns_to_the_requested_page_and_logout_ends_the_session() {
 async fn login_is_rate_limited_and_never_redirects_to_another_site() {
     let shop = shop().await;
     let (app, token) = app(&shop, false);
-    for elsewhere in ["%2F%2Fevil.example", "https%3A%2F%2Fevil.example", "%2F%5Cevil.example"] {
+    for elsewhere in ["%2F%2Fevil.example", "https%3A%2F%2Fevil.example", "%2F%5Cevil.example", "%2F%09%2Fevil.example"]
+    {
         let log_in = post(&app, "/login", "", &format!("token={token}&to={elsewhere}")).await;
         assert_eq!(log_in.location(), "/");
         assert!(!log_in.headers["set-cookie"].to_str().unwrap().contains("Secure"), "localhost needs no TLS");

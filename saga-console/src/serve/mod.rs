@@ -197,8 +197,10 @@ async fn log_in(State(login): State<Login>, request: Request) -> Response {
         return reject(StatusCode::FORBIDDEN, "This token is not valid.");
     };
     tracing::info!(person = person.id, ?from, "logged in");
-    // Prevent open redirects: a browser treats `//example.org` as a URL on another host.
-    let to = form.get("to").filter(|to| to.starts_with('/') && !to.starts_with("//") && !to.contains('\\'));
+    // Prevent open redirects: a browser treats `//example.org` as a URL on another host. It also reads a backslash as
+    // a slash, and ignores tabs.
+    let is_unsafe = |character: char| character == '\\' || character.is_control();
+    let to = form.get("to").filter(|to| to.starts_with('/') && !to.starts_with("//") && !to.contains(is_unsafe));
     redirect_with_cookie(to.unwrap_or("/"), &login.cookie(&parts.headers, &login.sessions.create(&person.id)))
 }
 
