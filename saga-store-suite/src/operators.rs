@@ -521,7 +521,7 @@ async fn exact(bench: &Bench) -> Lines {
     };
     let details = bench.operators()?.audit(AuditFilter::default(), 0, 1).await?;
     Ok(vec![
-        format!("proposal and assignee {}", rows.iter().all(is_exact)),
-        format!("audit detail {}", details.iter().all(|entry| entry.recorded.deed.detail == text)),
+        format!("proposal and assignee {}", rows.first().is_some_and(is_exact)),
+        format!("audit detail {}", details.first().is_some_and(|entry| entry.recorded.deed.detail == text)),
     ])
 }
