@@ -3,8 +3,8 @@
 use crate::limits::LONGEST_BATCH;
 use crate::pagination::after;
 use crate::{
-    Append, Capability, DefinitionRow, LabelFilter, LeaseAction, NewRun, OperatorStore, Page, Refused, RunFilter,
-    RunQuery, RunRow, Store, StoreError, UndeliveredRow,
+    Append, Capability, DefinitionRow, LabelFilter, LeaseAction, NewRun, Page, Refused, RunFilter, RunQuery, RunRow,
+    Store, StoreError,
 };
 use saga_model::decide::{RunSummary, State};
 use saga_model::definition::Fingerprint;
@@ -86,24 +86,6 @@ pub(crate) async fn query_runs<S: Store + ?Sized>(
         (last, skip) = (position(row), skip - skipped.len() as u64);
     }
     after(list, position, &last, page.limit).await
-}
-
-/// Emulates a lookup by ID with [`OperatorStore::undelivered_messages`].
-pub(crate) async fn undelivered_message<S: OperatorStore + ?Sized>(
-    store: &S,
-    message: Uuid,
-) -> Result<Option<UndeliveredRow>, StoreError> {
-    let mut page = Page::first(LONGEST_BATCH);
-    loop {
-        let rows = store.undelivered_messages(page).await?;
-        if rows.is_empty() {
-            return Ok(None);
-        }
-        if let Some(row) = rows.into_iter().find(|row| row.message == message) {
-            return Ok(Some(row));
-        }
-        page.skip += u64::from(LONGEST_BATCH);
-    }
 }
 
 /// The result of the default [`Store::begin_again`].

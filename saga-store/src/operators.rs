@@ -65,7 +65,18 @@ pub trait OperatorStore: Store {
 
     /// Returns the undelivered message with this ID. The default pages through all of them.
     fn undelivered_message(&self, message: Uuid) -> StoreFuture<'_, Option<UndeliveredRow>> {
-        Box::pin(legacy::undelivered_message(self, message))
+        Box::pin(async move {
+            let mut page = Page::first(LONGEST_BATCH);
+            while let rows = self.undelivered_messages(page).await?
+                && !rows.is_empty()
+            {
+                if let Some(row) = rows.into_iter().find(|row| row.message == message) {
+                    return Ok(Some(row));
+                }
+                page.skip += u64::from(LONGEST_BATCH);
+            }
+            Ok(None)
+        })
     }
 
     /// Retries or skips an undelivered message and appends the audit record, in one transaction. Refuses if the message
