@@ -40,6 +40,14 @@ impl RequestContext {
         self.url(format_args!("/runs/{run}"))
     }
 
+    pub(crate) fn reviews_url(&self) -> String {
+        self.url("/questions")
+    }
+
+    pub(crate) fn review_url(&self, run: RunId, review: u32) -> String {
+        self.url(format_args!("/runs/{run}/questions/{review}"))
+    }
+
     /// Returns the reason why a button for this action is disabled, if it is.
     pub(crate) async fn refusal(&self, action: OperatorAction) -> Result<Option<String>, ClientError> {
         match self.operator.plan(action).await {

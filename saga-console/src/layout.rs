@@ -47,7 +47,7 @@ pub(crate) fn page(context: &RequestContext, title: &str, content: &Markup) -> M
     let body = html! {
         header.top {
             a.skip href="#main" { "Skip to the content" }
-            a.brand href=(context.url("/questions")) { (maud::PreEscaped(ICON)) "Saga console" }
+            a.brand href=(context.reviews_url()) { (maud::PreEscaped(ICON)) "Saga console" }
             nav aria-label="Pages" {
                 @for (path, name) in NAVIGATION {
                     a href=(context.url(path)) aria-current=[is_current(path).then_some("page")] { (name) }

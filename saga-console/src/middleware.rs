@@ -46,7 +46,7 @@ fn error_page(context: &RequestContext, error: &PageError) -> Markup {
         StatusCode::SERVICE_UNAVAILABLE => "The store is unavailable",
         _ => "Nothing was done",
     };
-    let back = context.url("/questions");
+    let back = context.reviews_url();
     let content = html! { h1 { (title) } p.notice.bad role="alert" { (error.message) } p { a href=(back) { "Back to the reviews" } } };
     layout::page(context, title, &content)
 }

@@ -36,7 +36,7 @@ pub(crate) struct ReviewForms<'a> {
 
 impl ReviewForms<'_> {
     fn url(&self, path: &str) -> String {
-        self.context.url(format_args!("/runs/{}/questions/{}/{path}", self.review.run, self.review.review))
+        format!("{}/{path}", self.context.review_url(self.review.run, self.review.review))
     }
 
     fn asks_for_answer(&self) -> bool {

@@ -189,7 +189,7 @@ async fn causes(context: &RequestContext, saga: Option<String>) -> PageResult<Ma
                 thead { tr { th { "Cause" } th { "Saga" } th { "Reviews" } th { "Message of the oldest" } } }
                 tbody { @for (count, review) in causes { tr data-row {
                     @let list = Fields::default().with("saga", Some(&review.saga)).with("reason", Some(review.reason.name()));
-                    td.what { a href={ (context.url("/questions")) (list.query_string()) } { (review.step.as_deref().unwrap_or("the run")) ": " (display::reason(review.reason)) } }
+                    td.what { a href={ (context.reviews_url()) (list.query_string()) } { (review.step.as_deref().unwrap_or("the run")) ": " (display::reason(review.reason)) } }
                     td { (review.saga) }
                     td.number data-label="Reviews" { (count) }
                     td.long title=(review.last.message) { (review.last.message) }

@@ -74,7 +74,7 @@ pub(crate) async fn page(
     let version = format!("{}-{proposed}-{cancelled}-{}", view.length, view.decided.is_some());
     let run_url = context.run_url(run);
     let content = html! {
-        p.crumbs { a href=(context.url("/questions")) { "Reviews" } " / " a href=(run_url) { (view.saga) " " (view.key) } }
+        p.crumbs { a href=(context.reviews_url()) { "Reviews" } " / " a href=(run_url) { (view.saga) " " (view.key) } }
         div.title {
             h1 { (title) }
             div #status data-live { (status_badge(view)) }
@@ -136,7 +136,7 @@ fn decision_status(context: &RequestContext, view: &ReviewView, carried_out: &Ca
                     (Action::MarkUndone, Reason::Discrepancy) => "Marked as corrected. ",
                     _ => { "Carried out: " (display::plain(action.name())) ". " }
                 }
-                a href=(context.url("/questions")) { "Back to the reviews" }
+                a href=(context.reviews_url()) { "Back to the reviews" }
                 " or " a href=(context.run_url(run)) { "see what the run did next" }
             }
             CarriedOut::No { why: reason } => p.notice.bad role="status" {
@@ -225,5 +225,5 @@ fn notes(records: &[Recorded], review: u32, now: Timestamp) -> Markup {
 /// Returns the URL to redirect to after an action. With `seen`, the page reports the decision's progress.
 pub(crate) fn redirect_url(context: &RequestContext, run: RunId, review: u32, seen: Option<u64>) -> String {
     let query = Fields::default().with("seen", seen.map(|seen| seen.to_string()).as_deref()).query_string();
-    context.url(format_args!("/runs/{run}/questions/{review}{query}"))
+    format!("{}{query}", context.review_url(run, review))
 }

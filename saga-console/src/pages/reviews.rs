@@ -94,8 +94,8 @@ fn form(context: &RequestContext) -> Markup {
                 label.tick { input type="checkbox" name="agreement" value="yes" checked[is_set("agreement")]; span { "Awaiting my approval" } }
             }
             button type="submit" { "Show" }
-            @if query.get("assignee") == Some(user_id) { a href=(context.url("/questions")) { "All reviews" } }
-            @else { a href={ (context.url("/questions")) (Fields::default().with("assignee", Some(user_id)).query_string()) } { "Assigned to me" } }
+            @if query.get("assignee") == Some(user_id) { a href=(context.reviews_url()) { "All reviews" } }
+            @else { a href={ (context.reviews_url()) (Fields::default().with("assignee", Some(user_id)).query_string()) } { "Assigned to me" } }
         }
     }
 }
@@ -123,7 +123,7 @@ fn cells(context: &RequestContext, review: &ReviewView, now: Timestamp) -> Marku
     html! {
         td.age data-label="Open for" { (display::age(review.opened, now)) }
         td.what {
-            a href=(link(context, review)) { (title(review)) }
+            a href=(context.review_url(review.run, review.review)) { (title(review)) }
         }
         td.run { (review.saga) " " span.key title=(review.key) { (review.key) } }
         td.long title=(last.message) {
@@ -158,10 +158,6 @@ pub(crate) fn status_badge(review: &ReviewView) -> Markup {
             _ => span.state.review { "open" }
         }
     }
-}
-
-pub(crate) fn link(context: &RequestContext, review: &ReviewView) -> String {
-    context.url(format_args!("/runs/{}/questions/{}", review.run, review.review))
 }
 
 /// Parses the review filter.

@@ -39,7 +39,7 @@ async fn page(context: &RequestContext, run: RunId, form_error: Option<FormError
         (components::form_error(form_error.as_ref()))
         @if let Some(reason) = stall_reason(status) { p.why { b { "Why it is not moving: " } (reason) } }
         @for review in open_requests {
-            p.notice { "A review asks " b { (review.owner) } " for an answer: " a href=(reviews::link(context, review)) { (reviews::title(review)) } }
+            p.notice { "A review asks " b { (review.owner) } " for an answer: " a href=(context.review_url(review.run, review.review)) { (reviews::title(review)) } }
         }
         section.narrow {
             @if let Some(reason) = refusal { (components::disabled_action(TITLE, &reason.to_string())) }
