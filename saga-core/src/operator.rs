@@ -25,10 +25,11 @@
 #[allow(deprecated, reason = "released names")]
 pub use crate::legacy::{Desk, Moment, ProposedWayBack, Question, WayBack, Who};
 pub use saga_engine::{Adopted, Adopter, Adoption};
+pub use saga_operator::details::*;
 pub use saga_operator::{
     ActionOutcome, ActionPlan, Amounts, Answer, AttemptView, BatchAction, CarriedOut, Consequences, Effect,
     EffectDetails, EffectState, Effects, Expected, Export, Field, FieldError, FieldKind, Form, HistoryEntry, NewStart,
     Offer, Operator, OperatorAction, OperatorClient, Overview, PlanDetails, Principal, Progress, Proposed, Refusal,
-    Relation, Report, Reported, Restart, ReviewView, RewindPreview, RewindProposal, Right, Role, RunDetails, RunPage,
-    SearchResult, SeenRewind, StepFacts, StepPage, Sums, UndeliveredPlace, is_sensitive, open_states,
+    Report, Reported, Restart, ReviewView, RewindPreview, RewindProposal, Right, Role, RunPage, SearchResult,
+    SeenRewind, StepFacts, StepPage, Sums, UndeliveredPlace, is_sensitive, open_states,
 };

@@ -34,6 +34,6 @@ pub use saga_engine::client::amounts::{Amounts, Sums, can_have_amounts};
 pub use saga_model::shape::form::{Field, FieldError, FieldKind, Form};
 pub use views::{
     AttemptView, AuditVerifier, Consequences, Effect, EffectDetails, EffectState, Effects, Expected, Export,
-    HistoryEntry, KeepReason, Offer, Overview, Proposed, Relation, ReviewView, RewindPreview, RewindProposal,
-    RunDetails, RunPage, SearchResult, StepFacts, StepPage, UndeliveredPlace, ended_before,
+    HistoryEntry, KeepReason, Offer, Overview, Proposed, ReviewView, RewindPreview, RewindProposal, RunPage,
+    SearchResult, StepFacts, StepPage, UndeliveredPlace, details, ended_before,
 };

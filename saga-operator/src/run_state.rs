@@ -16,7 +16,7 @@ use std::collections::BTreeMap;
 const EXPIRE: &str = "expire_run_state";
 
 /// A value that an action keeps for a run until the run ends. Its JSON is a stored format.
-pub(crate) trait RunState: Serialize + DeserializeOwned {
+pub(crate) trait PerRunState: Serialize + DeserializeOwned {
     /// The name under which the value is stored. It must never change.
     const NAME: &'static str;
 }
@@ -33,7 +33,7 @@ impl OperatorState for RunStates {
 }
 
 impl RunStates {
-    fn get<T: RunState>(&self) -> Result<Option<T>, StoreError> {
+    fn get<T: PerRunState>(&self) -> Result<Option<T>, StoreError> {
         self.states.get(T::NAME).map(|json| serde_json::from_str(json.get())).transpose().map_err(|error| {
             StoreError::NotAStore(format!("cannot deserialize `{}` of run {}: {error}", T::NAME, self.run))
         })
@@ -48,7 +48,7 @@ pub(crate) struct StateSlot<T> {
     stored: Option<StoredState<RunStates>>,
 }
 
-impl<T: RunState> StateSlot<T> {
+impl<T: PerRunState> StateSlot<T> {
     /// Returns the change that stores or removes the value, or `None` if there is nothing to remove. The store refuses
     /// the change if any state of the run has changed since it was read.
     pub(crate) fn set(&self, value: Option<&T>) -> Result<Option<StateChange>, Refused> {
@@ -70,7 +70,7 @@ impl<T: RunState> StateSlot<T> {
 
 impl Operator {
     /// Reads one state of a run. Returns `None` if the store cannot keep operator state.
-    pub(crate) async fn run_state<T: RunState>(&self, run: RunId) -> Result<Option<StateSlot<T>>, StoreError> {
+    pub(crate) async fn run_state<T: PerRunState>(&self, run: RunId) -> Result<Option<StateSlot<T>>, StoreError> {
         let Some(store) = self.client.store.operator_state() else { return Ok(None) };
         let stored = store.get_for_run::<RunStates>(run).await?;
         let value = stored.as_ref().map_or(Ok(None), |stored| stored.value.get())?;
@@ -78,7 +78,7 @@ impl Operator {
     }
 
     /// Returns every run's state of type `T`. Some of the runs may have ended.
-    pub(crate) async fn run_states<T: RunState>(&self) -> Result<Vec<(RunId, T)>, StoreError> {
+    pub(crate) async fn run_states<T: PerRunState>(&self) -> Result<Vec<(RunId, T)>, StoreError> {
         let Some(store) = self.client.store.operator_state() else { return Ok(Vec::new()) };
         let mut found = Vec::new();
         for stored in store.list::<RunStates>().await? {
@@ -120,22 +120,22 @@ mod tests {
     use saga_store_suite::requests::{head_in, new_run};
     use std::sync::Arc;
 
-    impl RunState for u32 {
+    impl PerRunState for u32 {
         const NAME: &'static str = "count";
     }
 
-    impl RunState for String {
+    impl PerRunState for String {
         const NAME: &'static str = "text";
     }
 
-    async fn write<T: RunState>(operator: &Operator, slot: &StateSlot<T>, value: Option<T>) -> bool {
+    async fn write<T: PerRunState>(operator: &Operator, slot: &StateSlot<T>, value: Option<T>) -> bool {
         let change = slot.set(value.as_ref()).unwrap().unwrap();
         let record = operator.principal.audit_record("test", Some(slot.run), "");
         let store = operator.client.store.operator_state().unwrap();
         store.act_with_state(Change::Record, change, record).await.unwrap().is_ok()
     }
 
-    async fn read<T: RunState>(operator: &Operator, run: RunId) -> StateSlot<T> {
+    async fn read<T: PerRunState>(operator: &Operator, run: RunId) -> StateSlot<T> {
         operator.run_state(run).await.unwrap().unwrap()
     }
 

@@ -1,9 +1,9 @@
-//! Storage of rewind proposals as a [`RunState`], changed atomically with the audit record.
+//! Storage of rewind proposals as a [`PerRunState`], changed atomically with the audit record.
 //!
 //! Earlier releases, and stores without operator state, keep proposals only in audit records. See `legacy`.
 
 use super::legacy::RewindLog;
-use crate::run_state::{RunState, StateSlot};
+use crate::run_state::{PerRunState, StateSlot};
 use crate::views::{PendingRewind, RewindTarget};
 use crate::{Operator, RewindPreview, RewindProposal};
 use saga_engine::ClientError;
@@ -16,7 +16,7 @@ use std::collections::HashSet;
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 struct Proposals(Vec<StoredProposal>);
 
-impl RunState for Proposals {
+impl PerRunState for Proposals {
     const NAME: &'static str = "rewind_proposals";
 }
 

@@ -1,4 +1,5 @@
-//! Everything that the command and the console show about one run.
+//! Everything that the command and the console show about one run. `saga_core::operator` re-exports every public
+//! type of this module.
 
 use super::amounts::{StepFacts, step_facts};
 use super::history::PREVIEW_BYTES;

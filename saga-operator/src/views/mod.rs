@@ -2,7 +2,7 @@
 
 mod amounts;
 mod audit;
-mod details;
+pub mod details;
 mod effects;
 mod export;
 mod forms;
@@ -18,7 +18,6 @@ mod search;
 
 pub use amounts::StepFacts;
 pub use audit::AuditVerifier;
-pub use details::{Relation, RunDetails};
 pub use effects::{Effect, EffectDetails, EffectState, Effects};
 pub use export::{Export, KeepReason, ended_before};
 pub use forms::Expected;
