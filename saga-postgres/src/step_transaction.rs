@@ -17,8 +17,8 @@ use std::ops::{Deref, DerefMut};
 use std::sync::Arc;
 use std::time::Duration;
 
-/// The session settings that commits need, because a pooled connection may have others. `statement_timeout` is not
-/// changed, because the transaction runs the user's own statements.
+/// The settings that commits need. Each transaction sets them, because a pooled connection may have others.
+/// `statement_timeout` is not changed, because the transaction runs the user's own statements.
 const SETTINGS: &str = "SET LOCAL plan_cache_mode = force_custom_plan; SET LOCAL synchronous_commit = on";
 
 /// Extra time to commit a step that used its whole timeout. The commit may wait for other writes to its run.

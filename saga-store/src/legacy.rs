@@ -1,4 +1,5 @@
-//! Support for released forms: label conditions inside a [`RunFilter`], and stores that implement [`Store`] directly.
+//! Compatibility with earlier releases: label conditions inside a [`RunFilter`], and stores that implement [`Store`]
+//! directly.
 
 use crate::limits::LONGEST_BATCH;
 use crate::pagination::after;
@@ -14,7 +15,8 @@ use std::time::Duration;
 use uuid::Uuid;
 
 // Adding a field to `RunFilter` would be a breaking change, so label conditions are appended to its `reference`. A
-// store that does not decode them matches no runs, which is safe. No term contains a control character.
+// store that does not decode them matches no runs, which is safe. A condition is a list of terms (encoded label
+// values). Terms contain no control characters, so those can serve as separators.
 
 /// Precedes each condition.
 const CONDITION: char = '\u{1e}';

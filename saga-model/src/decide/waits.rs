@@ -14,7 +14,7 @@ pub(super) fn open(at: &Situation<'_>, call: CallNumber, wait: &WaitState) -> Ne
     if let WaitKind::Signal { name, .. } = &wait.kind {
         let is_answer = |item: &Item| answers::wait_of(item) == Some(call) && answers::is_left_to_its_wait(at, item);
         let answer = at.inbox.iter().position(is_answer);
-        // Only a signal that arrived before the answer can take precedence.
+        // A person can also end this wait by answering its review. A signal wins only if it arrived before that answer.
         let signal = received(at, call, wait, name, answer.unwrap_or(at.inbox.len()));
         if let Some(next) = signal.or_else(|| Some(Next::Write(answers::accept(call, &at.inbox[answer?])))) {
             return next;

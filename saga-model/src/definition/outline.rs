@@ -1,7 +1,7 @@
 //! The outline of a saga: a compact string that `#[saga]` generates instead of a definition literal.
 //!
-//! The outline exists to save compile time. Nested struct literals for just three steps cost `cargo check` more than
-//! the user's own body. Only generated code uses this format, and a malformed outline fails compilation.
+//! The outline exists to save compile time. Even with just three steps, `cargo check` takes longer on nested struct
+//! literals than on the saga's body. Only generated code uses this format, and a malformed outline fails compilation.
 //!
 //! An outline has eight fields, separated by `SEPARATOR`:
 //!

@@ -1,4 +1,4 @@
-//! Folds what a body publishes: its state, and its answers to requests.
+//! Updates a `Run` from the journal entries in which a body publishes its state or answers a request.
 
 use super::state::{CallState, Run, RunPhase, ValueKind, ValueState};
 use crate::payload::Payload;
