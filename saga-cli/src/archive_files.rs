@@ -105,15 +105,6 @@ pub(crate) fn expand_paths(paths: &[PathBuf]) -> Result<Vec<PathBuf>, Exit> {
     Ok(files)
 }
 
-/// Replaces the parser's error message, whose advice is meant for the author of a payload type.
-fn replace_advice(message: String) -> String {
-    if message.contains("exported run") {
-        "not an exported run: expected a file that `saga store archive` or `saga run journal --open` wrote".to_owned()
-    } else {
-        message
-    }
-}
-
 /// Streams the runs in a plain or gzip-compressed file.
 pub(crate) fn read(path: &Path) -> Result<impl Iterator<Item = Result<ExportedRun, Exit>>, Exit> {
     let usage_error = move |message: String| Exit::Usage(format!("{}: {message}", path.display()));
@@ -133,7 +124,7 @@ pub(crate) fn read(path: &Path) -> Result<impl Iterator<Item = Result<ExportedRu
         move |(number, line)| {
             let run = match line {
                 Ok(line) if line.trim_start_matches('\u{feff}').trim().is_empty() => return None,
-                Ok(line) => ExportedRun::from_line(&line).map_err(replace_advice),
+                Ok(line) => ExportedRun::from_line(&line),
                 Err(error) if error.kind() == io::ErrorKind::FileTooLarge => Err(error.to_string()),
                 Err(error) if is_compressed => Err(format!("the file is truncated or damaged: {error}")),
                 Err(error) => Err(format!("not an exported run: {error}")),

@@ -232,7 +232,10 @@ impl ExportedRun {
             format: u32,
         }
         let text = text.trim_start_matches('\u{feff}');
-        let unreadable = |error| format!("not an exported run: {}", saga_model::payload::unreadable(&error));
+        let unreadable = |_: serde_json::Error| {
+            "not an exported run: expected a file that `saga store archive` or `saga run journal --open` wrote"
+                .to_owned()
+        };
         let Versioned { format } = serde_json::from_str(text).map_err(unreadable)?;
         if format != FORMAT {
             return Err(format!("it has the format {format}, but this version of the library reads format {FORMAT}"));
