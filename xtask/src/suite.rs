@@ -25,7 +25,7 @@ const SLOW_PACKAGES: &[&str] =
     &["saga-tests", "saga-crash", "saga-faults", "saga-postgres", "saga-nats", "process-order"];
 
 /// Lower bounds on the number of tests that run. They detect that a filter or a feature has hidden many tests.
-const MIN_TESTS: u64 = 865;
+const MIN_TESTS: u64 = 1_400;
 const MIN_QUICK_TESTS: u64 = 380;
 const MIN_DOCTESTS: u64 = 35;
 
