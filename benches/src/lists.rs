@@ -41,7 +41,7 @@ async fn measure_store(name: &str, store: &dyn OperatorStore, options: &Options)
     let lists: [(&str, RunFilter, Page); 7] = [
         ("newest open runs", RunFilter { states: open_states(), ..all() }, page),
         ("newest runs", all(), page),
-        ("last page of all runs", all(), Page { skip: u64::from(options.runs) - 50, limit: 50 }),
+        ("last page of all runs", all(), Page { skip: u64::from(options.runs).saturating_sub(50), limit: 50 }),
         ("one key", RunFilter { key: text("order-77"), ..all() }, page),
         ("one tenant", RunFilter { tenant: text("tenant-3"), ..all() }, page),
         ("text without a match", RunFilter { text: text("nowhere to be found"), ..all() }, page),
