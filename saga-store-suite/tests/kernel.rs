@@ -176,15 +176,16 @@ async fn a_turn_with_an_answer_is_kept_while_new_turns_start() {
 
 #[tokio::test]
 #[allow(deprecated, reason = "covers the released `RunFilter::label`")]
-async fn a_label_in_the_filter_of_a_query_is_applied() {
+async fn only_converting_a_filter_decodes_its_labels() {
     let ((store, _), label) = (memory(), "cents=5".parse::<LabelFilter>().unwrap());
     let mut labelled = new_run("labelled");
     labelled.entries.push(NewEntry { kind: "labelled", step: Some(label.ranges()[0].0.clone()), ..entry("{}") });
     store.commit(vec![Write::Create(labelled), Write::Create(new_run("other"))]).await.unwrap();
     let mut query = RunQuery::default();
     query.filter = RunFilter::default().label(label);
-    let found = store.query_runs(query, Page::first(9)).await.unwrap();
+    let found = store.query_runs(query.filter.clone().into(), Page::first(9)).await.unwrap();
     assert_eq!(Vec::from_iter(found.iter().map(|row| row.key.as_str())), ["labelled"]);
+    assert_eq!(store.query_runs(query, Page::first(9)).await.unwrap(), [], "a query's reference is plain text");
 }
 
 #[tokio::test]

@@ -28,7 +28,7 @@ impl RunFilter {
     #[deprecated(since = "0.1.1", note = "use `RunQuery::label`, and pass the query to `query_runs` or `count_runs`")]
     #[must_use]
     pub fn label(self, label: LabelFilter) -> RunFilter {
-        encode(self, vec![label])
+        append(self, label)
     }
 
     /// Splits the filter into one without label conditions, and those conditions. A run must match all of them.
@@ -38,18 +38,22 @@ impl RunFilter {
     }
 }
 
-/// Appends label conditions to a filter, for a store that only accepts a [`RunFilter`].
-pub(crate) fn encode(mut filter: RunFilter, labels: Vec<LabelFilter>) -> RunFilter {
-    for label in labels {
-        let terms: Vec<String> = label.ranges.into_iter().flat_map(<[String; 2]>::from).collect();
-        filter.reference.get_or_insert_default().extend([CONDITION.to_string(), terms.join(&TERM.to_string())]);
-    }
+fn append(mut filter: RunFilter, label: LabelFilter) -> RunFilter {
+    let terms: Vec<String> = label.ranges.into_iter().flat_map(<[String; 2]>::from).collect();
+    filter.reference.get_or_insert_default().extend([CONDITION.to_string(), terms.join(&TERM.to_string())]);
     filter
 }
 
-/// Moves the conditions that `RunFilter::label` encoded in a query's filter to `labels`, where backends expect them.
-pub(crate) fn decode(RunQuery { filter, labels, after }: RunQuery) -> RunQuery {
-    labels.into_iter().fold(RunQuery { after, ..filter.into() }, RunQuery::label)
+/// Appends label conditions to a filter, for a store that only accepts a [`RunFilter`].
+///
+/// If the store would decode the reference as something else, the result matches no run, so that it cannot widen a
+/// batch.
+pub(crate) fn encode(filter: RunFilter, mut labels: Vec<LabelFilter>) -> RunFilter {
+    let is_ambiguous = |text: &str| text.contains(CONDITION) || (text.is_empty() && !labels.is_empty());
+    if filter.reference.as_deref().is_some_and(is_ambiguous) {
+        labels.push(LabelFilter { ranges: Vec::new() });
+    }
+    labels.into_iter().fold(filter, append)
 }
 
 impl From<RunFilter> for RunQuery {

@@ -121,7 +121,8 @@ impl RunFilterArgs {
             Some(selected) if selected.is_empty() && !self.all => open_states(),
             selected => selected.unwrap_or_default(),
         };
-        let filter = RunFilter {
+        let mut query = RunQuery::default();
+        query.filter = RunFilter {
             states,
             saga: self.saga.clone(),
             version: self.version,
@@ -135,6 +136,6 @@ impl RunFilterArgs {
             created_before: self.older_than.map(|duration| now.minus(duration)).into_iter().chain(self.until).min(),
             still_since: self.still_for.map(|duration| now.minus(duration)),
         };
-        Ok(self.label.iter().cloned().fold(filter.into(), RunQuery::label))
+        Ok(self.label.iter().cloned().fold(query, RunQuery::label))
     }
 }

@@ -34,7 +34,8 @@ pub(crate) fn runs(query: &mut Query<'_>, now: Timestamp) -> RunQuery {
     let from = query.value("from", EXPECTED_DATE, |text| period_start(text, &zone));
     let not_before = |text: &str| calendar::end(text, &zone).filter(|until| from.is_none_or(|from| from < *until));
     let until = query.value("until", &format!("{EXPECTED_DATE}, and not before \u{201c}from\u{201d}"), not_before);
-    let filter = RunFilter {
+    let mut runs = RunQuery::default();
+    runs.filter = RunFilter {
         states: if every || !states.is_empty() { states } else { open_states() },
         saga: query.text("saga"),
         version: query.value("version", "a number such as 2", parse_version),
@@ -48,7 +49,7 @@ pub(crate) fn runs(query: &mut Query<'_>, now: Timestamp) -> RunQuery {
         created_before: query.value("older", EXPECTED_DURATION, before).into_iter().chain(until).min(),
         still_since: query.value("still", EXPECTED_DURATION, before),
     };
-    labels.into_iter().fold(filter.into(), RunQuery::label)
+    labels.into_iter().fold(runs, RunQuery::label)
 }
 
 /// Parses an age such as `90 min` or `1 d 2 h`, as the `saga` command does. Saved links may also have a leading `+`.

@@ -55,8 +55,9 @@ impl Operator {
             }
             for part in parts {
                 let with_text = RunFilter { text: Some(text.to_owned()), ..part.clone() };
-                let with_reference = RunFilter { reference: Some(text.to_owned()), ..part };
-                found.extend(store.list(with_reference, Page::first(MAX_RESULTS)).await?);
+                let mut with_reference = RunQuery::default();
+                with_reference.filter = RunFilter { reference: Some(text.to_owned()), ..part };
+                found.extend(store.query_runs(with_reference, Page::first(MAX_RESULTS)).await?);
                 found.extend(store.list(with_text, Page::first(MAX_RESULTS)).await?);
             }
         }

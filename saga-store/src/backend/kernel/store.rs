@@ -12,7 +12,7 @@ use crate::{
     OperatorStore, Page, PausedRow, QuarantineRequest, Quarantined, Refused, RegisterStore, ReviewChange, ReviewFilter,
     ReviewRow, RunFilter, RunIdPattern, RunQuery, RunRow, RunUpdates, ScheduleRow, ScheduleStore, ScheduleWrite,
     StateChange, Store, StoreError, StoreFuture, StoredEntry, UndeliveredRow, WorkerId, WorkerRow, Write, Written,
-    legacy, limits, rules,
+    limits, rules,
 };
 use saga_model::decide::State;
 use saga_model::run::{RunId, Timestamp};
@@ -169,7 +169,7 @@ impl<B: Backend> Store for Kernel<B> {
     }
 
     fn query_runs(&self, query: RunQuery, page: Page) -> StoreFuture<'_, Vec<RunRow>> {
-        self.all(Query::Runs(Box::new(legacy::decode(query)), capped_page(page)))
+        self.all(Query::Runs(Box::new(query), capped_page(page)))
     }
 
     fn reviews(&self, only_open: bool, page: Page) -> StoreFuture<'_, Vec<ReviewRow>> {
@@ -310,7 +310,7 @@ impl<B: Backend> OperatorStore for Kernel<B> {
     }
 
     fn count_runs(&self, query: RunQuery) -> StoreFuture<'_, Vec<(State, u64)>> {
-        let query = RunQuery { after: None, ..legacy::decode(query) };
+        let query = RunQuery { after: None, ..query };
         then(self.all::<(State, u64)>(Query::RunCounts(Box::new(query))), |mut counts| {
             counts.sort_by_key(|(state, _)| State::ALL.iter().position(|known| known == state));
             Ok(counts)
