@@ -224,7 +224,8 @@ pub fn settled(record: &mut AuditRecord, topic: &str, key: &str, error: &str) {
 /// Returns the refusal for a message that is not among the undelivered ones.
 pub fn no_such_message(message: uuid::Uuid) -> Refused {
     Refused::Rejected(format!(
-        "no message {message} waits to be retried or skipped: it was delivered or skipped already"
+        "no message {message} waits to be retried or skipped: it was delivered or skipped already, no \
+         delivery has failed yet, or the ID is unknown"
     ))
 }
 
