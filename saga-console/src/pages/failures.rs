@@ -185,6 +185,7 @@ async fn causes(context: &RequestContext, saga: Option<String>) -> PageResult<Ma
     Ok(html! {
         @if !causes.is_empty() {
             h2 { "Open reviews by cause" @if rows.len() >= LONGEST_BATCH as usize { " " small { "of the oldest " (LONGEST_BATCH) } } }
+            p.hint { "Only the saga filter applies to this table." }
             table.lines {
                 thead { tr { th { "Cause" } th { "Saga" } th { "Reviews" } th { "Message of the oldest" } } }
                 tbody { @for (count, review) in causes { tr data-row {
