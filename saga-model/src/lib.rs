@@ -15,6 +15,7 @@
 //! | [`payload`], [`journaled`], [`canonical`] | serialized values, and their comparison |
 //! | [`shape`] | JSON schemas inferred from types, to validate what operators enter |
 //! | [`run`], [`key`] | run IDs, call numbers, timestamps and idempotency keys |
+//! | [`period`] | the dates and times that people type |
 //! | [`participant`] | the deduplication outcomes for services that sagas call |
 //! | `schedule` | cron expressions and schedule policies (feature `schedules`) |
 //! | `legacy` | the encodings that stored data and released types impose, each in one place |
@@ -30,6 +31,7 @@ pub mod key;
 mod legacy;
 pub mod participant;
 pub mod payload;
+pub mod period;
 pub mod run;
 #[cfg(feature = "schedules")]
 pub mod schedule;

@@ -3,10 +3,11 @@
 
 use super::dialects;
 use super::time::ScheduledTime;
+use crate::period::Bound;
 use crate::run::Timestamp;
 use croner::parser::{CronParser, Year};
 use jiff::SignedDuration;
-use jiff::civil::{DateTime, Time};
+use jiff::civil::DateTime;
 use jiff::tz::{AmbiguousOffset, Offset, TimeZone, TimeZoneDatabase};
 use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
@@ -92,25 +93,15 @@ impl Cron {
         std::iter::successors(next(instant), move |time| next(time.instant()))
     }
 
-    /// Parses the bounds of a period: `2026-03-01`, `2026-03-01 14:30`, or RFC 3339. A time without an offset is in the
-    /// schedule's zone, and a date includes the whole day.
+    /// Parses the bounds of a period: `2026-03-01`, `2026-03-01 14:30`, or RFC 3339. A time without an offset or a
+    /// `[zone]` is in the schedule's zone, and a date includes the whole day.
     pub fn period(&self, from: &str, to: &str) -> Result<(Timestamp, Timestamp), CronError> {
         let zone = self.calendar()?.zone;
-        let parse_bound = |text: &str, is_end: bool| {
-            let parse_local = |_| {
-                let local: DateTime = text.parse()?;
-                let is_date = !text.contains([' ', 'T', 't']);
-                let local = if is_end && is_date { local.date().to_datetime(Time::MAX) } else { local };
-                let ambiguous = zone.to_ambiguous_timestamp(local);
-                if is_end { ambiguous.later() } else { ambiguous.compatible() }
-            };
-            let invalid = |_| {
-                CronError(format!("`{text}` is not a time: write 2026-03-01, 2026-03-01 14:30 or 2026-03-01T14:30:00Z"))
-            };
-            let instant: jiff::Timestamp = text.parse().or_else(parse_local).map_err(invalid)?;
-            Ok(Timestamp(instant.as_microsecond()))
+        let parse = |text: &str| {
+            let expected = "write 2026-03-01, 2026-03-01 14:30 or 2026-03-01T14:30:00Z";
+            Bound::parse(text, &zone).ok_or_else(|| CronError(format!("`{}` is not a time: {expected}", text.trim())))
         };
-        Ok((parse_bound(from.trim(), false)?, parse_bound(to.trim(), true)?))
+        Ok((parse(from)?.first, parse(to)?.last))
     }
 
     pub(crate) fn calendar(&self) -> Result<Calendar, CronError> {

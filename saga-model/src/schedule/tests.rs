@@ -101,6 +101,11 @@ fn parse_errors_suggest_what_to_write() {
     let berlin = cron("@daily", "Europe/Berlin").unwrap();
     let (from, to) = berlin.period("2026-03-29 01:30", "2026-03-29").unwrap();
     assert_eq!(format!("{from} {to}"), "2026-03-29T00:30:00.000000Z 2026-03-29T21:59:59.999999Z");
+    // The hour from 02:00 occurs twice on this day.
+    let (from, to) = berlin.period("2026-10-25 02:30", "2026-10-25 02:30").unwrap();
+    assert_eq!(format!("{from} {to}"), "2026-10-25T00:30:00.000000Z 2026-10-25T01:30:00.000000Z");
+    let (from, to) = berlin.period("2026-03-01[UTC]", "2026-03-01[UTC]").unwrap();
+    assert_eq!(format!("{from} {to}"), "2026-03-01T00:00:00.000000Z 2026-03-01T23:59:59.999999Z");
     assert!(berlin.period("yesterday", "2026-03-29").unwrap_err().to_string().contains("write 2026-03-01"));
 }
 

@@ -1,35 +1,20 @@
 //! Parsing of periods, and formatting of durations.
 
-use jiff::civil::DateTime;
 use jiff::tz::TimeZone;
-use jiff::{ToSpan, ZonedDateTime};
+use saga_model::period::Bound;
 use saga_model::run::Timestamp;
 use std::time::Duration;
 
-/// Parses the start of a period: a date, or a date and time, optionally followed by an offset or a `[zone]`. The `zone`
-/// argument applies if the text has no offset or zone.
+/// Parses the start of a period. See [`Bound::parse`] for the formats.
 pub fn period_start(text: &str, zone: &TimeZone) -> Option<Timestamp> {
-    parse(text, zone).map(|at| timestamp(&at))
+    Bound::parse(text, zone).map(|bound| bound.first.max(Timestamp(0)))
 }
 
 /// Parses the inclusive end of a period, and returns the first instant after it. A date stands for its whole day.
 pub fn period_end(text: &str, zone: &TimeZone) -> Option<Timestamp> {
-    let is_date = !text.trim().split('[').next().unwrap_or_default().contains([' ', 'T', 't']);
-    let after = parse(text, zone)?.checked_add(if is_date { 1.day() } else { 1.microsecond() });
-    Some(after.map_or(Timestamp::LATEST, |at| timestamp(&at)))
-}
-
-fn timestamp(at: &ZonedDateTime) -> Timestamp {
-    Timestamp(at.timestamp().as_microsecond().max(0))
-}
-
-fn parse(text: &str, zone: &TimeZone) -> Option<ZonedDateTime> {
-    let text = text.trim();
-    if text.contains('[') {
-        return text.parse().ok();
-    }
-    let with_offset = text.parse().map(|at: jiff::Timestamp| at.to_zoned_datetime(zone.clone()));
-    with_offset.or_else(|_| text.parse::<DateTime>()?.to_zoned_datetime(zone.clone())).ok()
+    let bound = Bound::parse(text, zone)?;
+    let last = if bound.is_date { bound.last } else { bound.first };
+    Some(last.plus(Duration::from_micros(1)).max(Timestamp(0)))
 }
 
 /// Formats a duration in one unit, or in two where one would be too coarse: `59 min`, `1 d 2 h`.
