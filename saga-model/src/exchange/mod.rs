@@ -59,7 +59,7 @@ pub enum RequestKind {
         /// Deserializes a candidate signal.
         reads: SignalReader,
     },
-    /// Sleeps.
+    /// Waits on a durable timer.
     Sleep {
         /// The end of the sleep.
         limit: Limit,
