@@ -1,16 +1,15 @@
--- The first schema. Written once; later changes are further files. `{schema}` is the schema that the store was given.
+-- The initial schema. Later changes go in new migrations. `{schema}` is replaced with the configured schema name.
 
 CREATE TABLE {schema}.saga_runs (
     run             uuid        NOT NULL PRIMARY KEY,
-    -- Whose it is; empty for nobody's.
+    -- Empty if the run has no tenant.
     tenant          text        COLLATE "C" NOT NULL,
     key             text        COLLATE "C" NOT NULL,
     saga            text        COLLATE "C" NOT NULL,
     version         bigint      NOT NULL CHECK (version BETWEEN 0 AND 4294967295),
-    -- 16 hexadecimal digits.
     fingerprint     text        COLLATE "C" NOT NULL CHECK (fingerprint ~ '^[0-9a-f]{16}$'),
     input_digest    text        NOT NULL,
-    -- Who is asked when the run is set aside.
+    -- The owner of the review that opens if the run is quarantined.
     owner           text        NOT NULL,
     state           text        COLLATE "C" NOT NULL CHECK (state IN
                         ('running', 'waiting', 'unwinding', 'review', 'completed', 'refused', 'cancelled', 'abandoned')),
@@ -18,13 +17,13 @@ CREATE TABLE {schema}.saga_runs (
     why             text,
     error           text,
     past_pivot      boolean     NOT NULL,
-    -- The number, in the inbox, of the cancel that was accepted.
+    -- The inbox number of the accepted cancel, if any.
     cancel          bigint,
     length          bigint      NOT NULL CHECK (length >= 0),
     inbox_last      bigint      NOT NULL CHECK (inbox_last >= 0),
     fence           bigint      NOT NULL CHECK (fence >= 0),
     worker          text        COLLATE "C",
-    -- When the run is due, or its lease ends; NULL if it waits for something to arrive, or is over.
+    -- When the run is due or its lease expires. NULL if it has ended, or only waits for an inbox item.
     due             timestamptz,
     claims          bigint      NOT NULL CHECK (claims BETWEEN 0 AND 4294967295),
     quarantined     text,
@@ -34,19 +33,19 @@ CREATE TABLE {schema}.saga_runs (
     ended           boolean     NOT NULL GENERATED ALWAYS AS
                         (state IN ('completed', 'refused', 'cancelled', 'abandoned')) STORED,
     UNIQUE (tenant, key),
-    -- What the library can read: no infinity, no year after 9999.
+    -- The range that the library can decode: no infinity, and no year after 9999.
     CHECK (created BETWEEN '1970-01-01T00:00:00Z' AND '9999-12-31T23:59:59.999999Z'
            AND updated BETWEEN '1970-01-01T00:00:00Z' AND '9999-12-31T23:59:59.999999Z'
            AND (due IS NULL OR due BETWEEN '1970-01-01T00:00:00Z' AND '9999-12-31T23:59:59.999999Z'))
 ) WITH (fillfactor = 70);
 
--- Claims: only rows that can become due. Ended runs have no due time, so history is not in here.
+-- For claims. Ended runs have no due time, so this index does not grow with the history.
 CREATE INDEX saga_runs_runnable ON {schema}.saga_runs (saga, version, fingerprint, due, run) WHERE due IS NOT NULL;
--- The same, where more is due than a claim takes: each tenant in turn.
+-- For claiming round-robin across tenants, when more runs are due than one claim takes.
 CREATE INDEX saga_runs_turns ON {schema}.saga_runs (saga, version, fingerprint, tenant, due, run) WHERE due IS NOT NULL;
--- Renewals.
+-- For lease renewals.
 CREATE INDEX saga_runs_leased ON {schema}.saga_runs (worker) WHERE worker IS NOT NULL;
--- Open runs of a definition.
+-- For finding the open runs of a definition.
 CREATE INDEX saga_runs_open ON {schema}.saga_runs (saga, version, fingerprint) WHERE NOT ended;
 CREATE INDEX saga_runs_created ON {schema}.saga_runs (created, run);
 CREATE INDEX saga_runs_aside ON {schema}.saga_runs (run) WHERE quarantined IS NOT NULL;
@@ -58,7 +57,7 @@ CREATE TABLE {schema}.saga_journal (
     kind     text        NOT NULL,
     call     bigint,
     step     text,
-    -- JSON text, byte for byte as it was written.
+    -- JSON, stored as bytes so that it is returned exactly as written.
     body     bytea       NOT NULL,
     PRIMARY KEY (run, sequence)
 );
@@ -74,7 +73,7 @@ CREATE TABLE {schema}.saga_inbox (
     sent_by text        NOT NULL,
     note    text        NOT NULL,
     once    text        COLLATE "C",
-    -- When the run took it up; NULL while it waits.
+    -- When the run consumed the item, or NULL while it is pending.
     taken   timestamptz,
     PRIMARY KEY (run, number)
 );
@@ -90,7 +89,7 @@ CREATE TABLE {schema}.saga_reviews (
     step         text,
     reason       text        NOT NULL,
     owner        text        NOT NULL,
-    -- JSON: class, code, reference, message.
+    -- The most recent failure, as JSON: class, code, reference and message.
     last         text        NOT NULL,
     first        text,
     actions      text        NOT NULL,
@@ -100,7 +99,7 @@ CREATE TABLE {schema}.saga_reviews (
     decision     text,
     settled_by   text,
     settled_at   timestamptz,
-    -- When the owner is to be told, or told again; NULL when that is done. And how often it was tried.
+    -- When to notify the owner next (NULL once notified), and the number of attempts so far.
     notify_at    timestamptz,
     notify_tries bigint      NOT NULL,
     PRIMARY KEY (run, review)
@@ -110,7 +109,7 @@ CREATE INDEX saga_reviews_opened ON {schema}.saga_reviews (opened, run, review);
 CREATE INDEX saga_reviews_open ON {schema}.saga_reviews (opened, run, review) WHERE settled_at IS NULL;
 CREATE INDEX saga_reviews_to_notify ON {schema}.saga_reviews (notify_at, run, review) WHERE notify_at IS NOT NULL;
 
--- One row. Claims that keep limits of tenants go one after the other: each has it until its end.
+-- A single row, used as a mutex. Claims that enforce tenant limits lock it until they commit.
 CREATE TABLE {schema}.saga_turn (
     one boolean NOT NULL PRIMARY KEY DEFAULT true CHECK (one)
 );
@@ -119,11 +118,11 @@ INSERT INTO {schema}.saga_turn DEFAULT VALUES;
 CREATE TABLE {schema}.saga_workers (
     worker text        COLLATE "C" NOT NULL PRIMARY KEY,
     until  timestamptz NOT NULL,
-    -- It left by itself: a renewal does not bring it back. `until` is then when it left.
+    -- Set when the worker shuts down, so that a late renewal cannot revive it. `until` is then the shutdown time.
     gone   boolean     NOT NULL
 );
 
--- One row for each connection that writes: the number of its last commit. Where the answer to a commit was lost, this tells what became of it.
+-- A commit counter for each writing connection, which shows whether a commit succeeded if its response was lost.
 CREATE TABLE {schema}.saga_writers (
     writer  uuid        NOT NULL PRIMARY KEY,
     commits bigint      NOT NULL,
@@ -138,7 +137,7 @@ CREATE TABLE {schema}.saga_worker_definitions (
     PRIMARY KEY (worker, saga, version, fingerprint)
 );
 
--- A text inside a stored JSON text; NULL where it cannot be read.
+-- Extracts the string at `path` from stored JSON. Returns NULL if the JSON cannot be parsed.
 CREATE FUNCTION {schema}.saga_text(body bytea, VARIADIC path text[]) RETURNS text LANGUAGE plpgsql IMMUTABLE AS $$
 BEGIN
     RETURN convert_from(body, 'UTF8')::json #>> path;
@@ -146,14 +145,14 @@ EXCEPTION WHEN OTHERS THEN
     RETURN NULL;
 END $$;
 
--- For people: one row for each step that was ever about to be sent, and for each child that began, as the last entries leave it.
+-- The latest status of each step that has an intent, and of each child that was started.
 CREATE VIEW {schema}.saga_steps AS
 SELECT i.run, i.call, i.step,
        CASE last.kind
            WHEN 'step_intended' THEN 'sent'
            WHEN 'attempt_started' THEN 'sent'
            WHEN 'attempt_failed' THEN 'attempt failed'
-           -- What a local step writes is gone with its attempt.
+           -- A transactional step is rolled back with its attempt, so its outcome is known.
            WHEN 'attempt_lost' THEN CASE local.step WHEN 'true' THEN 'attempt failed' ELSE 'unknown' END
            WHEN 'attempt_interrupted' THEN CASE local.step WHEN 'true' THEN 'attempt failed' ELSE 'unknown' END
            WHEN 'looked' THEN 'looked up'
@@ -186,7 +185,7 @@ LEFT JOIN LATERAL (
     WHERE e.run = i.run AND e.call = i.call AND e.kind = 'attempt_failed' ORDER BY e.sequence DESC LIMIT 1) failed ON true
 WHERE i.kind = 'step_intended';
 
--- Undos that need a person: both causes side by side.
+-- Failed undos that need an operator, with the error of the undo and the reason for undoing.
 CREATE VIEW {schema}.saga_compensation_failures AS
 SELECT v.run, r.tenant, r.key, v.review, v.saga, v.call, v.step, v.reason, v.owner,
        {schema}.saga_text(convert_to(v.last, 'UTF8'), 'message') AS undo_error,
@@ -196,7 +195,7 @@ SELECT v.run, r.tenant, r.key, v.review, v.saga, v.call, v.step, v.reason, v.own
 FROM {schema}.saga_reviews v JOIN {schema}.saga_runs r ON r.run = v.run
 WHERE v.reason IN ('undo_failed', 'undo_refused');
 
--- Messages that were written in steps' transactions and are not delivered. What arrived is taken away.
+-- Messages that steps wrote in their transactions. A message is deleted once it is delivered.
 CREATE TABLE {schema}.saga_outbox (
     id         uuid        NOT NULL PRIMARY KEY,
     key        text        COLLATE "C" NOT NULL,
@@ -209,7 +208,7 @@ CREATE TABLE {schema}.saga_outbox (
     UNIQUE (key, number)
 );
 
--- The last number of each key. Whoever writes a message has the row until its commit: so the numbers are in the order of the commits.
+-- The last message number of each key. A writer locks the row until it commits, so numbers follow commit order.
 CREATE TABLE {schema}.saga_outbox_keys (
     key  text   COLLATE "C" NOT NULL PRIMARY KEY,
     last bigint NOT NULL

@@ -1,6 +1,4 @@
--- What operators do and arrange.
-
--- A text inside a stored JSON text; NULL where it cannot be read. Of a NUL, which PostgreSQL cannot have in a text, a mark is left.
+-- As in migration 1, but replaces NUL with U+FFFD, because PostgreSQL text cannot contain NUL.
 CREATE OR REPLACE FUNCTION {schema}.saga_text(body bytea, VARIADIC path text[]) RETURNS text LANGUAGE plpgsql IMMUTABLE AS $$
 BEGIN
     RETURN replace(convert_from(body, 'UTF8'), '\u0000', '\ufffd')::json #>> path;
@@ -8,13 +6,13 @@ EXCEPTION WHEN OTHERS THEN
     RETURN NULL;
 END $$;
 
--- The record of what people did. `hash` is SHA-256 of the hash before it and `text`: whoever changes or removes a row is found out.
+-- The audit log. `hash` is the SHA-256 of the previous hash and `text`, which exposes a changed or deleted row.
 CREATE TABLE {schema}.saga_audit (
     number  bigint      NOT NULL PRIMARY KEY,
     at      timestamptz NOT NULL,
     actor   text        COLLATE "C" NOT NULL,
     action  text        COLLATE "C" NOT NULL,
-    -- Not a reference: the record is kept longer than the runs.
+    -- Not a foreign key, because audit records outlive their runs.
     run     uuid,
     batch   uuid,
     refused boolean     NOT NULL,
@@ -26,7 +24,7 @@ CREATE INDEX saga_audit_run ON {schema}.saga_audit (run, number) WHERE run IS NO
 CREATE INDEX saga_audit_batch ON {schema}.saga_audit (batch, number) WHERE batch IS NOT NULL;
 CREATE INDEX saga_audit_actor ON {schema}.saga_audit (actor, number);
 
--- One row: the end of the record. Whoever writes an entry has it until its commit, so that there is one chain.
+-- A single row with the end of the hash chain. A writer locks it until it commits, so the chain cannot fork.
 CREATE TABLE {schema}.saga_audit_end (
     one    boolean NOT NULL PRIMARY KEY DEFAULT true CHECK (one),
     number bigint  NOT NULL,
@@ -41,11 +39,11 @@ END $$;
 CREATE TRIGGER saga_audit_is_not_changed BEFORE UPDATE OR DELETE OR TRUNCATE ON {schema}.saga_audit
     FOR EACH STATEMENT EXECUTE FUNCTION {schema}.saga_audit_is_only_added_to();
 
--- What is arranged about a question: who looks after it, and a decision that waits for a second person.
+-- The assignee of a review, and a proposed decision that awaits approval by a second person.
 CREATE TABLE {schema}.saga_arranged (
     run             uuid        NOT NULL REFERENCES {schema}.saga_runs (run) ON DELETE CASCADE,
     review          bigint      NOT NULL,
-    -- When the question was opened: the number 0 is used again.
+    -- When the review was opened. This tells quarantine reviews apart, which all have the number 0.
     opened          timestamptz NOT NULL,
     assignee        text        COLLATE "C",
     proposed_by     text,
@@ -56,7 +54,7 @@ CREATE TABLE {schema}.saga_arranged (
     PRIMARY KEY (run, review)
 );
 
--- The machines of sagas, as the workers that have their code describe them.
+-- Saga definitions, as registered by workers. `machine` holds the definition as JSON.
 CREATE TABLE {schema}.saga_definitions (
     saga        text   COLLATE "C" NOT NULL,
     version     bigint NOT NULL,
@@ -65,7 +63,7 @@ CREATE TABLE {schema}.saga_definitions (
     PRIMARY KEY (saga, version, fingerprint)
 );
 
--- Sagas whose runs no worker takes up.
+-- Paused saga versions. No worker claims their runs.
 CREATE TABLE {schema}.saga_paused (
     saga      text        COLLATE "C" NOT NULL,
     version   bigint      NOT NULL,
@@ -75,14 +73,14 @@ CREATE TABLE {schema}.saga_paused (
     PRIMARY KEY (saga, version)
 );
 
--- Lists of runs that were frozen, to be worked off one by one. What became of each is in the record.
+-- Batches: fixed lists of runs that are processed one by one. The result for each run is in saga_audit.
 CREATE TABLE {schema}.saga_batches (
     batch      uuid        NOT NULL PRIMARY KEY,
     at         timestamptz NOT NULL,
     frozen_by  text        NOT NULL,
     why        text        NOT NULL,
     what       text        NOT NULL,
-    -- JSON: pairs of a run and the number of its question.
+    -- JSON: pairs of a run ID and a review number, which may be null.
     items      text        NOT NULL,
     stopped_by text,
     stopped_at timestamptz
@@ -90,5 +88,5 @@ CREATE TABLE {schema}.saga_batches (
 
 CREATE INDEX saga_batches_at ON {schema}.saga_batches (at, batch);
 
--- Runs that ended, for those that are removed after a time.
+-- For purging ended runs after their retention period.
 CREATE INDEX saga_runs_ended ON {schema}.saga_runs (updated, run) WHERE ended;

@@ -1,5 +1,5 @@
--- An entry is written by the statement that writes its run, so that nothing is gained by looking for the run once more: that was a query for
--- each entry, and a third of what a commit cost. Who deletes a run still deletes its journal.
+-- The foreign key cost one lookup per entry, a third of the cost of a commit. It is redundant, because one statement
+-- writes both a run and its entries. A trigger replaces its cascading delete.
 ALTER TABLE {schema}.saga_journal DROP CONSTRAINT saga_journal_run_fkey;
 
 CREATE FUNCTION {schema}.saga_delete_journal() RETURNS trigger LANGUAGE plpgsql AS $$
@@ -12,9 +12,9 @@ $$;
 CREATE TRIGGER saga_delete_journal AFTER DELETE ON {schema}.saga_runs
     FOR EACH ROW EXECUTE FUNCTION {schema}.saga_delete_journal();
 
--- Not by `updated`: a column that any index names makes each commit that changes it write to all of them.
+-- Do not index `updated`: an update that changes any indexed column must write to every index of the table.
 DROP INDEX {schema}.saga_runs_ended;
 CREATE INDEX saga_runs_ended ON {schema}.saga_runs (created, run) WHERE ended;
 
--- Room for the next version of each row on its own page: a run is written to several times within moments, together with its neighbours.
+-- Leave room on each page for new row versions: neighbouring runs are all updated several times in quick succession.
 ALTER TABLE {schema}.saga_runs SET (fillfactor = 50);

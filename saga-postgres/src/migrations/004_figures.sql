@@ -1,7 +1,7 @@
--- How often a question went on to somebody else, counted from this schema on.
+-- The number of escalations. Those from before this migration are not counted.
 ALTER TABLE {schema}.saga_reviews ADD COLUMN level bigint NOT NULL DEFAULT 0;
 
--- What a worker says of its claims: the runs that it took over from workers that had lost them, and how long a run was due before it was
--- claimed.
+-- Claim statistics of a worker: the number of runs that it took over after their lease expired, and the longest time
+-- that a due run recently waited to be claimed.
 ALTER TABLE {schema}.saga_workers ADD COLUMN taken_over bigint NOT NULL DEFAULT 0;
 ALTER TABLE {schema}.saga_workers ADD COLUMN waited interval NOT NULL DEFAULT '0';

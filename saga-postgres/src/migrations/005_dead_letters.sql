@@ -1,9 +1,9 @@
--- Why the last attempt failed that has ended, and which it was; NULL while none has failed.
+-- The error and the number of the most recent failed delivery attempt, or NULL if none has failed.
 ALTER TABLE {schema}.saga_outbox ADD COLUMN error text;
 ALTER TABLE {schema}.saga_outbox ADD COLUMN failed integer;
 CREATE INDEX saga_outbox_failing ON {schema}.saga_outbox (written) WHERE error IS NOT NULL;
 
--- Messages that no relay sends any more, until an operator retries or skips them. A message is here or in saga_outbox.
+-- Messages that are not sent again until an operator retries or skips them. They are moved here from saga_outbox.
 CREATE TABLE {schema}.saga_dead_letters (
     id        uuid        NOT NULL PRIMARY KEY,
     key       text        COLLATE "C" NOT NULL,
@@ -12,10 +12,10 @@ CREATE TABLE {schema}.saga_dead_letters (
     body      bytea       NOT NULL,
     attempts  integer     NOT NULL,
     written   timestamptz NOT NULL,
-    -- When a relay gave it up, and why.
+    -- When the relay gave up on the message, and why.
     at        timestamptz NOT NULL,
     error     text        NOT NULL,
-    -- The messages with this key in saga_outbox wait for it.
+    -- Whether it blocks the messages with the same key in saga_outbox.
     holds_key boolean     NOT NULL
 );
 

@@ -1,10 +1,10 @@
--- What workers share and change by compare-and-swap: the state of each limit, and who has or awaits each key of `alone`.
+-- Shared state, updated by compare-and-swap: the state of each limit, and the holder and waiters of each `alone` key.
 CREATE TABLE {schema}.saga_registers (
     name  text COLLATE "C" NOT NULL PRIMARY KEY,
     value text NOT NULL
 ) WITH (fillfactor = 50);
 
--- The same condition without a regular expression, which the server matched again for each commit of each run. The rows that are there meet it.
+-- The same check without a regular expression, which ran on every update of a run. Existing rows already satisfy it.
 ALTER TABLE {schema}.saga_runs
     DROP CONSTRAINT IF EXISTS saga_runs_fingerprint_check,
     ADD CONSTRAINT saga_runs_fingerprint_check

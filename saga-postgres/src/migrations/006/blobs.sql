@@ -1,14 +1,14 @@
--- The pieces of large payloads, where this store is the blob store. A piece is written before its run, so no foreign key binds them.
+-- Pieces of large payloads, if this is the blob store. No foreign key: a piece may be written before its run exists.
 CREATE TABLE {schema}.saga_blobs (
     run     uuid        NOT NULL,
-    -- SHA-256 of `bytes`, in hexadecimal digits.
+    -- The SHA-256 of `bytes`, in hexadecimal.
     digest  text        COLLATE "C" NOT NULL,
     written timestamptz NOT NULL,
     bytes   bytea       NOT NULL,
     PRIMARY KEY (run, digest)
 );
 
--- With its owner's rights, as a cascade has: a role that may purge runs needs no privilege on this table.
+-- Runs as its owner, like a cascading delete, so a role that purges runs needs no privilege on this table.
 CREATE FUNCTION {schema}.saga_remove_blobs() RETURNS trigger LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$
 BEGIN
     DELETE FROM {schema}.saga_blobs WHERE run = OLD.run;

@@ -1,5 +1,5 @@
--- What the functions for other languages check before they write. Those that raise errors are not IMMUTABLE: the planner would call them
--- also where a condition rules the call out.
+-- Argument validation for the public SQL functions. The functions that raise errors are not IMMUTABLE, because the
+-- planner could then evaluate them even where a condition excludes the call.
 
 CREATE FUNCTION {schema}.saga_check_name(what text, name text) RETURNS void LANGUAGE plpgsql AS $$
 BEGIN
@@ -8,7 +8,7 @@ BEGIN
     END IF;
 END $$;
 
--- Refuses a value that the Rust type with this shape cannot read. Workers leave the shapes in saga_definitions. No message quotes the value.
+-- Rejects JSON that does not fit `shape`, the description of a Rust type in saga_definitions. Errors omit the value.
 CREATE FUNCTION {schema}.saga_check_shape(place text, shape jsonb, given jsonb) RETURNS void LANGUAGE plpgsql AS $$
 DECLARE
     form    text := CASE jsonb_typeof(shape) WHEN 'object' THEN (SELECT jsonb_object_keys(shape)) ELSE shape #>> '{}' END;
@@ -52,7 +52,7 @@ BEGIN
     END IF;
 END $$;
 
--- JSON without spaces and with its keys in order: the text of which the library takes the digest of an input.
+-- Returns JSON without whitespace and with sorted keys. The library hashes the same form for the digest of an input.
 CREATE FUNCTION {schema}.saga_canonical(given jsonb) RETURNS text LANGUAGE plpgsql IMMUTABLE AS $$
 BEGIN
     CASE jsonb_typeof(given)
@@ -67,7 +67,7 @@ BEGIN
     END CASE;
 END $$;
 
--- The text of a value that has this shape, and fits into a journal.
+-- Validates the shape and size of a value, and returns its canonical JSON.
 CREATE FUNCTION {schema}.saga_payload(what text, shape jsonb, given jsonb) RETURNS text LANGUAGE plpgsql AS $$
 DECLARE
     payload text := {schema}.saga_canonical(coalesce(given, 'null'));

@@ -1,6 +1,6 @@
--- The functions for programs in other languages. They work in the caller's transaction.
+-- The public SQL functions, for programs in other languages. They run in the transaction of the caller.
 
--- Starts a run, and returns its ID. `input` is an object of the saga's parameters, by name.
+-- Starts a run, and returns its ID. Replaced in 008/starts.sql.
 CREATE FUNCTION {schema}.saga_start(saga text, key text, input jsonb DEFAULT '{}', tenant text DEFAULT '', version bigint DEFAULT NULL,
                                     start_at timestamptz DEFAULT NULL)
 RETURNS uuid LANGUAGE plpgsql AS $$
@@ -12,7 +12,7 @@ DECLARE
 BEGIN
     PERFORM {schema}.saga_check_name('a key', key);
     PERFORM {schema}.saga_check_name('a tenant', tenant) WHERE tenant IS DISTINCT FROM '';
-    -- The highest version of the running workers; if none is running, that of the last one.
+    -- Pick the highest version among live workers. If none is alive, use the worker that was alive most recently.
     SELECT d.version, d.fingerprint, d.machine::jsonb INTO added.version, added.fingerprint, known
     FROM {schema}.saga_definitions d
     JOIN {schema}.saga_worker_definitions k ON (k.saga, k.version, k.fingerprint) = (d.saga, d.version, d.fingerprint)
@@ -25,7 +25,7 @@ BEGIN
             HINT = (SELECT concat('Registered: ', string_agg(DISTINCT k.saga || ' v' || k.version, ', ')) FROM {schema}.saga_worker_definitions k);
     END IF;
     payload := {schema}.saga_payload('input', known -> 'values' -> 'input', input);
-    -- A UUID of version 7: the time in milliseconds, then random digits.
+    -- A UUIDv7: the time in milliseconds, followed by random digits.
     added.run := lpad(to_hex((extract(epoch FROM clock_timestamp()) * 1000)::bigint), 12, '0') || '7' || right(replace(gen_random_uuid()::text, '-', ''), 19);
     added.tenant := tenant;
     added.key := key;
@@ -60,7 +60,7 @@ BEGIN
     RAISE no_data_found USING MESSAGE = format('there is no run with the key %L and the tenant %L', key, tenant);
 END $$;
 
--- Sends a signal. A second call with the same `once` does nothing.
+-- Sends a signal. A second call with the same `once` does nothing. Replaced in 008/deduplication.sql.
 CREATE FUNCTION {schema}.saga_signal(key text, signal text, message jsonb DEFAULT 'null', tenant text DEFAULT '', once text DEFAULT NULL)
 RETURNS void LANGUAGE plpgsql AS $$
 DECLARE
@@ -94,7 +94,7 @@ BEGIN
     IF reason IS NULL OR octet_length(reason) > 8192 THEN
         RAISE invalid_parameter_value USING MESSAGE = 'the reason must be a text of at most 8192 bytes';
     END IF;
-    -- The store escapes the character 1 in its texts.
+    -- Escape U+0001, which the store uses as its escape character in text columns.
     answer := {schema}.saga_add_item(tenant, key, 'cancel', NULL, convert_to(body::text, 'UTF8'), who, replace(reason, chr(1), chr(1) || '1'), NULL, NULL);
     PERFORM {schema}.saga_no_such_run(tenant, key) WHERE answer = 'no_such_run';
     RETURN answer;

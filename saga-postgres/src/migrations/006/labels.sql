@@ -1,2 +1,2 @@
--- A run has one entry for each label. Its `step` is the label's name, type and value, written so that values sort as texts.
+-- Each label is a journal entry. Its `step` encodes the name, type and value so that text order matches value order.
 CREATE INDEX saga_journal_labels ON {schema}.saga_journal (step COLLATE "C", run) WHERE kind = 'labelled';

@@ -1,10 +1,10 @@
--- Schedules. A change compares `plan` with what it has read, so two workers never start the same time.
+-- Schedules. Updates compare-and-swap on `plan`, so two workers never start a run for the same scheduled time.
 CREATE TABLE {schema}.saga_schedules (
     name      text COLLATE "C" NOT NULL PRIMARY KEY,
     saga      text NOT NULL,
-    -- When a worker has to look at it next; NULL while it is paused, and after its last time.
+    -- When a worker must next process the schedule. NULL while it is paused, and after its last scheduled time.
     due       timestamptz,
-    -- A worker also has to look when this run has ended.
+    -- A run whose end also makes the schedule due.
     waits_for uuid,
     -- JSON: the declaration, the backlog and the last run.
     plan      text NOT NULL

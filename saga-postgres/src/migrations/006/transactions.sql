@@ -1,5 +1,5 @@
--- Starts, signals and cancels of a caller's open transaction. They wait in these tables, and a deferred trigger moves them to the runs during the
--- commit. So the transaction locks no run while it is open, and cannot hold up the workers. No row outlives its transaction.
+-- Staging tables for the starts, signals and cancels in an application transaction. A deferred trigger moves the rows
+-- to the real tables at commit, so the open transaction locks no run and cannot block workers. No row outlives it.
 CREATE UNLOGGED TABLE {schema}.saga_pending_runs (
     tenant       text    COLLATE "C" NOT NULL,
     key          text    COLLATE "C" NOT NULL,
@@ -15,10 +15,10 @@ CREATE UNLOGGED TABLE {schema}.saga_pending_runs (
     kinds        text[]  NOT NULL,
     bodies       bytea[] NOT NULL,
     steps        text[],
-    -- The run is due at this instant, or this long after the commit.
+    -- The run is due at `due_at`, or `due_after` after the commit, whichever is later.
     due_at       timestamptz,
     due_after    interval NOT NULL,
-    -- The time of the commit, if a test replaces the server's clock.
+    -- The commit time, if a test overrides the server clock.
     at           timestamptz,
     xact         xid8    NOT NULL,
     PRIMARY KEY (tenant, key)
@@ -40,7 +40,7 @@ CREATE UNLOGGED TABLE {schema}.saga_pending_items (
     PRIMARY KEY (xact, number)
 );
 
--- The run with this key, as the caller's transaction sees it.
+-- Returns the run with this key, including one that the current transaction has staged.
 CREATE FUNCTION {schema}.saga_find(tenant text, key text)
 RETURNS TABLE (run uuid, saga text, version bigint, fingerprint text, input_digest text) LANGUAGE plpgsql STABLE SET enable_seqscan = off AS $$
 BEGIN
@@ -51,20 +51,21 @@ BEGIN
     LIMIT 1;
 END $$;
 
--- Adds a run, unless its key is taken.
+-- Stages a run, unless its key is taken.
 CREATE FUNCTION {schema}.saga_add_run(added {schema}.saga_pending_runs) RETURNS void LANGUAGE plpgsql SET enable_seqscan = off AS $$
 BEGIN
     IF EXISTS (SELECT FROM {schema}.saga_find(added.tenant, added.key)) THEN
         RETURN;
     END IF;
     added.xact := pg_current_xact_id();
-    -- This waits for another open transaction that starts the same key. If that one commits, its run counts.
+    -- Blocks while another open transaction starts the same key. If that transaction commits, its run wins.
     INSERT INTO {schema}.saga_pending_runs SELECT added.*;
     DELETE FROM {schema}.saga_pending_runs p USING {schema}.saga_runs r
     WHERE p.tenant = added.tenant AND p.key = added.key AND r.tenant = p.tenant AND r.key = p.key;
 END $$;
 
--- What a run answers to a signal or a cancel: accepted, repeated, already_unwinding, past_pivot, no_such_run, or the state in which it ended.
+-- Returns how a run responds to a signal or a cancel: accepted, repeated, already_unwinding, past_pivot, no_such_run,
+-- or the state in which it ended.
 CREATE FUNCTION {schema}.saga_answer(target {schema}.saga_runs, kind text, once text) RETURNS text LANGUAGE plpgsql STABLE AS $$
 BEGIN
     RETURN CASE
@@ -81,7 +82,7 @@ BEGIN
     END;
 END $$;
 
--- Adds a signal or a cancel if the run accepts it now, and returns the answer.
+-- Replaced in 008/deduplication.sql.
 CREATE FUNCTION {schema}.saga_add_item(tenant text, key text, kind text, name text, body bytea, sent_by text, note text, once text, at timestamptz)
 RETURNS text LANGUAGE plpgsql SET enable_seqscan = off AS $$
 DECLARE
@@ -138,7 +139,7 @@ BEGIN
     WHERE r.run = target.run;
 END $$;
 
--- The first call in a transaction moves all of its rows. It takes locks in the order in which workers take them: runs by ID, then new keys.
+-- The first call moves all rows of the transaction. It locks in the same order as workers: runs by ID, then new keys.
 CREATE FUNCTION {schema}.saga_commit_pending() RETURNS trigger LANGUAGE plpgsql SET enable_seqscan = off SET jit = off AS $$
 DECLARE
     added {schema}.saga_pending_runs;
@@ -168,6 +169,6 @@ CREATE CONSTRAINT TRIGGER saga_commit_runs AFTER INSERT ON {schema}.saga_pending
     DEFERRABLE INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION {schema}.saga_commit_pending();
 CREATE CONSTRAINT TRIGGER saga_commit_items AFTER INSERT ON {schema}.saga_pending_items
     DEFERRABLE INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION {schema}.saga_commit_pending();
--- Also in a session that turns triggers off for a bulk load.
+-- Fire even in a session that disables triggers for a bulk load.
 ALTER TABLE {schema}.saga_pending_runs ENABLE ALWAYS TRIGGER saga_commit_runs;
 ALTER TABLE {schema}.saga_pending_items ENABLE ALWAYS TRIGGER saga_commit_items;

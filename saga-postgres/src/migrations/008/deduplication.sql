@@ -1,4 +1,4 @@
--- The body of the item that has a deduplication ID for the run with this key, as the caller's transaction sees it.
+-- Returns the body of the item with this deduplication ID: staged, in the inbox of the run, or from an earlier turn.
 CREATE FUNCTION {schema}.saga_sent_once(tenant text, key text, once text) RETURNS bytea LANGUAGE plpgsql STABLE SET enable_seqscan = off AS $$
 BEGIN
     RETURN coalesce(
@@ -9,7 +9,7 @@ BEGIN
         (SELECT i.body FROM {schema}.saga_inbox i WHERE i.turn_of = $1 || chr(10) || $2 AND i.once = $3 LIMIT 1));
 END $$;
 
--- Whether two items are the same signal. A field that is null counts as missing. NULL if one of them is missing.
+-- Returns whether two items are the same signal, treating null fields as absent. Returns NULL if either item is NULL.
 CREATE FUNCTION {schema}.saga_is_same_signal(one bytea, other bytea) RETURNS boolean LANGUAGE plpgsql IMMUTABLE STRICT AS $$
 BEGIN
     IF one = other THEN
@@ -20,11 +20,11 @@ BEGIN
         AND jsonb_strip_nulls({schema}.saga_text(one, 'signal', 'payload')::jsonb)
             = jsonb_strip_nulls({schema}.saga_text(other, 'signal', 'payload')::jsonb), false);
 EXCEPTION WHEN data_exception THEN
-    -- jsonb cannot hold every JSON text.
+    -- Some valid JSON cannot be converted to jsonb.
     RETURN false;
 END $$;
 
--- Adds a signal or a cancel if the run accepts it now, and returns the answer.
+-- Stages a signal or a cancel if the run accepts it now. Returns the response, mapping repeated to accepted.
 CREATE OR REPLACE FUNCTION {schema}.saga_add_item(tenant text, key text, kind text, name text, body bytea, sent_by text, note text, once text, at timestamptz)
 RETURNS text LANGUAGE plpgsql SET enable_seqscan = off AS $$
 DECLARE
@@ -51,7 +51,7 @@ BEGIN
     SELECT * INTO target FROM {schema}.saga_runs r WHERE r.tenant = item.tenant AND r.key = item.key FOR UPDATE;
     answer := {schema}.saga_answer(target, item.kind, item.once);
     IF answer = 'repeated' THEN
-        -- The ID was free when the item was added. The repeated transaction can also compare encoded messages.
+        -- The ID was still free at staging. Force a retry, in which the library can also compare encoded messages.
         IF item.once IS NOT NULL AND NOT {schema}.saga_is_same_signal(item.body, {schema}.saga_sent_once(item.tenant, item.key, item.once)) THEN
             RAISE serialization_failure USING MESSAGE = format(
                 'somebody used the deduplication ID %L while this transaction was open: repeat the transaction', item.once);
@@ -101,17 +101,17 @@ BEGIN
     END IF;
 END $$;
 
--- Frees the IDs of the signals whose receipt the `went_back` entry with this number takes back.
+-- Frees the deduplication IDs of the signals that a rewind discards. `rewind` is the `sequence` of its journal entry.
 CREATE FUNCTION {schema}.saga_free_ids(rewound uuid, rewind bigint) RETURNS void LANGUAGE plpgsql AS $$
 DECLARE
     target bigint := (SELECT {schema}.saga_text(b.body, 'went_back', 'to') FROM {schema}.saga_journal b WHERE b.run = rewound AND b.sequence = rewind);
 BEGIN
-    -- As texts: the signals of an adopted run have numbers beyond bigint.
+    -- Compare as text, because the signal numbers of an adopted run exceed bigint.
     UPDATE {schema}.saga_inbox i SET once = NULL WHERE i.run = rewound AND i.once IS NOT NULL AND i.number::text IN (
         SELECT {schema}.saga_text(s.body, 'signal_received', 'signal') FROM {schema}.saga_journal s
         WHERE s.run = rewound AND s.sequence < rewind AND s.kind = 'signal_received' AND s.call >= target);
 END $$;
 
--- Earlier schemas kept those IDs.
+-- Earlier schemas did not free those IDs.
 SELECT {schema}.saga_free_ids(b.run, b.sequence) FROM {schema}.saga_journal b JOIN {schema}.saga_runs r USING (run)
 WHERE b.kind = 'went_back' AND NOT r.ended;

@@ -1,8 +1,8 @@
--- Finds the runs that use the blobs of a run: between the quotes of such an entry stand the IDs of the owners.
+-- For finding the runs that use the blobs of a given run. Splitting the JSON at its quotes yields the owner IDs.
 CREATE INDEX saga_journal_uses_blobs ON {schema}.saga_journal USING gin (string_to_array(encode(body, 'escape'), '"'))
     WHERE kind = 'uses_blobs';
 
--- The parent that the first entry of a run names. No payload can look like this text: its quotes are escaped.
+-- Returns the parent ID from the first entry of a run. A payload cannot match the pattern, as its quotes are escaped.
 CREATE FUNCTION {schema}.saga_parent(child uuid) RETURNS uuid LANGUAGE plpgsql STABLE AS $$
 BEGIN
     RETURN (SELECT encode(substring(e.body FROM p.at + 17 FOR 36), 'escape')::uuid
@@ -10,7 +10,7 @@ BEGIN
             WHERE e.run = child AND e.sequence = 1 AND p.at > 0);
 END $$;
 
--- The open run that has the key which this turn of an endless saga has handed over.
+-- Returns the open turn of the same endless saga, if any. A turn that was continued has the key `<key>#<run ID>`.
 CREATE FUNCTION {schema}.saga_open_turn_after(turn {schema}.saga_runs) RETURNS uuid LANGUAGE plpgsql STABLE AS $$
 BEGIN
     IF right(turn.key, 37) <> '#' || turn.run THEN
@@ -19,7 +19,7 @@ BEGIN
     RETURN (SELECT t.run FROM {schema}.saga_runs t WHERE t.tenant = turn.tenant AND t.key = left(turn.key, -37) AND NOT t.ended);
 END $$;
 
--- Whether nothing needs the run any more.
+-- Returns whether the run has ended and nothing needs it any more, so that it can be purged.
 CREATE FUNCTION {schema}.saga_is_removable(r {schema}.saga_runs) RETURNS boolean LANGUAGE plpgsql STABLE
 SET enable_seqscan = off SET jit = off AS $$
 BEGIN
@@ -30,7 +30,8 @@ BEGIN
         SELECT FROM {schema}.saga_journal e
         WHERE e.kind = 'uses_blobs' AND string_to_array(encode(e.body, 'escape'), '"') @> ARRAY[r.run::text]
             AND (SELECT NOT u.ended FROM {schema}.saga_runs u WHERE u.run = e.run))
-    -- A later turn is open, and `ask_once` may read an answer here. Items from before the run's creation are inherited.
+    -- A later turn is open, and `ask_once` may still read an answer from this turn. Items consumed before this run was
+    -- created were inherited from a deleted turn, and do not count.
     AND NOT ({schema}.saga_open_turn_after(r) IS NOT NULL
         AND EXISTS (SELECT FROM {schema}.saga_inbox i WHERE i.run = r.run AND i.turn_of IS NOT NULL AND i.taken >= r.created)
         AND EXISTS (SELECT FROM {schema}.saga_journal e WHERE e.run = r.run AND e.kind = 'request_answered'))
@@ -40,7 +41,7 @@ BEGIN
             UNION
             SELECT {schema}.saga_parent(a.run) FROM ancestors a WHERE a.run IS NOT NULL)
         SELECT FROM ancestors a WHERE (SELECT NOT p.ended FROM {schema}.saga_runs p WHERE p.run = a.run))
-    -- The key of a child begins with the ID of its parent and a colon. So does that of a detached run.
+    -- The key of a child starts with the parent ID and a colon. A detached run has such a key too, but no parent.
     AND NOT EXISTS (
         WITH RECURSIVE descendants (run, ended) AS (
             SELECT r.run, true
@@ -52,8 +53,8 @@ BEGIN
         SELECT FROM descendants d WHERE NOT d.ended);
 END $$;
 
--- The open turn of an endless saga takes over the deduplication IDs of a turn that is deleted. A key that becomes free
--- takes none with it. With its owner's rights, as a cascade has.
+-- When a turn of an endless saga is deleted, its deduplication IDs move to the open turn. When a deletion frees the key
+-- itself, the IDs stop applying to that key. Runs as its owner, like a cascading delete.
 CREATE FUNCTION {schema}.saga_hand_over_ids() RETURNS trigger LANGUAGE plpgsql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off AS $$
 DECLARE
@@ -70,7 +71,7 @@ REVOKE ALL ON FUNCTION {schema}.saga_hand_over_ids() FROM PUBLIC;
 CREATE TRIGGER saga_ids_follow_their_key BEFORE DELETE ON {schema}.saga_runs
     FOR EACH ROW EXECUTE FUNCTION {schema}.saga_hand_over_ids();
 
--- Earlier schemas kept the IDs of a freed key. They count only while a later turn has the key.
+-- Earlier schemas kept deduplication IDs after their key was freed. Keep them only where a later turn holds the key.
 UPDATE {schema}.saga_inbox i SET turn_of = NULL
 WHERE i.turn_of IS NOT NULL AND NOT EXISTS (
     SELECT FROM {schema}.saga_runs t JOIN {schema}.saga_journal e ON e.run = t.run AND e.sequence = 2 AND e.kind = 'turn_began'

@@ -1,5 +1,5 @@
--- Starts a run, and returns its ID. `input` is an object of the saga's parameters, by name. A repeated start finds its
--- run whatever version that has.
+-- Starts a run, and returns its ID. `input` is a JSON object with the parameters of the saga, by name. A repeated start
+-- returns the existing run, even if that run has another version.
 CREATE OR REPLACE FUNCTION {schema}.saga_start(saga text, key text, input jsonb DEFAULT '{}', tenant text DEFAULT '', version bigint DEFAULT NULL,
                                     start_at timestamptz DEFAULT NULL)
 RETURNS uuid LANGUAGE plpgsql AS $$
@@ -12,7 +12,7 @@ DECLARE
 BEGIN
     PERFORM {schema}.saga_check_name('a key', key);
     PERFORM {schema}.saga_check_name('a tenant', tenant) WHERE tenant IS DISTINCT FROM '';
-    -- The highest version of the running workers; if none is running, that of the last one.
+    -- Pick the highest version among live workers. If none is alive, use the worker that was alive most recently.
     SELECT d.version, d.fingerprint, d.machine::jsonb INTO added.version, added.fingerprint, known
     FROM {schema}.saga_definitions d
     JOIN {schema}.saga_worker_definitions k ON (k.saga, k.version, k.fingerprint) = (d.saga, d.version, d.fingerprint)
@@ -25,7 +25,7 @@ BEGIN
             HINT = (SELECT concat('Registered: ', string_agg(DISTINCT k.saga || ' v' || k.version, ', ')) FROM {schema}.saga_worker_definitions k);
     END IF;
     payload := {schema}.saga_payload('input', known -> 'values' -> 'input', input);
-    -- A UUID of version 7: the time in milliseconds, then random digits.
+    -- A UUIDv7: the time in milliseconds, followed by random digits.
     added.run := lpad(to_hex((extract(epoch FROM clock_timestamp()) * 1000)::bigint), 12, '0') || '7' || right(replace(gen_random_uuid()::text, '-', ''), 19);
     added.tenant := tenant;
     added.key := key;
@@ -52,7 +52,7 @@ BEGIN
     IF there.other IS NULL AND EXISTS (SELECT FROM {schema}.saga_runs r WHERE r.run = there.run AND (r.state = 'cancelled' OR r.cancel IS NOT NULL)) THEN
         SELECT e.kind, {schema}.saga_text(e.body, 'start_delayed', 'delay', 'until')::bigint AS until INTO second
         FROM {schema}.saga_journal e WHERE e.run = there.run AND e.sequence = 2;
-        -- Only the first turn of an endless saga knows the time of its start.
+        -- Compare the start times. A later turn of an endless saga does not record one, so it always matches.
         IF (CASE second.kind WHEN 'turn_began' THEN true
                              WHEN 'start_delayed' THEN second.until = (extract(epoch FROM start_at) * 1000000)::bigint
                              ELSE added.due_at IS NULL END) THEN
