@@ -1,15 +1,15 @@
--- The first schema. Written once; later changes are further files. All instants are microseconds since 1970, UTC.
+-- The initial schema. Later changes go in new migrations. All timestamps are microseconds since the Unix epoch.
 
 CREATE TABLE saga_runs (
     run             TEXT    NOT NULL PRIMARY KEY,
-    -- Whose it is; empty for nobody's.
+    -- Empty if the run has no tenant.
     tenant          TEXT    NOT NULL,
     key             TEXT    NOT NULL,
     saga            TEXT    NOT NULL,
     version         INTEGER NOT NULL,
     fingerprint     TEXT    NOT NULL,
     input_digest    TEXT    NOT NULL,
-    -- Who is asked when the run is set aside.
+    -- The owner of the review that opens if the run is quarantined.
     owner           TEXT    NOT NULL,
     state           TEXT    NOT NULL,
     step            TEXT,
@@ -27,11 +27,11 @@ CREATE TABLE saga_runs (
     quarantined_as  TEXT,
     created         INTEGER NOT NULL,
     updated         INTEGER NOT NULL,
-    -- 1 when the run is over. Comparisons, not IN: a list in the condition of an index is built anew on every write.
+    -- 1 if the run has ended. Avoids IN, because SQLite rebuilds an IN list in an index condition on every write.
     ended           INTEGER NOT NULL GENERATED ALWAYS AS (
         state = 'completed' OR state = 'refused' OR state = 'cancelled' OR state = 'abandoned'
     ) VIRTUAL,
-    -- 0 where the library could not read the row: a state it does not know, an instant that is none, and the like.
+    -- 0 if the library cannot decode the row (such as an unknown state or an out-of-range timestamp).
     readable        INTEGER NOT NULL GENERATED ALWAYS AS (
         length(run) = 36
         AND run NOT GLOB '*[^0-9a-f-]*'
@@ -53,13 +53,13 @@ CREATE TABLE saga_runs (
     UNIQUE (tenant, key)
 ) STRICT;
 
--- Claims: only rows that can become due. Ended runs have no due time, so history is not in here.
+-- For claims. Ended runs have no due time, so this index does not grow with the history.
 CREATE INDEX saga_runs_runnable ON saga_runs (saga, version, fingerprint, due, run) WHERE due IS NOT NULL;
--- The same, where more is due than a claim takes: each tenant in turn.
+-- For claiming round-robin across tenants, when more runs are due than one claim takes.
 CREATE INDEX saga_runs_turns ON saga_runs (saga, version, fingerprint, tenant, due, run) WHERE due IS NOT NULL;
--- Renewals.
+-- For lease renewals.
 CREATE INDEX saga_runs_leased ON saga_runs (worker) WHERE worker IS NOT NULL;
--- Open runs of a definition; also those in a state that is not known.
+-- For finding the open runs of a definition, including runs in an unknown state.
 CREATE INDEX saga_runs_open ON saga_runs (saga, version, fingerprint, state) WHERE ended = 0;
 CREATE INDEX saga_runs_ended ON saga_runs (state) WHERE ended = 1;
 CREATE INDEX saga_runs_created ON saga_runs (created, run);
@@ -88,7 +88,7 @@ CREATE TABLE saga_inbox (
     by     TEXT    NOT NULL,
     note   TEXT    NOT NULL,
     once   TEXT,
-    -- When the run took it up; NULL while it waits.
+    -- When the run consumed the item, or NULL while it is pending.
     taken  INTEGER,
     PRIMARY KEY (run, number)
 ) STRICT, WITHOUT ROWID;
@@ -104,7 +104,7 @@ CREATE TABLE saga_reviews (
     step         TEXT,
     reason       TEXT    NOT NULL,
     owner        TEXT    NOT NULL,
-    -- JSON: class, code, reference, message.
+    -- The most recent failure, as JSON: class, code, reference and message.
     last         TEXT    NOT NULL,
     first        TEXT,
     actions      TEXT    NOT NULL,
@@ -114,9 +114,9 @@ CREATE TABLE saga_reviews (
     decision     TEXT,
     settled_by   TEXT,
     settled_at   INTEGER,
-    -- When the owner is to be told, or told again; NULL when that is done.
+    -- When to notify the owner next, or NULL once notified.
     notify_at    INTEGER,
-    -- How often that was tried since the question was opened or went to somebody else.
+    -- The number of notification attempts since the review was opened or escalated.
     notify_tries INTEGER NOT NULL DEFAULT 0,
     PRIMARY KEY (run, review)
 ) STRICT, WITHOUT ROWID;
@@ -128,7 +128,7 @@ CREATE INDEX saga_reviews_to_notify ON saga_reviews (notify_at, run, review) WHE
 CREATE TABLE saga_workers (
     worker TEXT    NOT NULL PRIMARY KEY,
     until  INTEGER NOT NULL,
-    -- 1 when the worker left by itself: a renewal does not bring it back. `until` is then when it left.
+    -- Set when the worker shuts down, so that a late renewal cannot revive it. `until` is then the shutdown time.
     gone   INTEGER NOT NULL DEFAULT 0
 ) STRICT, WITHOUT ROWID;
 
@@ -140,7 +140,7 @@ CREATE TABLE saga_worker_definitions (
     PRIMARY KEY (worker, saga, version, fingerprint)
 ) STRICT, WITHOUT ROWID;
 
--- For people. An instant as text; NULL stays NULL.
+-- The `_readable` views are for manual queries. They show timestamps as text, and keep NULL as NULL.
 CREATE VIEW saga_runs_readable AS
 SELECT run, tenant, key, saga, version, owner, state, ended, step, why, error, past_pivot, cancel IS NOT NULL AS cancel_requested,
        length, worker, claims, quarantined,
@@ -184,7 +184,7 @@ SELECT w.worker,
 FROM saga_workers w LEFT JOIN saga_worker_definitions d ON d.worker = w.worker
 GROUP BY w.worker;
 
--- One row for each step that was ever about to be sent, and for each child that began, as the last entries leave it.
+-- The latest status of each step that has an intent, and of each child that was started.
 CREATE VIEW saga_steps AS
 SELECT i.run, i.call, i.step,
        CASE (SELECT e.kind FROM saga_journal e WHERE e.run = i.run AND e.call = i.call
@@ -194,7 +194,7 @@ SELECT i.run, i.call, i.step,
            WHEN 'step_intended' THEN 'sent'
            WHEN 'attempt_started' THEN 'sent'
            WHEN 'attempt_failed' THEN 'attempt failed'
-           -- What a local step writes is gone with its attempt.
+           -- A transactional step is rolled back with its attempt, so its outcome is known.
            WHEN 'attempt_lost' THEN iif(c.is_local, 'attempt failed', 'unknown')
            WHEN 'attempt_interrupted' THEN iif(c.is_local, 'attempt failed', 'unknown')
            WHEN 'looked' THEN 'looked up'
@@ -235,22 +235,22 @@ JOIN (SELECT run, sequence,
       FROM saga_journal WHERE kind = 'step_intended') c ON c.run = i.run AND c.sequence = i.sequence
 WHERE i.kind = 'step_intended';
 
--- Which run began which, and where both are.
+-- Each child run and its parent, with the states of both.
 CREATE VIEW saga_children AS
 SELECT s.run AS parent, p.key AS parent_key, p.state AS parent_state, s.call, s.step AS saga, s.child, c.state, c.why
 FROM saga_steps s JOIN saga_runs p ON p.run = s.run LEFT JOIN saga_runs c ON c.run = s.child
 WHERE s.child IS NOT NULL;
 
--- Undos that need a person: both causes side by side.
+-- Failed undos that need an operator, with the error of the undo and the reason for undoing.
 CREATE VIEW saga_compensation_failures AS
 SELECT v.run, r.tenant, r.key, v.review, v.saga, v.call, v.step, v.reason, v.owner, v.last AS undo_error, v.first AS cause,
        v.reference, v.opened, v.requested_by, v.decision, v.settled_by, v.settled_at
 FROM saga_reviews_readable v JOIN saga_runs r ON r.run = v.run
 WHERE v.reason IN ('undo_failed', 'undo_refused');
 
--- What is written in steps' transactions and not delivered. What arrived is taken away.
+-- Messages that steps wrote in their transactions. A message is deleted once it is delivered.
 CREATE TABLE saga_outbox (
-    -- SQLite has one writer: the order in which messages are written is that of their commits.
+    -- SQLite has a single writer, so insertion order is commit order.
     place      INTEGER NOT NULL PRIMARY KEY AUTOINCREMENT,
     id         TEXT    NOT NULL UNIQUE,
     key        TEXT    NOT NULL,

@@ -1,12 +1,10 @@
--- What operators do and arrange. Instants are microseconds since 1970, UTC.
-
--- The record of what people did. `hash` is SHA-256 of the hash before it and `text`: whoever changes or removes a row is found out.
+-- The audit log. `hash` is the SHA-256 of the previous hash and `text`, which exposes a changed or deleted row.
 CREATE TABLE saga_audit (
     number  INTEGER NOT NULL PRIMARY KEY,
     at      INTEGER NOT NULL,
     actor   TEXT    NOT NULL,
     action  TEXT    NOT NULL,
-    -- Not a reference: the record is kept longer than the runs.
+    -- Not a foreign key, because audit records outlive their runs.
     run     TEXT,
     batch   TEXT,
     refused INTEGER NOT NULL,
@@ -26,11 +24,11 @@ BEGIN SELECT raise(ABORT, 'the record of what people did is only added to'); END
 CREATE TRIGGER saga_audit_is_not_removed BEFORE DELETE ON saga_audit
 BEGIN SELECT raise(ABORT, 'the record of what people did is only added to'); END;
 
--- What is arranged about a question: who looks after it, and a decision that waits for a second person.
+-- The assignee of a review, and a proposed decision that awaits approval by a second person.
 CREATE TABLE saga_arranged (
     run             TEXT    NOT NULL REFERENCES saga_runs (run) ON DELETE CASCADE,
     review          INTEGER NOT NULL,
-    -- When the question was opened: the number 0 is used again.
+    -- When the review was opened. This tells quarantine reviews apart, which all have the number 0.
     opened          INTEGER NOT NULL,
     assignee        TEXT,
     proposed_by     TEXT,
@@ -41,7 +39,7 @@ CREATE TABLE saga_arranged (
     PRIMARY KEY (run, review)
 ) STRICT, WITHOUT ROWID;
 
--- The machines of sagas, as the workers that have their code describe them.
+-- Saga definitions, as registered by workers. `machine` holds the definition as JSON.
 CREATE TABLE saga_definitions (
     saga        TEXT    NOT NULL,
     version     INTEGER NOT NULL,
@@ -50,7 +48,7 @@ CREATE TABLE saga_definitions (
     PRIMARY KEY (saga, version, fingerprint)
 ) STRICT, WITHOUT ROWID;
 
--- Sagas whose runs no worker takes up.
+-- Paused saga versions. No worker claims their runs.
 CREATE TABLE saga_paused (
     saga    TEXT    NOT NULL,
     version INTEGER NOT NULL,
@@ -60,14 +58,14 @@ CREATE TABLE saga_paused (
     PRIMARY KEY (saga, version)
 ) STRICT, WITHOUT ROWID;
 
--- Lists of runs that were frozen, to be worked off one by one. What became of each is in the record.
+-- Batches: fixed lists of runs that are processed one by one. The result for each run is in saga_audit.
 CREATE TABLE saga_batches (
     batch      TEXT    NOT NULL PRIMARY KEY,
     at         INTEGER NOT NULL,
     by         TEXT    NOT NULL,
     why        TEXT    NOT NULL,
     what       TEXT    NOT NULL,
-    -- JSON: pairs of a run and the number of its question.
+    -- JSON: pairs of a run ID and a review number, which may be null.
     items      TEXT    NOT NULL,
     stopped_by TEXT,
     stopped_at INTEGER
@@ -75,7 +73,7 @@ CREATE TABLE saga_batches (
 
 CREATE INDEX saga_batches_at ON saga_batches (at, batch);
 
--- With its own condition in it, it answers by itself how many runs ended how.
+-- Including `ended` makes this a covering index for counting ended runs by state.
 DROP INDEX saga_runs_ended;
 CREATE INDEX saga_runs_ended ON saga_runs (state, ended) WHERE ended = 1;
 

@@ -1,5 +1,5 @@
--- What tells rows that cannot be read is looked at whenever a run is written to. The same conditions, each letter looked at once: before, every
--- commit spent a fifth of its time on them.
+-- `readable` is computed on every write to a run, and took a fifth of the time of a commit. These conditions are
+-- equivalent, but examine each character only once.
 DROP INDEX saga_runs_unreadable;
 ALTER TABLE saga_runs DROP COLUMN readable;
 ALTER TABLE saga_runs ADD COLUMN readable INTEGER GENERATED ALWAYS AS (

@@ -1,7 +1,7 @@
--- How often a question went on to somebody else, counted from this schema on.
+-- The number of escalations. Those from before this migration are not counted.
 ALTER TABLE saga_reviews ADD COLUMN level INTEGER NOT NULL DEFAULT 0;
 
--- What a worker says of its claims: the runs that it took over from workers that had lost them, and how long, in microseconds, a run was due
--- before it was claimed.
+-- Claim statistics of a worker: the number of runs that it took over after their lease expired, and the longest time,
+-- in microseconds, that a due run recently waited to be claimed.
 ALTER TABLE saga_workers ADD COLUMN taken_over INTEGER NOT NULL DEFAULT 0;
 ALTER TABLE saga_workers ADD COLUMN waited INTEGER NOT NULL DEFAULT 0;

@@ -1,5 +1,5 @@
--- Entries stand in the order in which they were written. Before, each run had a place of its own in the table, so that a commit of a hundred runs
--- wrote to a hundred pages.
+-- Stores entries in insertion order. The old table was clustered by run, so a commit for a hundred runs wrote to a
+-- hundred pages.
 CREATE TABLE saga_journal_in_order (
     run      TEXT    NOT NULL REFERENCES saga_runs (run) ON DELETE CASCADE,
     sequence INTEGER NOT NULL,
@@ -10,10 +10,10 @@ CREATE TABLE saga_journal_in_order (
     body     BLOB    NOT NULL,
     UNIQUE (run, sequence)
 ) STRICT;
--- Who deletes runs without `foreign_keys` leaves their entries behind: those of no run are not kept.
+-- Skip orphaned entries, which remain if runs were deleted while `foreign_keys` was off.
 INSERT INTO saga_journal_in_order SELECT run, sequence, at, kind, call, step, body FROM saga_journal WHERE run IN (SELECT run FROM saga_runs);
 DROP TABLE saga_journal;
--- The views name the table: they are not to be looked at while there is none.
+-- Keep the rename from validating the views, which refer to the table that was just dropped.
 PRAGMA legacy_alter_table = ON;
 ALTER TABLE saga_journal_in_order RENAME TO saga_journal;
 PRAGMA legacy_alter_table = OFF;

@@ -1,9 +1,9 @@
--- Why the last attempt failed that has ended, and which it was; NULL while none has failed.
+-- The error and the number of the most recent failed delivery attempt, or NULL if none has failed.
 ALTER TABLE saga_outbox ADD COLUMN error TEXT;
 ALTER TABLE saga_outbox ADD COLUMN failed INTEGER;
 CREATE INDEX saga_outbox_failing ON saga_outbox (place) WHERE error IS NOT NULL;
 
--- Messages that no relay sends any more, until an operator retries or skips them. A message is here or in saga_outbox.
+-- Messages that are not sent again until an operator retries or skips them. They are moved here from saga_outbox.
 CREATE TABLE saga_dead_letters (
     id        TEXT    NOT NULL PRIMARY KEY,
     key       TEXT    NOT NULL,
@@ -12,10 +12,10 @@ CREATE TABLE saga_dead_letters (
     body      BLOB    NOT NULL,
     attempts  INTEGER NOT NULL,
     written   INTEGER NOT NULL,
-    -- When a relay gave it up, and why.
+    -- When the relay gave up on the message, and why.
     at        INTEGER NOT NULL,
     error     TEXT    NOT NULL,
-    -- 1: the messages with this key in saga_outbox wait for it.
+    -- 1 if it blocks the messages with the same key in saga_outbox.
     holds_key INTEGER NOT NULL
 ) STRICT;
 

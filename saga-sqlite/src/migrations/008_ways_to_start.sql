@@ -1,10 +1,10 @@
--- Schedules. A change compares `plan` with what it has read, so two workers never start the same time.
+-- Schedules. Updates compare-and-swap on `plan`, so two workers never start a run for the same scheduled time.
 CREATE TABLE saga_schedules (
     name      TEXT NOT NULL PRIMARY KEY,
     saga      TEXT NOT NULL,
-    -- When a worker has to look at it next; NULL while it is paused, and after its last time.
+    -- When a worker must next process the schedule. NULL while it is paused, and after its last scheduled time.
     due       INTEGER,
-    -- A worker also has to look when this run has ended.
+    -- A run whose end also makes the schedule due.
     waits_for TEXT,
     -- JSON: the declaration, the backlog and the last run.
     plan      TEXT NOT NULL
@@ -12,17 +12,18 @@ CREATE TABLE saga_schedules (
 CREATE INDEX saga_schedules_due ON saga_schedules (due) WHERE due IS NOT NULL;
 CREATE INDEX saga_schedules_waiting ON saga_schedules (waits_for) WHERE waits_for IS NOT NULL;
 
--- Set on the items with a `once` when their turn of an endless saga ends: its tenant, a line break, and its key. Later turns find them by it.
+-- Lets later turns of an endless saga detect duplicates. When a turn ends, this is set on each of its items that has a
+-- deduplication ID (`once`). The value is the tenant, a newline and the run key.
 ALTER TABLE saga_inbox ADD COLUMN turn_of TEXT;
 CREATE INDEX saga_inbox_earlier_turns ON saga_inbox (turn_of, once) WHERE turn_of IS NOT NULL;
 
--- A run has one entry for each label. Its `step` is the label's name, type and value, written so that values sort as texts.
+-- Each label is a journal entry. Its `step` encodes the name, type and value so that text order matches value order.
 CREATE INDEX saga_journal_labels ON saga_journal (step, run) WHERE kind = 'labelled';
 
--- The pieces of large payloads, where this store is the blob store. A piece is written before its run, so no foreign key binds them.
+-- Pieces of large payloads, if this is the blob store. No foreign key: a piece may be written before its run exists.
 CREATE TABLE saga_blobs (
     run     TEXT    NOT NULL,
-    -- SHA-256 of `bytes`, in hexadecimal digits.
+    -- The SHA-256 of `bytes`, in hexadecimal.
     digest  TEXT    NOT NULL,
     written INTEGER NOT NULL,
     bytes   BLOB    NOT NULL,

@@ -1,4 +1,4 @@
--- What workers share and change by compare-and-swap: the state of each limit, and who has or awaits each key of `alone`.
+-- Shared state, updated by compare-and-swap: the state of each limit, and the holder and waiters of each `alone` key.
 CREATE TABLE saga_registers (
     name  TEXT NOT NULL PRIMARY KEY,
     value TEXT NOT NULL

@@ -1,8 +1,8 @@
--- Few runs use the blobs of other runs.
+-- For finding the runs that use blobs of other runs. They are rare, so all of them can be scanned.
 CREATE INDEX saga_journal_uses_blobs ON saga_journal (run) WHERE kind = 'uses_blobs';
 
--- The runs that nothing needs any more. The key of a child begins with the ID of its parent and a colon. So does that
--- of a detached run, whose first entry names no parent.
+-- Ended runs that nothing needs any more. The key of a child starts with the parent ID and a colon. A detached run has
+-- such a key too, but its first entry names no parent.
 CREATE VIEW saga_removable_runs AS
 SELECT r.run, r.created, r.updated FROM saga_runs r
 WHERE r.ended = 1
@@ -12,7 +12,8 @@ WHERE r.ended = 1
         SELECT owner.value FROM saga_journal e INDEXED BY saga_journal_uses_blobs CROSS JOIN saga_runs u ON u.run = e.run,
             json_each(iif(json_valid(CAST(e.body AS TEXT)), CAST(e.body AS TEXT), '{}'), '$.uses_blobs.owners') owner
         WHERE e.kind = 'uses_blobs' AND u.ended = 0 AND owner.value IS NOT NULL)
-    -- A later turn is open, and `ask_once` may read an answer here. Items from before the run's creation are inherited.
+    -- A later turn is open, and `ask_once` may still read an answer from this turn. Items consumed before this run was
+    -- created were inherited from a deleted turn, and do not count.
     AND NOT (substr(r.key, -37) = '#' || r.run
         AND EXISTS (SELECT 1 FROM saga_inbox i CROSS JOIN saga_runs t
                     WHERE i.run = r.run AND i.turn_of IS NOT NULL AND i.taken >= r.created
@@ -36,8 +37,8 @@ WHERE r.ended = 1
                           AND instr(e.body, CAST('"parent":{"run":"' || p.run AS BLOB))))
         SELECT 1 FROM descendants WHERE ended = 0);
 
--- The open turn of an endless saga takes over the deduplication IDs of a turn that is deleted. A key that becomes free
--- takes none with it.
+-- When a turn of an endless saga is deleted, its deduplication IDs move to the open turn. When a deletion frees the key
+-- itself, the IDs stop applying to that key.
 CREATE TRIGGER saga_ids_follow_their_key BEFORE DELETE ON saga_runs BEGIN
     UPDATE saga_inbox SET turn_of = NULL WHERE turn_of = old.tenant || char(10) || old.key;
     UPDATE saga_inbox SET run = t.run FROM saga_runs t
@@ -46,13 +47,13 @@ CREATE TRIGGER saga_ids_follow_their_key BEFORE DELETE ON saga_runs BEGIN
         AND t.tenant = old.tenant AND t.key = substr(old.key, 1, length(old.key) - 37) AND t.ended = 0;
 END;
 
--- Earlier schemas kept the IDs of a freed key. They count only while a later turn has the key.
+-- Earlier schemas kept deduplication IDs after their key was freed. Keep them only where a later turn holds the key.
 UPDATE saga_inbox SET turn_of = NULL
 WHERE turn_of IS NOT NULL AND NOT EXISTS (
     SELECT 1 FROM saga_runs t JOIN saga_journal e ON e.run = t.run AND e.sequence = 2 AND e.kind = 'turn_began'
     WHERE t.tenant = substr(turn_of, 1, instr(turn_of, char(10)) - 1) AND t.key = substr(turn_of, instr(turn_of, char(10)) + 1));
 
--- They also kept the IDs of signals whose receipt a rewind had taken back.
+-- Earlier schemas also kept the deduplication IDs of signals that a rewind had discarded.
 UPDATE saga_inbox SET once = NULL
 WHERE once IS NOT NULL AND turn_of IS NULL AND (run, number) IN (
     SELECT s.run, json_extract(CAST(s.body AS TEXT), '$.signal_received.signal')
