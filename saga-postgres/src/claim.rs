@@ -4,17 +4,17 @@
 //! stay within each tenant's limit. The SQL implements the order of [`saga_store::in_turn`].
 
 use crate::claim_cursor::{Position, Scan};
-use crate::escape::escape;
+use crate::escape::{escape, unescape};
 use crate::fault::Fault;
 use crate::rows::{self, Columns, RUN, UNCONSUMED};
-use crate::statements::Statements;
+use crate::statements::{Statement, Statements, sql};
 use crate::timestamptz::Timestamptz;
 use crate::workers::{bind_definitions, interval};
-use saga_model::journal::Reason;
+use crate::write_back::{INSERT_REVIEW, OR_REPLACE_REVIEW, bind_review};
 use saga_model::run::{RunId, Timestamp};
 use saga_store::{Claim, Claimed, WorkerId, rules};
 use sqlx::postgres::PgRow;
-use sqlx::{Executor, PgConnection};
+use sqlx::{Executor, PgConnection, Row};
 use std::sync::LazyLock;
 use std::time::Duration;
 use uuid::Uuid;
@@ -163,14 +163,8 @@ pub(crate) async fn claim(
             Err(cause) => {
                 let run = Columns::from(row, 1).run()?;
                 tracing::error!(%run, %cause, "cannot read a run's row; the run is quarantined");
-                let message = rules::cause(&rules::unreadable_row(cause));
-                let query = statements
-                    .query(QUARANTINE_UNREADABLE)
-                    .bind(run.0)
-                    .bind(escape(&message))
-                    .bind(Reason::JournalBroken.name())
-                    .bind(interval(rules::UNREADABLE_RETRY));
-                query.execute(&mut *connection).await?;
+                let message = rules::unreadable_row(cause);
+                quarantine_statement(statements, run, row, &message, scan.at).execute(&mut *connection).await?;
             }
         }
     }
@@ -191,7 +185,21 @@ fn decode_claimed(found: &PgRow) -> Result<Claimed, sqlx::Error> {
     Ok(Claimed { row, at, due: Columns::of(found).timestamp()?, lost_by })
 }
 
-/// Quarantines a run whose row cannot be decoded. Constraints prevent most such rows, but a user can drop them.
-const QUARANTINE_UNREADABLE: &str = "
-    UPDATE {schema}.saga_runs
-    SET quarantined = $2, quarantined_as = $3, worker = NULL, due = clock_timestamp() + $4 WHERE run = $1";
+/// Quarantines a run whose row cannot be decoded, which can happen if a user has dropped a constraint. The same
+/// statement opens the run's review, or updates an open one, because a claim may run outside a transaction.
+fn quarantine_statement(statements: &Statements, run: RunId, row: &PgRow, message: &str, now: Timestamp) -> Statement {
+    let [saga, owner] = ["saga", "owner"].map(|name| row.try_get(name).map(unescape).unwrap_or_default());
+    let statement = sql!(
+        statements,
+        "WITH quarantined AS (
+             UPDATE {{schema}}.saga_runs SET quarantined = $20, quarantined_as = $6, worker = NULL, due = $21
+             WHERE run = $1 RETURNING run),
+         updated AS (
+             UPDATE {{schema}}.saga_reviews v SET reason = $6, last = $8, actions = $10 FROM quarantined q
+             WHERE v.run = q.run AND v.review = $3 AND v.settled_at IS NULL RETURNING v.run)
+         {INSERT_REVIEW} FROM quarantined WHERE NOT EXISTS (SELECT FROM updated) {OR_REPLACE_REVIEW}"
+    );
+    bind_review(statement, &rules::unreadable_review(run, &saga, &owner, message, now), Some((now, 0)))
+        .bind(escape(&rules::cause(message)))
+        .bind(Timestamptz(now.plus(rules::UNREADABLE_RETRY)))
+}

@@ -3,7 +3,7 @@
 use crate::escape::escape;
 use crate::fault::{Fault, check_row_count};
 use crate::rows::bigint;
-use crate::statements::{Statement, Statements};
+use crate::statements::{Statement, Statements, sql};
 use crate::timestamptz::Timestamptz;
 use saga_model::run::{RunId, Timestamp};
 use saga_store::working::{Changes, LoadedRun, NewItem, ToTell};
@@ -46,12 +46,13 @@ const TAKE_ITEMS: &str = "
     FROM unnest($1::uuid[], $2::bigint[], $3::timestamptz[]) v (run, number, at)
     WHERE i.run = v.run AND i.number = v.number AND i.taken IS NULL";
 
-/// Upserts one review. Reviews are rare, so they are not batched.
-const UPSERT_REVIEW: &str = "
+/// Inserts the review that [`bind_review`] binds. Reviews are rare, so they are not batched.
+pub(crate) const INSERT_REVIEW: &str = "
     INSERT INTO {schema}.saga_reviews (run, saga, review, call, step, reason, owner, last, first, actions, opened, requested_by,
                                        requested_at, decision, settled_by, settled_at, notify_at, notify_tries, level)
-    VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15, $16, $17, $18, $19)
-    ON CONFLICT (run, review) DO UPDATE SET
+    SELECT $1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15, $16, $17, $18, $19";
+
+pub(crate) const OR_REPLACE_REVIEW: &str = "ON CONFLICT (run, review) DO UPDATE SET
         saga = excluded.saga, call = excluded.call, step = excluded.step, reason = excluded.reason, owner = excluded.owner,
         last = excluded.last, first = excluded.first, actions = excluded.actions, opened = excluded.opened,
         requested_by = excluded.requested_by, requested_at = excluded.requested_at, decision = excluded.decision,
@@ -73,7 +74,7 @@ pub(crate) async fn write_back(
     write(connection, statements, ADD_ITEMS, &items, bind_items).await?;
     write(connection, statements, TAKE_ITEMS, &taken, bind_taken).await?;
     for (review, notice) in &reviews {
-        let upsert = bind_review(statements.query(UPSERT_REVIEW), review, *notice);
+        let upsert = bind_review(sql!(statements, "{INSERT_REVIEW} {OR_REPLACE_REVIEW}"), review, *notice);
         check_row_count(1, upsert.execute(&mut *connection).await?.rows_affected())?;
     }
     Ok(())
@@ -163,7 +164,7 @@ fn bind_taken(statement: Statement, taken: &[(RunId, u64, Timestamp)]) -> Statem
         .bind(column(taken, |(.., at)| Timestamptz(*at)))
 }
 
-fn bind_review(statement: Statement, review: &ReviewRow, notice: Option<ToTell>) -> Statement {
+pub(crate) fn bind_review(statement: Statement, review: &ReviewRow, notice: Option<ToTell>) -> Statement {
     let json = |value: serde_json::Result<String>| value.unwrap_or_else(|error| error.to_string());
     let (requested_by, requested_at) = review.requested.as_ref().map(|(by, at)| (escape(by), Timestamptz(*at))).unzip();
     let settled = review.settled.as_ref();

@@ -8,7 +8,7 @@ use rusqlite::{Connection, params};
 use saga_model::journal::Reason;
 use saga_model::run::Timestamp;
 use saga_store::backend::{DueRuns, run_blocking, select_due};
-use saga_store::{Claim, Claimed, DefinitionRow, ReviewRow, RunRow, rules};
+use saga_store::{Claim, Claimed, DefinitionRow, RunRow, rules};
 use std::collections::{HashMap, HashSet};
 
 /// Selects the due runs of one definition from a partial index. It skips runs that the worker `?6` holds, and runs
@@ -95,9 +95,7 @@ pub(crate) fn quarantine_unreadable(
     })?;
     // A run whose ID is damaged gets no review, but is still listed as quarantined.
     let (Ok(run), saga, owner) = names else { return Ok(()) };
-    // Offer no actions, because no decision can be applied until the row is repaired.
-    let review =
-        ReviewRow { actions: Vec::new(), ..rules::set_aside_review(run, &saga, &owner, reason, &message, now) };
+    let review = rules::unreadable_review(run, &saga, &owner, &message, now);
     let last = serde_json::to_string(&review.last).unwrap_or(message);
     let updated = connection
         .prepare_cached(
