@@ -1,8 +1,11 @@
 //! The interface for storing runs in a database of your choice.
 //!
-//! A [`Backend`] holds connections and SQL. The [`Kernel`] holds every storage rule: which writes are refused, what an
+//! A [`Backend`] holds connections and SQL. The [`Kernel`] holds the storage rules: which writes are refused, what an
 //! operator action changes, when an owner is notified and which runs may be purged. It implements the store traits for
 //! any backend.
+//!
+//! Some rules are also in the backends: claims and fast paths (for speed), the outbox and blobs (separate traits), and
+//! PostgreSQL's SQL functions (users call them from their own SQL and transactions).
 
 mod claims;
 mod kernel;
