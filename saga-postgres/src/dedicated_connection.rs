@@ -209,7 +209,7 @@ impl DedicatedConnection {
         loop {
             let error = match self.last_commit(&counter).await {
                 Ok(number) => return Ok(number == counter.commits),
-                Err(fault) => fault.message(),
+                Err(fault) => fault.into_store_error().into_message(),
             };
             self.close();
             if Instant::now() >= until {

@@ -121,14 +121,6 @@ impl Fault {
         }
     }
 
-    /// Formats the fault for use inside a longer message.
-    pub(crate) fn message(self) -> String {
-        match self.into_store_error() {
-            StoreError::Unavailable(message) => message,
-            error => error.to_string(),
-        }
-    }
-
     pub(crate) fn into_store_error(self) -> StoreError {
         match self {
             Fault::Store(error) => error,

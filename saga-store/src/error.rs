@@ -46,6 +46,14 @@ pub enum StoreError {
     NotAStore(String),
 }
 
+impl StoreError {
+    /// Formats the error for use inside a longer message, without the prefix of [`StoreError::Unavailable`].
+    #[doc(hidden)]
+    pub fn into_message(self) -> String {
+        if let StoreError::Unavailable(message) = self { message } else { self.to_string() }
+    }
+}
+
 /// The reason why a store refused a write. Nothing was changed. The messages appear in audit records and in the JSON
 /// output of the `saga` command.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]

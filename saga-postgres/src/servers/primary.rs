@@ -63,7 +63,7 @@ impl Primary {
         if self.has_own_pool
             && let Err(fault) = Box::pin(self.renew(max_age)).await
         {
-            tracing::warn!(error = fault.message(), "cannot renew the credentials of the pool");
+            tracing::warn!(error = fault.into_store_error().into_message(), "cannot renew the credentials of the pool");
         }
     }
 

@@ -144,7 +144,7 @@ async fn probe(server: &Server, cached: &mut Option<PgConnection>, timeout: Dura
         *cached = Some(connection);
         Ok::<Report, Fault>(report)
     };
-    probing.await.map_err(Fault::message)
+    probing.await.map_err(|fault| fault.into_store_error().into_message())
 }
 
 /// Adds advice for Aurora, which rejects the functions that show the timeline.

@@ -63,11 +63,7 @@ impl ShardedStore {
     }
 
     fn shard_error(&self, shard: usize, error: StoreError) -> StoreError {
-        let message = match error {
-            StoreError::Unavailable(message) => message,
-            error => error.to_string(),
-        };
-        StoreError::Unavailable(format!("shard `{}`: {message}", self.name(shard)))
+        StoreError::Unavailable(format!("shard `{}`: {}", self.name(shard), error.into_message()))
     }
 
     /// Sends a request to one shard.
