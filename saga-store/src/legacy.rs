@@ -84,14 +84,14 @@ pub(crate) async fn query_runs<S: Store + ?Sized>(
     // Exclude newer runs in the filter, so that only runs created at the same time as `last` must be skipped.
     let before = last.0.plus(Duration::from_micros(1));
     filter.created_before = Some(before.min(filter.created_before.unwrap_or(Timestamp::LATEST)));
-    let position = |row: &RunRow| Reverse((row.created, row.run));
     let (list, mut last, mut skip) = (|page| store.list(filter.clone(), page), Reverse(last), page.skip);
     while skip > 0 {
-        let skipped = after(list, position, &last, u32::try_from(skip).unwrap_or(u32::MAX).min(LONGEST_BATCH)).await?;
+        let skipped =
+            after(list, RunRow::sort_key, &last, u32::try_from(skip).unwrap_or(u32::MAX).min(LONGEST_BATCH)).await?;
         let Some(row) = skipped.last() else { return Ok(skipped) };
-        (last, skip) = (position(row), skip - skipped.len() as u64);
+        (last, skip) = (row.sort_key(), skip - skipped.len() as u64);
     }
-    after(list, position, &last, page.limit).await
+    after(list, RunRow::sort_key, &last, page.limit).await
 }
 
 /// The result of the default [`Store::begin_again`].

@@ -13,6 +13,7 @@ use saga_model::decide::State;
 use saga_model::journal::Reason;
 use saga_model::run::{RunId, Timestamp};
 use serde::Serialize;
+use std::cmp::Reverse;
 use std::time::Duration;
 use uuid::Uuid;
 
@@ -387,6 +388,12 @@ pub struct BatchRow {
 }
 
 impl BatchRow {
+    /// Returns the key that sorts batches newest first.
+    #[doc(hidden)]
+    pub fn sort_key(&self) -> Reverse<(Timestamp, Uuid)> {
+        Reverse((self.at, self.frozen.batch))
+    }
+
     /// Returns the number of items that remain to be processed, which is 0 once the batch is stopped.
     pub fn left(&self) -> u64 {
         if self.stopped.is_some() { 0 } else { self.untouched() }

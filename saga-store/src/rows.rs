@@ -5,6 +5,7 @@ use saga_model::definition::Fingerprint;
 use saga_model::exchange::FailureReport;
 use saga_model::journal::{Action, Reason};
 use saga_model::run::{CallNumber, RunId, Timestamp};
+use std::cmp::Reverse;
 use std::fmt;
 use std::time::Duration;
 
@@ -75,6 +76,12 @@ pub struct RunRow {
 }
 
 impl RunRow {
+    /// Returns the key that sorts runs newest first.
+    #[doc(hidden)]
+    pub fn sort_key(&self) -> Reverse<(Timestamp, RunId)> {
+        Reverse((self.created, self.run))
+    }
+
     /// Returns whether the run has ended as cancelled, or has accepted a cancel.
     pub fn is_cancelled(&self) -> bool {
         self.cancel_requested || self.state == State::Cancelled
@@ -168,6 +175,14 @@ pub struct ReviewRow {
     pub requested: Option<(String, Timestamp)>,
     /// The decision, its author and its time, once the review is settled.
     pub settled: Option<(String, String, Timestamp)>,
+}
+
+impl ReviewRow {
+    /// Returns the key that sorts reviews oldest first.
+    #[doc(hidden)]
+    pub fn sort_key(&self) -> (Timestamp, RunId, u32) {
+        (self.opened, self.run, self.review)
+    }
 }
 
 /// A notification for the owner of a review. It contains no payload and no error message, because those are only for

@@ -8,7 +8,6 @@ use saga_store::{
     BatchRow, ListedReview, Page, Quarantined, Refused, ReviewFilter, RunFilter, RunQuery, RunRow, UndeliveredRow,
     after, rules,
 };
-use std::cmp::Reverse;
 use uuid::Uuid;
 
 /// The position of a message in the list of undelivered messages. It stays valid after the message has left the list.
@@ -89,7 +88,7 @@ impl Operator {
     ) -> Result<Vec<ReviewView>, ClientError> {
         let last = self.client.review(run, review).await?;
         let last = last.ok_or_else(|| Refused::Rejected(format!("run {run} has no review {review}")))?;
-        let key = |row: &ListedReview| (row.review.opened, row.review.run, row.review.review);
+        let key = |row: &ListedReview| row.review.sort_key();
         let store = &self.client.store;
         let rows = after(|page| store.questions(filter.clone(), page), key, &key(&last), limit).await?;
         self.review_views(rows).await
@@ -147,8 +146,7 @@ impl Operator {
     pub async fn batches_after(&self, batch: Uuid, limit: u32) -> Result<Vec<BatchRow>, ClientError> {
         let store = &self.client.store;
         let last = store.batch(batch).await?.ok_or_else(|| rules::no_such_batch(batch))?;
-        let key = |row: &BatchRow| Reverse((row.at, row.frozen.batch));
-        Ok(after(|page| store.batches(page), key, &key(&last), limit).await?)
+        Ok(after(|page| store.batches(page), BatchRow::sort_key, &last.sort_key(), limit).await?)
     }
 
     /// Lists undelivered outbox messages: first the dead letters, then those that a relay still retries, each oldest

@@ -5,7 +5,6 @@
 use super::{ShardedStore, paginate};
 use saga_model::run::RunId;
 use saga_store::{BatchRow, Change, NewBatch, Page, StoreError};
-use std::cmp::Reverse;
 use std::collections::BTreeSet;
 use uuid::Uuid;
 
@@ -57,7 +56,7 @@ impl ShardedStore {
 
     pub(super) async fn merged_batches(&self, page: Page) -> Result<Vec<BatchRow>, StoreError> {
         let mut parts = self.rows_through(page, |store, page| store.batches(page)).await?;
-        parts.sort_by_key(|part| Reverse((part.at, part.frozen.batch)));
+        parts.sort_by_key(BatchRow::sort_key);
         let mut seen = BTreeSet::new();
         let batches: Vec<Uuid> =
             parts.iter().map(|part| part.frozen.batch).filter(|batch| seen.insert(*batch)).collect();

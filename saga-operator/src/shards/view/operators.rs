@@ -127,7 +127,7 @@ impl OperatorStore for ShardedStore {
             if let Some(run) = filter.run {
                 return self.read(self.shard_of(run).await?, |store| store.questions(filter, page)).await;
             }
-            let oldest_first = |row: &ListedReview| (row.review.opened, row.review.run, row.review.review);
+            let oldest_first = |row: &ListedReview| row.review.sort_key();
             self.merged(page, move |store, page| store.questions(filter.clone(), page), oldest_first).await
         })
     }

@@ -8,7 +8,6 @@ use saga_store::{
     QuarantineRequest, Quarantined, Refused, ReviewRow, RunFilter, RunIdPattern, RunQuery, RunRow, ScheduleStore,
     Store, StoreError, StoreFuture, StoredEntry, WorkerId, WorkerRow, Write, Written,
 };
-use std::cmp::Reverse;
 use std::time::Duration;
 
 const NO_WORKERS: &str =
@@ -21,10 +20,6 @@ macro_rules! no_workers {
             Box::pin(std::future::ready(Err(StoreError::NotAStore(NO_WORKERS.to_owned()))))
         }
     )*};
-}
-
-fn newest_first(row: &RunRow) -> Reverse<(Timestamp, RunId)> {
-    Reverse((row.created, row.run))
 }
 
 /// Sums the counts of each state, in the order of [`State::ALL`].
@@ -124,11 +119,11 @@ impl Store for ShardedStore {
     }
 
     fn list(&self, filter: RunFilter, page: Page) -> StoreFuture<'_, Vec<RunRow>> {
-        Box::pin(self.merged(page, move |store, page| store.list(filter.clone(), page), newest_first))
+        Box::pin(self.merged(page, move |store, page| store.list(filter.clone(), page), RunRow::sort_key))
     }
 
     fn query_runs(&self, query: RunQuery, page: Page) -> StoreFuture<'_, Vec<RunRow>> {
-        Box::pin(self.merged(page, move |store, page| store.query_runs(query.clone(), page), newest_first))
+        Box::pin(self.merged(page, move |store, page| store.query_runs(query.clone(), page), RunRow::sort_key))
     }
 
     fn shards(&self) -> Vec<&dyn Store> {
@@ -136,8 +131,7 @@ impl Store for ShardedStore {
     }
 
     fn reviews(&self, only_open: bool, page: Page) -> StoreFuture<'_, Vec<ReviewRow>> {
-        let oldest_first = |row: &ReviewRow| (row.opened, row.run, row.review);
-        Box::pin(self.merged(page, move |store, page| store.reviews(only_open, page), oldest_first))
+        Box::pin(self.merged(page, move |store, page| store.reviews(only_open, page), ReviewRow::sort_key))
     }
 
     fn quarantined(&self, page: Page) -> StoreFuture<'_, Vec<Quarantined>> {
