@@ -95,8 +95,7 @@ pub async fn run(orders: u32, cluster: bool) -> ShowResult<ExitCode> {
             let open: i64 =
                 query_number(&store.pool().await?, "SELECT count(*) FROM saga.saga_runs WHERE NOT ended").await?;
             print(&format!("{} {open} orders were open.", tokio::task::block_in_place(|| databases.fail())?))?;
-            // Wait until the store has found the new primary.
-            while store.now().await.is_err() {}
+            wait_for_primary(&store).await?;
         }
         // Replacing a worker drops the old one, which kills it.
         workers[round % 3] = Process::start(&work)?;
@@ -115,6 +114,18 @@ pub async fn run(orders: u32, cluster: bool) -> ShowResult<ExitCode> {
     operator.abort();
     let mismatches = comparison?;
     Ok(if mismatches == 0 { ExitCode::SUCCESS } else { ExitCode::FAILURE })
+}
+
+/// Waits until the store has found the new or restarted primary.
+async fn wait_for_primary(store: &PgStore) -> ShowResult<()> {
+    let (started, timeout) = (Instant::now(), Duration::from_secs(120));
+    while let Err(error) = store.now().await {
+        if started.elapsed() > timeout {
+            return Err(format!("no primary database server responded within {timeout:?}: {error}").into());
+        }
+        tokio::time::sleep(Duration::from_millis(50)).await;
+    }
+    Ok(())
 }
 
 /// Acts as an operator: retries each run that is in review because its workers were killed too often.
