@@ -5,11 +5,12 @@ use crate::guarantees::{self, StartedRun};
 use crate::ledger::Ledger;
 use crate::sagas::child_of;
 use saga_core::{Client, RunId};
+use saga_faults::kills::WorkerProcess;
 use saga_postgres::PgStore;
 use serde::{Deserialize, Serialize};
 use std::error::Error;
 use std::path::Path;
-use std::process::{Child, Command, Stdio};
+use std::process::{Command, Stdio};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
@@ -31,21 +32,12 @@ const TIMEOUT: Duration = Duration::from_secs(150);
 /// A running load.
 #[derive(Debug)]
 pub struct Load {
-    _workers: Vec<Worker>,
+    _workers: Vec<WorkerProcess>,
     client: Client,
     /// The total number of runs to start.
     limit: Arc<AtomicU64>,
     starter: JoinHandle<Vec<StartedRun>>,
     folder: TempDir,
-}
-
-#[derive(Debug)]
-struct Worker(Child);
-
-impl Drop for Worker {
-    fn drop(&mut self) {
-        drop((self.0.kill(), self.0.wait()));
-    }
 }
 
 /// The results of a load.
@@ -82,9 +74,9 @@ impl Load {
             command.args(["--store", url, "--lease", &lease.as_millis().to_string()]).args(SLOW.split(' '));
             command.arg("--ledger").arg(file("ledger.db")).arg("--acknowledged").arg(file("workers"));
             command.args(replicated.then_some("--replicated")).stdin(Stdio::null()).stdout(Stdio::null());
-            command.spawn().map(Worker)
+            command.spawn().map(WorkerProcess)
         };
-        let workers: Vec<Worker> = (0..3).map(start).collect::<Result<_, _>>()?;
+        let workers: Vec<WorkerProcess> = (0..3).map(start).collect::<Result<_, _>>()?;
         let client = Client::new(Recorder::wrap(Arc::new(store.clone()), &file("client"))?);
         let deadline = Instant::now() + TIMEOUT;
         while client.store().workers().await?.len() < workers.len() {

@@ -11,12 +11,13 @@ use std::time::Duration;
 /// The environment variable that passes the store's URL or path to a worker process.
 pub const WORKER_STORE: &str = "SAGA_WORKER_STORE";
 
-/// A subprocess of the current test binary that runs one of its ignored tests. It is killed on drop.
+/// A worker process, which is killed on drop.
 #[derive(Debug)]
-pub struct WorkerProcess(Child);
+pub struct WorkerProcess(pub Child);
 
 impl WorkerProcess {
-    /// Starts the test with the full name `test`, and passes `store` to it in [`WORKER_STORE`].
+    /// Runs an ignored test of the current test binary in a subprocess. `test` is the test's full name. The test
+    /// receives `store` in [`WORKER_STORE`].
     pub fn start(test: &str, store: impl AsRef<OsStr>) -> WorkerProcess {
         let mut worker = Command::new(std::env::current_exe().unwrap());
         worker.args(["--exact", test, "--ignored", "--nocapture"]).env(WORKER_STORE, store);

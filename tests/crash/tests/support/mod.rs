@@ -6,13 +6,14 @@ use saga_core::store::{ReviewRow, StoredEntry};
 use saga_core::{Client, RunId};
 use saga_crash::guarantees;
 use saga_crash::ledger::Ledger;
+use saga_faults::kills::WorkerProcess;
 use saga_postgres::PgOptions;
 use saga_sqlite::SqliteStore;
 use sqlx::{AssertSqlSafe, Connection, Executor, PgConnection};
 use std::fmt;
 use std::os::unix::process::ExitStatusExt;
 use std::path::PathBuf;
-use std::process::{Child, Command, ExitStatus, Stdio};
+use std::process::{Command, ExitStatus, Stdio};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tempfile::TempDir;
@@ -91,7 +92,7 @@ impl Fixture {
             (None, None) => command.arg("--store").arg(self.store()),
         };
         command.arg("--ledger").arg(self.folder.path().join("ledger.db")).args(arguments);
-        Worker(command.stdin(Stdio::null()).stdout(Stdio::null()).spawn().unwrap())
+        Worker { process: WorkerProcess(command.stdin(Stdio::null()).stdout(Stdio::null()).spawn().unwrap()) }
     }
 }
 
@@ -122,14 +123,16 @@ pub(crate) async fn check_waits(client: &Client, run: RunId, requested: Duration
 }
 
 /// A worker process, which is killed on drop.
-pub(crate) struct Worker(Child);
+pub(crate) struct Worker {
+    process: WorkerProcess,
+}
 
 impl Worker {
     /// Waits for the process to exit. Returns `None` on timeout.
     pub(crate) async fn ended_within(&mut self, limit: Duration) -> Option<ExitStatus> {
         let deadline = Instant::now() + limit;
         loop {
-            if let Some(status) = self.0.try_wait().unwrap() {
+            if let Some(status) = self.process.0.try_wait().unwrap() {
                 return Some(status);
             }
             if Instant::now() > deadline {
@@ -141,8 +144,8 @@ impl Worker {
 
     /// Sends SIGKILL and waits for the process to exit.
     pub(crate) fn kill(&mut self) {
-        self.0.kill().unwrap();
-        self.0.wait().unwrap();
+        self.process.0.kill().unwrap();
+        self.process.0.wait().unwrap();
     }
 
     /// Sends SIGTERM.
@@ -154,7 +157,7 @@ impl Worker {
     /// sends SIGCONT, so the process resumes even if the test blocks on one of those locks.
     pub(crate) fn pause_for(&self, duration: Duration) {
         self.signal("-STOP");
-        let process = self.0.id().to_string();
+        let process = self.process.0.id().to_string();
         std::thread::spawn(move || {
             std::thread::sleep(duration);
             // It may have been killed meanwhile.
@@ -163,14 +166,7 @@ impl Worker {
     }
 
     fn signal(&self, signal: &str) {
-        assert!(Command::new("kill").args([signal, &self.0.id().to_string()]).status().unwrap().success());
-    }
-}
-
-impl Drop for Worker {
-    fn drop(&mut self) {
-        let _ = self.0.kill();
-        let _ = self.0.wait();
+        assert!(Command::new("kill").args([signal, &self.process.0.id().to_string()]).status().unwrap().success());
     }
 }
 
