@@ -110,7 +110,7 @@ pub enum LeaseAction {
 /// The due time of a released run.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Due {
-    /// Immediately.
+    /// At the time of the write, so that any worker can claim the run at once.
     Now,
     /// After this duration, on the store's clock.
     After(Duration),
