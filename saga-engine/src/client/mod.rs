@@ -139,8 +139,7 @@ impl Client {
 
     /// Lists up to `limit` open reviews after `last`, oldest first. `last` does not have to be open any more.
     pub async fn reviews_after(&self, last: &ReviewRow, limit: u32) -> Result<Vec<ReviewRow>, ClientError> {
-        let key = |row: &ReviewRow| (row.opened, row.run, row.review);
-        Ok(after(|page| self.store.reviews(true, page), key, &key(last), limit).await?)
+        Ok(after(|page| self.store.reviews(true, page), ReviewRow::sort_key, &last.sort_key(), limit).await?)
     }
 
     /// Decides a review. [`ReviewRow::actions`] lists the possible decisions.
