@@ -1,7 +1,6 @@
 //! Journal entries. A journal is append-only, and its order is the order in which the entries became durable.
 //!
-//! The store timestamps each entry, and durations count from that timestamp, so no worker's clock is ever stored (see
-//! MailFathom#1989).
+//! The store timestamps each entry, and durations count from that timestamp, so no worker's clock is ever stored.
 
 use super::amount::Amount;
 use super::entry_fields::{By, Cause, ChildReport, Delay, End, Look, Parent, PauseCause, Phase, WaitKind};
