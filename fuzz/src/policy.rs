@@ -145,7 +145,7 @@ fn properties(bytes: &mut Bytes<'_>) {
         let count = errors.count();
         let messages = errors.into_tokens().to_string();
         assert_eq!(messages.matches("compile_error").count(), count);
-        declared.iter().for_each(|(name, _, _)| assert_in_bounds(&settings, name));
+        declared.iter().for_each(|(name, _, _)| assert_in_bounds(&settings, place, name));
     }
 }
 
@@ -253,9 +253,10 @@ fn assert_parsed(settings: &Settings, name: &str, value: &Value) {
     }
 }
 
-fn assert_in_bounds(settings: &Settings, name: &str) {
-    let longest = LONGEST.as_micros();
-    assert!(settings.micros(name).is_none_or(|micros| *micros > 0 && u128::from(*micros) <= longest));
+fn assert_in_bounds(settings: &Settings, place: Place, name: &str) {
+    let may_be_zero = table::find(place, name).is_some_and(|property| property.takes == Takes::MaybeNoTime);
+    let durations = u128::from(!may_be_zero)..=LONGEST.as_micros();
+    assert!(settings.micros(name).is_none_or(|micros| durations.contains(&u128::from(*micros))));
     assert!(settings.number(name).is_none_or(|number| *number > 0));
     assert!(settings.factor(name).is_none_or(|factor| (1.0..=1_000.0).contains(factor)));
     assert!(settings.text(name).is_none_or(|text| !text.value().trim().is_empty()));
