@@ -197,9 +197,13 @@ impl Chooser {
         self.inner().dead.push(worker);
     }
 
-    /// Reports a violation. Only the first is kept, because later ones may be its consequences.
+    /// Reports a violation. Only the first is kept, because later ones may be its consequences. A pruned
+    /// execution has none, because its tasks are stopped at arbitrary points.
     pub(crate) fn report_violation(&self, message: String) {
-        self.inner().violation.get_or_insert(message);
+        let mut inner = self.inner();
+        if inner.pruned_at.is_none() {
+            inner.violation.get_or_insert(message);
+        }
         self.wake_driver.notify_one();
     }
 

@@ -61,6 +61,10 @@ impl Simulation {
                 tried.extend(&execution.tried);
                 count_events(&mut summary, &execution);
                 let end = || evaluate(&candidate.schedule, &execution);
+                // A mistake in handling a fault may leave no trace, so the execution can still reach an explored state.
+                if matches!(execution.end, ScheduleEnd::Violation(_)) {
+                    end()?;
+                }
                 search.record(candidate, &execution.visited, execution.pruned_at, end)?;
                 summary.played += 1;
                 let max = self.setup.max_schedules;
