@@ -13,6 +13,8 @@ pub mod blobs;
 pub mod contract;
 pub mod decide;
 pub mod definition;
+#[cfg(feature = "http")]
+pub mod http;
 pub mod inside;
 pub mod journal;
 mod legacy;

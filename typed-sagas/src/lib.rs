@@ -16,6 +16,7 @@
 //! | implement a step, its undo and its check | [`StepCx`], [`UndoCx`], [`Made`], [`Found`], [`derive@Environment`] |
 //! | require that an earlier step has completed | [`Done`] |
 //! | classify and handle errors | [`derive@Failure`], [`PlainFailure`], [`StepError`] |
+//! | call an HTTP service | the `http` module |
 //! | undo early | [`undo()`], [`undo_on_error!`] |
 //! | wait | [`derive@Signal`], [`signal()`], [`SignalWait`], [`sleep()`], [`sleep_until()`], [`time`] |
 //! | get the time or an ID | [`now()`], [`Timestamp`], [`new_uuid()`] |
@@ -70,6 +71,7 @@
 //! | `sqlite` (default) | `SqliteStore`, which keeps runs in one file |
 //! | `postgres` | `PgStore`, for workers on several machines |
 //! | `postgres-tls` | encrypted connections to PostgreSQL |
+//! | `http` | the `http` module, a client for steps that classifies failures and sends the idempotency key |
 //! | `schedules` | `Client::schedule`, `cron!` and the `schedule` module, which start runs at set times |
 //! | `object-store` | `blobs::ObjectBlobs`, for large payloads in S3, Google Cloud Storage, Azure or a folder |
 //! | `simulate` | the `simulate` module, which tests a saga with faults and operator actions |
@@ -108,6 +110,9 @@ pub use saga_core::{
 #[cfg(feature = "console")]
 #[doc(inline)]
 pub use saga_console as console;
+#[cfg(feature = "http")]
+#[doc(inline)]
+pub use saga_core::http;
 #[cfg(feature = "simulate")]
 #[doc(inline)]
 pub use saga_core::simulate;

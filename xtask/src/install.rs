@@ -14,6 +14,7 @@ const PACKAGES: &[&str] = &[
     "saga-store",
     "saga-store-suite",
     "saga-engine",
+    "saga-http",
     "saga-operator",
     "saga-simulate",
     "saga-core",

@@ -12,7 +12,7 @@ pub(crate) const SHORT: &str = "SAGA_SHORT_TESTS";
 
 /// The crates whose items `saga-core` re-exports. Each comes after its dependencies.
 pub(crate) const INTERNAL_CRATES: &[&str] =
-    &["saga-model", "saga-store", "saga-store-suite", "saga-engine", "saga-operator", "saga-simulate"];
+    &["saga-model", "saga-store", "saga-store-suite", "saga-engine", "saga-http", "saga-operator", "saga-simulate"];
 
 /// The workspace, as cargo describes it.
 #[derive(Debug)]

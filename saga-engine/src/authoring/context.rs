@@ -1,5 +1,6 @@
 //! The contexts that steps, checks and undos receive.
 
+use super::attempt_view::{AttemptView, Requests};
 use saga_model::key::{KeyForm, KeyTarget};
 use saga_model::run::{CallNumber, RunId};
 use saga_store::blobs::{Blob, BlobAccess, BlobError, BlobReader, BlobWriter};
@@ -26,6 +27,7 @@ pub struct StepCx<E = ()> {
 pub struct UndoCx<E = ()> {
     env: Arc<dyn EnvironmentOf<E>>,
     attempt: AttemptCx,
+    requests: Requests,
 }
 
 /// The output of a step, as its undo receives it.
@@ -210,6 +212,12 @@ impl<E> UndoCx<E> {
         self.undo_key_in(form)
     }
 
+    #[doc(hidden)]
+    pub fn view(&self) -> AttemptView<'_> {
+        let (key, target) = (self.undo_key(), self.attempt.target());
+        AttemptView { key, target, time_left: self.time_left(), requests: &self.requests }
+    }
+
     /// Returns the step's environment: your clients, pools and settings.
     pub fn env(&self) -> &E {
         self.env.get()
@@ -283,7 +291,18 @@ impl<E> UndoCx<E> {
 
 impl<E> StepCx<E> {
     pub(crate) fn new(env: Arc<dyn EnvironmentOf<E>>, attempt: AttemptCx) -> StepCx<E> {
-        StepCx { undo: UndoCx { env, attempt } }
+        StepCx { undo: UndoCx { env, attempt, requests: Requests::default() } }
+    }
+
+    /// Marks the attempt as a check or a `read_only` step, whose requests have no effect.
+    pub(crate) fn for_lookup(mut self, is_lookup: bool) -> StepCx<E> {
+        self.undo.requests.is_lookup = is_lookup;
+        self
+    }
+
+    #[doc(hidden)]
+    pub fn view(&self) -> AttemptView<'_> {
+        self.undo.view()
     }
 
     pub(crate) fn store(&self) -> &(dyn Any + Send + Sync) {

@@ -4,6 +4,7 @@
 
 mod after_undo;
 mod arity;
+mod attempt_view;
 mod await_point;
 mod call;
 mod compound;
@@ -29,6 +30,7 @@ pub mod transaction;
 pub mod waits;
 
 pub use after_undo::{AfterUndo, AnyStart, UndoReason};
+pub use attempt_view::AttemptView;
 pub use await_point::{NotAStep, Site, SiteOn, fallback};
 #[doc(hidden)]
 pub use await_point::{

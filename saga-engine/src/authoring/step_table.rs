@@ -38,7 +38,7 @@ pub(crate) struct BoundSteps {
 }
 
 /// The journaled data that an attempt needs.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub struct AttemptInput {
     pub(crate) inputs: Payload,
     pub(crate) evidence: Vec<(CallNumber, Payload)>,
@@ -154,7 +154,8 @@ impl<S: Step<Lookup: FindsEnvironment<S::Env, P>>, P: Send + Sync + 'static> Any
     }
 
     fn attempt(&self, phase: Phase, cx: AttemptCx, input: AttemptInput) -> AttemptFuture {
-        let cx = StepCx::new(Arc::new(Projection(self.0.clone(), S::Lookup::find)), cx);
+        let cx = StepCx::new(Arc::new(Projection(self.0.clone(), S::Lookup::find)), cx)
+            .for_lookup(phase == Phase::Check || self.contract().is_read_only());
         Box::pin(async move {
             let inputs = InputReader::new(cx.run(), &input.inputs, &input.evidence)?;
             let made = input.made.as_ref().filter(|_| phase == Phase::Undo).map(Payload::read::<S::Output>);

@@ -33,9 +33,14 @@ pub fn set_propagator(propagator: impl Propagator) -> Result<(), AlreadySet> {
     PROPAGATOR.set(Box::new(propagator)).map_err(|_| AlreadySet)
 }
 
+/// Returns the trace context of the current span, if there is a propagator.
+pub fn context() -> Option<TraceContext> {
+    PROPAGATOR.get()?.current()
+}
+
 /// Returns the entry that links a run to the current trace.
 pub(crate) fn current() -> Option<Entry> {
-    Some(Entry::Traced { context: PROPAGATOR.get()?.current()? })
+    Some(Entry::Traced { context: context()? })
 }
 
 /// Makes `span` a child of `parent`. Does nothing without a parent or a propagator.

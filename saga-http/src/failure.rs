@@ -1,0 +1,227 @@
+//! [`HttpFailure`], the error of a request.
+
+use crate::status;
+use crate::transport::{TransportError, root_cause};
+use http::{HeaderMap, StatusCode};
+use saga_engine::authoring::PlainFailure;
+use saga_model::contract::Class;
+use saga_model::exchange::Failure;
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
+use std::fmt;
+use std::time::{Duration, SystemTime};
+
+/// The most bytes of a response that a failure keeps. The engine journals the failure of every attempt.
+const MAX_BODY: usize = 16 << 10;
+
+/// The error of an HTTP request, classified by what it proves about the request's effect.
+///
+/// | what happened | class | code |
+/// | --- | --- | --- |
+/// | no connection was made | transient | `not_sent` |
+/// | 421, 425, 429 | transient | `http_429` and so on |
+/// | 401, 403, 407: our credentials are wrong | transient | |
+/// | 3xx, 408, 409, 423, 424, 499, 5xx | unknown | |
+/// | another 4xx with `Stripe-Should-Retry: true` or `Transient-Error: true` | unknown | |
+/// | Stripe's `idempotency_error`, Adyen's error 704 | unknown | |
+/// | another 4xx | refused | |
+/// | the request timed out | unknown | `timeout` |
+/// | the connection was dropped | unknown | `connection_lost` |
+/// | the response cannot be read, or is larger than 16 MiB | unknown | `unreadable_response` |
+/// | the request cannot be built | refused | `invalid_request` |
+///
+/// A 429 or 503 response sets [`Failure::retry_after`] from its `Retry-After` header. If an earlier request of the same
+/// attempt may have had an effect, every failure is unknown. Use
+/// [`RemoteBuilder::classify`](crate::RemoteBuilder::classify) to override the class of a response.
+///
+/// A step can return this type, convert it to a [`PlainFailure`] with `?`, or wrap it in a variant with
+/// `#[failure(inner)]`.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
+#[error("{}", .0.message)]
+pub struct HttpFailure(Box<Details>);
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+struct Details {
+    class: Class,
+    message: String,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    code: Option<String>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    status: Option<u16>,
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    body: String,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    reference: Option<String>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    retry_after: Option<Duration>,
+}
+
+impl HttpFailure {
+    /// Creates a failure that had no effect and may succeed later.
+    pub fn transient(message: impl Into<String>) -> HttpFailure {
+        HttpFailure::new(Class::Transient, None, message.into())
+    }
+
+    /// Creates a failure that had no effect and is final, such as a declined payment in a `200 OK` response.
+    pub fn refused(message: impl Into<String>) -> HttpFailure {
+        HttpFailure::new(Class::Refused, None, message.into())
+    }
+
+    /// Creates a failure that may have had an effect.
+    pub fn unknown(message: impl Into<String>) -> HttpFailure {
+        HttpFailure::new(Class::Unknown, None, message.into())
+    }
+
+    /// Classifies a response that another client or an SDK has received. Returns `None` for a 2xx status.
+    pub fn from_response(status: StatusCode, headers: &HeaderMap, body: &[u8]) -> Option<HttpFailure> {
+        Some(HttpFailure::of_response(status::classify(status, headers, body)?, "the request", status, headers, body))
+    }
+
+    /// Replaces the class. Use a class other than `Unknown` only if the effect is certain not to exist.
+    #[must_use]
+    pub fn with_class(mut self, class: Class) -> HttpFailure {
+        self.0.class = class;
+        self
+    }
+
+    /// Returns the status of the response, or `None` if no response arrived.
+    pub fn status(&self) -> Option<StatusCode> {
+        StatusCode::from_u16(self.0.status?).ok()
+    }
+
+    /// Returns the first 16 KiB of the error response's body, or an empty string if there is none.
+    pub fn body(&self) -> &str {
+        &self.0.body
+    }
+
+    /// Deserializes the body of the error response. Returns `None` if the body is not a `T`.
+    pub fn json<T: DeserializeOwned>(&self) -> Option<T> {
+        serde_json::from_str(&self.0.body).ok()
+    }
+
+    /// Returns whether the remote service refused the request, for example by declining a card.
+    ///
+    /// A saga also gets an error when a step runs out of attempts, after an outage or because our credentials are
+    /// wrong. Use this method to tell the customer which of the two happened.
+    pub fn is_refusal(&self) -> bool {
+        self.0.class == Class::Refused
+    }
+
+    /// Returns whether the remote service rejected our credentials, with status 401, 403 or 407.
+    pub fn is_unauthorized(&self) -> bool {
+        self.status().is_some_and(status::is_unauthorized)
+    }
+
+    fn new(class: Class, code: Option<&str>, message: String) -> HttpFailure {
+        let (code, body) = (code.map(str::to_owned), String::new());
+        HttpFailure(Box::new(Details { class, message, code, status: None, body, reference: None, retry_after: None }))
+    }
+
+    /// `request` describes the request in the message, as it does in the functions below.
+    pub(crate) fn of_response(
+        class: Class,
+        request: &str,
+        status: StatusCode,
+        headers: &HeaderMap,
+        body: &[u8],
+    ) -> HttpFailure {
+        let hint = match status {
+            _ if status::is_unauthorized(status) => " (check this application's credentials and permissions)",
+            _ if status.is_redirection() => " (redirects are not followed)",
+            _ => "",
+        };
+        let body = body.get(..MAX_BODY).unwrap_or(body);
+        let reason = status::reason(body).map(|reason| format!(": {reason}")).unwrap_or_default();
+        HttpFailure(Box::new(Details {
+            class,
+            message: format!("{request} returned {status}{hint}{reason}"),
+            code: Some(format!("http_{}", status.as_u16())),
+            status: Some(status.as_u16()),
+            body: String::from_utf8_lossy(body).into_owned(),
+            reference: status::reference(headers),
+            retry_after: status::retry_after(status, headers, SystemTime::now()),
+        }))
+    }
+
+    pub(crate) fn of_transport(request: &str, error: TransportError) -> HttpFailure {
+        let (class, code, problem) = match error {
+            TransportError::NotSent(cause) => (Class::Transient, "not_sent", format!("was not sent: {cause}")),
+            TransportError::TimedOut => (Class::Unknown, "timeout", "timed out".to_owned()),
+            TransportError::Interrupted(cause) => {
+                (Class::Unknown, "connection_lost", format!("has no response: {cause}"))
+            }
+            TransportError::Unreadable(cause) => {
+                (Class::Unknown, "unreadable_response", format!("has an unreadable response: {cause}"))
+            }
+        };
+        HttpFailure::new(class, Some(code), format!("{request} {problem}"))
+    }
+
+    pub(crate) fn invalid_request(problem: impl fmt::Display) -> HttpFailure {
+        HttpFailure::new(Class::Refused, Some("invalid_request"), format!("the request is invalid: {problem}"))
+    }
+
+    /// Accounts for an earlier request of the same attempt, whose effect may exist.
+    pub(crate) fn after_an_effect(mut self) -> HttpFailure {
+        if self.0.class != Class::Unknown {
+            self.0.message.push_str("; an earlier request of this attempt may have taken effect");
+        }
+        self.with_class(Class::Unknown)
+    }
+}
+
+// A user who forgot to derive `Failure` should be told so, not pointed to this type.
+#[diagnostic::do_not_recommend]
+impl Failure for HttpFailure {
+    fn class(&self) -> Class {
+        self.0.class
+    }
+
+    fn code(&self) -> Option<&str> {
+        self.0.code.as_deref()
+    }
+
+    fn reference(&self) -> Option<String> {
+        self.0.reference.clone()
+    }
+
+    fn retry_after(&self) -> Option<Duration> {
+        self.0.retry_after
+    }
+}
+
+/// Keeps the class, the message and the requested delay.
+#[diagnostic::do_not_recommend]
+impl From<HttpFailure> for PlainFailure {
+    fn from(failure: HttpFailure) -> PlainFailure {
+        let Details { class, message, retry_after, .. } = *failure.0;
+        let plain = match class {
+            Class::Transient => PlainFailure::transient(message),
+            Class::Refused => PlainFailure::refused(message),
+            Class::Unknown => PlainFailure::unknown(message),
+        };
+        retry_after.into_iter().fold(plain, PlainFailure::not_before)
+    }
+}
+
+/// Classifies the error of a request that was sent with `send()`. Prefer [`SendStep`](crate::SendStep): the error of
+/// `error_for_status()` lacks the response's `Retry-After` header and body.
+///
+/// The client must not follow redirects. Otherwise, a failure to connect may come after the first request took effect.
+impl From<reqwest::Error> for HttpFailure {
+    fn from(error: reqwest::Error) -> HttpFailure {
+        let describe = |url: &reqwest::Url| format!("the request to {}{}", url.host_str().unwrap_or(""), url.path());
+        let request = error.url().map_or_else(|| "the request".to_owned(), describe);
+        let (error, headers) = (error.without_url(), HeaderMap::new());
+        if let Some(status) = error.status() {
+            let class = status::classify(status, &headers, &[]).unwrap_or(Class::Unknown);
+            HttpFailure::of_response(class, &request, status, &headers, &[])
+        } else if error.is_builder() {
+            HttpFailure::invalid_request(root_cause(&error))
+        } else if error.is_decode() {
+            HttpFailure::of_transport(&request, TransportError::Unreadable(root_cause(&error)))
+        } else {
+            HttpFailure::of_transport(&request, TransportError::of(&error))
+        }
+    }
+}

@@ -1,0 +1,27 @@
+//! The HTTP client for steps of typed-sagas.
+//!
+//! This crate is internal: its API can change in any release. Use `typed_sagas::http`, which re-exports the stable
+//! part.
+//!
+//! A [`Request`] gets its headers from the step's `context`. `exchange` passes it to a `transport`, or to the simulator
+//! through [`intercept`]. `status` classifies the response, and `failure` describes it.
+
+mod context;
+mod exchange;
+mod failure;
+pub mod intercept;
+mod remote;
+mod request;
+mod reqwest_client;
+mod response;
+mod status;
+pub mod transport;
+
+pub use context::{HttpContext, step_headers};
+pub use failure::HttpFailure;
+pub use http::{HeaderMap, Method, StatusCode};
+pub use remote::{InvalidRemote, Remote, RemoteBuilder};
+pub use request::{Request, segment};
+pub use reqwest_client::SendStep;
+pub use response::Response;
+pub use transport::{Body, HttpService};

@@ -1,0 +1,210 @@
+//! [`Remote`], the client for one remote service, and its builder.
+
+use crate::context::KeyStyle;
+use crate::exchange::Endpoint;
+use crate::request::{self, Request};
+use crate::response::Response;
+use crate::transport::{HttpService, Transport};
+use base64::prelude::{BASE64_STANDARD, Engine as _};
+use http::header::{AUTHORIZATION, USER_AGENT};
+use http::{HeaderMap, HeaderValue, Method, Uri};
+use saga_model::contract::Class;
+use saga_model::key::KeyForm;
+use std::fmt;
+use std::sync::Arc;
+
+/// A client for one remote service. Put it into your steps' environment. Clones share their connections.
+///
+/// By default it speaks HTTP/1.1, trusts the system's certificate authorities, follows no redirects and uses no proxy.
+/// For other needs, pass your own client to [`RemoteBuilder::client`] or [`RemoteBuilder::service`].
+#[derive(Clone)]
+pub struct Remote {
+    /// The base URL, without a trailing slash.
+    base: String,
+    headers: HeaderMap,
+    endpoint: Endpoint,
+}
+
+/// The error for an invalid base URL or header.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[error("the remote service is configured incorrectly: {0}")]
+pub struct InvalidRemote(String);
+
+impl Remote {
+    /// Creates a client with the default settings. Paths are appended to `base_url`, such as
+    /// `https://api.stripe.com/v1`.
+    ///
+    /// # Errors
+    /// Fails like [`RemoteBuilder::build`].
+    pub fn new(base_url: impl AsRef<str>) -> Result<Remote, InvalidRemote> {
+        Remote::builder(base_url).build()
+    }
+
+    /// Returns a builder, to set credentials, the format of the key or your own classification.
+    pub fn builder(base_url: impl AsRef<str>) -> RemoteBuilder {
+        RemoteBuilder(parse_base(base_url.as_ref()).map(|uri| {
+            let agent = HeaderValue::from_static(concat!("typed-sagas/", env!("CARGO_PKG_VERSION")));
+            let transport = Transport::direct(uri.scheme_str() == Some("https"));
+            Remote {
+                base: uri.to_string().trim_end_matches('/').to_owned(),
+                headers: HeaderMap::from_iter([(USER_AGENT, agent)]),
+                endpoint: Endpoint { transport, key: KeyStyle::default(), classifier: None },
+            }
+        }))
+    }
+
+    /// Returns the base URL, without a trailing slash.
+    pub fn base_url(&self) -> &str {
+        &self.base
+    }
+
+    /// Starts a request. `path` starts with `/`; encode the values in it with [`segment`](crate::segment).
+    pub fn request(&self, method: Method, path: impl AsRef<str>) -> Request<'_> {
+        Request::new(&self.endpoint, method, &self.base, path.as_ref(), self.headers.clone())
+    }
+
+    /// Starts a `GET` request.
+    pub fn get(&self, path: impl AsRef<str>) -> Request<'_> {
+        self.request(Method::GET, path)
+    }
+
+    /// Starts a `POST` request.
+    pub fn post(&self, path: impl AsRef<str>) -> Request<'_> {
+        self.request(Method::POST, path)
+    }
+
+    /// Starts a `PUT` request.
+    pub fn put(&self, path: impl AsRef<str>) -> Request<'_> {
+        self.request(Method::PUT, path)
+    }
+
+    /// Starts a `PATCH` request.
+    pub fn patch(&self, path: impl AsRef<str>) -> Request<'_> {
+        self.request(Method::PATCH, path)
+    }
+
+    /// Starts a `DELETE` request.
+    pub fn delete(&self, path: impl AsRef<str>) -> Request<'_> {
+        self.request(Method::DELETE, path)
+    }
+}
+
+impl fmt::Debug for Remote {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Remote").field("base_url", &self.base).finish_non_exhaustive()
+    }
+}
+
+/// The errors do not quote the URL, because it may contain a password.
+fn parse_base(url: &str) -> Result<Uri, String> {
+    let is_absolute = |uri: &Uri| {
+        matches!(uri.scheme_str(), Some("http" | "https")) && uri.host().is_some_and(|host| !host.is_empty())
+    };
+    let uri = url.parse().ok().filter(is_absolute).ok_or("expected a base URL such as `https://api.example.com/v1`")?;
+    let (authority, host) = (uri.authority().map_or("", |authority| authority.as_str()), uri.host().unwrap_or(""));
+    if authority.contains('@') {
+        Err("the base URL contains credentials: pass them to `basic_auth` instead".to_owned())
+    } else if authority != host && uri.port().is_none() {
+        Err("the port of the base URL is not a number from 0 to 65535".to_owned())
+    } else if url.contains(['?', '#']) {
+        Err("the base URL has a query or a fragment: add parameters to each request with `query`".to_owned())
+    } else {
+        Ok(uri)
+    }
+}
+
+/// A builder for a [`Remote`].
+#[derive(Debug)]
+#[must_use = "call `build` to get the `Remote`"]
+pub struct RemoteBuilder(Result<Remote, String>);
+
+impl RemoteBuilder {
+    /// Adds a header to every request, such as an API key.
+    pub fn header(self, name: impl AsRef<str>, value: impl AsRef<str>) -> Self {
+        RemoteBuilder(self.0.and_then(|mut remote| {
+            remote.headers.extend([request::header(name.as_ref(), value.as_ref())?]);
+            Ok(remote)
+        }))
+    }
+
+    /// Authenticates every request with a bearer token.
+    pub fn bearer(self, token: impl fmt::Display) -> Self {
+        self.header(AUTHORIZATION, format!("Bearer {token}"))
+    }
+
+    /// Authenticates every request with a user name and a password.
+    pub fn basic_auth(self, user: impl fmt::Display, password: impl fmt::Display) -> Self {
+        self.header(AUTHORIZATION, format!("Basic {}", BASE64_STANDARD.encode(format!("{user}:{password}"))))
+    }
+
+    /// Sends the idempotency key in this header instead of `Idempotency-Key`.
+    pub fn key_header(self, name: impl AsRef<str>) -> Self {
+        match request::header(name.as_ref(), "") {
+            Ok((name, _)) => self.change(|endpoint| endpoint.key.header = Some(name)),
+            Err(problem) => RemoteBuilder(self.0.and(Err(problem))),
+        }
+    }
+
+    /// Sends no idempotency key in a header, for a service that takes it in the body or the path.
+    pub fn no_key_header(self) -> Self {
+        self.change(|endpoint| endpoint.key.header = None)
+    }
+
+    /// Sends the idempotency key in another form. The default, [`KeyForm::Long`], can exceed Adyen's limit of 64
+    /// characters.
+    ///
+    /// Checks and undos must name the effect in the same form, with `effect_key_in`.
+    pub fn key_form(self, form: KeyForm) -> Self {
+        self.change(|endpoint| endpoint.key.form = form)
+    }
+
+    /// Sends the idempotency key in double quotes, as the IETF draft specifies. Stripe and Adyen expect no quotes.
+    pub fn quoted_key(self) -> Self {
+        self.change(|endpoint| endpoint.key.is_quoted = true)
+    }
+
+    /// Overrides the classification of responses. Return a class to fail the request with it, even for a 2xx status, or
+    /// `None` for [the default](crate::HttpFailure).
+    ///
+    /// Return `Transient` or `Refused` only if the service documents that the request then had no effect. If you call
+    /// this method several times, the first class that is returned applies.
+    pub fn classify(self, classify: impl Fn(&Response) -> Option<Class> + Send + Sync + 'static) -> Self {
+        self.change(|endpoint| {
+            let earlier = endpoint.classifier.take();
+            endpoint.classifier = Some(Arc::new(move |response| {
+                earlier.as_ref().and_then(|earlier| earlier(response)).or_else(|| classify(response))
+            }));
+        })
+    }
+
+    /// Sends requests with your own reqwest client, for example for a proxy, HTTP/2 or a client certificate.
+    ///
+    /// Build it with `redirect(Policy::none())`. Otherwise, a failure to connect may come after the first request took
+    /// effect.
+    pub fn client(self, client: reqwest::Client) -> Self {
+        self.change(|endpoint| endpoint.transport = Transport::reqwest(client))
+    }
+
+    /// Sends requests to a `tower::Service`: a client with middleware, or an axum router as a mock in a test.
+    ///
+    /// The service must not retry requests or follow redirects. Its errors are unknown, unless `poll_ready` returns
+    /// them or they show that no connection was made.
+    pub fn service(self, service: impl HttpService) -> Self {
+        self.change(|endpoint| endpoint.transport = service.into_transport())
+    }
+
+    /// Creates the client. It does not connect yet.
+    ///
+    /// # Errors
+    /// Fails if a header is invalid, or if the base URL is not an `http` or `https` URL without credentials and query.
+    pub fn build(self) -> Result<Remote, InvalidRemote> {
+        self.0.map_err(InvalidRemote)
+    }
+
+    fn change(mut self, change: impl FnOnce(&mut Endpoint)) -> Self {
+        if let Ok(remote) = &mut self.0 {
+            change(&mut remote.endpoint);
+        }
+        self
+    }
+}

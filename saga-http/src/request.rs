@@ -1,0 +1,173 @@
+//! [`Request`], the builder of one request.
+
+use crate::context::HttpContext;
+use crate::exchange::{Endpoint, Options};
+use crate::failure::HttpFailure;
+use crate::response::Response;
+use bytes::Bytes;
+use http::header::{AUTHORIZATION, CONTENT_TYPE};
+use http::{HeaderMap, HeaderName, HeaderValue, Method, StatusCode};
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
+use serde::Serialize;
+use std::fmt;
+use std::time::Duration;
+
+/// All characters except the unreserved ones of RFC 3986.
+const RESERVED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~');
+
+/// Percent-encodes a value for use as one segment of a path: `format!("/orders/{}", segment(&id))`.
+///
+/// Use it for any text that comes from outside. Otherwise, a `/` or `?` in the text would change the request's target.
+pub fn segment(value: impl fmt::Display) -> String {
+    utf8_percent_encode(&value.to_string(), RESERVED).to_string()
+}
+
+/// A request to a [`Remote`](crate::Remote). Errors in building it are returned by [`Request::send`].
+#[must_use = "a request does nothing until you call `send`"]
+pub struct Request<'a> {
+    endpoint: &'a Endpoint,
+    method: Method,
+    url: String,
+    headers: HeaderMap,
+    body: Bytes,
+    options: Options,
+    problem: Option<String>,
+}
+
+impl<'a> Request<'a> {
+    pub(crate) fn new(endpoint: &'a Endpoint, method: Method, base: &str, path: &str, headers: HeaderMap) -> Self {
+        let url = format!("{base}{path}");
+        let (body, options) = (Bytes::new(), Options::default());
+        Request { endpoint, method, url, headers, body, options, problem: path_problem(path) }
+    }
+
+    /// Appends parameters to the query string, from a struct, a map or a list of pairs.
+    pub fn query(self, parameters: &(impl Serialize + ?Sized)) -> Self {
+        self.with("the query", serde_urlencoded::to_string(parameters), |request, query| {
+            if !query.is_empty() {
+                request.url.push(if request.url.contains('?') { '&' } else { '?' });
+                request.url.push_str(&query);
+            }
+        })
+    }
+
+    /// Sets a JSON body.
+    pub fn json(self, body: &(impl Serialize + ?Sized)) -> Self {
+        self.with("the body", serde_json::to_vec(body), |request, body| request.set_body("application/json", body))
+    }
+
+    /// Sets a URL-encoded form as the body, from a struct, a map or a list of pairs.
+    pub fn form(self, fields: &(impl Serialize + ?Sized)) -> Self {
+        self.with("the form", serde_urlencoded::to_string(fields), |request, body| {
+            request.set_body("application/x-www-form-urlencoded", body);
+        })
+    }
+
+    /// Sets the body. Set its `Content-Type` with [`Request::header`].
+    pub fn body(self, body: impl Into<Bytes>) -> Self {
+        Request { body: body.into(), ..self }
+    }
+
+    /// Sets a header. It replaces a header of the same name from the remote's configuration or from `send`.
+    pub fn header(self, name: impl AsRef<str>, value: impl AsRef<str>) -> Self {
+        self.with("a header", header(name.as_ref(), value.as_ref()), |request, (name, value)| {
+            request.headers.insert(name, value);
+        })
+    }
+
+    /// Sets a bearer token for this request.
+    pub fn bearer(self, token: impl fmt::Display) -> Self {
+        self.header(AUTHORIZATION, format!("Bearer {token}"))
+    }
+
+    /// Waits for the response for at most this long. The default is the time that the attempt has left.
+    pub fn timeout(mut self, timeout: Duration) -> Self {
+        self.options.timeout = Some(timeout);
+        self
+    }
+
+    /// Declares that this request has no effect despite its method, as with a search or a token refresh by `POST`. It
+    /// is sent without an idempotency key.
+    ///
+    /// This is implied for `GET` and `HEAD`, and for all requests of a check or a `read_only` step.
+    pub fn read_only(mut self) -> Self {
+        self.options.is_read_only = true;
+        self
+    }
+
+    /// Sends the request once, with the idempotency key, the trace context and the remaining time of the attempt.
+    ///
+    /// A step sends its key, and an undo sends its own. The engine does all retries.
+    ///
+    /// # Errors
+    /// Fails unless the response has a 2xx status. [`HttpFailure`] lists the class of each failure.
+    pub async fn send(self, cx: &impl HttpContext) -> Result<Response, HttpFailure> {
+        let Request { endpoint, method, url, headers, body, options, problem } = self;
+        let mut request = http::Request::new(body);
+        (*request.method_mut(), *request.headers_mut()) = (method, headers);
+        let uri = problem.map_or_else(|| url.parse().map_err(|error| format!("its URL: {error}; {ENCODE}")), Err);
+        let request = uri.map_err(HttpFailure::invalid_request).map(|uri| {
+            *request.uri_mut() = uri;
+            request
+        });
+        endpoint.send(cx.attempt_view(), request, options).await
+    }
+
+    /// Like [`Request::send`], but returns `None` for a 404 or 410 response. Use it in a check, or in an undo that may
+    /// find nothing to undo.
+    ///
+    /// # Errors
+    /// Fails like [`Request::send`] in all other cases.
+    pub async fn send_optional(self, cx: &impl HttpContext) -> Result<Option<Response>, HttpFailure> {
+        match self.send(cx).await {
+            Err(failure) if matches!(failure.status(), Some(StatusCode::NOT_FOUND | StatusCode::GONE)) => Ok(None),
+            result => result.map(Some),
+        }
+    }
+
+    /// Applies a value to the request, or remembers its error.
+    fn with<T>(mut self, part: &str, value: Result<T, impl fmt::Display>, apply: impl FnOnce(&mut Self, T)) -> Self {
+        match value {
+            Ok(value) => apply(&mut self, value),
+            Err(error) => drop(self.problem.get_or_insert(format!("{part}: {error}"))),
+        }
+        self
+    }
+
+    fn set_body(&mut self, content_type: &'static str, body: impl Into<Bytes>) {
+        self.headers.entry(CONTENT_TYPE).or_insert(HeaderValue::from_static(content_type));
+        self.body = body.into();
+    }
+}
+
+/// Omits the query, the headers and the body, which may contain secrets.
+impl fmt::Debug for Request<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let url = self.url.split('?').next().unwrap_or_default();
+        f.debug_struct("Request").field("method", &self.method).field("url", &url).finish_non_exhaustive()
+    }
+}
+
+const ENCODE: &str = "encode the values in a path with `http::segment`";
+
+/// Rejects a path that could address something other than what it appears to.
+fn path_problem(path: &str) -> Option<String> {
+    let is_relative = |segment| matches!(&*percent_decode_str(segment).decode_utf8_lossy(), "." | "..");
+    let without_query = path.split('?').next().unwrap_or_default();
+    if !without_query.is_empty() && !path.starts_with('/') {
+        Some("expected a path that starts with `/`, relative to the remote's base URL".to_owned())
+    } else if path.contains(['#', '\\']) || without_query.split('/').any(is_relative) {
+        Some(format!("its path contains `#`, `\\`, or a segment `.` or `..`; {ENCODE}"))
+    } else {
+        None
+    }
+}
+
+/// Parses a header. The value is marked as sensitive and never quoted, because it may be a secret.
+pub(crate) fn header(name: &str, value: &str) -> Result<(HeaderName, HeaderValue), String> {
+    let name = HeaderName::try_from(name).map_err(|_| format!("{name:?} is not a valid header name"))?;
+    let mut value = HeaderValue::from_str(value)
+        .map_err(|_| format!("the value of `{name}` contains a line break or another control character"))?;
+    value.set_sensitive(true);
+    Ok((name, value))
+}

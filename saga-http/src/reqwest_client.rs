@@ -1,0 +1,37 @@
+//! Sends a request that was built with reqwest.
+
+use crate::context::{HttpContext, KeyStyle};
+use crate::exchange::{Endpoint, Options};
+use crate::failure::HttpFailure;
+use crate::response::Response;
+use crate::transport::Transport;
+use bytes::Bytes;
+
+/// Adds `send_step` to reqwest's `RequestBuilder`, for code that already builds its requests with reqwest.
+pub trait SendStep {
+    /// Sends the request as [`Request::send`](crate::Request::send) does, also in a simulation.
+    ///
+    /// Build the client with `redirect(Policy::none())`. Otherwise, a failure to connect may come after the first
+    /// request took effect.
+    ///
+    /// # Errors
+    /// Fails like [`Request::send`](crate::Request::send), and if the body is a stream or a multipart form.
+    fn send_step(self, cx: &impl HttpContext) -> impl Future<Output = Result<Response, HttpFailure>> + Send;
+}
+
+impl SendStep for reqwest::RequestBuilder {
+    async fn send_step(self, cx: &impl HttpContext) -> Result<Response, HttpFailure> {
+        let (client, request) = self.build_split();
+        let timeout = request.as_ref().ok().and_then(|request| request.timeout().copied());
+        let endpoint = Endpoint { transport: Transport::reqwest(client), key: KeyStyle::default(), classifier: None };
+        let request = request.map_err(HttpFailure::from).and_then(buffered);
+        endpoint.send(cx.attempt_view(), request, Options { timeout, is_read_only: false }).await
+    }
+}
+
+fn buffered(request: reqwest::Request) -> Result<http::Request<Bytes>, HttpFailure> {
+    let Some(body) = request.body().map_or(Some(&[][..]), reqwest::Body::as_bytes).map(Bytes::copy_from_slice) else {
+        return Err(HttpFailure::invalid_request("its body is a stream; use `send()` with `http::step_headers(cx)`"));
+    };
+    Ok(http::Request::<reqwest::Body>::try_from(request)?.map(|_| body))
+}

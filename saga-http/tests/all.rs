@@ -1,0 +1,5 @@
+//! Tests of the HTTP client, on real sockets and in the simulator.
+#![allow(clippy::unwrap_used, clippy::panic, reason = "tests")]
+
+mod client;
+mod server;
