@@ -21,4 +21,4 @@
 //! [`Explore::everything`] also simulates operators, reports from remote services and competing runs, and
 //! [`Explore::deploy_from`] simulates a deploy. They act through the same functions as in production.
 
-pub use saga_simulate::{Choice, Counterexample, End, Event, Explore, Summary, World, explore};
+pub use saga_simulate::{Choice, Counterexample, End, Event, Explore, Fault, Summary, World, explore};

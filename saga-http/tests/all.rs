@@ -1,5 +1,9 @@
 //! Tests of the HTTP client, on real sockets and in the simulator.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "tests")]
 
+mod bank;
 mod client;
+mod mistakes;
 mod server;
+mod simulation;
+mod world;

@@ -58,8 +58,8 @@ pub fn explore<S: SagaType>(start: impl Fn() -> Start<S> + Send + Sync + 'static
 impl<S: SagaType> Explore<S> {
     /// Sets the environment in which the steps' real code runs.
     ///
-    /// The function is called for every worker of every schedule. Record the steps' effects in the [`World`] that it
-    /// receives.
+    /// The function is called for every worker of every schedule. HTTP clients need no change: see `Explore::mock`.
+    /// Replace any other client with a fake that records its effects in the [`World`].
     pub fn environment<P>(self, environment: impl Fn(&World) -> P + Send + Sync + 'static) -> Explore<S, P> {
         let Explore { start, saga, others, setup, config_error, .. } = self;
         let before_child = "call `.environment(..)` before `.child(..)`: children use the same environment";
@@ -75,6 +75,26 @@ impl<S: SagaType, P> Explore<S, P> {
     pub fn output<T: Step>(mut self, output: impl Fn() -> T::Output + Send + Sync + 'static) -> Self {
         let invalid = |source| DecodeError::Input { name: "the declared output", source };
         self.setup.declared.insert(T::CONTRACT.name, Arc::new(move || Payload::of(&output()).map_err(invalid)));
+        self
+    }
+
+    /// Answers the steps' HTTP requests to `base_url` with a mock, such as an axum router:
+    /// `.mock("https://pay.example", |_| payments_router())`.
+    ///
+    /// The steps keep their production environment. The simulator injects faults between their code and the mock, and
+    /// infers from the mock's responses which effects exist. To interpret a response that a step has missed, it calls
+    /// the step again with the recorded responses.
+    ///
+    /// `service` is called once per schedule, and must return a mock with fresh state. To examine that state in
+    /// [`Explore::check`], keep it in [`World::state`]. The mock receives the whole path, including that of `base_url`.
+    #[cfg(feature = "http")]
+    pub fn mock<M: saga_http::HttpService>(
+        mut self,
+        base_url: impl AsRef<str>,
+        service: impl Fn(&World) -> M + Send + Sync + 'static,
+    ) -> Self {
+        let added = self.setup.mocks.add(base_url.as_ref(), Box::new(move |world| service(world).into_transport()));
+        self.config_error = self.config_error.or(added.err());
         self
     }
 

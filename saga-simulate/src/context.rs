@@ -9,6 +9,7 @@ use super::runs::{RunSnapshot, Runs, effect_key};
 use super::sagas::SagaSet;
 use super::world::{KEY, World};
 use saga_engine::Engine;
+use saga_engine::authoring::step_table::AnyStep;
 use saga_engine::storage::codec::{LoadError, decode, encode_command, load_remaining};
 use saga_engine::storage::encoding::Encoding;
 use saga_model::contract::{Limit, StepContract};
@@ -96,6 +97,12 @@ impl Context {
         let period =
             self.sagas.limits().filter_map(|limit| limit.rate).map(|(_, period)| period).max().unwrap_or_default();
         self.record().excuse_until(self.now().plus(self.lease * 4 + period * 2));
+    }
+
+    /// Reports a bug in a step, its undo or its check, with the step's source location.
+    pub(crate) fn report_bug(&self, step: &dyn AnyStep, message: String) {
+        let location = step.place().map_or_else(String::new, |location| format!("\n  --> {location}"));
+        self.chooser.report_violation(message + &location);
     }
 
     /// Disconnects the worker until its leases have expired. Completes when the worker reconnects.

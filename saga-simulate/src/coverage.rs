@@ -38,7 +38,7 @@ pub(crate) fn skipped(sagas: &SagaSet, setup: &Setup, occurred: &BTreeMap<&str, 
         ("waiting at a wide limit", competitors::has_spare_capacity(sagas) && !never("compete")),
         ("competition for `alone` keys", any(&|saga| saga.alone.is_some()) && never("compete")),
         ("deploys", has_versions && never("deploy")),
-        ("adoption", has_steps && never("adopt")),
+        ("adoption", has_steps && (never("adopt") || !setup.mocks.is_empty())),
         ("archiving", has_more_runs && lacks("archive")),
         ("signals that the test does not send", lacks_a_signal),
     ];

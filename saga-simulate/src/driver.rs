@@ -9,6 +9,7 @@ use super::events::{self, pauses};
 use super::fleet::Fleet;
 use super::invariants;
 use super::invariants::base::{self, End};
+use super::network::real_io::BlockingThreads;
 use super::other_store::OtherStore;
 use super::pace::{HORIZON, Pace};
 use super::runs::{Runs, signal_waits, timers};
@@ -86,6 +87,7 @@ impl Simulation {
     }
 
     pub(crate) fn execute_on(&self, other: Option<&OtherStore>, chooser: Chooser) -> Execution {
+        let threads = BlockingThreads::default();
         let drive = async || {
             let clock = VirtualClock::start();
             let store: Arc<dyn OperatorStore> = match other {
@@ -94,10 +96,12 @@ impl Simulation {
                 }
                 None => Arc::new(MemoryStore::with_clock(clock.clone())),
             };
-            Driver::new(self, store, clock, chooser.clone()).drive().await
+            Driver::new(self, store, clock, chooser.clone(), threads.clone()).drive().await
         };
         let execute = || {
-            let runtime = tokio::runtime::Builder::new_current_thread().enable_time().start_paused(true).build();
+            let (mut builder, threads) = (tokio::runtime::Builder::new_current_thread(), threads.clone());
+            let runtime =
+                builder.enable_time().start_paused(true).on_thread_start(move || threads.note_start()).build();
             let runtime = runtime.map_err(|error| format!("the simulator cannot run: {error}"));
             let end = runtime.and_then(|runtime| runtime.block_on(drive())).unwrap_or_else(ScheduleEnd::Violation);
             Execution { visited: chooser.visited(), pruned_at: chooser.pruned_at(), end, tried: chooser.tried() }
@@ -129,7 +133,13 @@ enum Next {
 }
 
 impl<'a> Driver<'a> {
-    fn new(simulation: &'a Simulation, store: Arc<dyn OperatorStore>, clock: VirtualClock, chooser: Chooser) -> Self {
+    fn new(
+        simulation: &'a Simulation,
+        store: Arc<dyn OperatorStore>,
+        clock: VirtualClock,
+        chooser: Chooser,
+        threads: BlockingThreads,
+    ) -> Self {
         let Simulation { sagas, setup, .. } = simulation;
         let mut definitions = definitions_of(sagas.definition());
         if setup.events.is_some() {
@@ -162,7 +172,13 @@ impl<'a> Driver<'a> {
             changed: Default::default(),
             workers: Mutex::default(),
         });
-        Driver { simulation, fleet: Fleet::new(context.clone(), setup), context, decided: BTreeSet::new(), seen: 0 }
+        Driver {
+            simulation,
+            fleet: Fleet::new(context.clone(), setup, threads),
+            context,
+            decided: BTreeSet::new(),
+            seen: 0,
+        }
     }
 
     /// Runs the schedule to its end. Returns an error if an invariant is violated.

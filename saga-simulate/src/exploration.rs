@@ -26,8 +26,9 @@ const BATCH: usize = 64;
 impl Simulation {
     pub(crate) fn new(sagas: SagaSet, setup: Setup) -> Simulation {
         let mut simulation = Simulation { sagas: Arc::new(sagas), setup, adoptable: Adoptable::default() };
-        // Adoption needs step outputs, which only an execution can provide.
+        // Adoption needs step outputs, which only an execution can provide. A mock would not know the adopted effects.
         if simulation.setup.events.is_some()
+            && simulation.setup.mocks.is_empty()
             && simulation.setup.starter.is_program()
             && let ScheduleEnd::Idle(end) = simulation.execute(&Schedule::default(), Strategy::HappyPath, None).end
         {

@@ -1,4 +1,4 @@
-//! A wrapper around each step that injects faults into its attempts and checks them against the step's contract.
+//! A wrapper around each step that injects faults into whole attempts.
 //!
 //! The contract determines which faults are possible. The wrapped step runs either the user's code or a model with a
 //! declared output.
@@ -7,15 +7,15 @@ use super::choice::Choice;
 use super::context::Context;
 use super::events::{self, reports};
 use super::invariants::{base, limits};
+use super::network::link::{arrive_late, may_be_late};
+use super::real_step::{Outside, RealAttempt, apply_modelled_effect};
 use super::record::Generation;
 use super::reduction;
 use super::store::SimulatedStore;
 use saga_engine::authoring::step::Commit;
-use saga_engine::authoring::step_table::{AnyStep, AttemptFuture, AttemptInput, AttemptResult, UNRECORDABLE};
+use saga_engine::authoring::step_table::{AnyStep, AttemptFuture, AttemptInput, AttemptResult};
 use saga_engine::authoring::{AttemptCx, DecodeError, FailureReport, Found};
-use saga_engine::runtime::body::catch_async_panic;
-use saga_model::contract::duration::LONGEST;
-use saga_model::contract::{Class, Idempotency, Reversibility, StepContract};
+use saga_model::contract::{Class, Idempotency, StepContract};
 use saga_model::decide::Outcome;
 use saga_model::journal::Phase;
 use saga_model::payload::{Payload, PayloadError};
@@ -26,13 +26,8 @@ use std::time::Duration;
 /// The delay of a slow attempt, which lets concurrent attempts finish first.
 const SLOW: Duration = Duration::from_millis(1);
 
-/// The delay of a late effect if the step has no check.
-const LATE: Duration = Duration::from_secs(1);
-
 /// How long an attempt holds its permit when other runs compete for the same limit. Long enough to make them wait.
 const CONGESTED: Duration = Duration::from_secs(10);
-
-const OTHER_FORM: &str = ": make sure that it uses the same key format (long, short or UUID) as the step";
 
 /// Produces the output of a modelled step.
 pub(crate) type Declared = Arc<dyn Fn() -> Result<Payload, DecodeError> + Send + Sync>;
@@ -44,6 +39,7 @@ pub(crate) struct FaultInjector {
     pub(crate) worker: u32,
     pub(crate) generation: Generation,
     pub(crate) declared: Option<Declared>,
+    pub(crate) outside: Outside,
 }
 
 impl AnyStep for FaultInjector {
@@ -88,7 +84,7 @@ impl FaultInjector {
         }
         let _limit_guard = if context.has_events { self.send_request(phase, &cx).await } else { None };
         if !events::is_explored(&context, cx.run) {
-            return self.deliver(phase, cx, input).await;
+            return self.deliver(phase, cx, input, false).await;
         }
         let state = context.state_hash(cx.run, &format!("{verb} {}", cx.call), &[]).await;
         let failure = |class, message: &str| {
@@ -120,7 +116,7 @@ impl FaultInjector {
         match choice {
             Choice::Slow => {
                 tokio::time::sleep(SLOW).await;
-                self.deliver(phase, cx, input).await
+                self.deliver(phase, cx, input, false).await
             }
             Choice::Transient => failure(Class::Transient, "try again"),
             Choice::Refused => failure(Class::Refused, "refused"),
@@ -130,39 +126,29 @@ impl FaultInjector {
             Choice::CannotTell => Ok(Outcome::Found(Found::CannotTell).into()),
             Choice::DieBefore => context.chooser.die(worker).await,
             Choice::DieAfter => {
-                let _ = self.deliver(phase, cx, input).await;
+                let _ = self.deliver(phase, cx, input, false).await;
                 context.chooser.die(worker).await
             }
             Choice::Disconnect => {
-                let attempted = self.deliver(phase, cx, input).await;
+                let attempted = self.deliver(phase, cx, input, false).await;
                 // The worker drops the attempt when its lease ends.
                 context.disconnect(worker).await;
                 attempted
             }
             Choice::BlobStoreFails => {
                 cx.blobs.iter().for_each(|blobs| blobs.simulate_outage());
-                self.deliver(phase, cx, input).await
+                self.deliver(phase, cx, input, false).await
             }
             Choice::ReplyLost => {
-                self.deliver(phase, cx, input).await?;
+                self.deliver(phase, cx, input, false).await?;
                 failure(Class::Unknown, "the reply was lost")
             }
             Choice::Late => {
-                let late = contract.verification.map_or(LATE, |verification| verification.settle / 2);
                 let key = context.world.sent_as(&cx.effect_key);
-                context.world.mark_in_flight(&key);
-                tokio::spawn(async move {
-                    tokio::time::sleep(late).await;
-                    self.context.world.mark_arrived(&key);
-                    let _ = self.deliver(phase, cx, input).await;
-                    if self.context.has_events {
-                        self.context.change();
-                        self.context.chooser.wake_driver.notify_one();
-                    }
-                });
+                arrive_late(context, contract, key, async move { drop(self.deliver(phase, cx, input, false).await) });
                 failure(Class::Unknown, "the request is delayed")
             }
-            _ => self.deliver(phase, cx, input).await,
+            _ => self.deliver_with_faults(phase, cx, input).await,
         }
     }
 
@@ -200,29 +186,30 @@ impl FaultInjector {
         context.world.has_effect(&context.world.sent_as(&cx.effect_key)) && (is_unbounded || in_time())
     }
 
-    /// Reports a bug in the step, its undo or its check, with the step's source location.
-    fn report_bug(&self, message: String) {
-        let location = self.step.place().map_or_else(String::new, |location| format!("\n  --> {location}"));
-        self.context.chooser.report_violation(message + &location);
-    }
-
     /// Executes the request, and records its outcome so that the simulated provider can report it later.
-    async fn deliver(&self, phase: Phase, cx: AttemptCx, input: AttemptInput) -> Result<AttemptResult, DecodeError> {
+    async fn deliver(
+        &self,
+        phase: Phase,
+        cx: AttemptCx,
+        input: AttemptInput,
+        has_faults: bool,
+    ) -> Result<AttemptResult, DecodeError> {
         let (call, key) = ((cx.run, cx.call), cx.effect_key.clone());
-        let attempted = self.take_effect(phase, cx, input).await?;
+        let attempted = self.take_effect(phase, cx, input, has_faults).await?;
         self.note_request(phase, call, &key, Some(&attempted.outcome));
         Ok(attempted)
     }
 
-    /// Runs the step's code or its model, and compares the outcome with the world.
+    /// Runs the step's code or its model. With `has_faults`, faults can hit the requests that the code sends.
     async fn take_effect(
         &self,
         phase: Phase,
         cx: AttemptCx,
         input: AttemptInput,
+        has_faults: bool,
     ) -> Result<AttemptResult, DecodeError> {
         let (contract, world) = (self.contract(), &self.context.world);
-        let (key, has_output) = (world.sent_as(&cx.effect_key), input.made.is_some());
+        let key = world.sent_as(&cx.effect_key);
         if contract.is_transactional() {
             return self.model_transaction(phase, key);
         }
@@ -241,112 +228,39 @@ impl FaultInjector {
             };
             return Ok(outcome.into());
         }
-        let (existed, own_key) = (world.has_effect(&key), world.sent_as(&cx.key));
-        world.announce(&cx.effect_key, cx.effect_target());
-        world.announce(&cx.key, cx.target());
-        let sent = world.sent(&key);
         let may_lag = self.may_lag(phase, &cx).await;
-        world.start_attempt(&key);
-        let (label, blobs) = (format!("{} ({})", contract.name, cx.call), cx.blobs.clone());
-        let mut attempt = std::pin::pin!(catch_async_panic(self.step.attempt(phase, cx, input)));
-        // Count accesses only during a poll, because other tasks use the world while this one is pending.
-        let mut used_world = false;
-        let attempt = std::future::poll_fn(|task_context| {
-            let accesses = world.accesses();
-            let polled = attempt.as_mut().poll(task_context);
-            used_world |= world.accesses() > accesses;
-            polled
-        });
-        let result = match tokio::time::timeout(contract.timeout.min(LONGEST), attempt).await {
-            Ok(Ok(attempted)) => Ok(attempted?.outcome),
-            Ok(Err(message)) => Err(format!("{} panics: {message}", describe_phase(phase, &label))),
-            Err(_) => Err(format!(
-                "{} takes longer than its limit of {:?}, although no delay was injected",
-                describe_phase(phase, &label),
-                contract.timeout
-            )),
+        Ok(RealAttempt { has_faults, may_lag, ..self.real(phase) }.run(cx, input).await?.into())
+    }
+
+    fn real(&self, phase: Phase) -> RealAttempt<'_> {
+        let FaultInjector { step, context, outside, .. } = self;
+        RealAttempt { step, context, outside, phase, has_faults: false, may_lag: false }
+    }
+
+    /// Executes an attempt that has no fault as a whole, so that faults can hit its requests.
+    ///
+    /// The engine calls a check only after one or more faults, which leaves few or none for the check's own requests.
+    /// With mocks, the check is therefore also tried before and after a step's first attempt on the happy path.
+    async fn deliver_with_faults(
+        &self,
+        phase: Phase,
+        cx: AttemptCx,
+        input: AttemptInput,
+    ) -> Result<AttemptResult, DecodeError> {
+        let (contract, chooser) = (self.contract(), &self.context.chooser);
+        let is_real = self.outside.traffic.has_mocks() && self.declared.is_none() && !contract.is_transactional();
+        let is_first = phase == Phase::Forward && cx.attempt == 1 && !contract.is_read_only();
+        let Some(verification) = contract.verification.filter(|_| is_real && is_first && chooser.is_happy_path())
+        else {
+            return self.deliver(phase, cx, input, true).await;
         };
-        let had_no_overlap = world.end_attempt(&key);
-        let outcome = match result {
-            Ok(outcome) => outcome,
-            Err(message) => {
-                let report = FailureReport::internal(Class::Unknown, "simulated", message.clone());
-                self.report_bug(message);
-                return Ok(Outcome::Failed(report, None).into());
-            }
-        };
-        if used_world || had_no_overlap && world.sent(&key) > sent {
-            world.add_user(contract.name);
+        self.real(Phase::Check).run(cx.clone(), input.clone()).await?;
+        let attempted = self.deliver(phase, cx.clone(), input.clone(), true).await?;
+        if matches!(attempted.outcome, Outcome::Done(_)) && chooser.is_happy_path() {
+            let may_lag = verification.declares_settle();
+            RealAttempt { has_faults: true, may_lag, ..self.real(Phase::Check) }.run(cx, input).await?;
         }
-        if phase == Phase::Forward && had_no_overlap && world.sent(&key) > sent + 1 {
-            self.report_bug(format!(
-                "{label} sends {} requests in one attempt. If a later request fails, the effects of the earlier ones \
-                 remain. The remote service may also drop requests that share a key. Make each request a separate \
-                 step",
-                world.sent(&key) - sent
-            ));
-        }
-        let uses_world = world.is_used_by(contract.name);
-        match (&outcome, phase) {
-            // The blob store failed, so the engine reports that error instead of the step's.
-            (Outcome::Failed(..), _) if blobs.is_some_and(|blobs| blobs.failure().is_some()) => {}
-            (Outcome::Failed(report, None), Phase::Forward) if report.code.as_deref() != Some(UNRECORDABLE) => {
-                self.report_bug(format!(
-                    "{label} fails with an error that cannot be read back from JSON ({}), so the saga would never see \
-                     it: serde cannot tag a variant that holds a plain string or number, so give it a named field",
-                    report.message
-                ));
-            }
-            (Outcome::Done(_), Phase::Forward) if !uses_world => apply_modelled_effect(world, contract, &key),
-            (Outcome::Undone, Phase::Undo) if !uses_world => world.revert_any_form(&key),
-            (Outcome::Undone, Phase::Undo) if world.has_effect(&key) => {
-                let hint = if world.was_reverted(&own_key) {
-                    ": the undo used its own key; use `cx.effect_key()` to identify the effect"
-                } else if world.has_alias(&key) {
-                    OTHER_FORM
-                } else if !has_output {
-                    ": it was called without an output, because the outcome was unknown"
-                } else {
-                    ""
-                };
-                // Users' tests compare this message, so it must not change.
-                self.report_bug(format!(
-                    "the undo of {label} says that it is undone, and the effect is still there{hint}"
-                ));
-            }
-            (Outcome::Failed(report, _), Phase::Undo) if report.class == Class::Refused && !existed => {
-                self.report_bug(format!(
-                    "the undo of {label} returned a `refused` error when there was nothing to undo ({}): it must \
-                     succeed in that case, because an undo may come twice, or after a request that had no effect",
-                    report.message
-                ));
-            }
-            (Outcome::Failed(report, _), Phase::Forward)
-                if report.class == Class::Refused && existed && contract.idempotency != Idempotency::NotIdempotent =>
-            {
-                self.report_bug(format!(
-                    "{label} returned a `refused` error on a retry, although its earlier attempt took effect ({}): an \
-                     idempotent step must return the original result when it is retried after a lost reply",
-                    report.message
-                ));
-            }
-            // A lag that the contract allows is not a bug.
-            (Outcome::Found(Found::NotApplied), Phase::Check) if existed && !may_lag => {
-                let form = if world.has_alias(&key) { OTHER_FORM } else { "" };
-                self.report_bug(format!(
-                    "the check of {label} returned `NotApplied`, but the effect exists (the check says that it is not \
-                     there, and it is){form}; if the check can lag, declare the maximum lag with `settle = \"..\"`"
-                ));
-            }
-            (Outcome::Found(Found::Applied(_)), Phase::Check) if !existed && !contract.is_read_only() => {
-                self.report_bug(format!(
-                    "the check of {label} returned `Applied`, but the effect does not exist (the check says that it \
-                     is there, and it is not)"
-                ));
-            }
-            _ => {}
-        }
-        Ok(outcome.into())
+        Ok(attempted)
     }
 
     /// Models a transactional step, which takes effect exactly when its outcome is committed. Its own code cannot run,
@@ -373,24 +287,6 @@ impl FaultInjector {
     }
 }
 
-fn describe_phase(phase: Phase, label: &str) -> String {
-    match phase {
-        Phase::Forward => label.to_owned(),
-        Phase::Check => format!("the check of {label}"),
-        Phase::Undo => format!("the undo of {label}"),
-    }
-}
-
-/// Applies the effect as the contract declares it, for a step that does not use the world itself.
-fn apply_modelled_effect(world: &super::World, contract: &StepContract, key: &str) {
-    world.accept_any_form(key);
-    match (contract.reversibility, contract.idempotency) {
-        (Reversibility::ReadOnly, _) => {}
-        (_, Idempotency::NotIdempotent) => world.add(key),
-        _ => drop(world.apply(key)),
-    }
-}
-
 fn options(contract: &StepContract, phase: Phase) -> Vec<Choice> {
     if contract.is_transactional() {
         // The remaining faults are injected when the transaction commits.
@@ -403,11 +299,7 @@ fn options(contract: &StepContract, phase: Phase) -> Vec<Choice> {
         Phase::Forward => {
             options.extend([Choice::RequestLost, Choice::ReplyLost]);
             options.extend((!contract.retriable).then_some(Choice::Refused));
-            // A late effect can only be handled if a settle window bounds the delay, or if the remote service rejects a
-            // request that arrives after its undo.
-            let window = contract.verification.is_some_and(|verification| verification.declares_settle());
-            let late = window || contract.undo_is_safe_when_absent();
-            options.extend(late.then_some(Choice::Late));
+            options.extend(may_be_late(contract).then_some(Choice::Late));
         }
         Phase::Check => options.extend([Choice::Pending, Choice::CannotTell]),
         Phase::Undo => options.extend([Choice::RequestLost, Choice::ReplyLost, Choice::Refused]),

@@ -2,6 +2,8 @@
 
 use super::context::Context;
 use super::fault_injector::FaultInjector;
+use super::network::real_io::BlockingThreads;
+use super::real_step::Outside;
 use super::record::Generation;
 use super::setup::Setup;
 use super::store::SimulatedStore;
@@ -16,6 +18,7 @@ use tokio::task::JoinHandle;
 pub(crate) struct Fleet<'a> {
     context: Arc<Context>,
     setup: &'a Setup,
+    outside: Outside,
     /// Worker `n` is at index `n - 1`.
     workers: Vec<(Arc<Engine<()>>, Generation)>,
     starting: Option<JoinHandle<bool>>,
@@ -24,8 +27,9 @@ pub(crate) struct Fleet<'a> {
 }
 
 impl<'a> Fleet<'a> {
-    pub(crate) fn new(context: Arc<Context>, setup: &'a Setup) -> Fleet<'a> {
-        Fleet { context, setup, workers: Vec::new(), starting: None, has_started: false }
+    pub(crate) fn new(context: Arc<Context>, setup: &'a Setup, threads: BlockingThreads) -> Fleet<'a> {
+        let outside = Outside { traffic: setup.mocks.start(&context.world), threads };
+        Fleet { context, setup, outside, workers: Vec::new(), starting: None, has_started: false }
     }
 
     pub(crate) fn poll_now(&self) {
@@ -96,7 +100,14 @@ impl<'a> Fleet<'a> {
         settings.missing_after = Duration::from_secs(86_400);
         let injector = |step: Arc<dyn AnyStep>| -> Arc<dyn AnyStep> {
             let declared = self.setup.declared.get(step.contract().name).cloned();
-            Arc::new(FaultInjector { step, context: context.clone(), worker, generation, declared })
+            Arc::new(FaultInjector {
+                step,
+                context: context.clone(),
+                worker,
+                generation,
+                declared,
+                outside: self.outside.clone(),
+            })
         };
         let builder =
             (context.sagas.build_worker)(worker, generation, store, &context.world, &injector).settings(settings);

@@ -11,7 +11,8 @@
 //!
 //! `exploration` searches the schedules, starting with the fewest faults, and prunes those that reach an explored state
 //! (`state_hash`). `driver` executes one schedule. `store` and `fault_injector` intercept commits and attempts, and ask
-//! the `chooser` which option to take. `invariants` compares the journals with the effects in the [`World`].
+//! the `chooser` which option to take. `real_step` runs the user's own code, whose requests pass through `network`.
+//! `invariants` compares the journals with the effects in the [`World`].
 
 mod builder;
 mod choice;
@@ -25,8 +26,10 @@ mod exploration;
 mod fault_injector;
 mod fleet;
 mod invariants;
+mod network;
 mod other_store;
 mod pace;
+mod real_step;
 mod record;
 mod reduction;
 mod report;
@@ -46,5 +49,6 @@ pub use builder::{Explore, explore};
 pub use choice::Choice;
 pub use choice::event::Event;
 pub use invariants::base::End;
+pub use network::fake::Fault;
 pub use report::{Counterexample, Summary};
 pub use world::World;

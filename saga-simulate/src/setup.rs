@@ -3,6 +3,7 @@
 use super::context::Message;
 use super::fault_injector::Declared;
 use super::invariants::base::End;
+use super::network::http::mocks::Mocks;
 use super::other_store::OtherStore;
 use super::world::Form;
 use saga_store::DefinitionRow;
@@ -16,6 +17,7 @@ type Check = Box<dyn Fn(&End) -> bool + Send + Sync>;
 #[derive(Default)]
 pub(crate) struct Setup {
     pub(crate) declared: HashMap<&'static str, Declared>,
+    pub(crate) mocks: Mocks,
     pub(crate) messages: Vec<Message>,
     pub(crate) checks: Vec<(String, Check)>,
     pub(crate) form: Option<Form>,

@@ -8,6 +8,7 @@
 
 use super::record::hash;
 use saga_model::key::{KeyForm, KeyTarget};
+use std::any::Any;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -27,6 +28,8 @@ pub struct World(Arc<Shared>);
 struct Shared {
     ledger: Mutex<Ledger>,
     form: Option<Form>,
+    /// The values of [`World::state`].
+    states: Arc<Mutex<Vec<Arc<dyn Any + Send + Sync>>>>,
 }
 
 impl Shared {
@@ -56,6 +59,8 @@ struct Ledger {
     aliases: BTreeMap<String, (String, KeyForm)>,
     /// The requests whose effect was applied or reverted by the simulator, not by a step. Any form of the key matches.
     in_any_form: BTreeSet<String>,
+    /// The kinds of request that have reached a mock, by long key.
+    deliveries: BTreeMap<String, BTreeSet<u64>>,
 }
 
 impl Ledger {
@@ -206,6 +211,25 @@ impl World {
         self.ledger().effects.iter().filter_map(existing).collect()
     }
 
+    /// Returns this schedule's value of type `T`, and creates it on first use.
+    ///
+    /// Keep a mock's state here to examine it in [`Explore::check`](crate::Explore::check), for example to compare
+    /// amounts. The search does not read this state: it takes two executions to be equal if their journals, effects and
+    /// requests are.
+    pub fn state<T: Default + Send + Sync + 'static>(&self) -> Arc<T> {
+        let mut states = self.0.states.lock().unwrap_or_else(PoisonError::into_inner);
+        states.iter().find_map(|state| state.clone().downcast().ok()).unwrap_or_else(|| {
+            let state = Arc::new(T::default());
+            states.push(state.clone());
+            state
+        })
+    }
+
+    #[cfg(feature = "http")]
+    pub(crate) fn note_delivery(&self, key: &str, kind: u64) {
+        self.0.locked().deliveries.entry(key.to_owned()).or_default().insert(kind);
+    }
+
     /// Whether the effect of a request exists, under any format of its key.
     pub(crate) fn has_effect(&self, name: &str) -> bool {
         self.count(name) > 0
@@ -233,6 +257,13 @@ impl World {
     /// Lets every form of the key match the request. A modelled step runs no code, so it never chooses a form.
     pub(crate) fn accept_any_form(&self, name: &str) {
         self.0.locked().in_any_form.insert(name.to_owned());
+    }
+
+    /// Records an effect that the simulator has inferred from a mock's response.
+    #[cfg(feature = "http")]
+    pub(crate) fn add_inferred(&self, name: &str) {
+        self.accept_any_form(name);
+        self.0.locked().effects.entry(name.to_owned()).or_default().count += 1;
     }
 
     /// Reverts the effect of a request on behalf of its undo.
@@ -267,7 +298,7 @@ impl World {
         effects.retain(|text, _| keys.iter().all(|key| key != all.name_of(text)));
         let (aliases, in_any_form) = (all.aliases.clone(), all.in_any_form.clone());
         let ledger = Mutex::new(Ledger { effects, aliases, in_any_form, ..Ledger::default() });
-        World(Arc::new(Shared { ledger, form: self.0.form.clone() }))
+        World(Arc::new(Shared { ledger, form: self.0.form.clone(), states: self.0.states.clone() }))
     }
 
     pub(crate) fn sent(&self, key: &str) -> u32 {
@@ -316,6 +347,8 @@ impl World {
         };
         let mut entries: Vec<_> = ledger.effects.iter().map(|(key, effect)| (normalized(key), effect)).collect();
         entries.sort_by(|left, right| left.0.cmp(&right.0));
-        hash(entries)
+        let deliveries: BTreeMap<_, _> =
+            ledger.deliveries.iter().map(|(key, kinds)| (normalized(key), kinds)).collect();
+        hash((entries, deliveries))
     }
 }

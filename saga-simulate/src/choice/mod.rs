@@ -54,6 +54,16 @@ pub enum Choice {
     Disconnect,
     /// The blob store is unavailable during the attempt.
     BlobStoreFails,
+    /// No connection is made for a request.
+    Unreachable,
+    /// A request is rejected with `429 Too Many Requests`, without an effect.
+    Throttled,
+    /// A request takes effect, and the response is `500 Internal Server Error`.
+    ServerError,
+    /// A request takes effect, and the JSON body of its successful response is unreadable.
+    Garbled,
+    /// A request arrives twice.
+    Duplicated,
 }
 
 /// A number of faults and events. It is either the cost of a choice or schedule, or the budget that remains.
@@ -109,6 +119,11 @@ const NAMES: &[(Choice, &str)] = &[
     (Choice::Freeze, "freeze"),
     (Choice::Disconnect, "disconnect"),
     (Choice::BlobStoreFails, "blob-store-fails"),
+    (Choice::Unreachable, "unreachable"),
+    (Choice::Throttled, "throttled"),
+    (Choice::ServerError, "server-error"),
+    (Choice::Garbled, "garbled"),
+    (Choice::Duplicated, "duplicated"),
     (Choice::Cancel, "cancel"),
     (Choice::Deadline, "deadline"),
     (Choice::Nothing, "nothing"),

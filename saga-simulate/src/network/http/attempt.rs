@@ -1,0 +1,196 @@
+//! Carries the HTTP requests of one attempt to the mocks, and injects faults on the way.
+
+use super::exchange::{Exchange, json};
+use super::mocks::Traffic;
+use super::{effects, playback, repeats};
+use crate::choice::Choice;
+use crate::network::link::{Link, arrive_late};
+use crate::record::hash;
+use bytes::Bytes;
+use http::StatusCode;
+use saga_engine::authoring::step_table::{AnyStep, AttemptInput};
+use saga_http::intercept::{self, Interceptor, Outgoing};
+use saga_http::transport::{Reply, ReplyFuture, Transport, TransportError};
+use saga_model::decide::Outcome;
+use saga_model::journal::Phase;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+pub(crate) struct HttpAttempt {
+    link: Arc<Link>,
+    traffic: Arc<Traffic>,
+    step: Arc<dyn AnyStep>,
+    input: AttemptInput,
+    exchanges: Mutex<Vec<Exchange>>,
+}
+
+impl Interceptor for HttpAttempt {
+    fn send(self: Arc<Self>, outgoing: Outgoing) -> ReplyFuture {
+        Box::pin(self.carry(outgoing))
+    }
+}
+
+impl HttpAttempt {
+    pub(crate) fn new(
+        link: Arc<Link>,
+        traffic: Arc<Traffic>,
+        step: Arc<dyn AnyStep>,
+        input: &AttemptInput,
+    ) -> Arc<Self> {
+        Arc::new(HttpAttempt { link, traffic, step, input: input.clone(), exchanges: Mutex::default() })
+    }
+
+    /// Passes all HTTP requests of `attempt` to the mocks.
+    pub(crate) fn scope<F: Future>(self: &Arc<Self>, attempt: F) -> impl Future<Output = F::Output> + use<F> {
+        intercept::scope(self.clone(), attempt)
+    }
+
+    fn exchanges(&self) -> MutexGuard<'_, Vec<Exchange>> {
+        self.exchanges.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn report(&self, mistake: Option<String>) {
+        mistake.into_iter().for_each(|mistake| self.link.context.report_bug(&*self.step, mistake));
+    }
+
+    async fn carry(self: Arc<Self>, outgoing: Outgoing) -> Reply {
+        let (link, has_effect) = (&self.link, outgoing.has_effect);
+        let exchange = Exchange { outgoing, attempt: link.cx.attempt, response: None };
+        let uri = exchange.request().uri();
+        let Some(service) = self.traffic.service(uri) else {
+            let origin =
+                format!("{}://{}", uri.scheme_str().unwrap_or(""), uri.authority().map_or("", |at| at.as_str()));
+            self.report(Some(format!(
+                "{} sends {} to {origin}, which has no mock: add `.mock(\"{origin}\", |_| router())` with the feature \
+                 `http`. A simulation does no real I/O",
+                link.subject(),
+                exchange.describe()
+            )));
+            return Err(TransportError::NotSent("the service has no mock".to_owned()));
+        };
+        if has_effect {
+            self.report(self.traffic.with_history(&link.cx.key, |history| {
+                let mistake = history.sent.iter().find_map(|earlier| repeats::check_pair(link, earlier, &exchange));
+                history.sent.push(exchange.clone());
+                mistake
+            }));
+        }
+        let (index, choice) = link.choose(exchange.describe(), has_effect, Some(Choice::Garbled)).await;
+        if matches!(choice, Choice::Unreachable | Choice::Throttled | Choice::RequestLost | Choice::Late) {
+            self.exchanges().push(exchange.clone());
+        }
+        let response = match choice {
+            Choice::Unreachable => return Err(TransportError::NotSent("connection refused".to_owned())),
+            Choice::Throttled => return Ok(error_response(StatusCode::TOO_MANY_REQUESTS)),
+            Choice::RequestLost => return Err(TransportError::TimedOut),
+            Choice::Late => {
+                arrive_late(
+                    link.context.clone(),
+                    link.contract,
+                    link.effect_name(),
+                    self.clone().arrive(service, exchange),
+                );
+                return Err(TransportError::TimedOut);
+            }
+            _ => self.deliver(&service, exchange.clone()).await?,
+        };
+        link.sent()[index].was_rejected = response.status().is_client_error();
+        match choice {
+            Choice::ReplyLost => Err(TransportError::Interrupted("connection reset by peer".to_owned())),
+            Choice::ServerError => Ok(error_response(StatusCode::INTERNAL_SERVER_ERROR)),
+            Choice::Garbled if response.status().is_success() && json(response.body()).is_some() => {
+                Ok(response.map(|_| Bytes::from_static(b"<html>")))
+            }
+            Choice::Garbled => {
+                // A client cannot notice the damage to any other response, so leave it intact.
+                link.sent()[index].choice = Choice::Go;
+                Ok(response)
+            }
+            Choice::Duplicated => {
+                // Nobody waits for the response to the copy.
+                let _ = self.deliver(&service, exchange).await;
+                Ok(response)
+            }
+            _ => Ok(response),
+        }
+    }
+
+    async fn deliver(&self, service: &Transport, exchange: Exchange) -> Reply {
+        let reply = service.send(exchange.request().clone()).await;
+        if exchange.outgoing.has_effect {
+            // The mock's state is hidden, so the search tells states apart by the requests that have changed it.
+            let status = reply.as_ref().ok().map(http::Response::status);
+            self.link.context.world.note_delivery(&self.link.cx.key, hash((exchange.request().method(), status)));
+        }
+        let response = match &reply {
+            Ok(response) => Some(response.clone()),
+            Err(TransportError::NotSent(_)) => None,
+            // The mock itself has dropped the connection, which leaves the outcome as open as a server error does.
+            Err(_) => Some(error_response(StatusCode::INTERNAL_SERVER_ERROR)),
+        };
+        self.exchanges().push(Exchange { response, ..exchange });
+        reply
+    }
+
+    /// Delivers a request after its attempt has ended.
+    async fn arrive(self: Arc<Self>, service: Transport, exchange: Exchange) {
+        let (world, accesses) = (&self.link.context.world, self.link.context.world.accesses());
+        let Ok(response) = self.deliver(&service, exchange.clone()).await else { return };
+        if world.accesses() == accesses && !world.is_used_by(self.link.contract.name) {
+            self.record_unseen(&Exchange { response: Some(response), ..exchange }).await;
+        }
+    }
+
+    /// Records a request of the step whose response the step has not seen.
+    async fn record_unseen(&self, exchange: &Exchange) {
+        let is_context = |other: &&Exchange| other.response.is_some() && !other.has_same_target(exchange);
+        let recorded = self.exchanges().iter().filter(is_context).chain([exchange]).cloned().collect();
+        let attempt = self.step.attempt(Phase::Forward, self.link.cx.clone(), self.input.clone());
+        let reading = playback::outcome(attempt, recorded).await;
+        self.report(effects::record_step(&self.link, &self.traffic, exchange, reading.as_ref()));
+    }
+
+    /// Checks the requests of the finished attempt.
+    pub(crate) fn check_requests(&self) {
+        self.report(repeats::check_key(&self.link, &self.exchanges()));
+    }
+
+    /// Records the effects of the finished attempt. Returns `false` if the step has never sent a request with an
+    /// effect, so that its effect is still to be modelled.
+    pub(crate) async fn record_effects(&self, outcome: &Outcome) -> bool {
+        let (link, sent) = (&*self.link, self.exchanges().clone());
+        if self.traffic.with_history(&link.cx.effect_key, |history| history.sent.is_empty()) {
+            return false;
+        }
+        match link.phase {
+            Phase::Forward => self.record_writes(sent, outcome).await,
+            Phase::Undo => self.report(effects::record_undo(link, &self.traffic, &sent).await),
+            Phase::Check => {}
+        }
+        effects::resolve_uncertainty(link, &self.traffic, outcome);
+        true
+    }
+
+    /// Records the first write of a step's attempt, which stands for its effect, and the repetitions of that write.
+    async fn record_writes(&self, mut writes: Vec<Exchange>, outcome: &Outcome) {
+        writes.retain(|exchange| exchange.outgoing.has_effect && exchange.response.is_some());
+        // A step may try something else after a rejection, such as an update after a failed insert.
+        let Some(first) = writes.iter().find(|write| write.was_accepted()).or(writes.first()).cloned() else { return };
+        writes.retain(|write| write.has_same_target(&first));
+        for write in &writes {
+            if self.link.is_disturbed() {
+                self.record_unseen(write).await;
+            } else {
+                self.report(effects::record_step(&self.link, &self.traffic, write, Some(outcome)));
+            }
+        }
+    }
+}
+
+fn error_response(status: StatusCode) -> http::Response<Bytes> {
+    let mut response = http::Response::new(Bytes::new());
+    *response.status_mut() = status;
+    if status == StatusCode::TOO_MANY_REQUESTS {
+        response.headers_mut().insert(http::header::RETRY_AFTER, 1.into());
+    }
+    response
+}

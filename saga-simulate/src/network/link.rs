@@ -1,0 +1,144 @@
+//! The connection of one attempt to the network. Each request is a choice point.
+
+use crate::choice::Choice;
+use crate::context::Context;
+use saga_engine::authoring::AttemptCx;
+use saga_model::contract::{Idempotency, StepContract};
+use saga_model::journal::Phase;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+/// The delay of a late effect if the step has no check.
+const LATE: Duration = Duration::from_secs(1);
+
+/// A request of the attempt.
+#[derive(Debug, Clone)]
+pub(crate) struct Sent {
+    /// A description for messages, such as `POST /charges`.
+    pub(crate) request: String,
+    pub(crate) has_effect: bool,
+    pub(crate) choice: Choice,
+    /// Whether the mock answered with a 4xx status.
+    pub(crate) was_rejected: bool,
+}
+
+impl Sent {
+    /// Whether the step got no usable response because of a fault.
+    pub(crate) fn has_failed(&self) -> bool {
+        !matches!(self.choice, Choice::Go | Choice::Duplicated)
+    }
+
+    /// Whether the step has seen proof that the request was not processed.
+    pub(crate) fn was_turned_away(&self) -> bool {
+        matches!(self.choice, Choice::Unreachable | Choice::Throttled) || self.was_rejected && !self.has_failed()
+    }
+}
+
+pub(crate) struct Link {
+    pub(crate) context: Arc<Context>,
+    pub(crate) contract: &'static StepContract,
+    pub(crate) phase: Phase,
+    pub(crate) cx: AttemptCx,
+    /// Whether faults are injected. They are not if the attempt as a whole has one.
+    has_faults: bool,
+    sent: Mutex<Vec<Sent>>,
+}
+
+impl Link {
+    pub(crate) fn new(
+        context: Arc<Context>,
+        contract: &'static StepContract,
+        phase: Phase,
+        cx: AttemptCx,
+        has_faults: bool,
+    ) -> Link {
+        Link { context, contract, phase, cx, has_faults, sent: Mutex::default() }
+    }
+
+    pub(crate) fn sent(&self) -> MutexGuard<'_, Vec<Sent>> {
+        self.sent.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Whether a fault has hit any request.
+    pub(crate) fn is_disturbed(&self) -> bool {
+        self.sent().iter().any(|sent| sent.choice != Choice::Go)
+    }
+
+    pub(crate) fn is_lookup(&self) -> bool {
+        self.phase == Phase::Check || self.contract.is_read_only()
+    }
+
+    /// The key under which the world records the step's effect.
+    pub(crate) fn effect_name(&self) -> String {
+        self.context.world.sent_as(&self.cx.effect_key)
+    }
+
+    /// Names the function that is running, for messages.
+    pub(crate) fn subject(&self) -> String {
+        let prefix = match self.phase {
+            Phase::Forward => "",
+            Phase::Check => "the check of ",
+            Phase::Undo => "the undo of ",
+        };
+        format!("{prefix}{} ({})", self.contract.name, self.cx.call)
+    }
+
+    /// Chooses what happens to a request. Returns its index in [`Link::sent`] too. `extra` is a fault that only the
+    /// caller's protocol has.
+    pub(crate) async fn choose(&self, request: String, has_effect: bool, extra: Option<Choice>) -> (usize, Choice) {
+        let (context, cx) = (&self.context, &self.cx);
+        let mut choice = Choice::Go;
+        if self.has_faults {
+            let earlier: Vec<Choice> = self.sent().iter().map(|sent| sent.choice).collect();
+            // The request's description may contain IDs, which differ between schedules.
+            let state = context.state_hash(cx.run, &format!("{} sends after {earlier:?}", self.subject()), &[]).await;
+            let options = self.options(has_effect).into_iter().chain(extra).collect();
+            choice = context.chooser.at(format!("  {} sends {request}", self.subject()), options, state).await;
+        }
+        if !choice.is_free() {
+            context.chooser.mark_disturbed((cx.run, cx.call, self.phase));
+        }
+        let mut sent = self.sent();
+        sent.push(Sent { request, has_effect, choice, was_rejected: false });
+        (sent.len() - 1, choice)
+    }
+
+    fn options(&self, has_effect: bool) -> Vec<Choice> {
+        use Choice::{Duplicated, Go, Late, ReplyLost, RequestLost, ServerError, Throttled, Unreachable};
+        let mut options = vec![Go, ReplyLost, RequestLost, ServerError, Unreachable, Throttled];
+        if has_effect {
+            let is_undo = self.phase == Phase::Undo;
+            // No code can protect a step that must not be sent twice from a network that repeats it.
+            options.extend((is_undo || self.contract.idempotency != Idempotency::NotIdempotent).then_some(Duplicated));
+            options.extend((!is_undo && may_be_late(self.contract)).then_some(Late));
+        }
+        options
+    }
+}
+
+/// Whether the contract claims to handle a late effect. That needs a settle window to bound the delay, or a remote
+/// service that rejects a request that arrives after its undo.
+pub(crate) fn may_be_late(contract: &StepContract) -> bool {
+    contract.verification.is_some_and(|verification| verification.declares_settle())
+        || contract.undo_is_safe_when_absent()
+}
+
+/// Runs `arrival` after a delay, and marks the effect with this name as in flight until then.
+pub(crate) fn arrive_late(
+    context: Arc<Context>,
+    contract: &StepContract,
+    name: String,
+    arrival: impl Future<Output = ()> + Send + 'static,
+) {
+    let delay = contract.verification.map_or(LATE, |verification| verification.settle / 2);
+    context.world.mark_in_flight(&name);
+    tokio::spawn(async move {
+        tokio::time::sleep(delay).await;
+        context.world.mark_arrived(&name);
+        arrival.await;
+        if context.has_events {
+            context.change();
+            context.chooser.wake_driver.notify_one();
+        }
+    });
+}

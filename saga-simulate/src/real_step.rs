@@ -1,0 +1,179 @@
+//! Runs one attempt of the user's own code, and compares its outcome with the world.
+
+use super::context::Context;
+use super::network::http::attempt::HttpAttempt;
+use super::network::http::mocks::Traffic;
+use super::network::link::Link;
+use super::network::real_io::{self, BlockingThreads};
+use super::network::{fake, handling};
+use super::world::World;
+use saga_engine::authoring::step_table::{AnyStep, AttemptInput, UNRECORDABLE};
+use saga_engine::authoring::{AttemptCx, DecodeError, FailureReport, Found};
+use saga_engine::runtime::body::catch_async_panic;
+use saga_model::contract::duration::LONGEST;
+use saga_model::contract::{Class, Idempotency, Reversibility, StepContract};
+use saga_model::decide::Outcome;
+use saga_model::journal::Phase;
+use std::sync::Arc;
+
+const OTHER_FORM: &str = ": make sure that it uses the same key format (long, short or UUID) as the step";
+
+/// The outside world of one execution, as the steps' own code meets it.
+#[derive(Clone)]
+pub(crate) struct Outside {
+    pub(crate) traffic: Arc<Traffic>,
+    pub(crate) threads: BlockingThreads,
+}
+
+pub(crate) struct RealAttempt<'a> {
+    pub(crate) step: &'a Arc<dyn AnyStep>,
+    pub(crate) context: &'a Arc<Context>,
+    pub(crate) outside: &'a Outside,
+    pub(crate) phase: Phase,
+    /// Whether faults are injected into the attempt's requests.
+    pub(crate) has_faults: bool,
+    /// Whether a check may miss an existing effect.
+    pub(crate) may_lag: bool,
+}
+
+impl RealAttempt<'_> {
+    pub(crate) async fn run(self, cx: AttemptCx, input: AttemptInput) -> Result<Outcome, DecodeError> {
+        let (contract, world, phase) = (self.step.contract(), &self.context.world, self.phase);
+        let link = Arc::new(Link::new(self.context.clone(), contract, phase, cx.clone(), self.has_faults));
+        let http = HttpAttempt::new(link.clone(), self.outside.traffic.clone(), self.step.clone(), &input);
+        let (key, has_output) = (link.effect_name(), input.made.is_some());
+        let existed = world.has_effect(&key);
+        world.announce(&cx.effect_key, cx.effect_target());
+        world.announce(&cx.key, cx.target());
+        let sent = world.sent(&key);
+        world.start_attempt(&key);
+        let attempt = catch_async_panic(self.step.attempt(phase, cx, input));
+        let mut attempt = std::pin::pin!(fake::scope(link.clone(), http.scope(attempt)));
+        // Count accesses only during a poll, because other tasks use the world while this one is pending.
+        let mut used_world = false;
+        let attempt = std::future::poll_fn(|task_context| {
+            let accesses = world.accesses();
+            let polled = attempt.as_mut().poll(task_context);
+            used_world |= world.accesses() > accesses;
+            polled
+        });
+        let result = match tokio::time::timeout(contract.timeout.min(LONGEST), attempt).await {
+            Ok(Ok(attempted)) => Ok(attempted?.outcome),
+            Ok(Err(message)) => Err(real_io::explain_panic(&link.subject(), &message)
+                .unwrap_or_else(|| format!("{} panics: {message}", link.subject()))),
+            Err(_) => Err(format!(
+                "{} takes longer than its limit of {:?}, although no delay was injected",
+                link.subject(),
+                contract.timeout
+            )),
+        };
+        let had_no_overlap = world.end_attempt(&key);
+        let outcome = match result {
+            Ok(outcome) => outcome,
+            Err(message) => {
+                let report = FailureReport::internal(Class::Unknown, "simulated", message.clone());
+                self.report(Some(message));
+                return Ok(Outcome::Failed(report, None));
+            }
+        };
+        self.report(real_io::explain_failure(&link.subject(), &outcome, &self.outside.threads));
+        let requests = if had_no_overlap { world.sent(&key) - sent } else { 0 };
+        if used_world || requests > 0 {
+            world.add_user(contract.name);
+        }
+        // A fault can make the network or the step repeat a request.
+        if phase == Phase::Forward && requests > 1 && !link.is_disturbed() {
+            self.report(Some(format!(
+                "{} sends {requests} requests in one attempt. If a later request fails, the effects of the earlier \
+                 ones remain. The remote service may also drop requests that share a key. Make each request a \
+                 separate step",
+                link.subject()
+            )));
+        }
+        http.check_requests();
+        let is_observed = world.is_used_by(contract.name) || http.record_effects(&outcome).await;
+        self.report(handling::check(&link, &outcome));
+        match (&outcome, phase) {
+            (Outcome::Done(_), Phase::Forward) if !is_observed => apply_modelled_effect(world, contract, &key),
+            (Outcome::Undone, Phase::Undo) if !is_observed => world.revert_any_form(&key),
+            _ => self.report(self.mistake(&link, &outcome, existed, has_output)),
+        }
+        Ok(outcome)
+    }
+
+    fn report(&self, mistake: Option<String>) {
+        mistake.into_iter().for_each(|mistake| self.context.report_bug(&**self.step, mistake));
+    }
+
+    /// Compares an outcome with the world. `existed` is whether the effect existed before the attempt.
+    fn mistake(&self, link: &Link, outcome: &Outcome, existed: bool, has_output: bool) -> Option<String> {
+        let (world, contract, key, subject) = (&self.context.world, link.contract, link.effect_name(), link.subject());
+        Some(match (outcome, self.phase) {
+            // The blob store failed, so the engine reports that error instead of the step's.
+            (Outcome::Failed(..), _) if link.cx.blobs.as_ref().is_some_and(|blobs| blobs.failure().is_some()) => {
+                return None;
+            }
+            (Outcome::Failed(report, None), Phase::Forward) if report.code.as_deref() != Some(UNRECORDABLE) => format!(
+                "{subject} fails with an error that cannot be read back from JSON ({}), so the saga would never see \
+                 it: serde cannot tag a variant that holds a plain string or number, so give it a named field",
+                report.message
+            ),
+            (Outcome::Undone, Phase::Undo) if world.has_effect(&key) => {
+                let hint = if world.was_reverted(&world.sent_as(&link.cx.key)) {
+                    ": the undo used its own key; use `cx.effect_key()` to identify the effect"
+                } else if world.has_alias(&key) {
+                    OTHER_FORM
+                } else if !has_output {
+                    ": it was called without an output, because the outcome was unknown"
+                } else if self.outside.traffic.has_mocks() {
+                    ": the mock has not accepted any request that could remove it"
+                } else {
+                    ""
+                };
+                // Users' tests compare this message, so it must not change.
+                format!("{subject} says that it is undone, and the effect is still there{hint}")
+            }
+            (Outcome::Failed(report, _), Phase::Undo) if report.class == Class::Refused && !existed => format!(
+                "{subject} returned a `refused` error when there was nothing to undo ({}): it must succeed in that \
+                 case, because an undo may come twice, or after a request that had no effect",
+                report.message
+            ),
+            (Outcome::Failed(report, _), Phase::Forward)
+                if report.class == Class::Refused && existed && contract.idempotency != Idempotency::NotIdempotent =>
+            {
+                format!(
+                    "{subject} returned a `refused` error on a retry, although its earlier attempt took effect ({}): \
+                     an idempotent step must return the original result when it is retried after a lost reply",
+                    report.message
+                )
+            }
+            // A lag that the contract allows is not a bug.
+            (Outcome::Found(Found::NotApplied), Phase::Check) if existed && !self.may_lag => {
+                let form = if world.has_alias(&key) { OTHER_FORM } else { "" };
+                format!(
+                    "{subject} returned `NotApplied`, but the effect exists (the check says that it is not there, and \
+                     it is){form}; if the check can lag, declare the maximum lag with `settle = \"..\"`"
+                )
+            }
+            (Outcome::Found(Found::Applied(_)), Phase::Check)
+                if !existed && !world.has_effect(&key) && !contract.is_read_only() =>
+            {
+                format!(
+                    "{subject} returned `Applied`, but the effect does not exist (the check says that it is there, \
+                     and it is not)"
+                )
+            }
+            _ => return None,
+        })
+    }
+}
+
+/// Applies the effect as the contract declares it, for a step whose requests the simulator does not see.
+pub(crate) fn apply_modelled_effect(world: &World, contract: &StepContract, key: &str) {
+    world.accept_any_form(key);
+    match (contract.reversibility, contract.idempotency) {
+        (Reversibility::ReadOnly, _) => {}
+        (_, Idempotency::NotIdempotent) => world.add(key),
+        _ => drop(world.apply(key)),
+    }
+}
