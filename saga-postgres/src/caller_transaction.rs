@@ -23,8 +23,8 @@ use std::time::Duration;
 
 const FIND: &str = "SELECT run, saga, version, fingerprint FROM {schema}.saga_find($1, $2)";
 
-const PENDING_ENTRY: &str =
-    "SELECT bodies[1] FROM {schema}.saga_pending_runs WHERE xact = pg_current_xact_id() AND run = $1";
+const PENDING_ENTRIES: &str =
+    "SELECT kinds[1:2], bodies[1:2] FROM {schema}.saga_pending_runs WHERE xact = pg_current_xact_id() AND run = $1";
 
 const ADD_RUN: &str =
     "SELECT {schema}.saga_add_run(ROW($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15, $16, NULL))";
@@ -99,13 +99,14 @@ impl OpenTransaction for CallerTransaction<'_> {
     }
 
     async fn first_entries(&mut self, run: RunId) -> Result<Vec<StoredEntry>, StoreError> {
-        let query = sqlx::query_scalar(self.statements.get(PENDING_ENTRY)).bind(run.0);
-        let Some(body) = query.fetch_optional(&mut *self.connection).await.map_err(store_error)? else {
+        let query = sqlx::query_as::<_, (Vec<String>, Vec<Vec<u8>>)>(self.statements.get(PENDING_ENTRIES)).bind(run.0);
+        let Some((kinds, bodies)) = query.fetch_optional(&mut *self.connection).await.map_err(store_error)? else {
             let stored = crate::read::journal(&self.statements, run, 0, 2).fetch(self.connection).await;
             return stored.map_err(Fault::into_store_error)?.into_vec();
         };
-        let kind = "started".to_owned();
-        Ok(vec![StoredEntry { sequence: 1, at: Timestamp(0), kind, call: None, step: None, body }])
+        let entry =
+            |(sequence, (kind, body))| StoredEntry { sequence, at: Timestamp(0), kind, call: None, step: None, body };
+        Ok((1..).zip(kinds.into_iter().zip(bodies)).map(entry).collect())
     }
 
     async fn described(&mut self, definition: &DefinitionRow) -> Result<Option<String>, StoreError> {

@@ -4,6 +4,7 @@ use crate::common::{query_number, run_sql};
 use saga_cluster::Cluster;
 use saga_core::decide::State;
 use saga_core::store::Refused;
+use saga_core::time::days;
 use saga_core::{CancelAnswer, ClientError, Engine, Handle, RunOutcome, Uncommitted};
 use saga_faults::shop::{Paid, order, worker};
 use saga_faults::{Act, FakeRemote, wait_until};
@@ -117,6 +118,29 @@ async fn two_transactions_with_one_key_get_one_run() {
     });
     second.commit().await.unwrap();
     assert_eq!((other.run(), one.is_new(), other.is_new()), (one.run(), true, false));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn or_existing_reports_differences_and_keeps_the_transaction_usable() {
+    let shop = Shop::open().await;
+    let start = |number| shop.engine.start(order(number, vec![])).key("a").after(days(1)).or_existing();
+    let (mut first, mut second) = (shop.pool.begin().await.unwrap(), shop.pool.begin().await.unwrap());
+    let one = start(1).inside(&shop.store, &mut first).await.unwrap();
+    for (delay, differs) in [(1, false), (2, true)] {
+        let pending = start(1).after(days(delay)).inside(&shop.store, &mut first).await.unwrap();
+        assert_eq!((pending.is_new(), pending.input_differs(), pending.start_time_differs()), (false, false, differs));
+    }
+    let (other, ()) = tokio::join!(start(2).inside(&shop.store, &mut second), async {
+        wait_until!(shop.count("pg_locks WHERE NOT granted").await > 0);
+        first.commit().await.unwrap();
+    });
+    let keyless = shop.engine.start(order(1, vec![])).or_existing().inside(&shop.store, &mut second).await;
+    assert!(matches!(keyless, Err(ClientError::KeyRequired)), "{keyless:?}");
+    second.execute("INSERT INTO orders VALUES (1)").await.unwrap();
+    for run in [other.unwrap().commit(second).await.unwrap(), start(2).await.unwrap()] {
+        assert_eq!((run.run(), run.input_differs(), run.start_time_differs()), (one.run(), true, false));
+    }
+    assert_eq!((shop.count("orders").await, shop.count("saga.saga_runs").await), (1, 1));
 }
 
 #[tokio::test(flavor = "multi_thread")]

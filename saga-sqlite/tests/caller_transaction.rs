@@ -1,10 +1,11 @@
 //! Starts, signals and cancels inside the caller's transaction, in the application's own file.
 
 use rusqlite::{Connection, TransactionBehavior};
+use saga_core::blobs::{Blobs, MemoryBlobs};
 use saga_core::decide::State;
 use saga_core::store::Refused;
 use saga_core::{CancelAnswer, Client, ClientError, RunOutcome};
-use saga_faults::shop::{Paid, order, worker};
+use saga_faults::shop::{Line, Paid, order, worker};
 use saga_faults::{Act, FakeRemote, wait_until};
 use saga_sqlite::{SqliteOptions, SqliteStore};
 use std::sync::Arc;
@@ -66,6 +67,29 @@ async fn a_cancel_has_the_same_results_inside_a_transaction() {
         assert_eq!(found.cancel(&tx, "anna", "").unwrap(), answer);
         tx.commit().unwrap();
     }
+}
+
+#[tokio::test]
+async fn or_existing_reports_another_input_inside_a_transaction() {
+    let (_folder, mut connection, store) = shop();
+    let client = Client::new(Arc::new(store.clone())).with_blobs(Blobs::new(MemoryBlobs::default()).above(100));
+    let start = |key, number, lines| client.start(order(number, lines)).key(key).or_existing();
+    start("small", 1, vec![]).await.unwrap();
+    start("in a blob", 1, vec![Line { name: "x".repeat(200), count: None }]).await.unwrap();
+    assert!(start("small", 2, vec![]).await.unwrap().input_differs());
+    let tx = connection.transaction().unwrap();
+    for (key, number, expected) in [
+        ("new", 1, (true, false)),
+        ("new", 2, (false, true)),
+        ("small", 1, (false, false)),
+        ("small", 2, (false, true)),
+        ("in a blob", 1, (false, true)),
+    ] {
+        let run = start(key, number, vec![]).inside(&store, &tx).unwrap();
+        assert_eq!((run.is_new(), run.input_differs()), expected, "{key}, {number}");
+    }
+    tx.commit().unwrap();
+    assert_eq!(query_number(&connection, "SELECT count(*) FROM saga_runs"), 3);
 }
 
 #[tokio::test]

@@ -21,6 +21,9 @@ pub enum ClientError {
     /// not exist, or the decision is not allowed.
     #[error(transparent)]
     Refused(#[from] Refused),
+    /// A start asked for the existing run with `or_existing`, but had no key to find it by.
+    #[error("`or_existing` requires a key: add `.key(..)`")]
+    KeyRequired,
     /// The saga's inputs cannot be serialized.
     #[error("the saga cannot be started: {0}")]
     Inputs(#[from] EncodeError),

@@ -139,6 +139,28 @@ impl<S: SagaType> Handle<S> {
         self.untyped.origin == Origin::Created
     }
 
+    /// Returns `true` if a start with [`or_existing`](crate::StartRun::or_existing) returned this handle, and the run
+    /// has another input. The run keeps its own input. For an endless saga, the input of the first turn counts.
+    ///
+    /// Also returns `true` if the stored input could not be read, for example from a blob store during a transaction.
+    pub fn input_differs(&self) -> bool {
+        self.untyped.ignored.input
+    }
+
+    /// Like [`Handle::input_differs`], for the argument of [`after`](crate::StartRun::after) or
+    /// [`at`](crate::StartRun::at). Always `false` after the first turn of an endless saga.
+    pub fn start_time_differs(&self) -> bool {
+        self.untyped.ignored.start_time
+    }
+
+    /// Returns the version of the saga that the run used when this handle was created.
+    ///
+    /// If that is not the version of `S`, the handle still works as far as the types agree. Otherwise, reading the
+    /// outcome fails with [`ClientError::Payload`], and sending a signal fails with [`ClientError::Signal`].
+    pub fn version(&self) -> u32 {
+        self.untyped.definition.version
+    }
+
     /// Returns whether the run was already cancelled when this handle was created.
     ///
     /// If so, the call that returned this handle started nothing. A cancelled run keeps its key, so use a new key to

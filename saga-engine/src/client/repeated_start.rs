@@ -1,15 +1,16 @@
 //! Checks whether a start request with a taken key is a duplicate of the request that created the existing run.
 //!
 //! It is a duplicate if the saga and input match. The version is ignored, as a deploy may come between the requests.
+//! A request with `or_existing` needs only the saga to match.
 
 use super::Client;
 use super::error::ClientError;
-use super::untyped_handle::{Origin, UntypedHandle};
+use super::untyped_handle::{Ignored, Origin, UntypedHandle};
 use crate::storage::codec::{self, LoadError};
 use crate::storage::encoding::Encoding;
 use saga_model::contract::duration::LONGEST;
 use saga_model::definition::Definition;
-use saga_model::journal::{Delay, Entry};
+use saga_model::journal::{Broken, Delay, Entry};
 use saga_model::payload::Payload;
 use saga_model::run::RunId;
 use saga_store::{Refused, RunRow, StoredEntry};
@@ -18,10 +19,12 @@ use saga_store::{Refused, RunRow, StoredEntry};
 pub(crate) struct StartRequest {
     pub(crate) inputs: Payload,
     pub(crate) delay: Option<Delay>,
+    /// Whether differences are reported to the caller, instead of failing the request.
+    pub(crate) or_existing: bool,
 }
 
 impl StartRequest {
-    /// Fails unless this request duplicates the one that created `run`. `entries` are the run's first two entries.
+    /// Fails unless this request accepts the existing `run`. `entries` are the run's first two entries.
     ///
     /// The inputs are compared here, because with a codec the store keeps no digest of them. A digest would let anyone
     /// confirm a guess of the input.
@@ -32,17 +35,37 @@ impl StartRequest {
         origin: Origin,
         entries: &[StoredEntry],
         encoding: &Encoding,
-    ) -> Result<(), ClientError> {
+    ) -> Result<Ignored, ClientError> {
+        let input = match codec::first_input_digest(run, entries, encoding) {
+            Ok(digest) => digest != self.inputs.digest(),
+            // The caller accepts any input, so one that cannot be compared is no reason to fail.
+            Err(LoadError::Broken(Broken::Undecodable { .. })) if self.or_existing => true,
+            Err(error) => return Err(error.into()),
+        };
+        let start_time = !self.has_same_start_time(entries, encoding)?;
         let taken = |other| Err(Refused::KeyTaken { key: key.to_owned(), run, other }.into());
-        if codec::first_input_digest(run, entries, encoding)? != self.inputs.digest() {
+        let ignored = if self.or_existing {
+            Ignored { input, start_time }
+        } else if input {
             return taken("input");
+        } else if start_time && origin == Origin::Cancelled {
+            // The caller cancelled the run to reschedule it. Fail, or the caller would wait for a run that never
+            // starts.
+            return taken("start time");
+        } else {
+            Ignored::default()
+        };
+        if origin == Origin::Cancelled {
+            warn!(%run, key, "the key of this start belongs to a cancelled run, so nothing starts: use a new key");
+        } else if ignored.input || ignored.start_time {
+            info!(%run, key, input, start_time, "this start differs from the existing run of its key, which is kept");
         }
-        if origin != Origin::Cancelled {
-            return Ok(());
-        }
-        let second =
-            entries.get(1).map(|stored| codec::decode(stored, encoding)).transpose().map_err(LoadError::from)?;
-        let is_same_time = match (second, self.delay) {
+        Ok(ignored)
+    }
+
+    fn has_same_start_time(&self, entries: &[StoredEntry], encoding: &Encoding) -> Result<bool, LoadError> {
+        let second = entries.get(1).map(|stored| codec::decode(stored, &encoding.clone().lenient())).transpose()?;
+        Ok(match (second, self.delay) {
             // A later turn of an endless saga has no start time to compare: only the first turn records one.
             (Some(Entry::TurnBegan { .. }), _) => true,
             (Some(Entry::StartDelayed { delay: Delay::After(theirs) }), Some(Delay::After(ours))) => {
@@ -50,38 +73,30 @@ impl StartRequest {
             }
             (Some(Entry::StartDelayed { delay }), ours) => Some(delay) == ours,
             (_, ours) => ours.is_none(),
-        };
-        // A new start time means that the caller cancelled the run to reschedule it. Fail, or the caller would wait for
-        // a run that never starts.
-        if !is_same_time {
-            return taken("start time");
-        }
-        warn!(%run, key, "the key of this start belongs to a cancelled run, so nothing starts: use a new key");
-        Ok(())
+        })
     }
 }
 
 impl Client {
-    /// Handles a request that created no run. If the request is a duplicate, returns a handle to the existing run.
+    /// Handles a request that created no run. If the request accepts the existing run, returns a handle to it.
     pub(crate) async fn existing(
         &self,
         saga: &'static Definition,
         result: Result<Box<RunRow>, Refused>,
         request: &StartRequest,
     ) -> Result<UntypedHandle, ClientError> {
+        // With a codec, equal inputs have different stored digests if the run was created before the codec was set.
+        let store_decides = !request.or_existing && !self.encoding().has_codec();
         let row = match result {
-            Ok(row) if !self.encoding().has_codec() && !row.is_cancelled() => return self.handle(saga, *row).await,
+            Ok(row) if store_decides && !row.is_cancelled() => return self.handle(saga, *row).await,
             Ok(row) => *row,
-            // With a codec, equal inputs have different stored digests if the run was created before the codec was set.
-            Err(Refused::KeyTaken { run, other, .. })
-                if other == "version" || other == "input" && self.encoding().has_codec() =>
-            {
+            Err(Refused::KeyTaken { run, other, .. }) if other == "version" || other == "input" && !store_decides => {
                 self.store.run(run).await?.ok_or(Refused::NoSuchRun(run))?
             }
             Err(refused) => return Err(refused.into()),
         };
         let entries = self.encoding.read_journal(&*self.store, row.run, 0, 2).await?;
-        request.check(&row.key, row.run, Origin::of(&row), &entries, &self.encoding)?;
-        self.handle(saga, row).await
+        let ignored = request.check(&row.key, row.run, Origin::of(&row), &entries, &self.encoding)?;
+        Ok(UntypedHandle { ignored, ..self.handle(saga, row).await? })
     }
 }

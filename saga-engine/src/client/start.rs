@@ -21,7 +21,7 @@ use std::time::Duration;
 impl Client {
     /// Starts a run when awaited: `client.start(approval(submission)).key("sub-42").await`.
     pub fn start<S: SagaType>(&self, start: Start<S>) -> StartRun<S> {
-        StartRun { client: self.clone(), start, options: StartOptions::default() }
+        StartRun { client: self.clone(), start, options: StartOptions::default(), or_existing: false }
     }
 }
 
@@ -32,6 +32,7 @@ pub struct StartRun<S> {
     pub(crate) client: Client,
     pub(crate) start: Start<S>,
     pub(crate) options: StartOptions,
+    pub(crate) or_existing: bool,
 }
 
 /// The options of a start.
@@ -59,12 +60,27 @@ impl<S: SagaType> StartRun<S> {
     /// Sets the run's idempotency key. Without a key, every call creates a new run.
     ///
     /// Starting again with the same key and input returns the existing run, even for another version of the saga. With
-    /// a different input or saga, the call fails with [`Refused::KeyTaken`](saga_store::Refused::KeyTaken).
+    /// a different input or saga, the call fails with [`Refused::KeyTaken`](saga_store::Refused::KeyTaken). To accept
+    /// a different input, add [`StartRun::or_existing`].
     ///
     /// A cancelled run keeps its key. Starting again then returns the cancelled run, logs a warning and starts nothing:
     /// see [`Handle::was_cancelled`]. If the two calls ask for different start times, the second fails with `KeyTaken`.
     pub fn key(mut self, key: impl Into<String>) -> Self {
         self.options.key = Some(key.into());
+        self
+    }
+
+    /// Returns the key's existing run even if its input or start time differs, instead of failing.
+    ///
+    /// Use it if a repeated request can have another input, for example one that contains the time of the request. The
+    /// existing run is not changed. [`Handle::is_new`], [`Handle::input_differs`], [`Handle::start_time_differs`] and
+    /// [`Handle::was_cancelled`] report what happened.
+    ///
+    /// The run may have another [version](Handle::version) than `S`. The start still fails if the key belongs to
+    /// another saga, and with [`ClientError::KeyRequired`] if it has no key. A run that was archived or purged no
+    /// longer has its key, so a new run starts.
+    pub fn or_existing(mut self) -> Self {
+        self.or_existing = true;
         self
     }
 
@@ -89,7 +105,7 @@ impl<S: SagaType> IntoFuture for StartRun<S> {
     type IntoFuture = Pin<Box<dyn Future<Output = Self::Output> + Send>>;
 
     fn into_future(self) -> Self::IntoFuture {
-        typed(self.client.untyped_start(UntypedStart::of(self.start), self.options))
+        typed(self.client.untyped_start(UntypedStart::of(self.start).or_existing(self.or_existing), self.options))
     }
 }
 
@@ -104,6 +120,8 @@ pub struct UntypedStart {
     labels: Option<Labels>,
     pub(crate) can_begin: fn(RunId, &Payload) -> Result<(), DecodeError>,
     pub(crate) inputs: Result<Payload, EncodeError>,
+    /// Whether the caller accepts an existing run that differs from this start.
+    pub(crate) or_existing: bool,
 }
 
 impl UntypedStart {
@@ -115,7 +133,12 @@ impl UntypedStart {
             labels: S::LABELS,
             can_begin: can_begin::<S>,
             inputs: start.inputs(),
+            or_existing: false,
         }
+    }
+
+    pub(crate) fn or_existing(self, or_existing: bool) -> UntypedStart {
+        UntypedStart { or_existing, ..self }
     }
 
     /// Validates the start and builds the run to store. `now` is provisional: the store assigns the real start time.
@@ -126,6 +149,9 @@ impl UntypedStart {
         now: Timestamp,
     ) -> Result<PreparedRun, ClientError> {
         let StartOptions { tenant, key, delay } = options;
+        if self.or_existing && key.is_none() {
+            return Err(ClientError::KeyRequired);
+        }
         // Reject an empty name: it would mean "no tenant", and hide a failed tenant lookup in the caller.
         tenant.as_deref().map_or(Ok(()), |tenant| limits::name("a tenant", tenant))?;
         let mut inputs = self.inputs?;
@@ -144,9 +170,10 @@ impl Client {
     /// Stores a run for any worker to claim.
     #[doc(hidden)]
     pub fn untyped_start(self, start: UntypedStart, options: StartOptions) -> ClientFuture<'static, UntypedHandle> {
-        let (saga, delay) = (start.saga, options.delay);
+        let (saga, delay, or_existing) = (start.saga, options.delay, start.or_existing);
         let prepared = start.prepare(options, self.encoding(), Timestamp(0));
-        let prepared = prepared.map(|PreparedRun { new, run, .. }| (new, StartRequest { inputs: run.inputs, delay }));
+        let prepared =
+            prepared.map(|PreparedRun { new, run, .. }| (new, StartRequest { inputs: run.inputs, delay, or_existing }));
         Box::pin(async move {
             let (mut new, request) = prepared?;
             self.encoding().offload_run(&mut new).await?;

@@ -28,6 +28,7 @@ pub struct UntypedHandle {
     pub(crate) tenant: String,
     pub(crate) key: String,
     pub(crate) origin: Origin,
+    pub(crate) ignored: Ignored,
     /// The first turn, if the saga is endless and the run was looked up. Used to detect that a new run reused the key.
     pub(crate) first_turn: Option<RunId>,
 }
@@ -44,6 +45,13 @@ impl Origin {
     pub(crate) fn of(row: &RunRow) -> Origin {
         if row.is_cancelled() { Origin::Cancelled } else { Origin::Existing }
     }
+}
+
+/// The parts of a start that the existing run does not match. Only a start with `or_existing` sets them.
+#[derive(Debug, Clone, Copy, Default)]
+pub(crate) struct Ignored {
+    pub(crate) input: bool,
+    pub(crate) start_time: bool,
 }
 
 /// The result of a request to cancel a run.
@@ -112,6 +120,12 @@ impl Client {
         })
     }
 
+    /// Adds the reason why the run is blocked, if only this process's worker knows it.
+    pub(crate) fn with_local_reason(&self, status: Status) -> Status {
+        let reason = self.leases.as_ref().and_then(|leases| leases.polls.blocked_by(status.run));
+        Status { why: reason.or(status.why), ..status }
+    }
+
     pub(crate) fn handle_of(
         &self,
         saga: &'static Definition,
@@ -124,7 +138,8 @@ impl Client {
             return Err(ClientError::OtherSaga { run, found: definition.saga, expected: saga.name });
         }
         let (client, key) = (self.clone(), rules::original_key(&key, run).to_owned());
-        Ok(UntypedHandle { client, saga, run, definition, tenant, key, origin: Origin::Existing, first_turn: None })
+        let (origin, ignored) = (Origin::Existing, Ignored::default());
+        Ok(UntypedHandle { client, saga, run, definition, tenant, key, origin, ignored, first_turn: None })
     }
 }
 
@@ -139,6 +154,7 @@ impl UntypedHandle {
             tenant: new.tenant.clone(),
             key: new.key.clone(),
             origin: Origin::Created,
+            ignored: Ignored::default(),
             first_turn: None,
         }
     }
@@ -228,11 +244,7 @@ impl UntypedHandle {
     pub(crate) fn status(&self) -> ClientFuture<'_, Status> {
         Box::pin(async move {
             let row = self.row().await?;
-            let mut status = Status::of(&*self.client.store, row).await?;
-            if let Some(why) = self.client.leases.as_ref().and_then(|leases| leases.polls.blocked_by(status.run)) {
-                status.why = Some(why);
-            }
-            Ok(status)
+            Ok(self.client.with_local_reason(Status::of(&*self.client.store, row).await?))
         })
     }
 

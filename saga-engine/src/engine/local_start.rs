@@ -29,7 +29,7 @@ impl<P: Send + Sync + 'static> Engine<P> {
     /// If this worker has a free slot, it executes the run immediately, and stores the run and its first step in one
     /// commit.
     pub fn start<S: RunsOn<P>>(&self, start: Start<S>) -> EngineStart<'_, P, S> {
-        EngineStart { engine: self, start, options: StartOptions::default() }
+        EngineStart { engine: self, start, options: StartOptions::default(), or_existing: false }
     }
 
     /// Starts a prepared run on this worker.
@@ -49,6 +49,7 @@ pub struct EngineStart<'a, P, S> {
     engine: &'a Engine<P>,
     start: Start<S>,
     options: StartOptions,
+    or_existing: bool,
 }
 
 impl<P, S> fmt::Debug for EngineStart<'_, P, S> {
@@ -73,6 +74,12 @@ impl<P, S: SagaType> EngineStart<'_, P, S> {
         self
     }
 
+    /// Returns the key's existing run even if its input or start time differs; see [`StartRun::or_existing`].
+    pub fn or_existing(mut self) -> Self {
+        self.or_existing = true;
+        self
+    }
+
     /// Starts the body after `delay`; see [`StartRun::after`].
     pub fn after(mut self, delay: Duration) -> Self {
         self.options.delay = Some(Delay::After(delay));
@@ -91,7 +98,8 @@ impl<P, S: SagaType> EngineStart<'_, P, S> {
         store: &D,
         tx: D::Connection<'a>,
     ) -> Answer<'a, D, Uncommitted<S, D>> {
-        StartRun { client: Client::clone(self.engine), start: self.start, options: self.options }.inside(store, tx)
+        let EngineStart { engine, start, options, or_existing } = self;
+        StartRun { client: Client::clone(engine), start, options, or_existing }.inside(store, tx)
     }
 }
 
@@ -100,14 +108,14 @@ impl<'a, P: Send + Sync + 'static, S: RunsOn<P>> IntoFuture for EngineStart<'a, 
     type IntoFuture = std::pin::Pin<Box<dyn Future<Output = Self::Output> + Send + 'a>>;
 
     fn into_future(self) -> Self::IntoFuture {
-        typed(self.engine.untyped().start(UntypedStart::of(self.start), self.options))
+        typed(self.engine.untyped().start(UntypedStart::of(self.start).or_existing(self.or_existing), self.options))
     }
 }
 
 impl<'a> UntypedEngine<'a> {
     fn start(self, start: UntypedStart, options: StartOptions) -> ClientFuture<'a, UntypedHandle> {
         let (shared, client) = (&self.worker.shared, self.client.clone());
-        let (saga, definition) = (start.saga, &start.row);
+        let (saga, definition, or_existing) = (start.saga, &start.row, start.or_existing);
         // If the tenant has a limit, enqueue the run: only the store knows how many runs of the tenant are in flight.
         let is_limited = shared.settings.tenants.of(options.tenant.as_deref().unwrap_or_default()).is_some();
         let must_enqueue = is_limited
@@ -138,7 +146,7 @@ impl<'a> UntypedEngine<'a> {
                 CreateResult::Refused(refused) => Err(refused),
             };
             // A delayed start never takes this path.
-            Box::pin(handle.client.existing(saga, existing, &StartRequest { inputs, delay: None })).await
+            Box::pin(handle.client.existing(saga, existing, &StartRequest { inputs, delay: None, or_existing })).await
         })
     }
 }

@@ -4,14 +4,14 @@
 
 pub mod request;
 
-use self::request::{Item, JoinsTransactions, KnownRun, Operation, Request};
+use self::request::{Item, JoinsTransactions, Located, Operation, Request};
 use super::Client;
 use super::deduplication::Message;
 use super::error::ClientError;
 use super::handle::{FindRun, Handle, RunOutcome};
 use super::repeated_start::StartRequest;
 use super::start::{StartRun, UntypedStart};
-use super::untyped_handle::{CancelAnswer, Origin, UntypedHandle};
+use super::untyped_handle::{CancelAnswer, UntypedHandle};
 use crate::authoring::{SagaType, SentTo, Signal};
 use crate::runtime::registry::definition_of;
 use crate::storage::new_run::PreparedRun;
@@ -35,11 +35,13 @@ impl<S: SagaType> StartRun<S> {
         store: &D,
         tx: D::Connection<'a>,
     ) -> Answer<'a, D, Uncommitted<S, D>> {
-        let StartRun { client, start, options } = self;
+        let StartRun { client, start, options, or_existing } = self;
         let delay = options.delay;
-        let prepared = UntypedStart::of(start).prepare(options, client.encoding(), Timestamp(0));
+        let prepared =
+            UntypedStart::of(start).or_existing(or_existing).prepare(options, client.encoding(), Timestamp(0));
         let operation = prepared.map(|PreparedRun { new, run, .. }| {
-            let (encoding, request) = (client.encoding().clone(), StartRequest { inputs: run.inputs, delay });
+            let (encoding, request) =
+                (client.encoding().clone(), StartRequest { inputs: run.inputs, delay, or_existing });
             let then = Box::new(Uncommitted::finder(client, store, &new.tenant, &new.key));
             Operation::Start { new: Box::new(new), request, encoding, then }
         });
@@ -58,7 +60,7 @@ impl<S: SagaType> FindRun<'_, S> {
         tx: D::Connection<'a>,
     ) -> Answer<'a, D, Option<Uncommitted<S, D>>> {
         let found = Uncommitted::finder(self.client.clone(), store, self.tenant, self.key);
-        let then = Box::new(move |known: Option<(KnownRun, Origin)>| known.map(found).transpose());
+        let then = Box::new(move |known: Option<Located>| known.map(found).transpose());
         let operation = Operation::Find { tenant: self.tenant.to_owned(), key: self.key.to_owned(), then };
         store.perform_inside(tx, Request(Ok(operation)))
     }
@@ -82,11 +84,11 @@ impl<S: SagaType, D: JoinsTransactions> Uncommitted<S, D> {
         store: &D,
         tenant: &str,
         key: &str,
-    ) -> impl FnOnce((KnownRun, Origin)) -> Result<Self, ClientError> + use<S, D> {
+    ) -> impl FnOnce(Located) -> Result<Self, ClientError> + use<S, D> {
         let (store, tenant, key) = (store.clone(), tenant.to_owned(), key.to_owned());
-        move |((run, definition), origin)| {
+        move |((run, definition), origin, ignored)| {
             let found = client.handle_of(definition_of::<S>(), run, definition, tenant, key)?;
-            Ok(Uncommitted { handle: Handle::new(UntypedHandle { origin, ..found }), store })
+            Ok(Uncommitted { handle: Handle::new(UntypedHandle { origin, ignored, ..found }), store })
         }
     }
 
@@ -98,6 +100,21 @@ impl<S: SagaType, D: JoinsTransactions> Uncommitted<S, D> {
     /// Returns `true` if this start created the run, and `false` if a run with the key already existed.
     pub fn is_new(&self) -> bool {
         self.handle.is_new()
+    }
+
+    /// See [`Handle::input_differs`].
+    pub fn input_differs(&self) -> bool {
+        self.handle.input_differs()
+    }
+
+    /// See [`Handle::start_time_differs`].
+    pub fn start_time_differs(&self) -> bool {
+        self.handle.start_time_differs()
+    }
+
+    /// See [`Handle::version`].
+    pub fn version(&self) -> u32 {
+        self.handle.version()
     }
 
     /// See [`Handle::was_cancelled`].

@@ -4,7 +4,7 @@ use crate::client::deduplication::Message;
 use crate::client::error::ClientError;
 use crate::client::repeated_start::StartRequest;
 use crate::client::signal_shapes;
-use crate::client::untyped_handle::Origin;
+use crate::client::untyped_handle::{Ignored, Origin};
 use crate::storage::encoding::Encoding;
 use saga_model::run::RunId;
 use saga_store::{DefinitionRow, InboxItem, InboxPost, NewRun, Refused, StoreError, StoredEntry, limits};
@@ -84,11 +84,14 @@ pub type KnownRun = (RunId, DefinitionRow);
 /// A start, lookup, signal or cancel that yields a `T`.
 pub struct Request<T>(pub(super) Result<Operation<T>, ClientError>);
 
+/// A run that a start or a lookup returned, and how it relates to that request.
+pub(super) type Located = (KnownRun, Origin, Ignored);
+
 type Then<A, T> = Box<dyn FnOnce(A) -> Result<T, ClientError> + Send>;
 
 pub(super) enum Operation<T> {
-    Start { new: Box<NewRun>, request: StartRequest, encoding: Encoding, then: Then<(KnownRun, Origin), T> },
-    Find { tenant: String, key: String, then: Then<Option<(KnownRun, Origin)>, T> },
+    Start { new: Box<NewRun>, request: StartRequest, encoding: Encoding, then: Then<Located, T> },
+    Find { tenant: String, key: String, then: Then<Option<Located>, T> },
     Post { item: Box<Item>, then: Then<Result<(), ClientError>, T> },
 }
 
@@ -114,7 +117,9 @@ impl<T> Request<T> {
         match self.0? {
             Operation::Start { new, request, encoding, then } => then(start(open, *new, &request, &encoding).await?),
             Operation::Find { tenant, key, then } => match open.find(&tenant, &key).await? {
-                Some((run, definition)) => then(Some(((run, definition), origin(open, run).await?))),
+                Some((run, definition)) => {
+                    then(Some(((run, definition), origin(open, run).await?, Ignored::default())))
+                }
                 None => then(None),
             },
             Operation::Post { item, then } => then(post(open, *item).await),
@@ -127,19 +132,19 @@ async fn start(
     new: NewRun,
     request: &StartRequest,
     encoding: &Encoding,
-) -> Result<(KnownRun, Origin), ClientError> {
+) -> Result<Located, ClientError> {
     limits::new(&new)?;
     let (ours, saga, key) = (new.run, new.definition.saga.clone(), new.key.clone());
     let (run, definition) = open.create(new).await?;
     if run == ours {
-        return Ok(((run, definition), Origin::Created));
+        return Ok(((run, definition), Origin::Created, Ignored::default()));
     }
     if definition.saga != saga {
         return Err(Refused::KeyTaken { key, run, other: "saga" }.into());
     }
     let (origin, entries) = (origin(open, run).await?, open.first_entries(run).await?);
-    request.check(&key, run, origin, &entries, encoding)?;
-    Ok(((run, definition), origin))
+    let ignored = request.check(&key, run, origin, &entries, encoding)?;
+    Ok(((run, definition), origin, ignored))
 }
 
 async fn origin(open: &mut impl OpenTransaction, existing: RunId) -> Result<Origin, StoreError> {
