@@ -7,6 +7,7 @@ pub mod error;
 pub mod handle;
 pub mod inside;
 pub mod outcome_or_review;
+pub mod progress;
 pub mod quarantine;
 pub(crate) mod repeated_start;
 mod requests;

@@ -62,6 +62,11 @@ pub struct StatusContext {
 }
 
 impl StatusContext {
+    /// Returns whether the store or the workers can affect the status of this run.
+    pub(crate) fn is_needed_for(row: &RunRow) -> bool {
+        !row.state.is_terminal() && row.quarantined.is_none() && row.due.is_some()
+    }
+
     /// Reads the store's clock, any problem that blocks writes, the live workers and the paused sagas.
     pub async fn of(store: &dyn Store) -> Result<StatusContext, StoreError> {
         let (now, trouble) = (store.now().await?, store.trouble().await?);
@@ -76,8 +81,7 @@ impl StatusContext {
 impl Status {
     /// Builds the status from a run's row.
     pub async fn of(store: &dyn Store, row: RunRow) -> Result<Status, ClientError> {
-        let needs_context = !row.state.is_terminal() && row.quarantined.is_none() && row.due.is_some();
-        let context = if needs_context { Some(StatusContext::of(store).await?) } else { None };
+        let context = if StatusContext::is_needed_for(&row) { Some(StatusContext::of(store).await?) } else { None };
         Ok(Status::from_row(row, context.as_ref()))
     }
 

@@ -26,9 +26,9 @@ pub struct StepView {
     pub child: Option<RunId>,
     /// A short description of the effect's state, such as `applied` or `undone`.
     pub state: &'static str,
-    /// The inputs by name, as JSON text.
+    /// The inputs by name, as JSON text. Empty in a run's progress, which has no step payloads.
     pub inputs: Vec<(String, String)>,
-    /// The output as JSON text, if there is one.
+    /// The output as JSON text, if there is one. `None` in a run's progress.
     pub output: Option<String>,
     /// The numbers of attempts of the step, its check and its undo.
     pub attempts: (u32, u32, u32),
@@ -45,14 +45,23 @@ pub fn steps(run: &Run, definition: Option<&StoredDefinition>) -> Vec<StepView> 
 
 fn view(call: CallNumber, step: &StepState, promise: Option<&Promise>) -> StepView {
     let shows = |name: &str| promise.is_some_and(|promise| promise.shows(name));
+    StepView {
+        inputs: inputs(&step.inputs, shows),
+        output: step.output().map(|output| if shows("output") { output.text() } else { MASK.to_owned() }),
+        ..without_payloads(call, step)
+    }
+}
+
+/// Returns the view of a step without its inputs and output.
+pub(crate) fn without_payloads(call: CallNumber, step: &StepState) -> StepView {
     let last = [&step.undo, &step.check, &step.forward].into_iter().find_map(|attempts| attempts.last.as_deref());
     StepView {
         call,
         step: step.step.clone(),
         child: step.child.map(|child| child.run),
         state: state(step),
-        inputs: inputs(&step.inputs, shows),
-        output: step.output().map(|output| if shows("output") { output.text() } else { MASK.to_owned() }),
+        inputs: Vec::new(),
+        output: None,
         attempts: (step.forward.started, step.check.started, step.undo.started),
         last: last.map(|(report, _)| report.clone()),
     }
