@@ -35,11 +35,12 @@ pub use legacy::StartHere;
 #[doc(hidden)]
 pub use legacy::{NotAStep, Site, SiteOn, StepTable, fallback};
 pub use saga_engine::authoring::{
-    Answers, AskedOf, Awaits, BodyFuture, Call, Done, Fence, Label, Labelled, Made, Matching, Ordered, PlainFailure,
-    Provides, Reply, Request, RunsOn, SagaType, SentTo, Shows, Signal, SignalWait, Start, Step, StepCx, UndoCx,
-    UndoReason, again, answer_request, child, new_uuid, now, request, show_state, signal, since, sleep, sleep_until,
-    start_detached, undo,
+    Answers, AskedOf, Awaits, BodyFuture, Call, Classify, Done, Fence, Label, Labelled, Made, Matching, Ordered,
+    PlainFailure, Provides, Reply, Request, RunsOn, SagaType, SentTo, Shows, Signal, SignalWait, Start, Step, StepCx,
+    UndoCx, UndoReason, again, answer_request, child, new_uuid, now, request, show_state, signal, since, sleep,
+    sleep_until, start_detached, undo,
 };
+pub use saga_engine::client::progress::RunProgress;
 #[cfg(feature = "schedules")]
 pub use saga_engine::client::schedules::{NewSchedule, Schedule, ScheduleStatus};
 pub use saga_engine::replay::{Replay, ReplayError, replay};

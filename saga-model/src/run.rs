@@ -1,5 +1,8 @@
 //! Run IDs, call numbers and timestamps.
 
+#[cfg(any(feature = "chrono", feature = "jiff", feature = "time"))]
+mod conversions;
+
 use jiff::SignedDuration;
 use jiff::civil::{DateTime, datetime};
 use serde::{Deserialize, Serialize, Serializer};
@@ -61,6 +64,17 @@ impl fmt::Display for CallNumber {
 }
 
 /// A time on a store's clock, in microseconds since 1970-01-01T00:00:00Z.
+///
+/// `From` converts it to and from `SystemTime` and, with the feature of the same name, the types of these crates:
+///
+/// | feature | from | to |
+/// | --- | --- | --- |
+/// | `jiff` | `Timestamp`, `ZonedDateTime` | `Timestamp` |
+/// | `chrono` | `DateTime` in any time zone | `DateTime<Utc>` |
+/// | `time` | `OffsetDateTime`, `UtcDateTime` | `OffsetDateTime` in UTC, `UtcDateTime` |
+///
+/// Their values are rounded up to a microsecond, so that a sleep never ends early. Times before 1970 are kept. A time
+/// outside the range of the target type becomes its earliest or latest value, which here is [`Timestamp::LATEST`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct Timestamp(pub i64);
@@ -86,10 +100,20 @@ impl Timestamp {
     }
 }
 
-/// The types of `chrono`, `time` and `jiff` all convert to `SystemTime`. Times before 1970 are clamped to 1970.
+/// Rounds down to a microsecond, and clamps to the range from 1970 to [`Timestamp::LATEST`].
+// Open runs have journaled the results of this conversion, so its rounding must not change.
 impl From<SystemTime> for Timestamp {
     fn from(time: SystemTime) -> Timestamp {
         Timestamp(0).plus(time.duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default())
+    }
+}
+
+/// Clamps to [`Timestamp::LATEST`]. A time that is too early for the platform becomes 1970.
+impl From<Timestamp> for SystemTime {
+    fn from(timestamp: Timestamp) -> SystemTime {
+        let micros = timestamp.min(Timestamp::LATEST).0;
+        let (epoch, distance) = (SystemTime::UNIX_EPOCH, Duration::from_micros(micros.unsigned_abs()));
+        if micros < 0 { epoch.checked_sub(distance).unwrap_or(epoch) } else { epoch + distance }
     }
 }
 
@@ -180,6 +204,13 @@ mod tests {
         }
         assert_eq!(Timestamp(5).plus(Duration::MAX), Timestamp::LATEST);
         assert_eq!(Timestamp(5).since(Timestamp(9)), Duration::ZERO);
+    }
+
+    #[test]
+    fn timestamps_convert_to_system_time() {
+        let (epoch, micro) = (SystemTime::UNIX_EPOCH, Duration::from_micros(1));
+        assert_eq!([Timestamp(-1), Timestamp(1)].map(SystemTime::from), [epoch - micro, epoch + micro]);
+        assert_eq!(Timestamp::from(SystemTime::from(Timestamp(i64::MAX))), Timestamp::LATEST);
     }
 
     #[test]

@@ -15,8 +15,8 @@
 //! | declare steps and sagas | [`macro@step`], [`macro@saga`], [`macro@part`], [`Saga`] |
 //! | implement a step, its undo and its check | [`StepCx`], [`UndoCx`], [`Made`], [`Found`], [`derive@Environment`] |
 //! | require that an earlier step has completed | [`Done`] |
-//! | classify and handle errors | [`derive@Failure`], [`PlainFailure`], [`StepError`] |
 //! | call an HTTP service | the `http` module |
+//! | classify and handle errors | [`derive@Failure`], [`PlainFailure`], [`Classify`], [`StepError`] |
 //! | undo early | [`undo()`], [`undo_on_error!`] |
 //! | wait | [`derive@Signal`], [`signal()`], [`SignalWait`], [`sleep()`], [`sleep_until()`], [`time`] |
 //! | get the time or an ID | [`now()`], [`Timestamp`], [`new_uuid()`] |
@@ -38,7 +38,7 @@
 //!
 //! | task | items |
 //! | --- | --- |
-//! | inspect and list runs | [`Status`], [`RunState`], [`RunFilter`], [`RunQuery`], [`Label`], [`Page`] |
+//! | inspect and list runs | [`Status`], [`RunProgress`], [`RunState`], [`RunFilter`], [`RunQuery`], [`Label`], [`Page`] |
 //! | decide reviews, and notify their owners | [`review`] |
 //! | build tools with roles and an audit log | [`operator`] |
 //! | change a saga while runs are open | [`since()`] |
@@ -72,6 +72,8 @@
 //! | `postgres` | `PgStore`, for workers on several machines |
 //! | `postgres-tls` | encrypted connections to PostgreSQL |
 //! | `http` | the `http` module, a client for steps that classifies failures and sends the idempotency key |
+//! | `sqlx` | `?` on a `sqlx::Error` in a step that returns [`PlainFailure`]; implied by `postgres` |
+//! | `jiff`, `chrono`, `time` | that crate's times as a [`Timestamp`] and as labels |
 //! | `schedules` | `Client::schedule`, `cron!` and the `schedule` module, which start runs at set times |
 //! | `object-store` | `blobs::ObjectBlobs`, for large payloads in S3, Google Cloud Storage, Azure or a folder |
 //! | `simulate` | the `simulate` module, which tests a saga with faults and operator actions |
@@ -101,10 +103,10 @@ pub use saga_core::decide::State as RunState;
 pub use saga_core::store::{MemoryStore, Page, RunFilter, RunQuery};
 #[doc(inline)]
 pub use saga_core::{
-    BuildError, Client, ClientError, Done, Engine, EngineBuilder, Found, Handle, Label, Limit, Made, OutcomeOrReview,
-    PayloadCodec, PlainFailure, RunId, RunOutcome, Saga, Settings, SignalWait, Start, StartRun, Status, StepCx,
-    StepError, Timestamp, UndoCx, all, blobs, contract, first, join, operator, outbox, participant, replay, shards,
-    store, time, trace, undo_on_error,
+    BuildError, Classify, Client, ClientError, Done, Engine, EngineBuilder, Found, Handle, Label, Limit, Made,
+    OutcomeOrReview, PayloadCodec, PlainFailure, RunId, RunOutcome, RunProgress, Saga, Settings, SignalWait, Start,
+    StartRun, Status, StepCx, StepError, Timestamp, UndoCx, all, blobs, contract, first, join, operator, outbox,
+    participant, replay, shards, store, time, trace, undo_on_error,
 };
 
 #[cfg(feature = "console")]

@@ -13,7 +13,7 @@ pub use crate::SqliteStore;
 pub use crate::time::{days, hours, millis, minutes, seconds};
 #[doc(no_inline)]
 pub use crate::{
-    Client, ClientError, Done, Engine, Environment, Failure, Found, Handle, Made, MemoryStore, OutcomeOrReview,
-    PlainFailure, RunId, RunOutcome, RunState, Saga, Signal, StepCx, StepError, Timestamp, UndoCx, all, child, first,
-    join, new_uuid, now, part, saga, signal, sleep, sleep_until, step, undo, undo_on_error,
+    Classify, Client, ClientError, Done, Engine, Environment, Failure, Found, Handle, Made, MemoryStore,
+    OutcomeOrReview, PlainFailure, RunId, RunOutcome, RunState, Saga, Signal, StepCx, StepError, Timestamp, UndoCx,
+    all, child, first, join, new_uuid, now, part, saga, signal, sleep, sleep_until, step, undo, undo_on_error,
 };

@@ -4,16 +4,19 @@ use super::inputs::InputReader;
 use saga_model::exchange::DecodeError;
 use saga_model::journal::LabelValue;
 use saga_model::run::Timestamp;
-use saga_store::LabelFilter;
-use saga_store::labels::time;
+use saga_store::{LabelFilter, labels};
 use std::marker::PhantomData;
 use std::ops::RangeBounds;
+use std::time::SystemTime;
 use uuid::Uuid;
 
 /// Computes the labels of a run from its inputs. Used by generated code.
 pub type Labels = fn(&InputReader<'_>) -> Result<Vec<(&'static str, Option<LabelValue>)>, DecodeError>;
 
 /// A label type: `String`, `bool`, `Uuid`, an integer of up to 64 bits, [`Timestamp`], or an `Option` of one of these.
+///
+/// `SystemTime`, and the types of jiff, chrono and time that convert to a [`Timestamp`], are stored as that timestamp.
+/// In a search, all times before 1970 equal 1970.
 #[diagnostic::on_unimplemented(
     message = "a label cannot be a `{Self}`",
     label = "give it a `String`, a `bool`, a `Uuid`, a whole number, a `Timestamp`, or an `Option` of one"
@@ -106,7 +109,46 @@ macro_rules! ordered {
 
 copied!(bool, Uuid => |value| LabelValue::Text(value.to_string()));
 ordered!(u8, u16, u32, u64, i8, i16, i32, i64 => LabelValue::Number, i128::from);
-ordered!(Timestamp => time, |instant| instant.0.into());
+ordered!(Timestamp, SystemTime => labels::time, micros);
+#[cfg(feature = "jiff")]
+ordered!(jiff::Timestamp => labels::time, micros);
+#[cfg(feature = "time")]
+ordered!(time::OffsetDateTime, time::UtcDateTime => labels::time, micros);
+
+fn micros(instant: impl Into<Timestamp>) -> i128 {
+    instant.into().0.into()
+}
+
+/// Implements the label traits for a time with a time zone, which is not `Copy`.
+#[cfg(any(feature = "chrono", feature = "jiff"))]
+macro_rules! zoned {
+    ([$($generics:tt)*] $type:ty) => {
+        impl<$($generics)*> Labelled for $type {
+            type Wanted<'a> = $type;
+
+            fn value(&self) -> Option<LabelValue> {
+                Some(Self::wanted(self.clone()))
+            }
+
+            fn wanted(wanted: $type) -> LabelValue {
+                labels::time(micros(wanted))
+            }
+        }
+
+        impl<$($generics)*> Ordered for $type {
+            const OF: fn(i128) -> LabelValue = labels::time;
+
+            fn number(end: &$type) -> i128 {
+                micros(end.clone())
+            }
+        }
+    };
+}
+
+#[cfg(feature = "chrono")]
+zoned!([Zone: chrono::TimeZone] chrono::DateTime<Zone>);
+#[cfg(feature = "jiff")]
+zoned!([] jiff::ZonedDateTime);
 
 /// A saga's label with values of type `T`.
 ///

@@ -1,8 +1,12 @@
-//! A ready-made error type for steps.
+//! A ready-made error type for steps, and conversions from other errors.
+
+#[cfg(feature = "sqlx")]
+mod sql;
 
 use saga_model::contract::Class;
-use saga_model::exchange::{Failure, StepError};
+use saga_model::exchange::{Failure, FailureReport, StepError};
 use serde::{Deserialize, Serialize};
+use std::error::Error;
 use std::fmt;
 use std::time::Duration;
 
@@ -28,6 +32,8 @@ use std::time::Duration;
 ///
 /// A saga can return it too: `?` converts any step's error, and the body can fail with
 /// `Err(PlainFailure::refused(".."))`.
+///
+/// [`Classify`] converts any other error. With the feature `sqlx`, `?` converts a `sqlx::Error`.
 ///
 /// For more detail, define an enum and derive [`Failure`]. The compiler then requires a class for each variant.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
@@ -90,5 +96,45 @@ impl Failure for PlainFailure {
 
     fn retry_after(&self) -> Option<Duration> {
         self.retry_after
+    }
+}
+
+/// Converts the error of a `Result` to a [`PlainFailure`] of the class that you choose.
+///
+/// It accepts any thread-safe error, including `anyhow::Error`, `eyre::Report` and `String`. The message lists the
+/// error and all its causes, up to 2 KiB. It is stored and shown to operators, so it must not contain secrets.
+///
+/// ```
+/// use saga_core::{Classify, PlainFailure, StepCx, step};
+///
+/// #[step(read_only, idempotent)]
+/// async fn read_price(_cx: &StepCx, path: &str) -> Result<u64, PlainFailure> {
+///     let text = std::fs::read_to_string(path).or_transient()?;
+///     text.trim().parse().or_refused()
+/// }
+/// ```
+pub trait Classify<T> {
+    /// Declares that the attempt had no effect, and may succeed later. See [`PlainFailure::transient`].
+    fn or_transient(self) -> Result<T, PlainFailure>;
+
+    /// Declares that the attempt had no effect, and is not worth retrying. See [`PlainFailure::refused`].
+    fn or_refused(self) -> Result<T, PlainFailure>;
+
+    /// Declares that the attempt may have had an effect. This is the safe choice if you are not sure. See
+    /// [`PlainFailure::unknown`].
+    fn or_unknown(self) -> Result<T, PlainFailure>;
+}
+
+impl<T, E: Into<Box<dyn Error + Send + Sync>>> Classify<T> for Result<T, E> {
+    fn or_transient(self) -> Result<T, PlainFailure> {
+        self.map_err(|error| PlainFailure::transient(FailureReport::message_of(&*error.into())))
+    }
+
+    fn or_refused(self) -> Result<T, PlainFailure> {
+        self.map_err(|error| PlainFailure::refused(FailureReport::message_of(&*error.into())))
+    }
+
+    fn or_unknown(self) -> Result<T, PlainFailure> {
+        self.map_err(|error| PlainFailure::unknown(FailureReport::message_of(&*error.into())))
     }
 }

@@ -22,7 +22,7 @@ pub const BLOB_STORE_FAILED: &str = "blob_store_failed";
 #[diagnostic::on_unimplemented(
     message = "`{Self}` does not say what its failures prove",
     label = "add `#[derive(typed_sagas::Failure)]` to it and mark every variant `#[failure(transient)]`, `#[failure(refused)]` or `#[failure(unknown)]`",
-    note = "if `{Self}` is not your own type, take `PlainFailure` and write `.map_err(|error| PlainFailure::unknown(error.to_string()))?`, or keep its text in a variant of your own error, marked `transient`, `refused` or `unknown`"
+    note = "if `{Self}` is not your own type, take `PlainFailure` and write `.or_unknown()?`, `.or_transient()?` or `.or_refused()?` (from the trait `Classify`), or keep its text in a variant of your own error, marked `transient`, `refused` or `unknown`"
 )]
 pub trait Failure: Journaled + std::error::Error + Send + Sync + 'static {
     /// Returns the class: whether the effect may exist, and whether a retry can help.
@@ -71,6 +71,12 @@ impl FailureReport {
             reference: error.reference().as_deref().map(cut),
             message: with_sources(error),
         }
+    }
+
+    /// Returns the messages of an error and its sources, as a report stores them.
+    #[doc(hidden)]
+    pub fn message_of(error: &dyn std::error::Error) -> String {
+        with_sources(error)
     }
 
     /// Deserializes a stored report. If `text` is not one, it becomes the message of a report of class `Unknown`.

@@ -1,0 +1,161 @@
+//! The conversion of a `sqlx::Error` to a [`PlainFailure`].
+//!
+//! The class describes one statement. `decide` adds what only the run knows: a transactional step is never in doubt,
+//! and a refusal does not remove the doubt about an earlier attempt.
+
+use super::PlainFailure;
+use saga_model::contract::Class;
+use saga_model::exchange::FailureReport;
+use sqlx_core::error::{DatabaseError, Error, ErrorKind};
+use std::io;
+
+/// Classifies the error by what it proves about **the statement that failed**.
+///
+/// | class | errors |
+/// | --- | --- |
+/// | transient | no connection was made, or the statement lost a conflict: a deadlock, a serialization failure or a lock timeout |
+/// | transient | your configuration is wrong: credentials, privileges, a missing table or invalid SQL |
+/// | refused | a constraint, a trigger or the column's type rejects the data |
+/// | unknown | anything else, such as a lost connection, a cancelled statement, `RowNotFound` or a row that cannot be decoded |
+///
+/// If the attempt has already committed something, a later failure must not claim that there is no effect. Use one
+/// transaction, or convert the later errors with [`or_unknown`](super::Classify::or_unknown). The same applies to a
+/// statement that can fail halfway, such as a procedure that commits or a write to a table without transactions.
+///
+/// The message has the database's text and error code, but never the connection options.
+impl From<Error> for PlainFailure {
+    fn from(error: Error) -> PlainFailure {
+        PlainFailure::from(&error)
+    }
+}
+
+/// Classifies an error that you still need: `PlainFailure::from(&error).class()`.
+impl From<&Error> for PlainFailure {
+    fn from(error: &Error) -> PlainFailure {
+        PlainFailure { class: class(error), message: message(error), retry_after: None }
+    }
+}
+
+fn message(error: &Error) -> String {
+    let text = FailureReport::message_of(error);
+    match error {
+        Error::Configuration(_) => {
+            "the database's connection options are invalid (the details are omitted, as they may contain a password)"
+                .to_owned()
+        }
+        Error::Database(database) if let Some(code) = database.code() => format!("{text} (code {code})"),
+        Error::RowNotFound => format!("{text}: use `fetch_optional` if the row can be missing"),
+        _ => text,
+    }
+}
+
+fn class(error: &Error) -> Class {
+    match error {
+        Error::Database(database) => class_of_reply(&**database),
+        Error::Io(error) if is_connect_error(error) => Class::Transient,
+        // These occur before a statement is sent. A TLS failure after the handshake is an `Io` error.
+        Error::PoolTimedOut
+        | Error::PoolClosed
+        | Error::Tls(_)
+        | Error::Configuration(_)
+        | Error::TypeNotFound { .. } => Class::Transient,
+        Error::Encode(_) => Class::Refused,
+        // This includes `RowNotFound`: `INSERT .. ON CONFLICT DO NOTHING RETURNING` has no row if the effect exists.
+        _ => Class::Unknown,
+    }
+}
+
+/// Returns whether the error comes from opening a connection. sqlx does not report the phase, so a timeout or an
+/// unreachable host does not count: both can also interrupt a statement.
+fn is_connect_error(error: &io::Error) -> bool {
+    use io::ErrorKind::{AddrNotAvailable, ConnectionRefused, NotFound};
+    // The standard library has no error kind for a failed name lookup.
+    matches!(error.kind(), ConnectionRefused | AddrNotAvailable | NotFound)
+        || error.to_string().starts_with("failed to lookup address information")
+}
+
+fn class_of_reply(error: &dyn DatabaseError) -> Class {
+    match error.code() {
+        _ if error.kind() != ErrorKind::Other => Class::Refused,
+        Some(code) if code.len() == 5 => class_of_sqlstate(&code),
+        // SQLite has no SQLSTATE. Its result codes have at most four digits.
+        Some(code) => code.parse().map_or(Class::Unknown, class_of_sqlite_code),
+        None => Class::Unknown,
+    }
+}
+
+/// The SQLSTATEs, or their two-character classes, of a statement that had no effect and may succeed later.
+const TRANSIENT: &[&str] = &[
+    "08001", // sqlclient_unable_to_establish_sqlconnection
+    "08004", // sqlserver_rejected_establishment_of_sqlconnection
+    "25006", // read_only_sql_transaction, as on a standby during a failover
+    "25P02", // in_failed_sql_transaction
+    "25P03", // idle_in_transaction_session_timeout
+    "40001", // serialization_failure
+    "40P01", // deadlock_detected
+    "53300", // too_many_connections
+    "55006", // object_in_use
+    "55P03", // lock_not_available
+    "57P03", // cannot_connect_now
+    "57P05", // idle_session_timeout
+    // The rest are mistakes in the deployment. Someone can fix them, and they say nothing about the request.
+    "0A", // feature_not_supported, which includes a cached plan that a migration made stale
+    "26", // invalid_sql_statement_name
+    "28", // invalid_authorization_specification
+    "3D", // invalid_catalog_name
+    "3F", // invalid_schema_name
+    "42", // syntax_error_or_access_rule_violation
+];
+
+/// The SQLSTATEs, or their classes, of a statement whose data was rejected.
+const REFUSED: &[&str] = &[
+    "22",    // data_exception
+    "23",    // integrity_constraint_violation
+    "40002", // transaction_integrity_constraint_violation
+    "44",    // with_check_option_violation
+    "45000", // MySQL's conventional code for `SIGNAL`
+    "P0001", // raise_exception
+];
+
+fn class_of_sqlstate(code: &str) -> Class {
+    let is_in = |prefixes: &[&str]| prefixes.iter().any(|prefix| code.starts_with(prefix));
+    if is_in(TRANSIENT) {
+        Class::Transient
+    } else if is_in(REFUSED) {
+        Class::Refused
+    } else {
+        Class::Unknown
+    }
+}
+
+fn class_of_sqlite_code(extended: u16) -> Class {
+    match extended & 0xff {
+        // ERROR (such as a missing table), PERM, BUSY, LOCKED, READONLY, CANTOPEN and AUTH.
+        1 | 3 | 5 | 6 | 8 | 14 | 23 => Class::Transient,
+        // TOOBIG, CONSTRAINT and MISMATCH.
+        18..=20 => Class::Refused,
+        _ => Class::Unknown,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn sqlite_codes_are_classified_by_their_primary_code() {
+        // BUSY_SNAPSHOT, CONSTRAINT_TRIGGER, IOERR_FSYNC and INTERRUPT.
+        let classes = [517, 1_811, 1_034, 9].map(class_of_sqlite_code);
+        assert_eq!(classes, [Class::Transient, Class::Refused, Class::Unknown, Class::Unknown]);
+    }
+
+    #[test]
+    fn errors_that_can_interrupt_a_statement_are_unknown() {
+        use io::ErrorKind::{BrokenPipe, ConnectionReset, HostUnreachable, TimedOut, UnexpectedEof};
+        let lost =
+            [BrokenPipe, ConnectionReset, HostUnreachable, TimedOut, UnexpectedEof].map(|kind| Error::Io(kind.into()));
+        for error in lost.into_iter().chain([Error::Protocol("garbled".to_owned()), Error::WorkerCrashed]) {
+            assert_eq!(class(&error), Class::Unknown, "{error}");
+        }
+    }
+}
