@@ -28,6 +28,7 @@ mod restore;
 mod server_statistics;
 mod sql_functions;
 mod statement_costs;
+mod step_errors;
 mod transactional;
 mod unresponsive_server;
 mod upgrade;
