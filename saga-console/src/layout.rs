@@ -1,6 +1,7 @@
 //! The page layout and the static assets.
 
 use crate::context::RequestContext;
+use crate::state::Logout;
 use axum::extract::Path;
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
@@ -59,8 +60,11 @@ pub(crate) fn page(context: &RequestContext, title: &str, content: &Markup) -> M
             }
             div.who {
                 a href=(context.url("/rights")) title="Your permissions" { (principal.actor.name) " " small { (principal.role) } }
-                @if context.state.has_logout {
-                    form method="post" action=(context.url("/logout")) { button.quiet type="submit" { "Log out" } }
+                @match &context.state.logout {
+                    Some(Logout::BuiltIn) => (logout_button(&context.url("/logout"))),
+                    Some(Logout::Post(url)) => (logout_button(url)),
+                    Some(Logout::Link(url)) => a href=(&**url) { "Log out" },
+                    None => {}
                 }
             }
         }
@@ -74,6 +78,10 @@ pub(crate) fn page(context: &RequestContext, title: &str, content: &Markup) -> M
         main #main tabindex="-1" { (content) }
     };
     frame(&context.base_path, title, &body)
+}
+
+fn logout_button(url: &str) -> Markup {
+    html! { form method="post" action=(url) { button.quiet type="submit" { "Log out" } } }
 }
 
 /// Renders a page without navigation, for a user who is not logged in.

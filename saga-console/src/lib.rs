@@ -16,7 +16,7 @@
 //! let client = OperatorClient::new(Arc::new(MemoryStore::new()));
 //! // Your login middleware adds a `Principal` to the request. Requests without one get a 401.
 //! let console = Console::new(client, |request| request.extensions.get::<Principal>().cloned());
-//! let app: Router = Router::new().nest("/ops", console.router());
+//! let app: Router = Router::new().nest_service("/ops", console.router());
 //! # drop(app);
 //! # }
 //! ```

@@ -4,11 +4,11 @@ use crate::context::{RequestContext, base_path};
 use crate::error::PageError;
 use crate::fields::Fields;
 use crate::layout;
-use crate::state::ConsoleState;
+use crate::state::{ConsoleState, Logout};
 use axum::extract::{Request, State};
-use axum::http::{HeaderMap, HeaderValue, Method, StatusCode, header};
+use axum::http::{HeaderMap, HeaderValue, Method, StatusCode, Uri, header};
 use axum::middleware::Next;
-use axum::response::{IntoResponse, Response};
+use axum::response::{IntoResponse, Redirect, Response};
 use maud::{Markup, html};
 use std::sync::Arc;
 
@@ -17,7 +17,7 @@ pub(crate) async fn authenticate(State(state): State<ConsoleState>, request: Req
     let (mut parts, body) = request.into_parts();
     let base_path = base_path(&parts);
     let Some(principal) = (state.authenticate)(&parts) else {
-        let login = state.has_logout.then(|| format!("{base_path}/login"));
+        let login = matches!(state.logout, Some(Logout::BuiltIn)).then(|| format!("{base_path}/login"));
         let content = html! {
             p { "You are not logged in, so nothing was done." }
             @if let Some(login) = login { p { a href=(login) target="_blank" { "Log in" } " in another tab, then reload this page: your browser will resubmit the form." } }
@@ -51,8 +51,15 @@ fn error_page(context: &RequestContext, error: &PageError) -> Markup {
     layout::page(context, title, &content)
 }
 
-pub(crate) async fn not_found() -> PageError {
-    PageError::new(StatusCode::NOT_FOUND, "There is no such page.")
+/// Redirects a page load with a trailing slash to the path without it. Responds to anything else with a 404.
+pub(crate) async fn not_found(context: RequestContext, method: Method, uri: Uri) -> Result<Redirect, PageError> {
+    let path = context.url(uri.path().trim_end_matches('/'));
+    // A browser reads `//host` and `/\host` as URLs on another host.
+    let is_local = path.starts_with('/') && !path.starts_with("//") && !path.contains('\\');
+    if uri.path().ends_with('/') && uri.path() != "/" && is_local && matches!(method, Method::GET | Method::HEAD) {
+        return Ok(Redirect::temporary(&uri.query().map_or_else(|| path.clone(), |query| format!("{path}?{query}"))));
+    }
+    Err(PageError::new(StatusCode::NOT_FOUND, "There is no such page."))
 }
 
 /// Security headers: pages use only same-origin resources, and are never cached or framed.

@@ -6,7 +6,7 @@ use crate::pages::{
     amounts, audit, batches, download, failures, health, messages, restart, review, review_actions, reviews, rewind,
     rights, run, run_actions, runs, sagas, schedules, search, signal, start,
 };
-use crate::state::ConsoleState;
+use crate::state::{ConsoleState, Logout};
 use crate::submissions::Submissions;
 use crate::{layout, middleware};
 use axum::Router;
@@ -39,7 +39,7 @@ impl Console {
         Console(ConsoleState {
             client,
             authenticate: Arc::new(who),
-            has_logout: false,
+            logout: None,
             previews: BatchPreviews::default(),
             running: RunningBatches::default(),
             submissions: Submissions::default(),
@@ -47,12 +47,28 @@ impl Console {
         })
     }
 
+    /// Shows a "Log out" link to this URL on every page. The URL is used as it is, without the console's prefix.
+    #[must_use]
+    pub fn logout_link(self, url: &str) -> Console {
+        Console(ConsoleState { logout: Some(Logout::Link(url.into())), ..self.0 })
+    }
+
+    /// Like [`Console::logout_link`], but shows a button that sends a POST request. The pages' content security policy
+    /// requires that the URL, and any redirect from it, is on the console's origin.
+    #[must_use]
+    pub fn logout_button(self, url: &str) -> Console {
+        Console(ConsoleState { logout: Some(Logout::Post(url.into())), ..self.0 })
+    }
+
     /// Adds a logout button, and the IDs and names of the users who can log in.
     pub(crate) fn with_login(self, people: Arc<[(String, String)]>) -> Console {
-        Console(ConsoleState { has_logout: true, people, ..self.0 })
+        Console(ConsoleState { logout: Some(Logout::BuiltIn), people, ..self.0 })
     }
 
     /// Returns the router. It can be nested under any path, and its links adapt.
+    ///
+    /// Mount it with [`Router::nest_service`], which serves both `/ops` and `/ops/`. [`Router::nest`] works too, but
+    /// axum then never passes a request for `/ops/` to the console.
     pub fn router(self) -> Router {
         Router::new()
             .route("/", get(reviews::list))

@@ -8,12 +8,22 @@ use std::sync::Arc;
 
 pub(crate) type Authenticate = dyn Fn(&Parts) -> Option<Principal> + Send + Sync;
 
+/// The control that logs a user out.
+#[derive(Clone)]
+pub(crate) enum Logout {
+    /// The standalone server's `/logout` route. That server has a `/login` page too.
+    BuiltIn,
+    /// A link to this URL of the host application.
+    Link(Arc<str>),
+    /// A button that posts to this URL of the host application.
+    Post(Arc<str>),
+}
+
 #[derive(Clone)]
 pub(crate) struct ConsoleState {
     pub(crate) client: OperatorClient,
     pub(crate) authenticate: Arc<Authenticate>,
-    /// Whether a `/logout` route is mounted next to the console.
-    pub(crate) has_logout: bool,
+    pub(crate) logout: Option<Logout>,
     pub(crate) previews: BatchPreviews,
     pub(crate) running: RunningBatches,
     pub(crate) submissions: Submissions,

@@ -9,6 +9,7 @@ mod generated_forms;
 mod labels;
 mod lists;
 mod login;
+mod mounting;
 mod pause_and_rewind;
 mod reviews;
 mod safety;

@@ -18,7 +18,8 @@ use typed_sagas::{
 /// Mounts the console at `/ops`.
 fn application(store: Arc<dyn OperatorStore>) -> Router {
     let console = Console::new(OperatorClient::new(store), |request| request.extensions.get::<Principal>().cloned());
-    Router::new().nest("/ops", console.router()).layer(from_fn(your_login))
+    let console = console.logout_link("/logout");
+    Router::new().nest_service("/ops", console.router()).layer(from_fn(your_login))
 }
 
 /// Your own authentication middleware. It adds a `Principal` to the requests of operators.
