@@ -47,17 +47,23 @@ impl Clock for SystemClock {
 /// A clock that follows the tokio runtime's time, starting at 2026-01-01. Clones show the same time.
 ///
 /// Give it to a [`MemoryStore`](super::MemoryStore) in a test with `#[tokio::test(start_paused = true)]`. Every wait is
-/// then skipped, so a saga that sleeps for a day ends immediately.
+/// then skipped, so a saga that sleeps for a day ends immediately, and each run of the test sees the same dates.
 #[derive(Debug, Clone)]
 pub struct VirtualClock {
     origin: tokio::time::Instant,
+    /// The time that the clock shows at `origin`.
+    epoch: Timestamp,
     skipped: Arc<AtomicU64>,
 }
 
 impl VirtualClock {
     /// Creates a clock whose origin is the runtime's current time.
     pub fn start() -> VirtualClock {
-        VirtualClock { origin: tokio::time::Instant::now(), skipped: Arc::default() }
+        VirtualClock::starting_at(Timestamp(1_767_225_600_000_000))
+    }
+
+    pub(crate) fn starting_at(epoch: Timestamp) -> VirtualClock {
+        VirtualClock { origin: tokio::time::Instant::now(), epoch, skipped: Arc::default() }
     }
 
     /// Advances the clock over an idle period.
@@ -70,13 +76,20 @@ impl VirtualClock {
 
 impl Clock for VirtualClock {
     fn now(&self) -> Timestamp {
-        const EPOCH: Timestamp = Timestamp(1_767_225_600_000_000);
-        EPOCH.plus(self.origin.elapsed() + Duration::from_nanos(self.skipped.load(Ordering::SeqCst)))
+        self.epoch.plus(self.origin.elapsed() + Duration::from_nanos(self.skipped.load(Ordering::SeqCst)))
     }
 
     fn is_virtual(&self) -> bool {
         true
     }
+}
+
+/// Returns whether the time of the current tokio runtime is paused: real time passes, but the runtime's does not.
+#[doc(hidden)]
+pub fn is_time_paused() -> bool {
+    let (runtime, real) = (tokio::time::Instant::now(), Instant::now());
+    // The real clock may be coarse, so read it until it ticks.
+    (0..1_000).any(|_| Instant::now() > real) && tokio::time::Instant::now() == runtime
 }
 
 /// A clock for tests that moves only when it is set. Clones show the same time.

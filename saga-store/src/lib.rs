@@ -34,7 +34,7 @@ mod writes;
 
 pub use audit::Changed;
 pub use capability::Capability;
-pub use clock::{Clock, ManualClock, SystemClock, VirtualClock};
+pub use clock::{Clock, ManualClock, SystemClock, VirtualClock, is_time_paused};
 pub use clock_jumps::Pace;
 pub use deduplication::DeduplicationStore;
 pub use error::{Refused, StoreError};

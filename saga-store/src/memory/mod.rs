@@ -1,6 +1,7 @@
 //! The in-memory backend and store, for tests and simulations.
 
 mod claims;
+mod idle;
 mod mutations;
 mod queries;
 
@@ -13,12 +14,13 @@ use crate::working::Changes;
 use crate::working::table::RunTable;
 use crate::{
     BatchRow, Claim, Claimed, Clock, DefinitionRow, Lease, Pace, PausedRow, Refused, RunUpdates, ScheduleRow,
-    StoreError, StoreFuture, SystemClock, WorkerId, WorkerRow,
+    StoreError, StoreFuture, SystemClock, VirtualClock, WorkerId, WorkerRow, is_time_paused,
 };
 use saga_model::run::{RunId, Timestamp};
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
+use tokio::sync::Notify;
 
 /// A store in memory. Clones share their data.
 #[derive(Debug, Clone)]
@@ -36,8 +38,15 @@ impl Default for MemoryStore {
 
 impl MemoryStore {
     /// Creates an empty store that uses the system clock.
+    ///
+    /// If tokio's time is paused, as with `#[tokio::test(start_paused = true)]`, the store's clock starts at the system
+    /// time and then follows the runtime, so that waits are skipped.
     pub fn new() -> MemoryStore {
-        MemoryStore::with_clock(SystemClock)
+        if is_time_paused() {
+            MemoryStore::with_clock(VirtualClock::starting_at(SystemClock.now()))
+        } else {
+            MemoryStore::with_clock(SystemClock)
+        }
     }
 
     /// Creates an empty store that uses this clock.
@@ -47,9 +56,24 @@ impl MemoryStore {
 
     /// Returns an independent copy with another clock, for model checkers that explore every continuation.
     pub fn fork(&self, clock: impl Clock) -> MemoryStore {
-        let tables = self.kernel.backend().tables.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        let mut tables = self.kernel.backend().tables.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        tables.idle_workers.clear();
         let backend = MemoryBackend { tables: Arc::new(Mutex::new(tables)), ..MemoryBackend::new(clock) };
         MemoryStore { kernel: Kernel::new(backend) }
+    }
+
+    /// Returns a future that completes when the store is written to or has due work. Until then, the worker need not
+    /// poll or renew: it stays listed as live. The worker must hold no leases.
+    ///
+    /// Returns `None` unless the clock is virtual, and nothing was written or became due during the last `quiet`.
+    #[doc(hidden)]
+    pub fn idle<'a>(
+        &'a self,
+        worker: &WorkerId,
+        lease: Duration,
+        quiet: Duration,
+    ) -> Option<impl Future<Output = ()> + use<'a>> {
+        self.kernel.backend().idle(worker, lease, quiet).map(idle::IdleWorker::wait)
     }
 }
 
@@ -60,6 +84,8 @@ pub struct MemoryBackend {
     clock: Arc<dyn Clock>,
     jumps: Arc<Pace>,
     updates: RunUpdates,
+    /// Wakes the idle workers after a write.
+    written: Arc<Notify>,
 }
 
 #[derive(Debug, Clone, Default)]
@@ -74,6 +100,10 @@ struct Tables {
     batches: Vec<BatchRow>,
     schedules: BTreeMap<String, ScheduleRow>,
     registers: BTreeMap<String, String>,
+    /// The time of the last write, other than a claim or a renewal.
+    changed: Option<Timestamp>,
+    /// The lease duration of each idle worker.
+    idle_workers: BTreeMap<String, Duration>,
 }
 
 fn description_key(definition: &DefinitionRow) -> (String, u32, u64) {
@@ -89,14 +119,30 @@ struct Tx<'a> {
 impl MemoryBackend {
     /// Creates an empty backend that uses this clock.
     pub fn new(clock: impl Clock) -> MemoryBackend {
-        let (tables, jumps, updates) = Default::default();
-        MemoryBackend { tables, clock: Arc::new(clock), jumps, updates }
+        let (tables, jumps, updates, written) = Default::default();
+        MemoryBackend { tables, clock: Arc::new(clock), jumps, updates, written }
+    }
+
+    /// Locks the tables, and reads the clock.
+    fn lock(&self) -> (MutexGuard<'_, Tables>, Timestamp) {
+        let mut tables = self.tables.lock().unwrap_or_else(PoisonError::into_inner);
+        let now = self.clock.reading();
+        tables.renew_idle_workers(now);
+        (tables, now)
     }
 
     /// Runs `work` immediately, and returns a future that is ready.
     fn with<T: Send + 'static>(&self, work: impl FnOnce(&mut Tx<'_>) -> Result<T, StoreError>) -> StoreFuture<'_, T> {
-        let tables = &mut self.tables.lock().unwrap_or_else(PoisonError::into_inner);
-        Box::pin(std::future::ready(work(&mut Tx { tables, now: self.clock.reading() })))
+        let (mut tables, now) = self.lock();
+        Box::pin(std::future::ready(work(&mut Tx { tables: &mut tables, now })))
+    }
+
+    /// Like [`MemoryBackend::with`], for work that may give a worker something to do.
+    fn write<T: Send + 'static>(&self, work: impl FnOnce(&mut Tx<'_>) -> Result<T, StoreError>) -> StoreFuture<'_, T> {
+        self.with(|tx| {
+            self.note_change(tx.tables, tx.now);
+            work(tx)
+        })
     }
 }
 
@@ -116,11 +162,11 @@ impl Backend for MemoryBackend {
     }
 
     fn apply(&self, mutation: Mutation) -> StoreFuture<'_, bool> {
-        self.with(|tx| Ok(tx.tables.apply(mutation, tx.now)))
+        self.write(|tx| Ok(tx.tables.apply(mutation, tx.now)))
     }
 
     fn transact(&self, job: Job) -> StoreFuture<'_, Result<JobOutput, Refused>> {
-        self.with(|tx| run_blocking(job.run(tx)).map(Ok))
+        self.write(|tx| run_blocking(job.run(tx)).map(Ok))
     }
 
     fn claim(&self, claim: Claim) -> StoreFuture<'_, Vec<Claimed>> {
@@ -132,7 +178,7 @@ impl Backend for MemoryBackend {
     }
 
     fn commit(&self, operations: Vec<Operation>) -> StoreFuture<'_, Vec<Result<Outcome, Refused>>> {
-        self.with(|tx| {
+        self.write(|tx| {
             let mut results = Vec::with_capacity(operations.len());
             for operation in operations {
                 match operation.into_self_contained_write() {
