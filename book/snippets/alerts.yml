@@ -23,6 +23,18 @@ groups:
         expr: sum by (instance) (increase(saga_blob_store_failures_total[2m])) > 0
         for: 5m
         labels: {severity: page}
+      - alert: SagaRunsWithoutWorker
+        expr: max by (saga, version) (saga_runs_without_worker) > 0
+        for: 5m
+        labels: {severity: page}
+      - alert: SagaRunsOverdue
+        expr: max by (saga) (saga_runs_overdue) > 0
+        for: 5m
+        labels: {severity: page}
+      - alert: SagaStoreFailing
+        expr: sum by (instance) (increase(saga_store_errors_total[2m])) > 0
+        for: 5m
+        labels: {severity: page}
       - alert: SagaNoWorker
         expr: (sum(increase(saga_review_counts_total[10m])) or vector(0)) == 0
         for: 5m

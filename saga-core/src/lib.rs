@@ -49,6 +49,7 @@ pub use saga_engine::{
     NotifyError, OutcomeOrReview, PayloadCodec, Resolution, RunOutcome, Sending, Settings, StartRun, Status, StepView,
     Uncommitted, all, first, join, undo_on_error,
 };
+pub use saga_engine::{EngineHealth, HealthProblem};
 pub use saga_macros::{Environment, Failure, Signal, part, saga, step};
 pub use saga_model::contract::Limit;
 pub use saga_model::exchange::{

@@ -44,6 +44,7 @@ pub use driver::CreateResult;
 pub use driver::execution::key_of;
 pub use engine::adoption::{Adopted, Adopter, Adoption, UntypedAdoption};
 pub use engine::builder::{BuildError, EngineBuilder};
+pub use engine::health::{EngineHealth, HealthProblem};
 pub use engine::local_start::EngineStart;
 pub use engine::{Engine, UntypedEngine};
 pub use runtime::completion::Completion;

@@ -108,6 +108,8 @@ pub use saga_core::{
     StartRun, Status, StepCx, StepError, Timestamp, UndoCx, all, blobs, contract, first, join, operator, outbox,
     participant, replay, shards, store, time, trace, undo_on_error,
 };
+#[doc(inline)]
+pub use saga_core::{EngineHealth, HealthProblem};
 
 #[cfg(feature = "console")]
 #[doc(inline)]

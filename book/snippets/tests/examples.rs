@@ -42,6 +42,8 @@ pub mod own_transaction;
 pub mod parts;
 #[path = "../examples/payloads.rs"]
 pub mod payloads;
+#[path = "../examples/probes.rs"]
+pub mod probes;
 #[path = "../examples/races.rs"]
 pub mod races;
 #[path = "../examples/remote_limits.rs"]

@@ -10,6 +10,7 @@ use crate::runtime::leases::HeldLease;
 use crate::runtime::registry::RegisteredSaga;
 use crate::runtime::shared::Shared;
 use crate::storage::codec::{self, LoadError};
+use crate::telemetry::run_log::log_committed;
 use saga_model::decide::directive::Directive;
 use saga_model::journal::{Broken, Entry, Run};
 use saga_store::{LeaseAction, RunRow, StoredEntry, limits};
@@ -135,6 +136,10 @@ impl RunDriver {
         self.run = codec::load(&*shared.store, &shared.encoding, self.id()).await?;
         if self.run.length != self.journal.stored() {
             facts.clear();
+        }
+        if self.run.length == self.journal.stored() + self.journal.entries().len() as u64 {
+            // The buffered entries were committed, although the store did not acknowledge them.
+            log_committed(&self.run, self.registered.definition, self.journal.entries());
         }
         self.journal = JournalBuffer::after(self.run.length);
         self.derive_non_blocking_reviews();

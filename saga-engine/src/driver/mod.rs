@@ -240,7 +240,7 @@ impl RunDriver {
                     Some(_) => Box::pin(self.end_with_key(shared)).await?,
                     None => self.persist(shared, LeaseAction::Release(Due::Never), true).await?,
                 }
-                shared.ended(&self.run, &self.lease);
+                shared.ended(&self.run, self.registered.definition, &self.lease);
                 Err(Stop::Gone)
             }
         }

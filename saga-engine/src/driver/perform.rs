@@ -10,6 +10,7 @@ use crate::authoring::step_table::{AttemptFuture, AttemptInput};
 use crate::authoring::{AttemptCx, CancelFlag, Fence, StoreFailure};
 use crate::runtime::shared::Shared;
 use crate::storage::encoding::Encoding;
+use crate::telemetry::metrics::count_store_error;
 use crate::telemetry::spans::AttemptSpans;
 use saga_model::contract::Class;
 use saga_model::contract::duration::LONGEST;
@@ -274,7 +275,7 @@ impl RunDriver {
         let mut facts = self.journal.entries().to_vec();
         self.record(shared, &ended, result)?;
         let append = self.journal.append(&self.run, self.lease.fence, None, LeaseAction::Keep);
-        match commit(append).await {
+        match commit(append).await.inspect_err(|_| count_store_error("commit")) {
             Ok(Err(Refused::Rejected(message))) => {
                 let AttemptInfo { call, phase, contract, started_at, .. } = ended;
                 let failed = Outcome::Failed(FailureReport::internal(Class::Refused, "rejected", message), None);

@@ -3,6 +3,8 @@
 use super::journal_buffer::{notifies_owner, starts_run};
 use super::{CreateResult, PendingCreate, RunDriver, Stop};
 use crate::runtime::shared::Shared;
+use crate::telemetry::metrics::count_store_error;
+use crate::telemetry::run_log::log_committed;
 use saga_model::decide::RunSummary;
 use saga_model::journal::{Entry, Reason};
 use saga_store::{Append, LeaseAction, Refused, StoreError, Write, Written};
@@ -34,7 +36,7 @@ impl RunDriver {
             } else {
                 shared.writer.write(Write::Append(append)).await
             };
-            match written {
+            match written.inspect_err(|_| count_store_error("commit")) {
                 Ok(Err(Refused::InboxMoved { last, .. }))
                     if Box::pin(self.can_ignore_new_items(shared, last)).await? => {}
                 Ok(result) => return self.handle_append_result(shared, result),
@@ -82,6 +84,7 @@ impl RunDriver {
                 if entries.iter().any(notifies_owner) || !self.journal.review_changes.is_empty() {
                     shared.review_opened.notify_one();
                 }
+                log_committed(&self.run, self.registered.definition, entries);
                 self.journal.mark_stored(&mut self.run, Some(at));
                 Ok(())
             }
@@ -113,11 +116,12 @@ impl RunDriver {
             let PendingCreate { run, answer } = *create;
             (shared.writer.write(Write::Create(run)), answer)
         };
-        let (created, result) = match written.await {
+        let (created, result) = match written.await.inspect_err(|_| count_store_error("commit")) {
             Ok(Ok(Written::Created { at })) => {
                 shared.clock.observe(at);
                 self.lease.confirm();
                 self.run.started = at;
+                log_committed(&self.run, self.registered.definition, self.journal.entries());
                 self.journal.mark_stored(&mut self.run, None);
                 metrics::counter!("saga_runs_started_total", "saga" => self.registered.definition.name).increment(1);
                 (Ok(CreateResult::Created), Ok(()))

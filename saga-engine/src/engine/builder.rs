@@ -293,6 +293,7 @@ impl EngineBuilder<()> {
             limits: limits.into_iter().map(|(name, limit)| (name, Queue::new(limit))).collect(),
             parked_tickets: Arc::default(),
             key_scans: Default::default(),
+            vitals: Default::default(),
             settings: self.settings,
         });
         let client = Client {

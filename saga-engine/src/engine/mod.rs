@@ -2,8 +2,10 @@
 
 pub(crate) mod adoption;
 pub(crate) mod builder;
+pub(crate) mod health;
 pub(crate) mod local_start;
 
+use self::health::EngineHealth;
 use crate::client::Client;
 use crate::sync::Mutex;
 use crate::worker::{Worker, drained};
@@ -57,6 +59,15 @@ impl<P: Send + Sync + 'static> Engine<P> {
     /// Returns the ID of this worker.
     pub fn worker(&self) -> &WorkerId {
         &self.worker.shared.worker
+    }
+
+    /// Returns the engine's health, for liveness and readiness probes.
+    ///
+    /// The call does no I/O, so it is cheap and never waits for the store. It reports what the background tasks have
+    /// observed. An outage shows within [`Settings::renew`](crate::Settings::renew), or five seconds later if the store
+    /// hangs.
+    pub fn health(&self) -> EngineHealth {
+        EngineHealth::of(&self.worker.shared)
     }
 
     /// Stops the worker gracefully.

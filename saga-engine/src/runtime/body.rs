@@ -143,8 +143,8 @@ impl Drop for Body {
         let future = self.future.take();
         let dropped = catch_unwind(AssertUnwindSafe(|| drop(future)));
         if let Err(panic) = dropped {
-            let message = panic_message(panic.as_ref());
-            warn!(run = %self.exchange.run(), message, "a value in the saga's body panicked in its `Drop`");
+            let panic = panic_message(panic.as_ref());
+            warn!(run = %self.exchange.run(), panic, "a value in the saga's body panicked in its `Drop`");
         }
     }
 }

@@ -3,17 +3,17 @@
 //! A local driver announces the end of its run. For all other runs, one waiter polls the store on behalf of all
 //! waiters. When that waiter's own run ends, another waiter takes over the polling.
 
-use super::polling::{FIRST_INTERVAL, MAX_INTERVAL_WITHOUT_UPDATES, StorePoller};
+use super::polling::{FIRST_INTERVAL, StorePoller};
 use crate::sync::Mutex;
 use saga_model::journal::End;
 use saga_model::run::RunId;
-use saga_store::{Heard, Store, StoreError};
+use saga_store::{Heard, Store, StoreError, is_time_paused};
 use std::collections::HashMap;
 use std::time::Duration;
 use tokio::sync::{Notify, watch};
 use tokio::time::Instant;
 
-/// The maximum poll interval when tokio's time is paused, as in tests. Sleeps are then free, but polls are not.
+/// The poll interval may grow at least to this when tokio's time is paused. Sleeps are then free, but polls are not.
 const MAX_INTERVAL_WHEN_PAUSED: Duration = Duration::from_secs(600);
 
 /// The serialized result of a run.
@@ -38,8 +38,6 @@ struct Awaited {
     runs: HashMap<RunId, Subscription>,
     /// The number of runs after the last pruning.
     pruned_len: usize,
-    /// Whether tokio's time was found to be paused.
-    is_time_paused: bool,
 }
 
 #[derive(Debug)]
@@ -79,7 +77,6 @@ impl Awaited {
             return Err(next);
         }
         self.prune();
-        let max_interval = if self.is_time_paused { MAX_INTERVAL_WHEN_PAUSED } else { max_interval };
         let due = self.runs.iter_mut().filter(|(_, subscription)| subscription.next <= now + subscription.interval / 2);
         let reschedule = |(run, subscription): (&RunId, &mut Subscription)| {
             subscription.interval = (subscription.interval * 2).min(max_interval);
@@ -125,17 +122,15 @@ impl CompletionWaiters {
         let mut guard = self.poller.lock().await;
         let poller = guard.get_or_insert_with(|| StorePoller::new(store));
         loop {
-            let mut runs = match self.with(|awaited| awaited.due(Instant::now(), poller.max_interval())) {
+            let floor = if is_time_paused() { MAX_INTERVAL_WHEN_PAUSED } else { Duration::ZERO };
+            let max_interval = poller.max_interval().max(floor);
+            let mut runs = match self.with(|awaited| awaited.due(Instant::now(), max_interval)) {
                 Ok(runs) => runs,
                 Err(next) => {
-                    let (start, real_start) = (Instant::now(), std::time::Instant::now());
                     tokio::select! {
                         () = self.subscribed.notified() => {}
                         updates = poller.next_update() => self.with(|awaited| awaited.apply_updates(&updates, Instant::now())),
                         () = sleep_until(next) => {}
-                    }
-                    if start.elapsed() > real_start.elapsed() + MAX_INTERVAL_WITHOUT_UPDATES / 4 {
-                        self.with(|awaited| awaited.is_time_paused = true);
                     }
                     continue;
                 }
@@ -162,6 +157,7 @@ async fn sleep_until(next: Option<Instant>) {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::runtime::polling::MAX_INTERVAL_WITHOUT_UPDATES;
 
     #[tokio::test(start_paused = true)]
     async fn long_waits_are_polled_in_batches() {

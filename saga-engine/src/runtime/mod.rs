@@ -16,3 +16,4 @@ pub(crate) mod settings;
 pub(crate) mod shared;
 pub(crate) mod slots;
 pub(crate) mod unsent;
+pub(crate) mod vitals;

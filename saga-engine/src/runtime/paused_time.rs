@@ -1,7 +1,10 @@
 //! Support for a tokio runtime with paused time, as in tests, where every sleep returns immediately.
 //!
 //! If the store's clock follows the runtime's clock, the worker polls only at long intervals and when one of its runs
-//! is due. Otherwise the worker lets real time pass between polls, to avoid a busy loop.
+//! is due. Once a memory store has been quiet for a while, the worker becomes *idle*: its tasks set no timers until the
+//! store has work, so a wait costs the same however long it is.
+//!
+//! If the store's clock does not follow, the worker lets real time pass between polls, to avoid a busy loop.
 
 use crate::sync::Mutex;
 use saga_model::run::Timestamp;
@@ -9,6 +12,7 @@ use saga_store::Store;
 use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
+use tokio::sync::watch;
 
 /// The interval of polls and idle renewals in paused time, unless the settings make it longer.
 const IDLE_INTERVAL: Duration = Duration::from_secs(10);
@@ -18,18 +22,43 @@ const IDLE_INTERVAL: Duration = Duration::from_secs(10);
 pub(crate) struct PausedTime {
     is_paused: AtomicBool,
     due: Mutex<BTreeSet<Timestamp>>,
+    is_idle: watch::Sender<bool>,
 }
 
 impl PausedTime {
+    pub(crate) fn is_paused(&self) -> bool {
+        self.is_paused.load(Ordering::Relaxed)
+    }
+
+    pub(crate) fn is_idle(&self) -> bool {
+        *self.is_idle.borrow()
+    }
+
+    /// Keeps the worker idle until `work` completes.
+    pub(crate) async fn idle_until(&self, work: impl Future<Output = ()>) {
+        self.is_idle.send_replace(true);
+        work.await;
+        self.is_idle.send_replace(false);
+    }
+
+    /// Sleeps between two polls of a background task: for `interval`, and then for as long as the worker is idle.
+    pub(crate) async fn sleep(&self, interval: Duration) {
+        tokio::time::sleep(interval).await;
+        if self.is_paused() {
+            // Cannot fail, because `self` holds the sender.
+            let _ = self.is_idle.subscribe().wait_for(|is_idle| !is_idle).await;
+        }
+    }
+
     pub(crate) fn note_due(&self, until: Timestamp) {
-        if self.is_paused.load(Ordering::Relaxed) {
+        if self.is_paused() {
             self.due.lock().insert(until);
         }
     }
 
     /// Adapts a poll interval to paused time: a long interval, cut short when the next run is due.
     pub(crate) fn adjust(&self, interval: Duration, now: Timestamp) -> Duration {
-        if !self.is_paused.load(Ordering::Relaxed) {
+        if !self.is_paused() {
             return interval;
         }
         let mut due = self.due.lock();

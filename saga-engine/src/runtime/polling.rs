@@ -1,7 +1,8 @@
 //! Paces the polls of a task that waits for a run: immediately after an update, and otherwise with exponential backoff.
 
-use saga_store::{Heard, Listener, Store};
+use saga_store::{Heard, Listener, Store, is_time_paused};
 use std::time::Duration;
+use tokio::time::Instant;
 
 /// The first interval. Each further one is twice as long.
 pub(crate) const FIRST_INTERVAL: Duration = Duration::from_millis(10);
@@ -16,16 +17,26 @@ const MAX_INTERVAL_WITH_UPDATES: Duration = Duration::from_secs(4);
 pub(crate) struct StorePoller {
     listener: Option<Listener>,
     interval: Duration,
+    created: Instant,
 }
 
 impl StorePoller {
     /// Subscribes to the store's updates. Call it before the first poll, so that none is missed.
     pub(crate) fn new(store: &dyn Store) -> StorePoller {
-        StorePoller { listener: store.news().map(|news| news.listen()), interval: FIRST_INTERVAL }
+        StorePoller {
+            listener: store.news().map(|news| news.listen()),
+            interval: FIRST_INTERVAL,
+            created: Instant::now(),
+        }
     }
 
     pub(crate) fn max_interval(&self) -> Duration {
-        if self.listener.is_some() { MAX_INTERVAL_WITH_UPDATES } else { MAX_INTERVAL_WITHOUT_UPDATES }
+        match self.listener {
+            // In paused time, sleeps are free but polls are not. The interval therefore grows with the wait.
+            Some(_) if is_time_paused() => MAX_INTERVAL_WITH_UPDATES.max(self.created.elapsed() / 4),
+            Some(_) => MAX_INTERVAL_WITH_UPDATES,
+            None => MAX_INTERVAL_WITHOUT_UPDATES,
+        }
     }
 
     pub(crate) async fn next_update(&mut self) -> Heard {

@@ -11,11 +11,14 @@ use super::registry::Registry;
 use super::settings::Settings;
 use super::slots::Slots;
 use super::unsent::Unsent;
+use super::vitals::Vitals;
 use crate::storage::encoding::Encoding;
 use crate::storage::writer::Writer;
 use crate::sync::Mutex;
 use crate::telemetry::claim_stats::ClaimStats;
+use crate::telemetry::run_log::Explanation;
 use saga_model::decide::RunSummary;
+use saga_model::definition::Definition;
 use saga_model::exchange::cut;
 use saga_model::journal::{Reason, Run};
 use saga_model::run::RunId;
@@ -60,6 +63,7 @@ pub(crate) struct Shared {
     pub(crate) limits: BTreeMap<&'static str, Arc<Queue>>,
     pub(crate) parked_tickets: Arc<ParkedTickets>,
     pub(crate) key_scans: KeyScans,
+    pub(crate) vitals: Vitals,
 }
 
 /// A recent copy of the store's list of paused sagas, whose runs must not be claimed.
@@ -110,13 +114,15 @@ impl Shared {
     }
 
     /// Reports a run's end and wakes its waiters. Call it once the end is durable.
-    pub(crate) fn ended(&self, run: &Run, lease: &HeldLease) {
+    pub(crate) fn ended(&self, run: &Run, definition: &Definition, lease: &HeldLease) {
         let RunSummary { state, error, .. } = RunSummary::of(run);
         metrics::counter!("saga_runs_ended_total", "saga" => run.saga.clone(), "state" => state.name()).increment(1);
         if run.next_turn.is_some() {
             metrics::counter!("saga_runs_started_total", "saga" => run.saga.clone()).increment(1);
         }
-        info!(run = %run.id, saga = run.saga, state = state.name(), "run ended");
+        let Explanation { cause, reason } = Explanation::of(run, definition);
+        let parent = run.parent.as_ref().map(|parent| tracing::field::display(parent.run));
+        info!(run = %run.id, saga = run.saga, state = state.name(), parent, cause, reason, "run ended");
         // Remove the lease first, so that a later waiter reads the store instead of waiting for a past announcement.
         self.leases.remove(run.id, lease);
         let end = run.ended().filter(|_| run.next_turn.is_none());

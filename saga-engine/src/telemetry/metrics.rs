@@ -19,6 +19,7 @@ const COUNTERS: &[(&str, &str)] = &[
     ("saga_runs_taken_over_total", "Runs taken over from a worker whose lease had expired."),
     ("saga_schedule_skips_total", "Times that a schedule left out one or more runs."),
     ("saga_signals_skipped_total", "Signals that their saga could not deserialize."),
+    ("saga_store_errors_total", "Requests of a worker that the store failed or did not answer in time."),
     ("saga_threads_blocked_total", "Times that a step blocked its thread."),
 ];
 
@@ -26,6 +27,9 @@ const GAUGES: &[(&str, &str)] = &[
     ("saga_amount", "Money that is held, in doubt or left behind in the store, in the smallest unit of its currency."),
     ("saga_limit_waiting", "Attempts that wait at a limit in this worker."),
     ("saga_reviews_open", "Open reviews in the store."),
+    ("saga_runs_open", "Open runs in the store."),
+    ("saga_runs_overdue", "Runs in the store that have been due for over 30 seconds without being claimed."),
+    ("saga_runs_without_worker", "Open runs in the store whose saga version no live worker has."),
 ];
 
 const HISTOGRAMS: &[(&str, &str)] = &[
@@ -40,6 +44,14 @@ pub(crate) fn register_client() {
     GAUGES.iter().for_each(|&(name, text)| describe_gauge!(name, text));
     HISTOGRAMS.iter().for_each(|&(name, text)| describe_histogram!(name, text));
     count_reviews(Reason::Discrepancy, 0);
+}
+
+/// The values of the `operation` label of `saga_store_errors_total`.
+pub(crate) const STORE_OPERATIONS: [&str; 5] = ["claim", "commit", "count", "read", "renew"];
+
+/// Counts a failed request. `operation` is one of [`STORE_OPERATIONS`].
+pub(crate) fn count_store_error(operation: &'static str) {
+    counter!("saga_store_errors_total", "operation" => operation).increment(1);
 }
 
 /// Counts newly opened reviews. A count of 0 only registers the series.

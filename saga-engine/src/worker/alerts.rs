@@ -97,26 +97,30 @@ pub(crate) async fn record(store: &dyn Store, notice: &Notice, hold: Duration) -
 }
 
 /// Reads one page of alerts, and returns those to resolve now. Moves `cursor` to the next page, or back to the start.
-pub(crate) async fn due(store: &dyn Store, cursor: &mut Option<String>) -> Result<Vec<Alert>, StoreError> {
+///
+/// Also returns whether a later call may find more alerts even if no review ends meanwhile.
+pub(crate) async fn due(store: &dyn Store, cursor: &mut Option<String>) -> Result<(Vec<Alert>, bool), StoreError> {
+    let mut has_more = cursor.is_some();
     let from = cursor.as_deref().unwrap_or(PREFIX);
     let mut page = registers(store)?.registers_from(from, limits::LONGEST_BATCH).await?;
     page.retain(|(name, _)| name.starts_with(PREFIX));
     *cursor = page.last().filter(|_| page.len() == limits::LONGEST_BATCH as usize).map(|(name, _)| format!("{name} "));
     if page.is_empty() {
-        return Ok(Vec::new());
+        return Ok((Vec::new(), has_more));
     }
     let (now, mut alerts) = (store.now().await?, Vec::new());
     for (name, text) in page {
         match serde_json::from_str::<State>(&text) {
             Ok(state) if state.not_before <= now => alerts.push(Alert { name, text, state }),
-            Ok(_) => {}
+            Ok(_) => has_more = true,
             Err(error) => warn!(name, %error, "cannot read the register of an alert: it is not resolved"),
         }
     }
     let review_of = |alert: &Alert| (alert.state.run, alert.state.review, alert.state.opened);
     let ended = BTreeSet::from_iter(store.ended_reviews(alerts.iter().map(review_of).collect()).await?);
     alerts.retain(|alert| ended.contains(&review_of(alert)));
-    Ok(alerts)
+    has_more |= cursor.is_some() || !alerts.is_empty();
+    Ok((alerts, has_more))
 }
 
 impl Alert {

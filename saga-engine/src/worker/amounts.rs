@@ -34,6 +34,6 @@ pub(crate) async fn amounts_loop(shared: Arc<Shared>, saga: &'static str) {
                     .set(units as f64);
             }
         }
-        tokio::time::sleep(PAUSE.max(started.elapsed() * PAUSE_FACTOR)).await;
+        shared.paused_time.sleep(PAUSE.max(started.elapsed() * PAUSE_FACTOR)).await;
     }
 }

@@ -5,7 +5,9 @@ use crate::driver::RunDriver;
 use crate::runtime::leases::{HeldLease, LeaseGuard};
 use crate::runtime::paused_time::ClockMonitor;
 use crate::runtime::shared::Shared;
+use crate::runtime::vitals::Request;
 use crate::storage::codec::LoadError;
+use crate::telemetry::metrics::count_store_error;
 use saga_model::contract::duration::LONGEST;
 use saga_model::decide::CRASH_LIMIT;
 use saga_model::journal::Reason;
@@ -15,6 +17,9 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::OwnedSemaphorePermit;
 use tokio::time::Instant;
+
+/// The name of the task in health reports.
+pub(super) const TASK: &str = "claim";
 
 /// The most runs in one claim.
 const MAX_CLAIM: usize = limits::LONGEST_BATCH as usize;
@@ -43,6 +48,7 @@ pub(crate) async fn claim_loop(worker: Worker) {
         // Wait for free slots without acquiring them. Otherwise a run that is started on this worker meanwhile would
         // find no slot, and would have to wait for a claim.
         let free = loop {
+            shared.vitals.beat(TASK);
             match if shared.can_renew() { shared.slots.available_for_claims() } else { 0 } {
                 0 => tokio::select! {
                     biased;
@@ -53,6 +59,8 @@ pub(crate) async fn claim_loop(worker: Worker) {
                 },
                 free => break free.min(MAX_CLAIM),
             }
+            // Without further claims, nothing would show that the store has recovered.
+            shared.vitals.forget_error(Request::Claim);
         };
         let limit = if is_behind { free } else { shared.slots.claim_size(free) };
         if shared.is_stopping() {
@@ -69,7 +77,9 @@ pub(crate) async fn claim_loop(worker: Worker) {
             after: after.clone(),
             limits: shared.settings.tenants.clone(),
         };
-        let claimed = with_lease_timeout(shared, shared.store.claim(claim)).await.unwrap_or_else(|error| {
+        let claimed = with_lease_timeout(shared, shared.store.claim(claim)).await;
+        shared.vitals.observe(Request::Claim, &claimed);
+        let claimed = claimed.unwrap_or_else(|error| {
             warn!(%error, "could not claim runs; the worker tries again");
             Vec::new()
         });
@@ -92,7 +102,7 @@ pub(crate) async fn claim_loop(worker: Worker) {
             };
             tokio::select! {
                 biased;
-                () = tokio::time::sleep(poll) => {}
+                () = shared.paused_time.sleep(poll) => {}
                 () = shared.due.notified() => {}
                 () = changed => {}
                 () = shared.stop_requested() => return,
@@ -218,6 +228,7 @@ async fn load(shared: &Shared, run: ClaimedRun) -> Option<(Box<RunDriver>, Lease
                 None => RunDriver::load(shared, registered, &row, lease, prefix).await.map(Box::new),
             };
             if let Err(LoadError::Store(error)) = &loaded {
+                count_store_error("read");
                 warn!(run = %row.run, %error, "could not read the run; releasing its lease");
                 return None;
             }

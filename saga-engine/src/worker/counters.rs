@@ -3,7 +3,7 @@
 //! Prometheus sees no increase in a series that first appears with the value 1, so an alert would miss the first event.
 
 use crate::runtime::registry::{RegisteredSaga, Registry};
-use crate::telemetry::metrics::{count_reviews, register_client};
+use crate::telemetry::metrics::{STORE_OPERATIONS, count_reviews, register_client};
 use metrics::counter;
 use saga_model::contract::Reversibility;
 use saga_model::decide::State;
@@ -17,6 +17,9 @@ pub(crate) fn register_metrics(registry: &Registry) {
     }
     for outcome in ["told", "failed"] {
         counter!("saga_notifications_total", "outcome" => outcome).increment(0);
+    }
+    for operation in STORE_OPERATIONS {
+        counter!("saga_store_errors_total", "operation" => operation).increment(0);
     }
     counter!("saga_blob_store_failures_total").increment(0);
     counter!("saga_review_counts_total").increment(0);

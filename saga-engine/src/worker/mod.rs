@@ -8,10 +8,12 @@ mod counters;
 mod limits;
 pub(crate) mod notify;
 mod open_reviews;
+mod open_runs;
 mod parked;
 mod renew;
 #[cfg(feature = "schedules")]
 pub(super) mod schedules;
+mod supervision;
 mod sweep;
 
 pub(super) use counters::register_metrics;
@@ -45,24 +47,34 @@ impl Worker {
     }
 
     pub(super) fn spawn_loops(&self, client: &Client, notifier: Option<Arc<dyn AnyNotifier>>) -> Vec<JoinHandle<()>> {
-        use tokio::spawn;
+        use supervision::spawn;
         let shared = &self.shared;
-        let mut loops = vec![spawn(claim::claim_loop(self.clone())), spawn(renew::renew_loop(shared.clone()))];
-        loops.extend(shared.limits.values().map(|queue| spawn(limits::limit_loop(shared.clone(), queue.clone()))));
+        let mut loops = vec![
+            spawn(shared, claim::TASK, claim::claim_loop(self.clone())),
+            spawn(shared, renew::TASK, renew::renew_loop(shared.clone())),
+        ];
+        for queue in shared.limits.values() {
+            loops.push(spawn(shared, "limits", limits::limit_loop(shared.clone(), queue.clone())));
+        }
         if !shared.random.is_simulated() {
             shared.leases.polls.watch();
-            loops.push(spawn(open_reviews::open_reviews_loop(shared.clone())));
-            let sagas = shared.registry.with_amounts().into_iter();
-            loops.extend(sagas.map(|saga| spawn(amounts::amounts_loop(shared.clone(), saga))));
-            loops.extend(shared.encoding.blobs().map(|blobs| spawn(sweep::clean_loop(shared.clone(), blobs.clone()))));
+            loops.push(spawn(shared, "open_reviews", open_reviews::open_reviews_loop(shared.clone())));
+            loops.push(spawn(shared, "open_runs", open_runs::open_runs_loop(shared.clone())));
+            for saga in shared.registry.with_amounts() {
+                loops.push(spawn(shared, "amounts", amounts::amounts_loop(shared.clone(), saga)));
+            }
+            if let Some(blobs) = shared.encoding.blobs() {
+                loops.push(spawn(shared, "blobs", sweep::clean_loop(shared.clone(), blobs.clone())));
+            }
             #[cfg(feature = "schedules")]
-            loops.push(spawn(schedules::schedule_loop(shared.clone())));
+            loops.push(spawn(shared, "schedules", schedules::schedule_loop(shared.clone())));
             // Only real workers look for runs whose saga is not registered. A simulation registers every saga.
-            loops.push(spawn(sweep::sweep_loop(shared.clone())));
+            loops.push(spawn(shared, "sweep", sweep::sweep_loop(shared.clone())));
         }
-        let to_wake = shared.registry.to_wake().into_iter();
-        loops.extend(to_wake.map(|(old, version)| spawn(continued::wake_continued(client.clone(), old, version))));
-        loops.extend(notifier.map(|notifier| spawn(notify::notify_loop(shared.clone(), notifier))));
+        for (old, version) in shared.registry.to_wake() {
+            loops.push(spawn(shared, "continued", continued::wake_continued(client.clone(), old, version)));
+        }
+        loops.extend(notifier.map(|notifier| spawn(shared, "notify", notify::notify_loop(shared.clone(), notifier))));
         loops
     }
 }

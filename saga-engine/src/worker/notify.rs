@@ -107,9 +107,9 @@ fn poll_interval(shared: &Shared) -> Duration {
 async fn resolve_loop(shared: Arc<Shared>, notifier: Arc<dyn AnyNotifier>) {
     let mut cursor = None;
     loop {
-        let due = alerts::due(&*shared.store, &mut cursor).await.unwrap_or_else(|error| {
+        let (due, has_more) = alerts::due(&*shared.store, &mut cursor).await.unwrap_or_else(|error| {
             warn!(%error, "could not read which alerts to resolve");
-            Vec::new()
+            (Vec::new(), true)
         });
         let mut tasks = JoinSet::new();
         for alert in due {
@@ -119,7 +119,12 @@ async fn resolve_loop(shared: Arc<Shared>, notifier: Arc<dyn AnyNotifier>) {
             tasks.spawn(resolve(shared.clone(), notifier.clone(), alert));
         }
         while tasks.join_next().await.is_some() {}
-        tokio::time::sleep(poll_interval(&shared)).await;
+        if has_more {
+            // The store does not know when an alert is due, so keep polling even if the worker is idle.
+            tokio::time::sleep(poll_interval(&shared)).await;
+        } else {
+            shared.paused_time.sleep(poll_interval(&shared)).await;
+        }
     }
 }
 
@@ -183,7 +188,7 @@ async fn send_loop(shared: Arc<Shared>, notifier: Arc<dyn AnyNotifier>, resolves
         if !full {
             tokio::select! {
                 biased;
-                () = tokio::time::sleep(poll_interval(&shared)) => {}
+                () = shared.paused_time.sleep(poll_interval(&shared)) => {}
                 () = shared.review_opened.notified() => {}
                 () = shared.stop_requested() => return,
             }

@@ -2,6 +2,7 @@
 //! export no metrics, such as `saga reconcile`.
 
 use crate::runtime::shared::Shared;
+use crate::telemetry::metrics::count_store_error;
 use saga_model::journal::Reason;
 use saga_store::{Page, Store, StoreError, limits};
 use std::collections::HashMap;
@@ -44,7 +45,7 @@ impl Drop for Share {
 pub(crate) async fn open_reviews_loop(shared: Arc<Shared>) {
     let (mut share, mut pause) = (Share(Counts::new()), PAUSE);
     loop {
-        tokio::time::sleep(pause).await;
+        shared.paused_time.sleep(pause).await;
         let started = Instant::now();
         pause = match count(&*shared.store).await {
             Ok(counts) => {
@@ -53,6 +54,7 @@ pub(crate) async fn open_reviews_loop(shared: Arc<Shared>) {
                 (started.elapsed() * PAUSE_FACTOR).clamp(PAUSE, MAX_PAUSE)
             }
             Err(error) => {
+                count_store_error("count");
                 warn!(%error, "could not count the open reviews; the worker tries again");
                 PAUSE
             }

@@ -2,19 +2,27 @@
 
 use super::with_lease_timeout;
 use crate::runtime::shared::Shared;
+use crate::runtime::vitals::Request;
 use crate::storage::codec::{self, LoadError};
 use saga_model::decide::RunSummary;
 use saga_model::journal::Reason;
 use saga_model::run::RunId;
-use saga_store::{Append, ClaimFigures, Due, Lease, LeaseAction, StoreError, Write};
+use saga_store::{Append, ClaimFigures, Due, Lease, LeaseAction, MemoryStore, StoreError, Write};
+use std::any::Any;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 use tokio::time::Instant;
 
+/// The name of the task in health reports.
+pub(super) const TASK: &str = "renew";
+
 /// The maximum delay after a failed renewal. Meanwhile the leases are running out, and the worker takes no runs.
 const RETRY: Duration = Duration::from_millis(500);
+
+/// The interval at which the gauges are updated. A worker stays awake for two of them before it becomes idle.
+const MIN_QUIET: Duration = Duration::from_secs(30);
 
 /// Renews the leases. If that takes more than half a lease, the worker stops taking runs.
 async fn renew(shared: &Shared) -> Result<Vec<Lease>, StoreError> {
@@ -34,7 +42,10 @@ pub(crate) async fn renew_loop(shared: Arc<Shared>) {
     let (mut unheld_before, mut warned) = (BTreeSet::new(), None::<Instant>);
     loop {
         let requested_at = Instant::now();
-        match renew(&shared).await {
+        shared.vitals.beat(TASK);
+        let renewed = shared.vitals.timed(renew(&shared)).await;
+        shared.vitals.observe(Request::Renew, &renewed);
+        match renewed {
             Ok(leases) => {
                 if !shared.renews.swap(true, Ordering::AcqRel) {
                     shared.leases.freed.notify_one();
@@ -76,12 +87,34 @@ pub(crate) async fn renew_loop(shared: Arc<Shared>) {
             // Spawned, so that statistics never delay a renewal.
             tokio::spawn(report_claims(shared.clone(), claims));
         }
-        read_paused(&shared).await;
+        shared.vitals.timed(read_paused(&shared)).await;
+        if shared.leases.count() == 0 && idle_in_paused_time(&shared).await {
+            continue;
+        }
         let pause = shared.settings.renew;
         let idle = shared.leases.count() == 0;
         let pause = if idle { shared.paused_time.adjust(pause, shared.clock.now()) } else { pause };
         tokio::time::sleep(pause).await;
     }
+}
+
+/// If time is paused and the store is a quiet memory store, suspends all polling until the store has work. Returns
+/// whether it did.
+async fn idle_in_paused_time(shared: &Shared) -> bool {
+    let store: &dyn Any = &*shared.store;
+    let Some(store) = store.downcast_ref::<MemoryStore>().filter(|_| shared.paused_time.is_paused()) else {
+        return false;
+    };
+    // Within this time after a change, every task has polled, and a sweep has found the runs that have no worker.
+    let settings = &shared.settings;
+    let quiet = settings.lease + settings.missing_after.max(MIN_QUIET) * 2 + settings.poll * 2;
+    let Some(work) = store.idle(&shared.worker, settings.lease, quiet) else { return false };
+    let work = async {
+        work.await;
+        shared.vitals.reset_heartbeats();
+    };
+    shared.paused_time.idle_until(work).await;
+    true
 }
 
 pub(crate) async fn read_paused(shared: &Shared) {

@@ -26,7 +26,7 @@ pub(crate) async fn schedule_loop(shared: Arc<Shared>) {
         tokio::select! {
             biased;
             () = shared.stop_requested() => return,
-            () = tokio::time::sleep(pause) => {}
+            () = shared.paused_time.sleep(pause) => {}
         }
         is_new = is_new && resume_stuck(&shared).await.is_err();
         let longest = shared.paused_time.adjust(shared.settings.poll * POLLS, shared.clock.now());

@@ -19,7 +19,7 @@ pub(crate) async fn sweep_loop(shared: Arc<Shared>) {
         let pause = (grace / 2).min(MAX_SWEEP_INTERVAL.max(grace / 16)).mul_f64(0.75 + 0.5 * shared.random.jitter());
         tokio::select! {
             biased;
-            () = tokio::time::sleep(pause) => {}
+            () = shared.paused_time.sleep(pause) => {}
             () = shared.stop_requested() => return,
         }
         match shared.store.sweep(grace, limits::LONGEST_BATCH).await {

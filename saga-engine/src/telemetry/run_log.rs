@@ -1,0 +1,174 @@
+//! Logs the failures, undos and unwinds of a run.
+//!
+//! Events are derived from journal entries when they are committed. Each is therefore logged once: not on a replay, and
+//! not when a refused commit is repeated. Text from users is logged only as a field, on one line.
+
+use saga_model::contract::Class;
+use saga_model::definition::Definition;
+use saga_model::exchange::FailureReport;
+use saga_model::journal::{By, Cause, End, Entry, Look, Phase, Run};
+use saga_model::run::CallNumber;
+use std::time::Duration;
+use tracing::field::display;
+
+/// Replaces a message that may quote a redacted value.
+const REDACTED: &str = "[redacted]";
+
+/// Logs the entries of one commit. `run` already includes them.
+pub(crate) fn log_committed(run: &Run, definition: &Definition, entries: &[Entry]) {
+    for (index, entry) in entries.iter().enumerate() {
+        let attempt = |call, phase| Attempt { run, definition, call, phase, later: &entries[index + 1..] };
+        match entry {
+            Entry::AttemptFailed { call, phase, report, again_in, .. } => {
+                attempt(*call, *phase).log_failure(report, *again_in, false);
+            }
+            Entry::AttemptDeferred { call, phase, report, again_in, .. } => {
+                attempt(*call, *phase).log_failure(report, Some(*again_in), false);
+            }
+            Entry::AttemptLost { call, phase } => {
+                let report =
+                    FailureReport::internal(Class::Unknown, "worker_lost", "the worker was lost during the attempt");
+                attempt(*call, *phase).log_failure(&report, None, true);
+            }
+            Entry::AttemptInterrupted { call, phase } => {
+                let report =
+                    FailureReport::internal(Class::Unknown, "interrupted", "the worker interrupted the attempt");
+                attempt(*call, *phase).log_failure(&report, None, true);
+            }
+            Entry::Looked { call, found, again_in } => attempt(*call, Phase::Check).log_check(found, *again_in),
+            Entry::Undone { call, by } => attempt(*call, Phase::Undo).log_undo(*by),
+            Entry::UnwindStarted { .. } => {
+                let Explanation { cause, reason } = Explanation::of(run, definition);
+                let parent = run.parent.as_ref().map(|parent| display(parent.run));
+                info!(run = %run.id, saga = run.saga, parent, cause, reason, "run is unwinding");
+            }
+            _ => {}
+        }
+    }
+}
+
+/// The log fields that explain why a run does not complete.
+pub(crate) struct Explanation {
+    pub(crate) cause: Option<&'static str>,
+    pub(crate) reason: Option<String>,
+}
+
+impl Explanation {
+    pub(crate) fn of(run: &Run, definition: &Definition) -> Explanation {
+        let (cause, reason) = match (run.ended(), run.cause.as_deref()) {
+            (Some(End::Abandoned { by, left }), _) => {
+                ("abandoned", format!("abandoned by {by}; effects left: {}", left.len()))
+            }
+            (Some(End::Completed { .. }), _) | (_, None) => return Explanation { cause: None, reason: None },
+            // The body's error often wraps the error of a step or a child.
+            (_, Some(Cause::Refused { .. })) if run.steps().any(|(_, step)| redacts(definition, &step.step)) => {
+                ("refused", REDACTED.to_owned())
+            }
+            (_, Some(Cause::Refused { message, .. })) => ("refused", message.clone()),
+            (_, Some(Cause::Cancelled { by, reason })) => ("cancelled", format!("cancelled by {by}: {reason}")),
+            (_, Some(Cause::DeadlineExceeded)) => ("deadline", "the saga's deadline passed".to_owned()),
+            (_, Some(Cause::Decided { by })) => ("decided", format!("{by} decided to unwind")),
+        };
+        Explanation { cause: Some(cause), reason: Some(one_line(&reason)) }
+    }
+}
+
+/// Returns whether the step declares `redact` or, if the call is a child, whether one of the child's steps does.
+fn redacts(definition: &Definition, step: &str) -> bool {
+    definition.step(step).is_some_and(|step| !step.redacted.is_empty())
+        || definition.child(step).is_some_and(Definition::redacts)
+}
+
+/// Replaces line breaks and other control characters, because not every subscriber escapes them.
+fn one_line(text: &str) -> String {
+    text.replace(|character: char| character.is_control() || matches!(character, '\u{2028}' | '\u{2029}'), " ")
+}
+
+/// An attempt that has ended.
+struct Attempt<'a> {
+    run: &'a Run,
+    definition: &'a Definition,
+    call: CallNumber,
+    phase: Phase,
+    /// The entries that follow its outcome in the same commit.
+    later: &'a [Entry],
+}
+
+impl Attempt<'_> {
+    fn step(&self) -> &str {
+        self.run.step(self.call).map_or("", |step| &step.step)
+    }
+
+    fn number(&self) -> u32 {
+        let next = self.later.iter().find_map(|entry| match entry {
+            Entry::AttemptStarted { call, phase, attempt, .. } if (*call, *phase) == (self.call, self.phase) => {
+                Some(attempt.saturating_sub(1))
+            }
+            _ => None,
+        });
+        next.or_else(|| Some(self.run.step(self.call)?.attempts(self.phase).started)).unwrap_or(0)
+    }
+
+    /// Returns the next action if it is known, and the delay of a retry in milliseconds.
+    fn next(&self, again_in: Option<Duration>) -> (Option<&'static str>, Option<u64>) {
+        let decided = self.later.iter().find_map(|entry| match entry {
+            Entry::AttemptStarted { call, phase, .. } if *call == self.call => {
+                Some(if *phase == self.phase || *phase == Phase::Forward { "retry" } else { phase.name() })
+            }
+            Entry::StepFailed { call, .. } if *call == self.call => Some("fail"),
+            Entry::ReviewOpened { call, .. } if *call == Some(self.call) => Some("review"),
+            _ => None,
+        });
+        match (decided, again_in) {
+            (None, Some(delay)) => (Some("retry"), Some(u64::try_from(delay.as_millis()).unwrap_or(u64::MAX))),
+            (decided, _) => (decided, None),
+        }
+    }
+
+    /// Returns whether the attempt is repeated when its delay has passed. A step is not if the run has stopped going
+    /// forward, or if it may have had its effect and is not idempotent.
+    fn may_be_retried(&self) -> bool {
+        let is_in_doubt = self.run.step(self.call).is_some_and(|step| step.doubt.is_some());
+        let is_idempotent = self.definition.step(self.step()).is_some_and(|step| step.may_be_sent_again());
+        self.phase != Phase::Forward || (self.run.cause.is_none() && (is_idempotent || !is_in_doubt))
+    }
+
+    /// `is_internal` means that the message is the engine's own, and so quotes no value.
+    fn log_failure(&self, report: &FailureReport, again_in: Option<Duration>, is_internal: bool) {
+        let (run, saga, step, call) = (self.run.id, &self.run.saga, self.step(), self.call.0);
+        let (phase, attempt, code) = (self.phase.name(), self.number(), report.code.as_deref().map(one_line));
+        let (next, retry_in_ms) = self.next(again_in.filter(|_| self.may_be_retried()));
+        let is_hidden = !is_internal && redacts(self.definition, step);
+        let reason = if is_hidden { REDACTED.to_owned() } else { one_line(&report.message) };
+        let class = match report.class {
+            Class::Transient => "transient",
+            Class::Refused => "refused",
+            Class::Unknown => "unknown",
+        };
+        // A refused step is a normal business outcome.
+        if (report.class, self.phase) == (Class::Refused, Phase::Forward) {
+            info!(%run, saga, step, call, phase, attempt, class, code, reason, next, retry_in_ms, "attempt failed");
+        } else {
+            warn!(%run, saga, step, call, phase, attempt, class, code, reason, next, retry_in_ms, "attempt failed");
+        }
+    }
+
+    fn log_check(&self, found: &Look, again_in: Option<Duration>) {
+        let (run, saga, step, call, attempt) = (self.run.id, &self.run.saga, self.step(), self.call.0, self.number());
+        let (next, retry_in_ms) = self.next(again_in);
+        let found = match found {
+            Look::NotApplied => "not_applied",
+            Look::NotYet => "not_yet",
+            Look::Pending => "pending",
+            Look::CannotTell => "cannot_tell",
+        };
+        info!(%run, saga, step, call, attempt, found, next, retry_in_ms, "check did not find the effect");
+    }
+
+    fn log_undo(&self, by: By) {
+        let (run, saga, step, call) = (self.run.id, &self.run.saga, self.step(), self.call.0);
+        let attempt = (by != By::Person).then(|| self.number());
+        let Explanation { cause, reason } = Explanation::of(self.run, self.definition);
+        info!(%run, saga, step, call, attempt, cause, reason, "undo completed");
+    }
+}

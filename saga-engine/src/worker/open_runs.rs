@@ -1,0 +1,142 @@
+//! Counts the open runs of the store, for the gauges and the health report. Ended runs are never read.
+
+use crate::runtime::shared::Shared;
+use crate::telemetry::metrics::count_store_error;
+use metrics::{Gauge, gauge};
+use saga_model::decide::State;
+use saga_model::run::Timestamp;
+use saga_store::{DefinitionRow, RunFilter, RunPages, Store, StoreError};
+use std::collections::{BTreeMap, HashMap};
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::time::Instant;
+
+/// The delay of the first count. It is short, so that a deployment that lacks a saga is reported early.
+const FIRST_PAUSE: Duration = Duration::from_secs(1);
+
+/// The minimum time between two counts.
+const PAUSE: Duration = Duration::from_secs(30);
+
+/// The maximum time between two counts, and the timeout of one.
+const MAX_PAUSE: Duration = Duration::from_secs(900);
+
+/// Within these bounds, the pause is this multiple of the count's duration, which limits the load on the store.
+const PAUSE_FACTOR: u32 = 100;
+
+/// A run is overdue if no worker has claimed it this long after it became due.
+const OVERDUE_AFTER: Duration = Duration::from_secs(30);
+
+/// The numbers of open runs and of overdue runs, by definition and state.
+type Groups = HashMap<(DefinitionRow, State), (u64, u64)>;
+
+#[derive(Clone, PartialEq, Eq, Hash)]
+enum Series {
+    Open(String, State),
+    Overdue(String),
+    WithoutWorker(String, u32),
+}
+
+impl Series {
+    fn gauge(&self) -> Gauge {
+        match self.clone() {
+            Series::Open(saga, state) => gauge!("saga_runs_open", "saga" => saga, "state" => state.name()),
+            Series::Overdue(saga) => gauge!("saga_runs_overdue", "saga" => saga),
+            Series::WithoutWorker(saga, version) => {
+                gauge!("saga_runs_without_worker", "saga" => saga, "version" => version.to_string())
+            }
+        }
+    }
+}
+
+/// This worker's contribution to the gauges. A process has one worker per shard, and their contributions add up.
+#[derive(Default)]
+struct Share(HashMap<Series, u64>);
+
+impl Share {
+    fn set(&mut self, mut counts: HashMap<Series, u64>) {
+        // A series that no longer occurs goes back to zero.
+        for series in self.0.keys() {
+            counts.entry(series.clone()).or_default();
+        }
+        for (series, count) in &counts {
+            series.gauge().increment(*count as f64 - self.0.get(series).copied().unwrap_or(0) as f64);
+        }
+        self.0 = counts;
+    }
+}
+
+impl Drop for Share {
+    fn drop(&mut self) {
+        self.set(HashMap::new());
+    }
+}
+
+pub(crate) async fn open_runs_loop(shared: Arc<Shared>) {
+    let (mut share, mut pause) = (Share::default(), FIRST_PAUSE);
+    loop {
+        shared.paused_time.sleep(pause).await;
+        let started = Instant::now();
+        let timed_out = |_| Err(StoreError::Unavailable(format!("no response within {MAX_PAUSE:?}")));
+        pause = match tokio::time::timeout(MAX_PAUSE, count(&shared)).await.unwrap_or_else(timed_out) {
+            Ok(counts) => {
+                shared.vitals.set_without_worker(without_worker(&counts));
+                share.set(counts);
+                (started.elapsed() * PAUSE_FACTOR).clamp(PAUSE, MAX_PAUSE)
+            }
+            Err(error) => {
+                count_store_error("count");
+                warn!(%error, "could not count the open runs; the worker tries again");
+                PAUSE
+            }
+        };
+    }
+}
+
+fn open_states() -> impl Iterator<Item = State> {
+    State::ALL.into_iter().filter(|state| !state.is_terminal())
+}
+
+fn without_worker(counts: &HashMap<Series, u64>) -> BTreeMap<(String, u32), u64> {
+    let runs = counts.iter().filter_map(|(series, runs)| match series {
+        Series::WithoutWorker(saga, version) if *runs > 0 => Some(((saga.clone(), *version), *runs)),
+        _ => None,
+    });
+    runs.collect()
+}
+
+async fn count(shared: &Shared) -> Result<HashMap<Series, u64>, StoreError> {
+    let groups = read_groups(&*shared.store, shared.store.now().await?.minus(OVERDUE_AFTER)).await?;
+    let is_foreign = |definition: &DefinitionRow| shared.registry.get(definition).is_none();
+    let has_foreign = groups.keys().any(|(definition, _)| is_foreign(definition));
+    let workers = if has_foreign { shared.store.workers().await? } else { Vec::new() };
+    let mut counts = HashMap::new();
+    for DefinitionRow { saga, version, .. } in shared.registry.rows() {
+        counts.extend(open_states().map(|state| (Series::Open(saga.clone(), state), 0)));
+        counts.extend([(Series::Overdue(saga.clone()), 0), (Series::WithoutWorker(saga, version), 0)]);
+    }
+    for ((definition, state), (open, overdue)) in groups {
+        let mut add = |series, runs| *counts.entry(series).or_default() += runs;
+        add(Series::Open(definition.saga.clone(), state), open);
+        // The runs of a paused saga wait on purpose.
+        add(Series::Overdue(definition.saga.clone()), if shared.paused.has(&definition) { 0 } else { overdue });
+        if is_foreign(&definition) && !workers.iter().any(|worker| worker.definitions.contains(&definition)) {
+            add(Series::WithoutWorker(definition.saga, definition.version), open);
+        }
+    }
+    Ok(counts)
+}
+
+async fn read_groups(store: &dyn Store, due_before: Timestamp) -> Result<Groups, StoreError> {
+    let mut groups = Groups::new();
+    let mut pages = RunPages::new(RunFilter { states: open_states().collect(), ..RunFilter::default() });
+    while let page = pages.next(store).await?
+        && !page.is_empty()
+    {
+        for row in page {
+            let (open, overdue) = groups.entry((row.definition, row.state)).or_default();
+            *open += 1;
+            *overdue += u64::from(row.due.is_some_and(|due| due < due_before));
+        }
+    }
+    Ok(groups)
+}
