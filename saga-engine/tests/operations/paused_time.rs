@@ -34,13 +34,13 @@ impl saga_core::Failure for Busy {
 
 #[saga(version = 1, owner = "support")]
 pub async fn sleeper(cx: &mut Saga, length: u32) -> Result<(), PlainFailure> {
-    sleep(cx, days(length.into())).await;
+    sleep(cx, days(length)).await;
     Ok(())
 }
 
 #[saga(version = 1, owner = "support")]
 pub async fn listener(cx: &mut Saga, length: u32) -> Result<bool, PlainFailure> {
-    Ok(signal::<Paid>(cx).within(days(length.into())).await.is_some())
+    Ok(signal::<Paid>(cx).within(days(length)).await.is_some())
 }
 
 #[saga(version = 1, owner = "support")]
