@@ -28,10 +28,11 @@ pub use saga_store::{
     Append, BadLabelFilter, BatchRow, Change, Changed, Claim, ClaimFigures, Claimed, Clock, DeduplicationStore,
     DefinitionRow, DescriptionRow, Due, ExportedRun, Health, Heard, InboxItem, InboxKind, InboxPost, LabelFilter,
     Lease, LeaseAction, ListedReview, Listener, ManualClock, MemoryStore, MessageAction, NewBatch, NewEntry, NewRun,
-    Notice, OperatorStore, Pace, Page, PausedRow, Proposal, QuarantineDecision, QuarantineRequest, Quarantined,
-    Refused, RegisterStore, RelatedWrite, ReviewChange, ReviewFilter, ReviewRow, RunFilter, RunIdPattern, RunRow,
-    RunUpdates, ScheduleRow, ScheduleStore, ScheduleWrite, Store, StoreError, StoreFuture, StoredEntry, SystemClock,
-    TenantLimits, TransactionalStore, UndeliveredRow, VirtualClock, WorkerId, WorkerRow, Write, Written, in_turn,
+    Notice, OpenRuns, OperatorStore, Pace, Page, PausedRow, Proposal, QuarantineDecision, QuarantineRequest,
+    Quarantined, Refused, RegisterStore, RelatedWrite, ReviewChange, ReviewFilter, ReviewRow, RunFilter, RunIdPattern,
+    RunRow, RunUpdates, ScheduleRow, ScheduleStore, ScheduleWrite, Store, StoreError, StoreFuture, StoredEntry,
+    SystemClock, TenantLimits, TransactionalStore, UndeliveredRow, VirtualClock, WorkerId, WorkerRow, Write, Written,
+    in_turn,
 };
 pub use saga_store::{Capability, OperatorState, OperatorStateStore, RunQuery, StateChange, StoredState};
 

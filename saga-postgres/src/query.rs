@@ -12,8 +12,8 @@ use crate::timestamptz::Timestamptz;
 use crate::workers::{bind_definitions, interval};
 use crate::write_back::column;
 use saga_model::run::{RunId, Timestamp};
-use saga_store::ScheduleRow;
 use saga_store::backend::{Query, Rows, unsupported};
+use saga_store::{OpenRuns, ScheduleRow};
 use sqlx::PgConnection;
 use std::sync::LazyLock;
 
@@ -94,6 +94,13 @@ fn select(statements: &Statements, query: &Query, clock: Option<Timestamptz>) ->
         }
         Query::Runs(query, page) => run_rows(bind_page(LIST.query(statements, query), *page)),
         Query::RunCounts(query) => lenient(COUNT.query(statements, query), |from| Ok((from.state()?, from.number()?))),
+        Query::OpenRuns { due_before } => {
+            let text = "SELECT saga, version, fingerprint, state, count(*), count(*) FILTER (WHERE due < $1)
+                        FROM {schema}.saga_runs WHERE NOT ended GROUP BY saga, version, fingerprint, state";
+            lenient(statements.query(text).persistent(false).bind(Timestamptz(*due_before)), |from| {
+                Ok(OpenRuns::new(from.definition()?, from.state()?, from.number()?, from.number()?))
+            })
+        }
         Query::EndedRuns(runs) => {
             let text = "SELECT a.run FROM unnest($1::uuid[]) a (run) LEFT JOIN {schema}.saga_runs r ON r.run = a.run
                         WHERE r.run IS NULL OR r.ended";

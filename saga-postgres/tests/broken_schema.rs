@@ -100,8 +100,11 @@ async fn runs_wait_while_the_server_is_read_only() {
     assert!(status.contains("takes no writes, as its setting default_transaction_read_only is on"), "{status}");
     let error = tokio::time::timeout(Duration::from_secs(20), engine.start(order())).await;
     assert!(!matches!(error, Ok(Ok(_))), "the store must respect the server's setting");
+    wait_until!(!engine.health().is_ready(), seconds = 20);
+    assert!(engine.health().is_live(), "{}", engine.health());
     run_sql(&url, "ALTER SYSTEM RESET default_transaction_read_only").await;
     run_sql(&url, "SELECT pg_reload_conf()").await;
+    wait_until!(engine.health().is_ready(), seconds = 20);
     let outcome = tokio::time::timeout(Duration::from_secs(60), run.outcome()).await.expect("the run did not end");
     assert_eq!(outcome.unwrap(), RunOutcome::Completed(()));
     assert!(store.reviews(false, Page::first(9)).await.unwrap().is_empty());

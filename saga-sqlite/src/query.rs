@@ -8,7 +8,7 @@ use crate::rows::{self, ENTRY, ITEM, REVIEW, RUN};
 use rusqlite::{Connection, params};
 use saga_model::run::{RunId, Timestamp};
 use saga_store::backend::{Query, Rows, unsupported};
-use saga_store::{DefinitionRow, Page, ScheduleRow};
+use saga_store::{DefinitionRow, OpenRuns, Page, ScheduleRow};
 
 const DUE_SCHEDULES: &str = "
     SELECT * FROM (
@@ -26,6 +26,15 @@ pub(crate) fn query(connection: &Connection, query: &Query, now: Timestamp) -> R
         Query::RunByKey { tenant, key } => read::find(connection, tenant, key)?.into_iter().collect(),
         Query::Runs(query, paging) => read::list(connection, query, *paging)?.into(),
         Query::RunCounts(query) => read::count(connection, query)?.into(),
+        Query::OpenRuns { due_before } => {
+            // The index covers the query.
+            let sql = "SELECT saga, version, fingerprint, state, count(*), count(*) FILTER (WHERE due < ?1)
+                       FROM saga_runs INDEXED BY saga_runs_open WHERE ended = 0 GROUP BY saga, version, fingerprint, state";
+            let group = |columns: &mut Columns<'_>| {
+                Ok(OpenRuns::new(columns.definition()?, columns.state()?, columns.number()?, columns.number()?))
+            };
+            page(connection, sql, [due_before.0], ALL, group)?.into()
+        }
         Query::EndedRuns(runs) => {
             let sql = "SELECT ?1 WHERE NOT EXISTS (SELECT 1 FROM saga_runs WHERE run = ?1 AND ended = 0)";
             for_each_run(connection, sql, runs, run_id)?.into()

@@ -21,6 +21,8 @@ super::cases! {
     "health counts due runs, including those with an expired lease", due => ["due 1", "due 2"];
     "health counts workers, and open runs whose definition no worker has", without_worker =>
         ["1 workers, 1 runs without one", "0 workers, 2 runs without one"];
+    "open runs are counted by definition and state, and only due ones are overdue", open_runs =>
+        ["approval running: 2 open, 1 overdue", "approval waiting: 1 open, 0 overdue", "refund running: 1 open, 1 overdue"];
     "a due run whose definition no worker has is quarantined after the grace period, and stays due", missing =>
         ["nothing", "a", "running length 1 fence 0 free due claims 0 quarantined",
          "0 definition_missing of approval for editors",
@@ -119,6 +121,18 @@ async fn due(bench: &Bench) -> Lines {
     let before = bench.store.health().await?.due;
     bench.advance(5).await;
     Ok(vec![format!("due {before}"), format!("due {}", bench.store.health().await?.due)])
+}
+
+async fn open_runs(bench: &Bench) -> Lines {
+    create_mixed_runs(bench).await?;
+    bench.create(NewRun { definition: refund(), ..new_run("e") }).await?;
+    bench.advance(1).await;
+    let groups = bench.store.open_runs(bench.store.now().await?).await?;
+    let mut lines = Vec::from_iter(groups.iter().map(|group| {
+        format!("{} {}: {} open, {} overdue", group.definition.saga, group.state, group.open, group.overdue)
+    }));
+    lines.sort();
+    Ok(lines)
 }
 
 async fn without_worker(bench: &Bench) -> Lines {

@@ -50,8 +50,8 @@ pub use operators::{
 pub use pagination::after;
 pub use registers::RegisterStore;
 pub use rows::{
-    ClaimFigures, Claimed, DefinitionRow, Health, InboxItem, Lease, Notice, Page, Proposal, Quarantined, ReviewRow,
-    RunFilter, RunRow, StoredEntry, WorkerId, WorkerRow,
+    ClaimFigures, Claimed, DefinitionRow, Health, InboxItem, Lease, Notice, OpenRuns, Page, Proposal, Quarantined,
+    ReviewRow, RunFilter, RunRow, StoredEntry, WorkerId, WorkerRow,
 };
 pub use run_query::{RunPages, RunQuery};
 pub use saga_model::key::RunIdPattern;
@@ -62,6 +62,7 @@ pub use writes::{
     RelatedWrite, ReviewChange, Write, Written,
 };
 
+use saga_model::decide::State;
 use saga_model::run::{RunId, Timestamp};
 use std::any::Any;
 use std::pin::Pin;
@@ -378,6 +379,23 @@ pub trait Store: Any + Send + Sync {
     /// or privilege. Returns `None` if there is none, or if the store cannot detect it.
     fn trouble(&self) -> StoreFuture<'_, Option<String>> {
         Box::pin(std::future::ready(Ok(None)))
+    }
+
+    /// Counts the open runs by definition and state, in any order. A run is overdue if it was due before `due_before`.
+    ///
+    /// Every worker calls this periodically, so it should not read ended runs. The default pages through the open runs.
+    fn open_runs(&self, due_before: Timestamp) -> StoreFuture<'_, Vec<OpenRuns>> {
+        Box::pin(async move {
+            let states = State::ALL.into_iter().filter(|state| !state.is_terminal()).collect();
+            let mut pages = RunPages::new(RunFilter { states, ..RunFilter::default() });
+            let mut groups = Vec::new();
+            while let page = pages.next(self).await?
+                && !page.is_empty()
+            {
+                page.iter().for_each(|row| OpenRuns::add(&mut groups, row, due_before));
+            }
+            Ok(groups)
+        })
     }
 
     /// Returns counts of runs, reviews and workers, for dashboards.

@@ -328,6 +328,36 @@ pub struct Health {
     pub without_worker: u64,
 }
 
+/// The number of open runs with one definition and state.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct OpenRuns {
+    /// The definition that the runs follow.
+    pub definition: DefinitionRow,
+    /// The state of the runs, which is not terminal.
+    pub state: State,
+    /// The number of runs.
+    pub open: u64,
+    /// The number of those runs whose due time is before the requested time.
+    pub overdue: u64,
+}
+
+impl OpenRuns {
+    /// Creates a value from its fields.
+    pub fn new(definition: DefinitionRow, state: State, open: u64, overdue: u64) -> OpenRuns {
+        OpenRuns { definition, state, open, overdue }
+    }
+
+    /// Counts an open run in its group.
+    pub(crate) fn add(groups: &mut Vec<OpenRuns>, row: &RunRow, due_before: Timestamp) {
+        let overdue = u64::from(row.due.is_some_and(|due| due < due_before));
+        match groups.iter_mut().find(|group| group.state == row.state && group.definition == row.definition) {
+            Some(group) => (group.open, group.overdue) = (group.open + 1, group.overdue + overdue),
+            None => groups.push(OpenRuns::new(row.definition.clone(), row.state, 1, overdue)),
+        }
+    }
+}
+
 /// The ID of one worker process. It is never reused, even after a restart with the same name.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub struct WorkerId(pub String);

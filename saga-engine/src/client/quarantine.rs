@@ -32,6 +32,7 @@ pub(crate) async fn decide(
         match client.post(client.item(run, InboxKind::Aside(prepared), command, by, note)?).await {
             Ok(_) if decision == Decision::Abandon => {
                 client.completions.ended(run, None);
+                crate::telemetry::run_log::log_abandoned(run, &row.definition.saga, by);
                 metrics::counter!("saga_runs_ended_total", "saga" => row.definition.saga, "state" => "abandoned")
                     .increment(1);
                 return Ok(());

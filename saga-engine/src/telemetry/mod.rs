@@ -3,7 +3,7 @@
 pub(crate) mod blocked_threads;
 pub(crate) mod claim_stats;
 pub mod metrics;
-pub(crate) mod run_log;
+pub mod run_log;
 pub(crate) mod spans;
 pub mod terminal;
 pub mod trace;

@@ -7,7 +7,7 @@ use saga_model::contract::Class;
 use saga_model::definition::Definition;
 use saga_model::exchange::FailureReport;
 use saga_model::journal::{By, Cause, End, Entry, Look, Phase, Run};
-use saga_model::run::CallNumber;
+use saga_model::run::{CallNumber, RunId};
 use std::time::Duration;
 use tracing::field::display;
 
@@ -45,6 +45,12 @@ pub(crate) fn log_committed(run: &Run, definition: &Definition, entries: &[Entry
             _ => {}
         }
     }
+}
+
+/// Logs the end of a quarantined run that a person has abandoned. No worker drives such a run, so no worker logs it.
+pub fn log_abandoned(run: RunId, saga: &str, by: &str) {
+    let reason = one_line(&format!("abandoned by {by} while quarantined"));
+    info!(%run, saga, state = "abandoned", cause = "abandoned", reason, "run ended");
 }
 
 /// The log fields that explain why a run does not complete.

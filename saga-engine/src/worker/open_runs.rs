@@ -4,8 +4,7 @@ use crate::runtime::shared::Shared;
 use crate::telemetry::metrics::count_store_error;
 use metrics::{Gauge, gauge};
 use saga_model::decide::State;
-use saga_model::run::Timestamp;
-use saga_store::{DefinitionRow, RunFilter, RunPages, Store, StoreError};
+use saga_store::{DefinitionRow, OpenRuns, StoreError};
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 use std::time::Duration;
@@ -25,9 +24,6 @@ const PAUSE_FACTOR: u32 = 100;
 
 /// A run is overdue if no worker has claimed it this long after it became due.
 const OVERDUE_AFTER: Duration = Duration::from_secs(30);
-
-/// The numbers of open runs and of overdue runs, by definition and state.
-type Groups = HashMap<(DefinitionRow, State), (u64, u64)>;
 
 #[derive(Clone, PartialEq, Eq, Hash)]
 enum Series {
@@ -105,16 +101,16 @@ fn without_worker(counts: &HashMap<Series, u64>) -> BTreeMap<(String, u32), u64>
 }
 
 async fn count(shared: &Shared) -> Result<HashMap<Series, u64>, StoreError> {
-    let groups = read_groups(&*shared.store, shared.store.now().await?.minus(OVERDUE_AFTER)).await?;
+    let groups = shared.store.open_runs(shared.store.now().await?.minus(OVERDUE_AFTER)).await?;
     let is_foreign = |definition: &DefinitionRow| shared.registry.get(definition).is_none();
-    let has_foreign = groups.keys().any(|(definition, _)| is_foreign(definition));
+    let has_foreign = groups.iter().any(|group| is_foreign(&group.definition));
     let workers = if has_foreign { shared.store.workers().await? } else { Vec::new() };
     let mut counts = HashMap::new();
     for DefinitionRow { saga, version, .. } in shared.registry.rows() {
         counts.extend(open_states().map(|state| (Series::Open(saga.clone(), state), 0)));
         counts.extend([(Series::Overdue(saga.clone()), 0), (Series::WithoutWorker(saga, version), 0)]);
     }
-    for ((definition, state), (open, overdue)) in groups {
+    for OpenRuns { definition, state, open, overdue, .. } in groups {
         let mut add = |series, runs| *counts.entry(series).or_default() += runs;
         add(Series::Open(definition.saga.clone(), state), open);
         // The runs of a paused saga wait on purpose.
@@ -124,19 +120,4 @@ async fn count(shared: &Shared) -> Result<HashMap<Series, u64>, StoreError> {
         }
     }
     Ok(counts)
-}
-
-async fn read_groups(store: &dyn Store, due_before: Timestamp) -> Result<Groups, StoreError> {
-    let mut groups = Groups::new();
-    let mut pages = RunPages::new(RunFilter { states: open_states().collect(), ..RunFilter::default() });
-    while let page = pages.next(store).await?
-        && !page.is_empty()
-    {
-        for row in page {
-            let (open, overdue) = groups.entry((row.definition, row.state)).or_default();
-            *open += 1;
-            *overdue += u64::from(row.due.is_some_and(|due| due < due_before));
-        }
-    }
-    Ok(groups)
 }

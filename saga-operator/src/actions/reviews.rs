@@ -224,7 +224,12 @@ impl Operator {
             match self.write(Change::Post(self.inbox_post(attempt, run, kind, command, note)?), record.clone()).await? {
                 // The quarantined run received an inbox item while the decision was being prepared. Prepare it again.
                 Err(Refused::InboxMoved { .. }) if tries < MAX_TRIES => tries += 1,
-                written => return self.explain(written, run, review).await,
+                written => {
+                    if written.is_ok() && review == QUARANTINE_REVIEW && *decision == Decision::Abandon {
+                        saga_engine::telemetry::run_log::log_abandoned(run, &row.definition.saga, by);
+                    }
+                    return self.explain(written, run, review).await;
+                }
             }
         }
     }

@@ -59,6 +59,7 @@ macro_rules! impl_store {
                 supports(capability: Capability) -> StoreFuture<'_, bool>;
                 workers() -> StoreFuture<'_, Vec<WorkerRow>>;
                 trouble() -> StoreFuture<'_, Option<String>>;
+                open_runs(due_before: Timestamp) -> StoreFuture<'_, Vec<OpenRuns>>;
                 health() -> StoreFuture<'_, Health>;
             }
             $crate::impl_store! { @ OperatorStore, $store, $kernel,

@@ -24,6 +24,8 @@ pub enum Query {
     Runs(Box<RunQuery>, Page),
     /// `(State, u64)`: the number of matching runs in each state that has any.
     RunCounts(Box<RunQuery>),
+    /// [`OpenRuns`](crate::OpenRuns): one row for each definition and state that has open runs. Do not read ended runs.
+    OpenRuns { due_before: Timestamp },
     /// [`RunId`]: the given runs that have ended or do not exist.
     EndedRuns(Vec<RunId>),
     /// [`RunId`]: the stored IDs in this range.

@@ -6,8 +6,8 @@ use crate::backend::{Load, OpenReview, Query, Rows};
 use crate::working::table::{Item, RunRecord};
 use crate::working::{LoadedItem, LoadedRun};
 use crate::{
-    BatchRow, DefinitionRow, DescriptionRow, Health, ListedReview, Page, Quarantined, ReviewFilter, ReviewRow,
-    RunQuery, RunRow, StoredEntry, WorkerRow, rules,
+    BatchRow, DefinitionRow, DescriptionRow, Health, ListedReview, OpenRuns, Page, Quarantined, ReviewFilter,
+    ReviewRow, RunQuery, RunRow, StoredEntry, WorkerRow, rules,
 };
 use saga_model::decide::State;
 use saga_model::run::{RunId, Timestamp};
@@ -35,6 +35,12 @@ impl Tables {
                 let states: Vec<State> = self.matching(query).map(|record| record.row.state).collect();
                 let count = |state| (state, states.iter().filter(|other| **other == state).count() as u64);
                 State::ALL.into_iter().map(count).filter(|(_, count)| *count > 0).collect()
+            }
+            Query::OpenRuns { due_before } => {
+                let mut groups = Vec::new();
+                let open = table.runs.values().filter(|record| !record.row.state.is_terminal());
+                open.for_each(|record| OpenRuns::add(&mut groups, &record.row, *due_before));
+                groups.into()
             }
             Query::EndedRuns(runs) => runs.iter().copied().filter(|run| !self.is_open(*run)).collect(),
             Query::RunIds(range) => table.ids.range(range.clone()).copied().collect(),

@@ -2,9 +2,9 @@
 
 use saga_core::store::{
     Append, Capability, Claim, ClaimFigures, Claimed, DeduplicationStore, DefinitionRow, Health, InboxItem, Lease,
-    NewRun, Notice, Page, PausedRow, QuarantineRequest, Quarantined, Refused, RegisterStore, ReviewRow, RunFilter,
-    RunIdPattern, RunQuery, RunRow, RunUpdates, ScheduleStore, Store, StoreError, StoreFuture, StoredEntry, WorkerId,
-    WorkerRow, Write, Written,
+    NewRun, Notice, OpenRuns, Page, PausedRow, QuarantineRequest, Quarantined, Refused, RegisterStore, ReviewRow,
+    RunFilter, RunIdPattern, RunQuery, RunRow, RunUpdates, ScheduleStore, Store, StoreError, StoreFuture, StoredEntry,
+    WorkerId, WorkerRow, Write, Written,
 };
 use saga_core::{RunId, Timestamp};
 use std::pin::Pin;
@@ -125,6 +125,7 @@ impl Store for InterceptedStore {
         paused() -> Vec<PausedRow>;
         workers() -> Vec<WorkerRow>;
         trouble() -> Option<String>;
+        open_runs(due_before: Timestamp) -> Vec<OpenRuns>;
         health() -> Health;
     }
 

@@ -8,11 +8,11 @@ use crate::audit::{AuditEntry, AuditFilter, AuditRecord};
 use crate::backend::{Backend, Mutation, OpenReview, Query};
 use crate::{
     Append, BatchRow, Capability, Change, Changed, Claim, ClaimFigures, Claimed, DeduplicationStore, DefinitionRow,
-    DescriptionRow, Health, InboxItem, Lease, ListedReview, MessageAction, NewRun, Notice, OperatorStateStore,
-    OperatorStore, Page, PausedRow, QuarantineRequest, Quarantined, Refused, RegisterStore, ReviewChange, ReviewFilter,
-    ReviewRow, RunFilter, RunIdPattern, RunQuery, RunRow, RunUpdates, ScheduleRow, ScheduleStore, ScheduleWrite,
-    StateChange, Store, StoreError, StoreFuture, StoredEntry, UndeliveredRow, WorkerId, WorkerRow, Write, Written,
-    limits, rules,
+    DescriptionRow, Health, InboxItem, Lease, ListedReview, MessageAction, NewRun, Notice, OpenRuns,
+    OperatorStateStore, OperatorStore, Page, PausedRow, QuarantineRequest, Quarantined, Refused, RegisterStore,
+    ReviewChange, ReviewFilter, ReviewRow, RunFilter, RunIdPattern, RunQuery, RunRow, RunUpdates, ScheduleRow,
+    ScheduleStore, ScheduleWrite, StateChange, Store, StoreError, StoreFuture, StoredEntry, UndeliveredRow, WorkerId,
+    WorkerRow, Write, Written, limits, rules,
 };
 use saga_model::decide::State;
 use saga_model::run::{RunId, Timestamp};
@@ -288,6 +288,10 @@ impl<B: Backend> Store for Kernel<B> {
 
     fn trouble(&self) -> StoreFuture<'_, Option<String>> {
         self.one(Query::Trouble)
+    }
+
+    fn open_runs(&self, due_before: Timestamp) -> StoreFuture<'_, Vec<OpenRuns>> {
+        self.all(Query::OpenRuns { due_before })
     }
 
     fn health(&self) -> StoreFuture<'_, Health> {
