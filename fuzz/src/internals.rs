@@ -57,6 +57,7 @@ pub(crate) fn ask(
         fresh,
         worker: "w",
         permits,
+        retries: &decide::RetryDefaults::BUILT_IN,
     }) {
         Next::Write(entries) => Some(entries),
         _ => None,

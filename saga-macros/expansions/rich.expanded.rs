@@ -36,6 +36,7 @@ impl ::saga_core::Step for pay {
         redacted: &["card"],
         owner: ::core::option::Option::Some("payments"),
         ..::saga_core::contract::StepContract::read(<Self as ::saga_core::Step>::OUTLINE)
+            .with_declared_retries(true, true, false)
     };
     const CONSUMES_EVIDENCE: bool = true;
     type Env = Bank;

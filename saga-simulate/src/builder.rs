@@ -3,6 +3,7 @@
 use super::context::Message;
 use super::driver::Simulation;
 use super::invariants::base::End;
+use super::long_retries::MAX_ATTEMPTS;
 use super::other_store::OtherStore;
 use super::report::{Counterexample, Summary};
 use super::sagas::{Environment, MakeStart, OtherSagas, Registration, SagaSet, untyped};
@@ -12,7 +13,8 @@ use saga_engine::Completion;
 use saga_engine::authoring::{Awaits, DecodeError, RunsOn, SagaType, Signal, Start, Step};
 use saga_engine::storage::codec::encode_command;
 use saga_engine::storage::encoding::Encoding;
-use saga_model::decide::Command;
+use saga_model::contract::Retry;
+use saga_model::decide::{Command, RetryDefaults};
 use saga_model::payload::Payload;
 use saga_store::{ManualClock, OperatorStore, StoreFuture};
 use std::fmt;
@@ -236,6 +238,15 @@ impl<S: SagaType, P> Explore<S, P> {
     /// Gives the workers an in-memory blob store, for the steps' blobs and for payloads larger than `above` bytes.
     pub fn blobs(mut self, above: usize) -> Self {
         self.setup.blobs_above = Some(above);
+        self
+    }
+
+    /// Gives the workers this default retry policy, as `EngineBuilder::default_retry` does.
+    ///
+    /// If a step keeps failing, faults are injected only into its first four attempts and its last one. The policy is
+    /// cut to 100 attempts.
+    pub fn default_retry(mut self, retry: Retry) -> Self {
+        self.setup.retries = RetryDefaults::new(Retry { times: retry.times.min(MAX_ATTEMPTS), ..retry });
         self
     }
 

@@ -281,7 +281,7 @@ impl<'a> Driver<'a> {
             return Ok(self.sleep_until(due));
         }
         let changes = context.pace().changes;
-        if std::mem::replace(&mut self.seen, changes) != changes {
+        if std::mem::replace(&mut self.seen, changes) != changes && !context.record().long_retries.skipped_last_commit {
             if self.is_settled(&runs) {
                 invariants::when_settled(context, &runs).await.map_or(Ok(()), Err)?;
             }

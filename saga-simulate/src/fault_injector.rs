@@ -16,7 +16,7 @@ use saga_engine::authoring::step::Commit;
 use saga_engine::authoring::step_table::{AnyStep, AttemptFuture, AttemptInput, AttemptResult};
 use saga_engine::authoring::{AttemptCx, DecodeError, FailureReport, Found};
 use saga_model::contract::{Class, Idempotency, StepContract};
-use saga_model::decide::Outcome;
+use saga_model::decide::{Outcome, RetryDefaults};
 use saga_model::journal::Phase;
 use saga_model::payload::{Payload, PayloadError};
 use saga_model::run::{CallNumber, RunId};
@@ -40,6 +40,7 @@ pub(crate) struct FaultInjector {
     pub(crate) generation: Generation,
     pub(crate) declared: Option<Declared>,
     pub(crate) outside: Outside,
+    pub(crate) retries: RetryDefaults,
 }
 
 impl AnyStep for FaultInjector {
@@ -83,7 +84,8 @@ impl FaultInjector {
             context.chooser.report_violation(format!("{label}: {violation}"));
         }
         let _limit_guard = if context.has_events { self.send_request(phase, &cx).await } else { None };
-        if !events::is_explored(&context, cx.run) {
+        let is_skipped = context.record().long_retries.skips_attempt(&self.retries, contract, phase, &cx);
+        if is_skipped || !events::is_explored(&context, cx.run) {
             return self.deliver(phase, cx, input, false).await;
         }
         let state = context.state_hash(cx.run, &format!("{verb} {}", cx.call), &[]).await;

@@ -107,11 +107,13 @@ impl<'a> Fleet<'a> {
                 generation,
                 declared,
                 outside: self.outside.clone(),
+                retries: self.setup.retries,
             })
         };
         let builder =
             (context.sagas.build_worker)(worker, generation, store, &context.world, &injector).settings(settings);
         let builder = context.encoding.blobs().cloned().into_iter().fold(builder, EngineBuilder::blobs);
+        let builder = builder.default_retry(self.setup.retries.of(saga_model::journal::Phase::Forward));
         let engine = builder.simulating_events(context.has_events).start().await;
         let engine = Arc::new(engine.map_err(|error| format!("the simulated worker cannot start: {error}"))?);
         if context.has_events {

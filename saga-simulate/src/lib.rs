@@ -26,6 +26,7 @@ mod exploration;
 mod fault_injector;
 mod fleet;
 mod invariants;
+mod long_retries;
 mod network;
 mod other_store;
 mod pace;

@@ -15,6 +15,7 @@ pub(crate) type Call = (RunId, CallNumber);
 
 #[derive(Debug, Default)]
 pub(crate) struct Record {
+    pub(crate) long_retries: super::long_retries::LongRetries,
     pub(crate) provider: BTreeMap<Call, Requests>,
     /// Confirmed effects that the provider has lost, as revealed by a report or a dispute.
     pub(crate) missing: BTreeSet<Call>,

@@ -24,6 +24,7 @@ pub(crate) struct Setup {
     pub(crate) starter: Starter,
     pub(crate) lease: Duration,
     pub(crate) turns: u64,
+    pub(crate) retries: saga_model::decide::RetryDefaults,
     /// The size in bytes above which payloads go to the blob store. `None` if there is no blob store.
     pub(crate) blobs_above: Option<usize>,
     pub(crate) faults: usize,

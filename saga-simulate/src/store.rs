@@ -77,7 +77,9 @@ impl SimulatedStore {
         let (run, entries) = match writes.first() {
             Some(Write::Create(new)) => (new.run, &new.entries),
             Some(Write::Append(append))
-                if !context.pace().is_poll(append) && events::is_explored(context, append.run) =>
+                if !context.pace().is_poll(append)
+                    && events::is_explored(context, append.run)
+                    && !context.record().long_retries.skips_commit(append) =>
             {
                 (append.run, &append.entries)
             }

@@ -98,6 +98,8 @@ pub use saga_core::__private::documented::{
     sleep_until, start_detached, undo,
 };
 #[doc(inline)]
+pub use saga_core::contract::Retry;
+#[doc(inline)]
 pub use saga_core::decide::State as RunState;
 #[doc(inline)]
 pub use saga_core::store::{MemoryStore, Page, RunFilter, RunQuery};

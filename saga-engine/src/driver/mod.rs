@@ -338,6 +338,7 @@ impl RunDriver {
             under_way: self.attempts.busy(),
             fresh: shared.random.uuid(),
             worker: &shared.worker.0,
+            retries: &shared.registry.retries,
         };
         next(&situation)
     }

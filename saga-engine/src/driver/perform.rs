@@ -78,7 +78,7 @@ impl RunDriver {
             };
             let is_running = self.run.running().any(|running| running == (call, phase));
             let Some(step) = self.registered.steps.get(&state.step).filter(|_| is_running) else { continue };
-            let contract = step.contract();
+            let contract = &shared.registry.retries.apply(step.contract());
             let report = FailureReport::internal(Class::Transient, "not_sent", reason);
             let unsent = Outcome::Deferred(report, None, Duration::ZERO);
             let started_at = shared.clock.now();
@@ -254,6 +254,7 @@ impl RunDriver {
 
     fn record(&mut self, shared: &Shared, ended: &AttemptInfo, result: Outcome) -> Result<(), Stop> {
         let AttemptInfo { call, phase, contract, started_at, .. } = *ended;
+        let contract = &shared.registry.retries.apply(contract);
         ended.spans.record(&result);
         for entry in outcome(&self.run, contract, call, phase, result, started_at, shared.random.jitter()) {
             self.write(shared, entry)?;

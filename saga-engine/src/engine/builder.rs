@@ -18,7 +18,10 @@ use crate::sync::Mutex;
 use crate::telemetry::claim_stats::ClaimStats;
 use crate::worker::Worker;
 use crate::worker::notify::{AnyNotifier, Notifier};
+use saga_model::contract::Retry;
+use saga_model::decide::RetryDefaults;
 use saga_model::definition::Definition;
+use saga_model::journal::Phase;
 use saga_store::blobs::Blobs;
 use saga_store::{Capability, Store, StoreError, WorkerId, limits, rules};
 use std::fmt;
@@ -142,6 +145,22 @@ impl<P: Send + Sync + 'static> EngineBuilder<P> {
         self
     }
 
+    /// Sets the retry policy of all steps that declare none. Without it, they use [`Retry::DEFAULT`], which gives up
+    /// after 3 seconds at most. Most services want [`Retry::PATIENT`].
+    ///
+    /// Undos and checks that declare no policy use it too, if it lasts longer than their own default. They still give
+    /// up after at most a day or 1,000 attempts, so that a person learns of the effect.
+    ///
+    /// A declared policy is never replaced. The fields that `retry(times = 3)` omits come from the built-in default,
+    /// not from this one.
+    ///
+    /// The policy is not stored. It applies to open runs too, and needs no new saga version. Give all engines of a
+    /// store the same policy. [`EngineBuilder::start`] fails if it is invalid.
+    pub fn default_retry(mut self, retry: Retry) -> Self {
+        self.registry.retries = RetryDefaults::new(retry);
+        self
+    }
+
     /// Sets the notifier that informs the owner of each new review.
     ///
     /// Without a notifier, each review is logged once, and [`Client::reviews`] lists the open reviews. If only some
@@ -234,6 +253,7 @@ impl EngineBuilder<()> {
 
     async fn check_and_spawn(self) -> Result<Started, BuildError> {
         validate_settings(&self.settings)?;
+        validate_retry(self.registry.retries.of(Phase::Forward))?;
         if let Some((saga, version)) = self.duplicate {
             return Err(BuildError::RegisteredTwice { saga, version });
         }
@@ -336,6 +356,24 @@ fn validate_settings(settings: &Settings) -> Result<(), BuildError> {
     }
     if settings.concurrency == 0 || settings.concurrency > 100_000 {
         return invalid("concurrency", "1 to 100000");
+    }
+    Ok(())
+}
+
+/// Applies the rules that `Retry::check` applies to a declared policy at compile time.
+fn validate_retry(retry: Retry) -> Result<(), BuildError> {
+    let invalid = |setting, range| Err(BuildError::Setting { setting, range });
+    if retry.times == 0 {
+        return invalid("`times` of default_retry", "at least 1, because it counts the first attempt");
+    }
+    if !(1.0..=1_000.0).contains(&retry.factor) {
+        return invalid("`factor` of default_retry", "1 to 1000");
+    }
+    if retry.base.is_zero() {
+        return invalid("`base` of default_retry", "more than zero");
+    }
+    if retry.times > 1 && retry.cap < retry.base {
+        return invalid("`cap` of default_retry", "at least its `base`");
     }
     Ok(())
 }

@@ -5,6 +5,7 @@ use crate::authoring::step_table::{AnyStep, BoundSteps, StepTable};
 use crate::authoring::{self, AfterUndo, Alone, Extras, Labels, RunsOn, SagaType, SignalShape, can_begin};
 use crate::storage::new_run;
 use saga_model::contract::{KeyMemory, Limit};
+use saga_model::decide::RetryDefaults;
 use saga_model::definition::{Definition, SignalNotes, StepNotes, StoredDefinition, Values};
 use saga_model::exchange::DecodeError;
 use saga_model::journal::{Entry, Run};
@@ -127,6 +128,8 @@ pub(crate) fn row_of<S: SagaType>() -> DefinitionRow {
 #[derive(Default)]
 pub(crate) struct Registry {
     sagas: HashMap<DefinitionRow, Arc<RegisteredSaga>>,
+    /// The retry policies for the steps, undos and checks that declare none.
+    pub(crate) retries: RetryDefaults,
 }
 
 impl Registry {
@@ -191,7 +194,8 @@ impl Registry {
     pub(crate) fn wrapped(&self, wrap: &dyn Fn(Arc<dyn AnyStep>) -> Arc<dyn AnyStep>) -> Registry {
         let wrapped =
             |saga: &RegisteredSaga| Arc::new(RegisteredSaga { steps: saga.steps.wrapped(wrap), ..saga.clone() });
-        Registry { sagas: self.sagas.iter().map(|(row, saga)| (row.clone(), wrapped(saga))).collect() }
+        let sagas = self.sagas.iter().map(|(row, saga)| (row.clone(), wrapped(saga))).collect();
+        Registry { sagas, retries: self.retries }
     }
 
     pub(crate) fn get(&self, row: &DefinitionRow) -> Option<&Arc<RegisteredSaga>> {

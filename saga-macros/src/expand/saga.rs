@@ -5,6 +5,7 @@ use super::{continues, hooks, inputs, notes, outline, text};
 use crate::errors::Errors;
 use crate::model::{Graph, Kind, Returned, SagaModel, Site, alias, krate_span as spanned};
 use crate::parse::Attributes;
+use crate::source;
 use crate::syntax::{place_of, words};
 use proc_macro2::{Delimiter, Group, Ident, Span, TokenStream};
 use quote::{ToTokens, format_ident, quote, quote_spanned};
@@ -84,7 +85,7 @@ fn implementation(saga: &SagaModel, forms: &TokenStream, output: &Type, error: &
     };
     let shows =
         graph.state.as_ref().map(|state| &state.args).map(|state| quote!(impl #krate::Shows<#state> for #name {}));
-    let imports = imports(graph);
+    let imports = imports(saga);
     let (versions, continues) = (continues::items(saga, output), continues::assertion(saga, output, sound));
     quote! {
         #(#everywhere)*
@@ -214,17 +215,19 @@ fn machine(graph: &Graph) -> String {
 ///
 /// A plain function has no marker type, so its alias resolves to the glob-imported `NotAStep` type instead. The library
 /// can then report "not a step" with its own message.
-pub(super) fn imports(graph: &Graph) -> Option<TokenStream> {
-    let named = |(index, path): (usize, &Path)| {
+pub(super) fn imports(saga: &SagaModel) -> Option<TokenStream> {
+    let graph = &saga.graph;
+    let named = |(index, (path, import)): (usize, (&Path, Path))| {
         let alias = alias(index, path.span());
         // Use a type alias for `uuid`. An import could also resolve to the `uuid` crate, and so would be ambiguous.
         let is_type = path.is_ident("uuid");
         (
             is_type.then(|| quote!(#[allow(non_camel_case_types)] type #alias = #path;)),
-            (!is_type).then(|| quote!(#path as #alias,)),
+            (!is_type).then(|| quote!(#import as #alias,)),
         )
     };
-    let (types, imported): (Vec<_>, Vec<_>) = graph.paths.iter().enumerate().map(named).unzip();
+    let paths = graph.paths.iter().zip(source::import_paths(&saga.item, &graph.paths));
+    let (types, imported): (Vec<_>, Vec<_>) = paths.enumerate().map(named).unzip();
     (!graph.paths.is_empty()).then(|| quote!(#(#types)* #[allow(unused_imports)] use {#(#imported)*};))
 }
 

@@ -219,7 +219,7 @@ pub(super) fn contract(step: &StepModel) -> Option<TokenStream> {
     let redacted = settings.names("redact").map(|names| names.iter().map(inputs::journal_name));
     let required = step.requires().into_iter().map(|path| {
         let krate = krate_span(krate, path.span());
-        let node = node(&krate, path);
+        let node = node(&krate, &source::import_path(&step.item, path));
         quote_spanned!(path.span()=> #krate::definition::required(#node))
     });
     let fields = [
@@ -241,7 +241,10 @@ pub(super) fn contract(step: &StepModel) -> Option<TokenStream> {
         let [remembered, until] = windows.map(|window| option(window.map(micros)));
         quote!(.with_windows(#remembered, #until))
     });
-    let defaults = quote!(#contract::StepContract::read(<Self as #krate::Step>::OUTLINE) #set_windows);
+    let declared = [Some(settings), settings.inside("compensable"), settings.inside("verifiable")]
+        .map(|settings| settings.is_some_and(|settings| settings.has("retry")));
+    let set_declared = declared.contains(&true).then(|| quote!(.with_declared_retries(#(#declared),*)));
+    let defaults = quote!(#contract::StepContract::read(<Self as #krate::Step>::OUTLINE) #set_windows #set_declared);
     let value = match fields.is_empty() {
         true => set_windows.and(Some(defaults))?,
         false => quote!(#contract::StepContract { #fields ..#defaults }),
@@ -304,7 +307,7 @@ fn assertions(step: &StepModel) -> TokenStream {
     let everywhere = &step.item.attributes.everywhere;
     let assertion = |path: &Path| {
         let krate = krate_span(&step.krate, path.span());
-        let node = node(&krate, path);
+        let node = node(&krate, &source::import_path(&step.item, path));
         let source = path.to_token_stream().to_string().replace(' ', "");
         quote_spanned!(path.span()=> #(#everywhere)* const _: () = #krate::definition::can_be_required(#node, #source);)
     };

@@ -2,9 +2,11 @@
 //! from disk.
 
 mod imports;
+mod shadowing;
 mod substitutes;
 
 pub(crate) use imports::{Imports, imported_from};
+pub(crate) use shadowing::{import_path, import_paths};
 pub(crate) use substitutes::{called, segments, substitute};
 
 use imports::may_have_relevant_imports;

@@ -16,6 +16,7 @@ pub use outline::Names;
 pub use retry::Retry;
 
 use core::time::Duration;
+use outline::DeclaredRetries;
 
 /// The timeout of one attempt if the step declares no `timeout`: 30 seconds.
 ///
@@ -48,9 +49,9 @@ pub struct StepContract {
     pub unknown: OnUnknown,
     /// Whether the step is never refused: it succeeds eventually or opens a review. Only such steps may follow a pivot.
     pub retriable: bool,
-    /// The retry policy of the step.
+    /// The retry policy of the step. If the step declares none, `EngineBuilder::default_retry` takes precedence.
     pub retry: Retry,
-    /// The retry policy of the undo.
+    /// The retry policy of the undo. If the undo declares none, `EngineBuilder::default_retry` may extend it.
     pub undo_retry: Retry,
     /// The timeout of one attempt. The outcome of an attempt that times out is unknown.
     pub timeout: Duration,
@@ -156,6 +157,17 @@ impl StepContract {
     pub const fn with_windows(mut self, remembered: Option<Duration>, undone_within: Option<Duration>) -> StepContract {
         (self.inputs.0.remembered, self.inputs.0.undone_within) = (remembered, undone_within);
         self
+    }
+
+    /// Records whether the step, its undo and its check declare a retry policy. Used by generated code.
+    #[doc(hidden)]
+    pub const fn with_declared_retries(mut self, step: bool, undo: bool, check: bool) -> StepContract {
+        self.inputs.0.declared_retries = DeclaredRetries { step, undo, check };
+        self
+    }
+
+    pub(crate) const fn declared_retries(&self) -> DeclaredRetries {
+        self.inputs.0.declared_retries
     }
 
     /// Returns whether the effect and its journal entry share a transaction, so that the outcome is never unknown.

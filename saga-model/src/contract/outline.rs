@@ -59,6 +59,20 @@ pub(super) struct PrivateFields {
     names: &'static str,
     pub(super) remembered: Option<Duration>,
     pub(super) undone_within: Option<Duration>,
+    pub(super) declared_retries: DeclaredRetries,
+}
+
+/// The retry policies that a step declares. The engine's default does not replace them, even if they equal the
+/// built-in ones.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) struct DeclaredRetries {
+    pub(crate) step: bool,
+    pub(crate) undo: bool,
+    pub(crate) check: bool,
+}
+
+impl DeclaredRetries {
+    const NONE: DeclaredRetries = DeclaredRetries { step: false, undo: false, check: false };
 }
 
 impl Names {
@@ -67,7 +81,7 @@ impl Names {
 
     /// Creates a list from names that are separated by spaces.
     pub const fn of(names: &'static str) -> Names {
-        Names(PrivateFields { names, remembered: None, undone_within: None })
+        Names(PrivateFields { names, remembered: None, undone_within: None, declared_retries: DeclaredRetries::NONE })
     }
 
     /// Returns the first name and the remaining ones, or `None` if the list is empty.

@@ -2,6 +2,7 @@
 //!
 //! The random value for the jitter is an argument, so that decisions are reproducible.
 
+use core::ops::RangeInclusive;
 use core::time::Duration;
 
 /// A retry policy: at most `times` attempts, with capped exponential backoff and optional jitter.
@@ -23,12 +24,18 @@ impl Retry {
     /// A single attempt, without retries.
     pub const ONCE: Retry = Retry { times: 1, jitter: false, ..Retry::DEFAULT };
 
-    /// The default for steps: 5 attempts, 200 ms doubling up to 30 s, with jitter.
+    /// The default for steps: 5 attempts, 200 ms doubling up to 30 s, with jitter. It gives up after 1.5 to 3 seconds.
     pub const DEFAULT: Retry =
         Retry { times: 5, base: Duration::from_millis(200), factor: 2.0, cap: Duration::from_secs(30), jitter: true };
 
-    /// The default for undos: 8 attempts, 200 ms doubling up to 60 s, with jitter.
+    /// The default for undos: 8 attempts, 200 ms doubling up to 60 s, with jitter. It gives up after 13 to 25 seconds.
     pub const DEFAULT_UNDO: Retry = Retry { times: 8, cap: Duration::from_secs(60), ..Retry::DEFAULT };
+
+    /// A policy that outlasts an outage of an hour: 35 attempts, 1 s doubling up to 5 minutes, with jitter.
+    ///
+    /// It gives up after 67 to 134 minutes, long before a typical service forgets an idempotency key.
+    pub const PATIENT: Retry =
+        Retry { times: 35, base: Duration::from_secs(1), factor: 2.0, cap: Duration::from_secs(300), jitter: true };
 
     /// Creates a policy with unlimited attempts, and delays that double from `base` up to `cap`.
     pub const fn doubling(base: Duration, cap: Duration) -> Retry {
@@ -58,6 +65,25 @@ impl Retry {
     /// Returns whether another attempt is allowed after `made` attempts.
     pub const fn allows_another(&self, made: u32) -> bool {
         made < self.times
+    }
+
+    /// Returns how long the policy lasts: the shortest and the longest sum of its delays, which differ by the jitter.
+    ///
+    /// An outage that is shorter than the start of the range cannot exhaust the policy. The time that the attempts
+    /// themselves take is not included. The result saturates at `Duration::MAX`.
+    pub fn total_delay(&self) -> RangeInclusive<Duration> {
+        let (base, cap) = (self.base.as_secs_f64(), self.cap.max(self.base).as_secs_f64());
+        let (factor, delays) = (self.factor.max(1.0), f64::from(self.times.saturating_sub(1)));
+        let seconds = if factor == 1.0 || self.base.is_zero() {
+            base * delays
+        } else {
+            // A geometric series up to the cap. A loop could take billions of iterations.
+            let growing = (cap / base).log(factor).ceil().min(delays);
+            base * (factor.powf(growing) - 1.0) / (factor - 1.0) + cap * (delays - growing)
+        };
+        let longest = Duration::try_from_secs_f64(seconds).unwrap_or(Duration::MAX);
+        let shortest = if self.jitter { longest / 2 } else { longest };
+        shortest..=longest
     }
 
     /// Returns the delay after attempt number `made` (1 for the first). `random`, in `0.0..=1.0`, sets the jitter.
@@ -99,6 +125,18 @@ mod tests {
             let delay = retry.delay(made, 0.0);
             prop_assert!(delay >= base && delay <= cap, "{delay:?} outside {base:?}..={cap:?}");
             prop_assert!(retry.delay(made.saturating_add(1), 0.0) >= delay);
+        }
+
+        #[test]
+        fn total_delay_is_the_sum_of_the_delays(
+            times in 1u32..200, base in 0u64..100_000, cap in 0u64..10_000_000, jitter in any::<bool>(),
+            factor in prop_oneof![Just(1.0), Just(2.0), 1.001f64..1_000.0],
+        ) {
+            let base = Duration::from_millis(base + 1);
+            let retry = Retry { times, base, factor, cap: Duration::from_millis(cap), jitter };
+            let sum = |random| (1..times).map(|made| retry.delay(made, random)).sum::<Duration>();
+            let (shortest, longest) = retry.total_delay().into_inner();
+            prop_assert!(shortest.abs_diff(sum(1.0)).max(longest.abs_diff(sum(0.0))) < Duration::from_millis(1));
         }
 
         #[test]

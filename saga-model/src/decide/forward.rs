@@ -211,5 +211,5 @@ fn has_retry_budget(at: &Situation<'_>, step: &StepState, contract: &StepContrac
         let retry_at = step.forward.again.map_or(at.now, |due| due.max(at.now));
         retry_at < step.intended.plus(within)
     });
-    contract.retry.allows_another(step.forward.failed) && in_time
+    at.retries.policy(contract, Phase::Forward).allows_another(step.forward.failed) && in_time
 }

@@ -23,6 +23,7 @@ mod permits;
 mod preview;
 mod races;
 mod requests;
+mod retries;
 pub mod rewind;
 mod summary;
 #[cfg(test)]
@@ -43,6 +44,7 @@ pub use outcome::{Outcome, outcome};
 pub use permits::{Blocker, LimitedCall, Permits};
 pub use preview::{Plan, Planned, preview};
 pub use requests::{check_open_call, recorded_answer};
+pub use retries::RetryDefaults;
 pub use summary::{RunSummary, State};
 pub use unknown_outcome::is_key_expired;
 
@@ -93,6 +95,9 @@ pub struct Situation<'a> {
     /// The permits that the run has for limited steps, and whether it holds its `alone` key.
     #[doc(hidden)]
     pub permits: Permits<'a>,
+    /// The engine's retry policies for the steps, undos and checks that declare none.
+    #[doc(hidden)]
+    pub retries: &'a RetryDefaults,
 }
 
 /// The state of a saga's body after a poll.

@@ -56,7 +56,7 @@ impl Outcome {
 }
 
 /// Returns the entries that record an outcome. `started` is the start of the attempt by the store's clock, and `jitter`
-/// is a random number between 0 and 1.
+/// is a random number between 0 and 1. `contract` must hold the effective retry policies.
 pub fn outcome(
     run: &Run,
     contract: &StepContract,

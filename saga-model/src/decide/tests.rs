@@ -78,7 +78,7 @@ fn arbitrary_entries_never_panic_and_rejected_ones_change_nothing() {
                 prop_assert_eq!(&run, &before);
             }
             let body = BodyState::Unknown;
-            let situation = Situation { run: &run, definition, body: &body, inbox: &[], arrived: &[], now: Timestamp(9), under_way: &[], fresh: Uuid::nil(), worker: "w", permits: Permits::default() };
+            let situation = Situation { run: &run, definition, body: &body, inbox: &[], arrived: &[], now: Timestamp(9), under_way: &[], fresh: Uuid::nil(), worker: "w", permits: Permits::default(), retries: &RetryDefaults::BUILT_IN };
             let _ = next(&situation);
             let _ = RunSummary::of(&run);
         }
@@ -241,6 +241,7 @@ fn next_entry(run: &Run, definition: &Definition, now: Timestamp) -> Entry {
         fresh: Uuid::nil(),
         worker: "w",
         permits: Permits::default(),
+        retries: &RetryDefaults::BUILT_IN,
     };
     match next(&at) {
         Next::Write(mut entries) => entries.remove(0),

@@ -26,7 +26,7 @@ pub(super) fn undo(at: &Situation<'_>, call: CallNumber, step: &StepState, contr
         (RetryCause::None, Some(report)) if report.class == Class::Refused => {
             at.review(Some(call), Reason::UndoRefused, report)
         }
-        (RetryCause::None, Some(_)) if contract.undo_retry.allows_another(step.undo.failed) => {
+        (RetryCause::None, Some(_)) if at.retries.policy(contract, Phase::Undo).allows_another(step.undo.failed) => {
             at.not_before(step.undo.again, start_undo)
         }
         (RetryCause::None, Some(report)) => at.review(Some(call), Reason::UndoFailed, report),

@@ -14,9 +14,9 @@ pub(super) fn resolve_doubt(at: &Situation<'_>, call: CallNumber, step: &StepSta
     if contract.unknown == OnUnknown::Review && !check_requested {
         return at.review(Some(call), Reason::UnknownOutcome, last_failure(step));
     }
-    let Some(verification) = contract.verification else {
+    if contract.verification.is_none() {
         return give_up(at, call, step, contract);
-    };
+    }
     let check = &step.check;
     let start_check = || start(at, call, Phase::Check, step);
     match check.urge {
@@ -28,7 +28,8 @@ pub(super) fn resolve_doubt(at: &Situation<'_>, call: CallNumber, step: &StepSta
     }
     match (&check.look, check.last.as_deref()) {
         (_, Some((report, _))) => {
-            if report.class != Class::Refused && verification.retry.allows_another(check.failed) {
+            if report.class != Class::Refused && at.retries.policy(contract, Phase::Check).allows_another(check.failed)
+            {
                 at.not_before(check.again, start_check)
             } else {
                 give_up(at, call, step, contract)

@@ -184,6 +184,7 @@ impl Walk {
             fresh: children::run_of(CallNumber(self.run.calls.len() as u32)),
             worker: "w",
             permits: Permits::default(),
+            retries: &RetryDefaults::BUILT_IN,
         };
         match ask(&situation) {
             Next::Ended => return true,

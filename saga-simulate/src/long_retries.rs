@@ -1,0 +1,62 @@
+//! Search-space reduction for patient retry policies.
+//!
+//! A step that fails every time makes dozens of attempts that differ only in their number. All of them run, but only
+//! the first few and the last are choice points. This applies to `Explore::default_retry` and to `Retry::PATIENT`. With
+//! any other policy that a step declares, every attempt is a choice point.
+
+use saga_engine::authoring::AttemptCx;
+use saga_model::contract::{Retry, StepContract};
+use saga_model::decide::RetryDefaults;
+use saga_model::journal::Phase;
+use saga_model::run::{CallNumber, RunId};
+use saga_store::{Append, NewEntry};
+use std::collections::BTreeSet;
+
+/// The most attempts of a default policy in a simulation.
+pub(crate) const MAX_ATTEMPTS: u32 = 100;
+
+/// The number of initial attempts that are always choice points.
+const EXPLORED_ATTEMPTS: u32 = 4;
+
+/// The kinds of the entries between two attempts.
+const RETRY_ENTRIES: &[&str] = &["attempt_failed", "attempt_deferred", "looked", "attempt_started"];
+
+/// The calls of one execution that are in the middle of a long series of attempts.
+#[derive(Debug, Default)]
+pub(crate) struct LongRetries {
+    calls: BTreeSet<(RunId, CallNumber)>,
+    /// Whether the latest commit was skipped. The idle time after it is then no choice point either.
+    pub(crate) skipped_last_commit: bool,
+}
+
+impl LongRetries {
+    /// Records the start of an attempt, and returns whether it runs without a choice point.
+    pub(crate) fn skips_attempt(
+        &mut self,
+        defaults: &RetryDefaults,
+        contract: &StepContract,
+        phase: Phase,
+        cx: &AttemptCx,
+    ) -> bool {
+        let policy = defaults.policy(contract, phase);
+        let is_reduced = policy == Retry::PATIENT || policy != RetryDefaults::BUILT_IN.policy(contract, phase);
+        // Attempts beyond `times`, as after `retry_after`, are choice points, so that an endless series is reported.
+        let skips = is_reduced && cx.attempt > EXPLORED_ATTEMPTS && cx.attempt < policy.times;
+        if skips {
+            self.calls.insert((cx.run, cx.call));
+        } else {
+            self.calls.remove(&(cx.run, cx.call));
+        }
+        skips
+    }
+
+    /// Returns whether the append only leads from a skipped attempt to the next one, and so is no choice point.
+    pub(crate) fn skips_commit(&mut self, append: &Append) -> bool {
+        let is_retry = |entry: &NewEntry| {
+            RETRY_ENTRIES.contains(&entry.kind)
+                && entry.call.is_some_and(|call| self.calls.contains(&(append.run, call)))
+        };
+        self.skipped_last_commit = !append.entries.is_empty() && append.entries.iter().all(is_retry);
+        self.skipped_last_commit
+    }
+}
