@@ -6,7 +6,7 @@ pub use saga_engine::authoring::{
     FindsEnvironment, Given, Input, InputReader, InputWriter, Join, Labels, Machine, More, NoEnvironment, NotAStep,
     Order, Part, ProvidedEnvironment, Race, Reading, SignalForm, SignalShape, Site, SiteOn, StepTable, Steps, StepsOn,
     UndoContext, UndoOutput, WholeNumber, WithParts, Worth, compared, consumed, continued, fallback, generated, items,
-    lent, needed, nodes, owned, text,
+    lent, needed, nodes, owned, text, undo_error,
 };
 pub use saga_engine::telemetry::terminal::speak_up;
 #[cfg(feature = "schedules")]

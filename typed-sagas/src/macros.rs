@@ -160,8 +160,9 @@
 /// # Retries and timeouts
 ///
 /// `retry(times, base, factor, cap, jitter)` retries transient failures with exponential backoff. The defaults are 5
-/// attempts, a base of 200 ms, a factor of 2.0, a cap of 30 s, and jitter. `retry = CONSTANT` names a
-/// [`Retry`](crate::contract::Retry) that several steps share. `timeout` limits one attempt (default: 30 s), and
+/// attempts, a base of 200 ms, a factor of 2.0, a cap of 30 s, and jitter, which last 3 seconds at most.
+/// `retry = CONSTANT` names a [`Retry`](crate::Retry), such as `Retry::PATIENT`, which outlasts an outage of an hour. A
+/// step without `retry` uses the [engine's default](crate::EngineBuilder::default_retry). `timeout` limits one attempt (default: 30 s), and
 /// `within` is the time from the first attempt until retries stop. A `retriable` step never returns `Err` to a saga:
 /// the engine retries it until it succeeds or a person decides.
 /// ```
@@ -258,7 +259,7 @@ pub use saga_macros::typed_step as step;
 /// | `owner = ".."` | required. The person or team that decides this saga's reviews |
 /// | `deadline = "7d"` | if this time passes before the pivot, forward work stops and the run is undone. By default there is no deadline |
 /// | `keeps(charge)` | in an endless saga: the steps and children whose effects become permanent when the next turn starts |
-/// | `after_undo = \|why\| other(input, why)` | a saga to start when a run has been undone. Its arguments may use this saga's inputs and the [`UndoReason`](crate::UndoReason) |
+/// | `after_undo = \|reason, error\| other(input, reason, error)` | a saga to start when a run has been undone. Its arguments may use this saga's inputs, the [`UndoReason`](crate::UndoReason), and the body's error as an `Option`. The closure may omit `error` |
 /// | `parts(pay)` | the [parts](macro@part) that the body calls |
 /// | `labels(customer: String = order.customer)` | values from the inputs by which runs can be filtered; see [`Label`](crate::Label) |
 /// | `alone(account)`, `alone(account = order.account)` | only one run at a time executes for each value of this input or expression. All sagas that use the same name (`account`) exclude each other |

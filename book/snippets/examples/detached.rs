@@ -32,6 +32,29 @@ pub async fn apology(cx: &mut Saga, traveller: String, reason: UndoReason) -> Re
 }
 // ANCHOR_END: sagas
 
+// ANCHOR: error
+#[saga(version = 1, owner = "travel", after_undo = |_reason, error| explanation(traveller, error))]
+pub async fn upgrade(cx: &mut Saga, traveller: String) -> Result<u64, StepError<GatewayError>> {
+    let seat = reserve_seat(cx).await?;
+    notify(cx, &traveller, "We are upgrading your seat.").await?;
+    Ok(*issue_ticket(cx, seat).await?)
+}
+
+#[saga(version = 1, owner = "travel")]
+pub async fn explanation(
+    cx: &mut Saga,
+    traveller: String,
+    error: Option<StepError<GatewayError>>,
+) -> Result<(), StepError<GatewayError>> {
+    let message = match error {
+        Some(StepError::Failed(GatewayError::Refused { .. })) => "First class is sold out.",
+        _ => "We could not upgrade your seat.",
+    };
+    notify(cx, &traveller, message).await?;
+    Ok(())
+}
+// ANCHOR_END: error
+
 #[step(compensable(undo = release_seat), idempotent(key))]
 pub async fn reserve_seat(cx: &StepCx<Gateway>) -> Result<u64, GatewayError> {
     cx.env().apply("reserve", cx.key()).await

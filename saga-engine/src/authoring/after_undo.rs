@@ -1,6 +1,7 @@
-//! The argument and the result of the `after_undo` closure in `#[saga(..)]`.
+//! The arguments and the result of the `after_undo` closure in `#[saga(..)]`.
 
 use super::inputs::InputReader;
+use super::saga_type::SagaType;
 use saga_model::exchange::{DecodeError, EncodeError};
 use saga_model::journal::Cause;
 use saga_model::payload::Payload;
@@ -9,6 +10,8 @@ use serde::{Deserialize, Serialize};
 /// The reason that a run was undone.
 ///
 /// The closure in `#[saga(after_undo = |reason| ..)]` receives it, and can pass it on as an input of a saga or a step.
+/// For the saga's typed error, add a second parameter: `|reason, error|`. It is an `Option` of the saga's error type,
+/// and `Some` only if the reason is [`UndoReason::Refused`].
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[non_exhaustive]
@@ -45,8 +48,20 @@ impl UndoReason {
     }
 }
 
-/// Builds the follow-up saga's `Start` from the inputs of the undone run. Used by generated code.
-pub type AfterUndo = fn(&InputReader<'_>, UndoReason) -> Result<AnyStart, DecodeError>;
+/// Builds the follow-up saga's `Start` from the undone run's inputs, reason and error. Used by generated code.
+pub type AfterUndo = fn(&InputReader<'_>, UndoReason, Option<&Payload>) -> Result<AnyStart, DecodeError>;
+
+/// Deserializes the error with which a run's body failed. Used by generated code.
+///
+/// An earlier version with another error type may have written it. The result is then `None`, because the follow-up
+/// saga must still start.
+pub fn undo_error<S: SagaType>(error: Option<&Payload>) -> Option<S::Error> {
+    error?.read().inspect_err(|_| log_unreadable_error(S::DEFINITION.name)).ok()
+}
+
+fn log_unreadable_error(saga: &str) {
+    warn!(saga, "the run's error does not fit the saga's error type: `after_undo` gets `None` in its place");
+}
 
 /// A type-erased [`Start`](super::Start). Used by generated code.
 #[derive(Debug)]

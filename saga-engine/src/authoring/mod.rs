@@ -29,7 +29,7 @@ pub mod step_table;
 pub mod transaction;
 pub mod waits;
 
-pub use after_undo::{AfterUndo, AnyStart, UndoReason};
+pub use after_undo::{AfterUndo, AnyStart, UndoReason, undo_error};
 pub use attempt_view::AttemptView;
 pub use await_point::{NotAStep, Site, SiteOn, fallback};
 #[doc(hidden)]

@@ -4,7 +4,7 @@ use super::{RunDriver, Stop};
 use crate::authoring::{InputReader, UndoReason};
 use crate::runtime::shared::Shared;
 use saga_model::exchange::catch_panic;
-use saga_model::journal::{End, Entry, Reason};
+use saga_model::journal::{Cause, End, Entry, Reason};
 use saga_model::run::RunId;
 
 impl RunDriver {
@@ -17,7 +17,8 @@ impl RunDriver {
         };
         let entry = || -> Result<Entry, Box<dyn std::error::Error>> {
             let inputs = InputReader::new(self.run.id, &self.run.inputs, &[])?;
-            let next = catch_panic(|| start(&inputs, UndoReason::of(cause))).ok_or("its call panicked")??;
+            let error = if let Cause::Refused { error, .. } = &**cause { Some(error) } else { None };
+            let next = catch_panic(|| start(&inputs, UndoReason::of(cause), error)).ok_or("its call panicked")??;
             let mut inputs = next.inputs?;
             shared.encoding.encode("its input", &mut inputs)?;
             Ok(Entry::Detached { call: None, saga: next.saga.to_owned(), run: RunId(shared.random.uuid()), inputs })

@@ -90,14 +90,17 @@ pub(super) fn label_functions(saga: &SagaModel) -> Option<TokenStream> {
 fn after_undo(saga: &SagaModel) -> Option<TokenStream> {
     let krate = &saga.krate;
     let next = saga.settings.start("after_undo").filter(|next| !next.saga.is_ident(&saga.item.signature.ident))?;
-    let reason = next.parameter.as_ref().map_or_else(|| quote!(_), ToTokens::to_token_stream);
+    let reason = next.parameters.first().map_or_else(|| quote!(_), ToTokens::to_token_stream);
+    let error =
+        next.parameters.get(1).map(|error| quote!(let #error = #krate::__private::undo_error::<Self>(__error);));
     let (inputs, path, arguments) = (read_inputs(krate, &saga.inputs), &next.saga, &next.call.args);
     let at = krate_span(krate, path.span());
     let call = quote_spanned!(path.span()=> <#path as #at::__private::generated::FollowsAnUndo<_, _>>::function(#path)(#arguments));
     Some(quote! {
-        const AFTER_UNDO: ::core::option::Option<#krate::__private::AfterUndo> = ::core::option::Option::Some(|__inputs, __why| {
+        const AFTER_UNDO: ::core::option::Option<#krate::__private::AfterUndo> = ::core::option::Option::Some(|__inputs, __why, __error| {
             #inputs
             let #reason = __why;
+            #error
             ::core::result::Result::Ok(#krate::Start::any(#call))
         });
     })

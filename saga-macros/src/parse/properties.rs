@@ -64,21 +64,23 @@ impl Label {
 
 /// A call of another saga in an attribute.
 pub(crate) struct StartCall {
-    /// The parameter of the enclosing closure, if there is one.
-    pub(crate) parameter: Option<Pat>,
+    /// The parameters of the enclosing closure, if there is one: the reason, and optionally the error.
+    pub(crate) parameters: Vec<Pat>,
     pub(crate) saga: Path,
     pub(crate) call: ExprCall,
 }
 
 impl StartCall {
     fn of(expr: Expr) -> Option<StartCall> {
-        let (parameter, call) = match expr {
-            Expr::Closure(closure) if closure.inputs.len() == 1 => (closure.inputs.first().cloned(), *closure.body),
-            call => (None, call),
+        let (parameters, call) = match expr {
+            Expr::Closure(closure) if matches!(closure.inputs.len(), 1 | 2) => {
+                (closure.inputs.into_iter().collect(), *closure.body)
+            }
+            call => (Vec::new(), call),
         };
         let Expr::Call(call) = call else { return None };
         let Expr::Path(saga) = &*call.func else { return None };
-        Some(StartCall { parameter, saga: saga.path.clone(), call })
+        Some(StartCall { parameters, saga: saga.path.clone(), call })
     }
 }
 
