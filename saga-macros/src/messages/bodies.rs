@@ -174,6 +174,13 @@ pub(crate) fn written_in_a_branch(name: &Ident, is_race: bool) -> String {
     )
 }
 
+pub(crate) fn shared_by_branches(name: &Ident) -> String {
+    format!(
+        "concurrent branches cannot all change `{name}`: return a value from each branch, in `Ok(..)`, and combine the \
+         values afterwards; to show progress meanwhile, make each branch a child that calls `show_state`"
+    )
+}
+
 // ---- turns and parts
 
 pub(crate) const KEEPS_WITHOUT_AGAIN: &str =

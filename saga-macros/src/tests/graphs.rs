@@ -325,3 +325,20 @@ fn a_return_under_cfg_may_be_absent() {
         &["start: Ok a", "a: -Err +Ok"],
     );
 }
+
+#[test]
+fn branches_that_change_one_variable_get_a_hint() {
+    let hints = |branches: &str| {
+        let source = format!("async fn order(cx: &mut Saga) -> Result<(), E> {{ {branches}.await?; Ok(()) }}");
+        let mut errors = Errors::default();
+        SagaModel::new(FunctionItem::read(source.parse().unwrap()).unwrap(), Default::default(), &mut errors);
+        errors.messages().iter().filter(|message| message.contains("cannot all change `booked`")).count()
+    };
+    assert_eq!(hints("all!(cx, id in ids => { book(cx, id).await?; booked += 1; Ok(()) })"), 1);
+    assert_eq!(hints("all!(cx, id in ids => { booked.rooms[id] = true; Ok(()) })"), 1);
+    assert_eq!(hints("join!(cx, { booked += 1; Ok(()) }, { booked += 1; Ok(()) })"), 1);
+    assert_eq!(hints("join!(cx, { booked.car = true; Ok(()) }, { booked.room = true; Ok(()) })"), 0);
+    assert_eq!(hints("join!(cx, { let mut booked = 0; booked += 1; Ok(()) }, { booked += 1; Ok(()) })"), 0);
+    assert_eq!(hints("all!(cx, mut booked in ids => { booked += 1; Ok(()) })"), 0);
+    assert_eq!(hints("all!(cx, id in ids => { let mut next = move || booked += 1; Ok(()) })"), 0);
+}

@@ -24,6 +24,8 @@ impl Walk<'_> {
         self.needs_desugaring = true;
         if branches.race(mac) || is_block(mac) {
             self.check_outer_variables(branches, !is_block(mac));
+        } else {
+            self.check_shared_variables(branches);
         }
         if let (Branches::Join(blocks), true) = (branches, is_block(mac)) {
             return self.undo_on_error_block(&blocks[0], mac, from);

@@ -16,6 +16,7 @@ mod giving_up;
 mod macros;
 mod non_empty;
 mod races;
+mod shared_variables;
 mod sides;
 mod sites;
 mod values;

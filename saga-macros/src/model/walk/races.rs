@@ -114,7 +114,7 @@ impl Visit<'_> for BranchVariables {
 }
 
 /// Returns the root variable of a place expression.
-fn variable(place: &Expr) -> Option<Ident> {
+pub(super) fn variable(place: &Expr) -> Option<Ident> {
     match plain(place) {
         Expr::Path(path) => path.path.get_ident().cloned(),
         Expr::Field(field) => variable(&field.base),
@@ -129,7 +129,7 @@ fn is_text_replacement(call: &syn::ExprMethodCall) -> bool {
     call.method == "replace" && call.args.len() == 2
 }
 
-fn is_update(operator: syn::BinOp) -> bool {
+pub(super) fn is_update(operator: syn::BinOp) -> bool {
     use syn::BinOp::*;
     matches!(operator, AddAssign(_) | SubAssign(_) | MulAssign(_) | DivAssign(_) | RemAssign(_))
         || matches!(operator, BitXorAssign(_) | BitAndAssign(_) | BitOrAssign(_) | ShlAssign(_) | ShrAssign(_))
