@@ -153,7 +153,8 @@ pub(crate) const RECEIVER: &str =
 pub(crate) const SAGA_RECEIVER: &str = "a method cannot be a saga: write a free function, and pass the fields of `self` as parameters, or access them in the steps";
 pub(crate) const STEP_ERROR_WITHOUT_A_TYPE: &str = "a step's error is stored in the journal, but this type cannot be \
      stored: define your own error with `#[derive(Debug, thiserror::Error, Failure, Serialize, Deserialize)]`, or \
-     return `PlainFailure` and convert with `.map_err(|error| PlainFailure::unknown(error.to_string()))?`";
+     return `PlainFailure` and convert with `.or_unknown()?`, `.or_transient()?` or `.or_refused()?` from the trait \
+     `Classify`";
 pub(crate) const SAGA_ERROR_WITHOUT_A_TYPE: &str = "a saga's error is stored in the journal, but this type cannot be \
      stored: return `PlainFailure`, or define your own error with `#[derive(Debug, thiserror::Error, Serialize, \
      Deserialize)]` and a variant `#[from] StepError<..>` for each error type of its steps";
