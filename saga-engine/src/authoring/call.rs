@@ -54,6 +54,15 @@ impl<'a, S: Step> Call<'a, S> {
         write(&mut inputs);
         Call { saga, state: CallState::Ready(inputs), step: PhantomData }
     }
+
+    /// Returns the inputs of a call that has not been polled.
+    #[cfg(feature = "testing")]
+    pub(super) fn into_inputs(self) -> Option<InputWriter> {
+        match self.state {
+            CallState::Ready(inputs) => Some(inputs),
+            CallState::Submitted(_) | CallState::Finished => None,
+        }
+    }
 }
 
 /// Deserializes the answer to a call of a step or a child.

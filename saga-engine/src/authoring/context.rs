@@ -305,6 +305,11 @@ impl<E> StepCx<E> {
         self.undo.view()
     }
 
+    #[cfg(feature = "testing")]
+    pub(super) fn into_undo(self) -> UndoCx<E> {
+        self.undo
+    }
+
     pub(crate) fn store(&self) -> &(dyn Any + Send + Sync) {
         &*self.undo.attempt.store
     }

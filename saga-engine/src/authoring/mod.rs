@@ -26,6 +26,8 @@ mod saga_type;
 mod signals;
 pub mod step;
 pub mod step_table;
+#[cfg(feature = "testing")]
+pub mod test_hooks;
 pub mod transaction;
 pub mod waits;
 

@@ -68,11 +68,33 @@ pub struct AttemptResult {
     pub commit: Option<Commit>,
     /// Set if the failure was the store's and not the step's.
     pub store_failed: Option<StoreFailure>,
+    /// The error value that the step, check or undo returned.
+    #[cfg(feature = "testing")]
+    pub error: Option<Box<dyn std::any::Any + Send + Sync>>,
+}
+
+impl AttemptResult {
+    /// Keeps the error value, so that a unit test can return it with its own type.
+    #[cfg(feature = "testing")]
+    pub(super) fn with_error<E: Failure>(self, error: E) -> Self {
+        AttemptResult { error: Some(Box::new(error)), ..self }
+    }
+
+    #[cfg(not(feature = "testing"))]
+    pub(super) fn with_error<E>(self, _: E) -> Self {
+        self
+    }
 }
 
 impl From<Outcome> for AttemptResult {
     fn from(outcome: Outcome) -> Self {
-        AttemptResult { outcome, commit: None, store_failed: None }
+        AttemptResult {
+            outcome,
+            commit: None,
+            store_failed: None,
+            #[cfg(feature = "testing")]
+            error: None,
+        }
     }
 }
 
@@ -91,7 +113,7 @@ pub(crate) fn adapt_step<'a, S: Step>(
     Some(Box::pin(async move {
         Ok(AttemptResult::from(match attempt.await {
             Ok(output) => serialize_output(&output, Outcome::Done),
-            Err(error) => step_failed(&error),
+            Err(error) => return Ok(AttemptResult::from(step_failed(&error)).with_error(error)),
         }))
     }))
 }
@@ -105,7 +127,7 @@ pub(crate) fn adapt_check<'a, S: Step, E: Failure>(
             Ok(Found::NotApplied) => Outcome::Found(Found::NotApplied),
             Ok(Found::Pending) => Outcome::Found(Found::Pending),
             Ok(Found::CannotTell) => Outcome::Found(Found::CannotTell),
-            Err(error) => failed(&error, None),
+            Err(error) => return Ok(AttemptResult::from(failed(&error, None)).with_error(error)),
         }))
     }))
 }
@@ -116,7 +138,7 @@ pub(crate) fn adapt_undo<'a, E: Failure>(
     Some(Box::pin(async move {
         Ok(AttemptResult::from(match attempt.await {
             Ok(()) => Outcome::Undone,
-            Err(error) => failed(&error, None),
+            Err(error) => return Ok(AttemptResult::from(failed(&error, None)).with_error(error)),
         }))
     }))
 }

@@ -79,7 +79,7 @@ impl<P> StepTable<P> {
     where
         P: Send + Sync + 'static,
     {
-        self.steps.insert(S::CONTRACT.name, |environment| Arc::new(Typed::<S, P>(environment, PhantomData)));
+        self.steps.insert(S::CONTRACT.name, bind_step::<S, P>);
         self.extras.extend(S::EXTRAS.map(|extras| (S::CONTRACT.name, extras)));
     }
 
@@ -120,10 +120,19 @@ impl<P> fmt::Debug for StepTable<P> {
     }
 }
 
+/// Binds a step to an environment, and erases its type.
+pub fn bind_step<S, P>(environment: Arc<P>) -> Arc<dyn AnyStep>
+where
+    S: Step<Lookup: FindsEnvironment<S::Env, P>>,
+    P: Send + Sync + 'static,
+{
+    Arc::new(Typed::<S, P>(environment, PhantomData))
+}
+
 struct Typed<S, P>(Arc<P>, PhantomData<fn() -> S>);
 
 /// The engine's environment, and the projection to the part that a step needs.
-struct Projection<P, E>(Arc<P>, fn(&P) -> &E);
+pub(super) struct Projection<P, E>(pub(super) Arc<P>, pub(super) fn(&P) -> &E);
 
 impl<E, P: Send + Sync + 'static> EnvironmentOf<E> for Projection<P, E> {
     fn get(&self) -> &E {

@@ -56,7 +56,17 @@ where
     T: Send + 'static,
 {
     Box::pin(async move {
-        if !cx.store().downcast_ref::<E>().is_some_and(|own| own.is(cx.env())) {
+        let is_same_store = cx.store().downcast_ref::<E>().is_some_and(|own| own.is(cx.env()));
+        // A unit test has no engine, so the store in its environment is the only one.
+        #[cfg(feature = "testing")]
+        let is_same_store = match cx.store().downcast_ref::<super::test_hooks::TestStore>() {
+            Some(test) => {
+                test.create_run(std::sync::Arc::new(cx.env().clone())).await.map_err(NoTransaction::Store)?;
+                true
+            }
+            None => is_same_store,
+        };
+        if !is_same_store {
             return Err(NoTransaction::OtherStore);
         }
         // A timeout here counts as a failure of the store, not of the step.
@@ -88,7 +98,7 @@ fn adapt_transactional_step<'a, S: Step, T: Send + 'static>(
                     Ok(Outcome::Failed(FailureReport::internal(Class::Refused, UNRECORDABLE, message), None).into())
                 }
             },
-            Ok((open, Err(error))) => Ok(roll_back(open, step_failed(&error)).await),
+            Ok((open, Err(error))) => Ok(roll_back(open, step_failed(&error)).await.with_error(error)),
             Err(cause) => no_transaction(cause),
         }
     }))
@@ -100,7 +110,7 @@ fn adapt_transactional_undo<'a, T: Send + 'static, E: Failure>(
     Some(Box::pin(async move {
         match attempt.await {
             Ok((open, Ok(()))) => Ok(with_commit(open, Outcome::Undone)),
-            Ok((open, Err(error))) => Ok(roll_back(open, failed(&error, None)).await),
+            Ok((open, Err(error))) => Ok(roll_back(open, failed(&error, None)).await.with_error(error)),
             Err(cause) => no_transaction(cause),
         }
     }))
@@ -119,7 +129,7 @@ async fn roll_back<T>(Open { transaction, roll_back, .. }: Open<T>, failure: Out
 
 fn with_commit<T: Send + 'static>(Open { transaction, finish, .. }: Open<T>, outcome: Outcome) -> AttemptResult {
     let commit: Commit = Box::new(move |append: Append| finish(transaction, append));
-    AttemptResult { outcome, commit: Some(commit), store_failed: None }
+    AttemptResult { commit: Some(commit), ..outcome.into() }
 }
 
 fn no_transaction(cause: NoTransaction) -> AttemptEnd {

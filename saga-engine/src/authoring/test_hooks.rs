@@ -1,0 +1,156 @@
+//! The constructors that `saga-testing` needs to call steps and bodies without an engine.
+//!
+//! They are free functions, so that the public types get no methods that production code could call.
+
+use super::step_table::{AttemptInput, Projection};
+use super::{AttemptCx, Call, CancelFlag, Done, Fence, InputReader, SagaType, Start, Step, StepCx, UndoCx, UndoReason};
+use saga_model::contract::duration::LONGEST;
+use saga_model::decide::Outcome;
+use saga_model::exchange::Failure;
+use saga_model::journal::{Cause, Phase, Run};
+use saga_model::payload::Payload;
+use saga_model::run::{CallNumber, RunId};
+use saga_store::blobs::{BlobAccess, Blobs};
+use saga_store::{NewRun, Store, StoreError, StoreFuture, Write};
+use std::any::Any;
+use std::sync::{Arc, OnceLock};
+use std::time::Duration;
+use tokio::time::Instant;
+
+/// The values of an attempt's context that a test controls.
+#[derive(Debug, Clone)]
+pub struct TestAttempt {
+    /// The run that makes the call.
+    pub run: RunId,
+    /// The run's tenant; empty if it has none.
+    pub tenant: Arc<str>,
+    /// The number of the call.
+    pub call: CallNumber,
+    /// The name of the step.
+    pub step: &'static str,
+    /// The number of the attempt, starting at 1.
+    pub attempt: u32,
+    /// The time that the context reports as left.
+    pub time_left: Duration,
+    /// The cancellation of the run.
+    pub cancellation: Cancellation,
+    /// The blob store of the run.
+    pub blobs: Blobs,
+}
+
+impl TestAttempt {
+    /// Returns the idempotency key that the engine would use in this phase.
+    pub fn key(&self, phase: Phase) -> String {
+        crate::key_of(self.run, self.call, self.step, phase)
+    }
+
+    /// Creates the context of an attempt. A transactional step needs `store`.
+    pub fn context(&self, phase: Phase, store: Option<Arc<TestStore>>) -> AttemptCx {
+        let deadline = Instant::now() + self.time_left.min(LONGEST);
+        let blobs = BlobAccess::new(self.blobs.clone(), None, self.run).in_transaction(store.is_some());
+        let store: Arc<dyn Any + Send + Sync> = match store {
+            Some(store) => store,
+            None => Arc::new(()),
+        };
+        AttemptCx {
+            run: self.run,
+            tenant: self.tenant.clone(),
+            call: self.call,
+            key: self.key(phase).into(),
+            effect_key: self.key(Phase::Forward).into(),
+            attempt: self.attempt,
+            fence: Fence { epoch: 1, deadline: deadline.into_std() },
+            deadline,
+            // Cancelling does not stop an undo.
+            cancelled: if phase == Phase::Undo { Arc::default() } else { self.cancellation.0.clone() },
+            span: tracing::Span::current(),
+            store,
+            blobs: Some(Arc::new(blobs)),
+        }
+    }
+}
+
+/// The cancellation flag that all attempts of a test share.
+#[derive(Debug, Clone, Default)]
+pub struct Cancellation(Arc<CancelFlag>);
+
+impl Cancellation {
+    /// Sets the flag, and wakes the attempts that wait for it.
+    pub fn cancel(&self) {
+        self.0.set();
+    }
+}
+
+/// A substitute for the engine's store in a test of a transactional step.
+///
+/// A store commits a step's transaction only together with a journal entry, so the attempt needs a run of its own.
+pub struct TestStore {
+    run: NewRun,
+    store: OnceLock<Arc<dyn Store>>,
+}
+
+impl TestStore {
+    /// Prepares to create `run` in the store of the step's environment, before the step's transaction begins.
+    pub fn new(run: NewRun) -> TestStore {
+        TestStore { run, store: OnceLock::new() }
+    }
+
+    /// Returns the store in which the run was created, if it was.
+    pub fn store(&self) -> Option<&dyn Store> {
+        self.store.get().map(Arc::as_ref)
+    }
+
+    pub(super) fn create_run(&self, store: Arc<dyn Store>) -> StoreFuture<'_, ()> {
+        Box::pin(async move {
+            if let Some(Err(refused)) = store.commit(vec![Write::Create(self.run.clone())]).await?.pop() {
+                return Err(StoreError::Unavailable(format!("the store rejected the run of the test: {refused:?}")));
+            }
+            self.store.get_or_init(|| store);
+            Ok(())
+        })
+    }
+}
+
+/// Creates the context of a step or a check. `find` selects the step's part of the environment.
+pub fn step_cx<P: Send + Sync + 'static, E: 'static>(env: Arc<P>, find: fn(&P) -> &E, cx: AttemptCx) -> StepCx<E> {
+    StepCx::new(Arc::new(Projection(env, find)), cx)
+}
+
+/// Converts a context to the type that an undo takes.
+pub fn undo_cx<E>(cx: StepCx<E>) -> UndoCx<E> {
+    cx.into_undo()
+}
+
+/// Creates evidence. Only `run` accepts it.
+pub fn evidence<S: Step>(run: RunId, call: CallNumber, output: S::Output) -> Done<S> {
+    super::evidence::recorded(run, call, output)
+}
+
+/// Returns the serialized inputs of a call, and the calls whose evidence it consumes.
+pub fn call_inputs<S: Step>(call: Call<'_, S>) -> Result<(Payload, Vec<CallNumber>), String> {
+    let inputs = call.into_inputs().ok_or("the call has already been polled")?;
+    inputs.finish().map(|inputs| (inputs.payload, inputs.consumes)).map_err(|error| error.to_string())
+}
+
+/// Returns the serialized inputs of a start.
+pub fn start_inputs<S: SagaType>(start: Start<S>) -> Result<Payload, String> {
+    start.inputs().map_err(|error| error.to_string())
+}
+
+/// Collects the data of an attempt.
+pub fn attempt_input(inputs: Payload, evidence: Vec<(CallNumber, Payload)>, made: Option<Payload>) -> AttemptInput {
+    AttemptInput { inputs, evidence, made }
+}
+
+/// Returns the outcome of an attempt that returned `error`.
+pub fn step_failed<E: Failure>(error: &E) -> Outcome {
+    super::step::step_failed(error)
+}
+
+/// Returns the name and the inputs of the `after_undo` saga that an undone run starts, if `S` declares one.
+pub fn after_undo<S: SagaType>(run: &Run, cause: &Cause) -> Result<Option<(&'static str, Payload)>, String> {
+    let Some(start) = S::AFTER_UNDO else { return Ok(None) };
+    let inputs = InputReader::new(run.id, &run.inputs, &[]).map_err(|error| error.to_string())?;
+    let next = start(&inputs, UndoReason::of(cause)).map_err(|error| error.to_string())?;
+    Ok(Some((next.saga, next.inputs.map_err(|error| error.to_string())?)))
+}
