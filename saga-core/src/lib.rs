@@ -27,6 +27,8 @@ pub mod shards;
 #[cfg(feature = "simulate")]
 pub mod simulate;
 pub mod store;
+#[cfg(feature = "testing")]
+pub mod testing;
 pub mod trace;
 
 pub use contract::duration as time;

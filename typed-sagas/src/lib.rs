@@ -48,6 +48,7 @@
 //!
 //! | task | items |
 //! | --- | --- |
+//! | call a step, run a body with stubs, or verify a declaration against a sandbox | the `testing` module |
 //! | inject faults and operator actions | the `simulate` module |
 //! | check new code against a recorded run | [`replay()`] |
 //!
@@ -76,6 +77,7 @@
 //! | `jiff`, `chrono`, `time` | that crate's times as a [`Timestamp`] and as labels |
 //! | `schedules` | `Client::schedule`, `cron!` and the `schedule` module, which start runs at set times |
 //! | `object-store` | `blobs::ObjectBlobs`, for large payloads in S3, Google Cloud Storage, Azure or a folder |
+//! | `testing` | the `testing` module, for unit tests and contract tests; `simulate` enables it too |
 //! | `simulate` | the `simulate` module, which tests a saga with faults and operator actions |
 //! | `console` | the `console` module, a web console for operators |
 //! | `webhook` | the `webhook` module, which announces reviews and receives providers' reports |
@@ -122,6 +124,9 @@ pub use saga_core::http;
 #[cfg(feature = "simulate")]
 #[doc(inline)]
 pub use saga_core::simulate;
+#[cfg(feature = "testing")]
+#[doc(inline)]
+pub use saga_core::testing;
 #[cfg(feature = "schedules")]
 #[doc(inline)]
 pub use saga_core::{Schedule, cron, schedule};

@@ -17,6 +17,7 @@ const PACKAGES: &[&str] = &[
     "saga-http",
     "saga-operator",
     "saga-simulate",
+    "saga-testing",
     "saga-core",
     "saga-sqlite",
     "saga-postgres",

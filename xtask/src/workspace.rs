@@ -11,8 +11,16 @@ use std::process::{Command, Stdio};
 pub(crate) const SHORT: &str = "SAGA_SHORT_TESTS";
 
 /// The crates whose items `saga-core` re-exports. Each comes after its dependencies.
-pub(crate) const INTERNAL_CRATES: &[&str] =
-    &["saga-model", "saga-store", "saga-store-suite", "saga-engine", "saga-http", "saga-operator", "saga-simulate"];
+pub(crate) const INTERNAL_CRATES: &[&str] = &[
+    "saga-model",
+    "saga-store",
+    "saga-store-suite",
+    "saga-engine",
+    "saga-http",
+    "saga-operator",
+    "saga-simulate",
+    "saga-testing",
+];
 
 /// The workspace, as cargo describes it.
 #[derive(Debug)]

@@ -1,0 +1,213 @@
+//! The typed inputs of a stub, which are inferred from the function that a body calls.
+//!
+//! A step's marker type does not name its inputs, because every associated item costs the user compile time. The
+//! function of the same name does, so a test passes that function. A borrowed input must outlive the test's closures,
+//! so it is leaked.
+
+use saga_engine::authoring::{Call, Done, SagaType, Start, Step, test_hooks};
+use saga_model::decide::Outcome;
+use saga_model::exchange::Saga;
+use saga_model::journal::ChildReport;
+use saga_model::payload::Payload;
+use saga_model::run::{CallNumber, RunId};
+use serde::de::{MapAccess, Visitor};
+use serde::{Deserialize, Deserializer};
+use serde_json::value::RawValue;
+use std::fmt;
+use std::marker::PhantomData;
+
+/// One serialized input.
+#[derive(Debug, Clone)]
+pub struct RawInput {
+    /// The value or, for evidence, the output of its step.
+    json: String,
+    evidence: Option<(RunId, CallNumber)>,
+}
+
+/// Splits the inputs of a call, in the order of the parameters. `evidence` has the outputs that they refer to.
+pub(super) fn split(
+    run: RunId,
+    inputs: &Payload,
+    evidence: &[(CallNumber, &Payload)],
+) -> Result<Vec<RawInput>, String> {
+    struct Values;
+    impl<'de> Visitor<'de> for Values {
+        type Value = Vec<&'de RawValue>;
+        fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+            f.write_str("an object")
+        }
+        fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Self::Value, A::Error> {
+            let mut values = Vec::new();
+            while let Some((_, value)) = map.next_entry::<String, _>()? {
+                values.push(value);
+            }
+            Ok(values)
+        }
+    }
+
+    #[derive(Deserialize)]
+    #[serde(deny_unknown_fields)]
+    struct Reference {
+        done: CallNumber,
+    }
+
+    let input = |value: &RawValue| {
+        let reference = serde_json::from_str(value.get()).ok().filter(|_| value.get().starts_with('{'));
+        match reference.and_then(|Reference { done }| evidence.iter().find(|(call, _)| *call == done)) {
+            Some((call, output)) => RawInput { json: output.text(), evidence: Some((run, *call)) },
+            None => RawInput { json: value.get().to_owned(), evidence: None },
+        }
+    };
+    let values = serde_json::Deserializer::from_slice(inputs.bytes()).deserialize_map(Values);
+    Ok(values.map_err(|error| error.to_string())?.into_iter().map(input).collect())
+}
+
+/// Formats a call as `name(first, second)`, with each input as JSON.
+pub(super) fn describe(name: &str, inputs: &[RawInput]) -> String {
+    format!("{name}({})", inputs.iter().map(|input| input.json.as_str()).collect::<Vec<_>>().join(", "))
+}
+
+/// A type that a stub can receive as an input. `Form` only keeps the implementations apart, and is inferred.
+pub trait StubInput<Form>: Sized {
+    /// Deserializes the input.
+    fn read(input: &RawInput) -> Result<Self, String>;
+}
+
+/// The form of an owned value or a `&str`.
+#[derive(Debug)]
+pub enum Value {}
+
+/// The form of a `Done<S>`.
+#[derive(Debug)]
+pub enum Evidence {}
+
+/// The form of a `&[T]`.
+#[derive(Debug)]
+pub enum Slice {}
+
+/// The form of a `&T`.
+#[derive(Debug)]
+pub struct Borrowed<Form>(PhantomData<Form>);
+
+impl<T: Deserialize<'static>> StubInput<Value> for T {
+    fn read(input: &RawInput) -> Result<T, String> {
+        let json: &'static str = input.json.clone().leak();
+        // A `&str` cannot borrow from JSON text that has escapes, but it can borrow from the parsed value.
+        let parsed = |_| T::deserialize(&*Box::leak(Box::new(serde_json::from_str::<serde_json::Value>(json)?)));
+        serde_json::from_str(json).or_else(parsed).map_err(|error| error.to_string())
+    }
+}
+
+impl<S: Step> StubInput<Evidence> for Done<S> {
+    fn read(input: &RawInput) -> Result<Done<S>, String> {
+        let (run, call) = input.evidence.ok_or("expected evidence")?;
+        let output = Payload::from_bytes(input.json.as_bytes()).read().map_err(|error| error.to_string())?;
+        Ok(test_hooks::evidence(run, call, output))
+    }
+}
+
+impl<T: Deserialize<'static>> StubInput<Slice> for &'static [T] {
+    fn read(input: &RawInput) -> Result<Self, String> {
+        <Vec<T> as StubInput<Value>>::read(input).map(|items| &*items.leak())
+    }
+}
+
+impl<T: StubInput<Form>, Form> StubInput<Borrowed<Form>> for &'static T {
+    fn read(input: &RawInput) -> Result<Self, String> {
+        T::read(input).map(|value| &*Box::leak(Box::new(value)))
+    }
+}
+
+/// The serialized result of a stub.
+#[derive(Debug, Clone)]
+pub enum Reply {
+    /// The outcome of a step's attempt.
+    Step(Outcome),
+    /// The report of a child.
+    Child(ChildReport),
+}
+
+pub(super) fn step_reply<S: Step>(result: Result<S::Output, S::Error>) -> Result<Reply, String> {
+    Ok(Reply::Step(match result {
+        Ok(output) => Outcome::Done(Payload::round_tripped(&output).map_err(|error| error.to_string())?),
+        Err(error) => test_hooks::step_failed(&error),
+    }))
+}
+
+fn child_reply<S: SagaType>(result: Result<S::Output, S::Error>) -> Result<Reply, String> {
+    let report = match result {
+        Ok(output) => Payload::round_tripped(&output).map(|output| ChildReport::Completed { output }),
+        Err(error) => Payload::round_tripped(&error).map(|error| ChildReport::Refused { error }),
+    };
+    report.map(Reply::Child).map_err(|error| error.to_string())
+}
+
+/// The function that `#[step]` or `#[saga]` generates. `Signature` is inferred.
+#[diagnostic::on_unimplemented(
+    message = "`{Self}` is not a step or a saga",
+    label = "pass the name of a function that is declared with `#[step]` or `#[saga]`",
+    note = "a part needs no stub: its code runs, and its steps need stubs"
+)]
+pub trait Callable<Signature> {
+    /// The name of the step or saga.
+    const NAME: &'static str;
+    /// The inputs: `()` for none, the value itself for one, and a tuple for several.
+    type Inputs;
+    /// The output of the step or saga.
+    type Output;
+    /// The error of the step or saga.
+    type Error;
+
+    /// Deserializes the inputs of a call.
+    fn read(inputs: &[RawInput]) -> Result<Self::Inputs, String>;
+
+    /// Serializes the result of a stub.
+    fn reply(result: Result<Self::Output, Self::Error>) -> Result<Reply, String>;
+}
+
+macro_rules! callable {
+    ($(($($Input:ident $Form:ident),*))*) => {$(
+        callable!(@impl Step, S::CONTRACT.name, step_reply, Call<'static, S>, $($Input $Form),*;
+            for<'a> Fn(&'a mut Saga $(, $Input)*) -> Call<'a, S>);
+        callable!(@impl SagaType, S::DEFINITION.name, child_reply, Start<S>, $($Input $Form),*;
+            Fn($($Input),*) -> Start<S>);
+    )*};
+    (@impl $Kind:ident, $name:expr, $reply:ident, $Marker:ty, $($Input:ident $Form:ident),*; $($Function:tt)*) => {
+        #[allow(unused_parens, reason = "a single input is not wrapped in a tuple")]
+        impl<Function, S: $Kind $(, $Input: StubInput<$Form>, $Form)*> Callable<($Marker, $(($Input, $Form),)*)>
+            for Function
+        where
+            Function: $($Function)*,
+        {
+            const NAME: &'static str = $name;
+            type Inputs = ($($Input),*);
+            type Output = S::Output;
+            type Error = S::Error;
+
+            fn read(inputs: &[RawInput]) -> Result<Self::Inputs, String> {
+                let _inputs = &mut inputs.iter();
+                Ok(($($Input::read(_inputs.next().ok_or("an input is missing")?)?),*))
+            }
+
+            fn reply(result: Result<S::Output, S::Error>) -> Result<Reply, String> {
+                $reply::<S>(result)
+            }
+        }
+    };
+}
+
+callable! {
+    ()
+    (A FA)
+    (A FA, B FB)
+    (A FA, B FB, C FC)
+    (A FA, B FB, C FC, D FD)
+    (A FA, B FB, C FC, D FD, E FE)
+    (A FA, B FB, C FC, D FD, E FE, F FF)
+    (A FA, B FB, C FC, D FD, E FE, F FF, G FG)
+    (A FA, B FB, C FC, D FD, E FE, F FF, G FG, H FH)
+    (A FA, B FB, C FC, D FD, E FE, F FF, G FG, H FH, I FI)
+    (A FA, B FB, C FC, D FD, E FE, F FF, G FG, H FH, I FI, J FJ)
+    (A FA, B FB, C FC, D FD, E FE, F FF, G FG, H FH, I FI, J FJ, K FK)
+    (A FA, B FB, C FC, D FD, E FE, F FF, G FG, H FH, I FI, J FJ, K FK, L FL)
+}

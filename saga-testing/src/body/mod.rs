@@ -1,0 +1,259 @@
+//! Runs a saga's body along one path, with stubs for its steps and children.
+
+mod driver;
+mod inputs;
+mod outcome;
+
+pub use inputs::{Callable, StubInput};
+pub use outcome::{BodyOutcome, BodyRun};
+
+use crate::fail;
+use driver::{Driver, Respond, Stub};
+use inputs::{Reply, step_reply};
+use saga_engine::authoring::{Answers, Awaits, Found, Request, SagaType, Signal, Start, Step, test_hooks};
+use saga_engine::runtime::body::Body;
+use saga_engine::runtime::registry::definition_of;
+use saga_model::decide::{Command, JOURNAL_LIMIT, Outcome};
+use saga_model::journal::{Cause, End, Phase, Run};
+use saga_model::payload::Payload;
+use saga_model::run::Timestamp;
+use std::fmt;
+use std::marker::PhantomData;
+use std::time::Duration;
+
+/// The default start of virtual time: 2030-01-01T00:00:00Z.
+const START: Timestamp = Timestamp(1_893_456_000_000_000);
+
+/// The most calls that a failure message lists.
+const MAX_LISTED_CALLS: usize = 30;
+
+/// Prepares a test of a saga's body: `body(order(7)).stub(charge, |cents| Ok(cents)).run()`.
+///
+/// The test needs no environment, store or async runtime. The engine's own decision function drives the body, so
+/// retries, timeouts, the deadline and the order of undos are as in production. Limits and `alone` do not apply.
+///
+/// Time is virtual. A wait for which the test has no signal times out at once. `new_uuid` returns the same distinct
+/// values in every execution. Every undo succeeds.
+pub fn body<'a, S: SagaType>(start: Start<S>) -> BodyTest<'a, S> {
+    BodyTest {
+        inputs: test_hooks::start_inputs(start),
+        stubs: Vec::new(),
+        messages: Vec::new(),
+        last: None,
+        start: START,
+        version: S::DEFINITION.version,
+        turns: 1,
+        saga: PhantomData,
+    }
+}
+
+/// A builder for a test of a saga's body, created by [`body()`].
+#[must_use = "the body does not run until you call `run`"]
+pub struct BodyTest<'a, S> {
+    /// The saga's inputs, or the first mistake in the test's configuration.
+    inputs: Result<Payload, String>,
+    stubs: Vec<Stub<'a>>,
+    messages: Vec<(Duration, Command)>,
+    last: Option<Added>,
+    start: Timestamp,
+    version: u32,
+    turns: u64,
+    saga: PhantomData<fn() -> S>,
+}
+
+/// The kind of item that [`BodyTest::after`] delays.
+#[derive(Clone, Copy)]
+enum Added {
+    Stub,
+    Message,
+}
+
+impl<S> fmt::Debug for BodyTest<'_, S> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let stubs: Vec<_> = self.stubs.iter().map(|stub| stub.name).collect();
+        f.debug_struct("BodyTest").field("stubs", &stubs).finish_non_exhaustive()
+    }
+}
+
+impl<'a, S: SagaType> BodyTest<'a, S> {
+    /// Replaces a step or a child saga with a closure: `.stub(reserve, |(title, copies)| Ok(7))`.
+    ///
+    /// The closure gets `()` for no inputs, the value itself for one, and a tuple for several. It is called for each
+    /// attempt, and the class of its error determines whether the step is retried.
+    ///
+    /// The compiler cannot infer the inputs of a step that takes a `&[u8]`. Use [`BodyTest::returns`] for such a step.
+    pub fn stub<F: Callable<Signature>, Signature>(
+        self,
+        _function: F,
+        mut stub: impl FnMut(F::Inputs) -> Result<F::Output, F::Error> + 'a,
+    ) -> Self {
+        self.add_stub(F::NAME, Phase::Forward, Box::new(move |inputs| F::reply(stub(F::read(inputs)?))))
+    }
+
+    /// Replaces a step with a fixed result for all its attempts: `.returns::<charge>(Ok(7))`.
+    pub fn returns<T: Step>(self, result: Result<T::Output, T::Error>) -> Self {
+        let reply = step_reply::<T>(result);
+        self.add_stub(T::CONTRACT.name, Phase::Forward, Box::new(move |_| reply.clone()))
+    }
+
+    /// Replaces the check of a step: `.check(charge, |_| Found::NotApplied)`. Only an unknown outcome leads to a check.
+    pub fn check<F: Callable<Signature>, Signature>(
+        self,
+        _step: F,
+        mut check: impl FnMut(F::Inputs) -> Found<F::Output> + 'a,
+    ) -> Self {
+        let respond: Respond<'a> = Box::new(move |inputs| {
+            Ok(Reply::Step(Outcome::Found(match check(F::read(inputs)?) {
+                Found::Applied(output) => match F::reply(Ok(output))? {
+                    Reply::Step(Outcome::Done(output)) => Found::Applied(output),
+                    _ => return Err("only a step has a check".to_owned()),
+                },
+                Found::NotApplied => Found::NotApplied,
+                Found::Pending => Found::Pending,
+                Found::CannotTell => Found::CannotTell,
+            })))
+        });
+        self.add_stub(F::NAME, Phase::Check, respond)
+    }
+
+    /// Sends a signal. It is in the inbox from the start, unless [`BodyTest::after`] delays it.
+    pub fn signal<M: Signal>(self, message: M) -> Self
+    where
+        S: Awaits<M>,
+    {
+        self.add_signal(&message)
+    }
+
+    /// Sends a request, like [`BodyTest::signal`]. [`BodyRun::answers`] returns the answer.
+    pub fn request<M: Request>(self, message: M) -> Self
+    where
+        S: Answers<M>,
+    {
+        self.add_signal(&message)
+    }
+
+    /// Cancels the run before its first call, or at the time that [`BodyTest::after`] sets.
+    pub fn cancel(self) -> Self {
+        self.add_message(Command::Cancel { by: "the test".to_owned(), reason: "cancelled".to_owned() })
+    }
+
+    /// Delays the most recently added stub, signal, request or cancel.
+    ///
+    /// A message arrives this long after the start of the run. A stub replies this long after each call, which decides
+    /// races. If the delay exceeds a step's timeout, its attempts time out.
+    pub fn after(mut self, delay: Duration) -> Self {
+        let target = match self.last {
+            Some(Added::Stub) => self.stubs.last_mut().map(|stub| &mut stub.delay),
+            Some(Added::Message) => self.messages.last_mut().map(|(delay, _)| delay),
+            None => None,
+        };
+        match target {
+            Some(target) => *target = delay,
+            None => self.reject("`.after(..)` must follow the stub, signal or cancel that it delays".to_owned()),
+        }
+        self
+    }
+
+    /// Sets the time at which the run starts. The default is 2030-01-01T00:00:00Z.
+    pub fn starts_at(self, time: impl Into<Timestamp>) -> Self {
+        BodyTest { start: time.into(), ..self }
+    }
+
+    /// Starts the run under an earlier version that the saga `continues`. This determines the result of `since`.
+    pub fn started_under(self, version: u32) -> Self {
+        BodyTest { version, ..self }
+    }
+
+    /// Sets the most turns of an endless saga that run. The default is 1.
+    pub fn turns(self, turns: u64) -> Self {
+        BodyTest { turns, ..self }
+    }
+
+    /// Runs the body until the run ends or opens a review.
+    ///
+    /// # Panics
+    /// Panics if a step or child has no stub, a stub or message is unused, or the body panics or never ends. The
+    /// message lists the calls so far.
+    #[track_caller]
+    pub fn run(self) -> BodyRun<S> {
+        let BodyTest { inputs, stubs, messages, start, version, turns, .. } = self;
+        let mut driver = Driver::new(definition_of::<S>(), Body::of::<S>, stubs, messages, start);
+        let outcome = inputs.and_then(|inputs| run_turns::<S>(&mut driver, version, inputs, turns));
+        let problem = match (outcome, driver.unused()) {
+            (Ok(outcome), unused) if unused.is_empty() => {
+                return BodyRun { outcome, elapsed: driver.now.since(start), record: driver.record };
+            }
+            (Ok(BodyOutcome::InReview(reason)), unused) => format!("{}; a review opened: {reason}", unused.join("; ")),
+            (Ok(BodyOutcome::Refused(error)), unused) => format!("{}; the body failed: {error}", unused.join("; ")),
+            (Ok(_), unused) => unused.join("; "),
+            (Err(problem), _) => problem,
+        };
+        let lines = &driver.record.lines;
+        let last = lines[lines.len().saturating_sub(MAX_LISTED_CALLS)..].iter();
+        let calls: Vec<_> = last.map(|line| line.text.as_str()).collect();
+        let calls = if calls.is_empty() { "none".to_owned() } else { calls.join("\n  ") };
+        fail(format_args!("the test of `{}` failed: {problem}\nthe last calls:\n  {calls}", S::DEFINITION.name))
+    }
+
+    fn add_stub(mut self, name: &'static str, phase: Phase, respond: Respond<'a>) -> Self {
+        if self.stubs.iter().any(|stub| stub.name == name && stub.phase == phase) {
+            self.reject(format!("`{name}` has two stubs: use one closure that returns a result for each call"));
+        }
+        self.stubs.push(Stub { name, phase, respond, delay: Duration::ZERO, is_used: false });
+        BodyTest { last: Some(Added::Stub), ..self }
+    }
+
+    fn add_signal<M: Signal>(mut self, message: &M) -> Self {
+        match Payload::round_tripped(message) {
+            Ok(payload) => return self.add_message(Command::Signal { name: M::NAME.to_owned(), payload }),
+            Err(error) => self.reject(format!("the signal `{}` cannot be journaled: {error}", M::NAME)),
+        }
+        self
+    }
+
+    fn add_message(mut self, command: Command) -> Self {
+        self.messages.push((Duration::ZERO, command));
+        BodyTest { last: Some(Added::Message), ..self }
+    }
+
+    fn reject(&mut self, mistake: String) {
+        if self.inputs.is_ok() {
+            self.inputs = Err(mistake);
+        }
+    }
+}
+
+type OutcomeOf<S> = Result<BodyOutcome<<S as SagaType>::Output, <S as SagaType>::Error>, String>;
+
+fn run_turns<S: SagaType>(driver: &mut Driver<'_>, mut version: u32, mut inputs: Payload, turns: u64) -> OutcomeOf<S> {
+    for _ in 0..turns.max(1) {
+        match driver.run_turn(version, inputs)? {
+            (_, Some(next)) => (version, inputs) = (S::DEFINITION.version, next),
+            (run, None) => return outcome_of::<S>(driver, &run),
+        }
+    }
+    Ok(BodyOutcome::Again)
+}
+
+fn outcome_of<S: SagaType>(driver: &mut Driver<'_>, run: &Run) -> OutcomeOf<S> {
+    if let Some(review) = run.open_review() {
+        let message = review.last.message.clone();
+        if run.length >= JOURNAL_LIMIT {
+            return Err(format!("the body loops, or a step is retried, without end: {message}"));
+        }
+        return Ok(BodyOutcome::InReview(message));
+    }
+    let cause = run.cause.as_deref();
+    if let Some(cause) = cause
+        && let Some((saga, inputs)) = test_hooks::after_undo::<S>(run, cause)?
+    {
+        driver.record.add_start("after_undo ", run, saga, &inputs)?;
+    }
+    match (run.ended(), cause) {
+        (Some(End::Completed { output }), _) => output.read().map(BodyOutcome::Completed),
+        (Some(End::Refused { error }), _) => error.read().map(BodyOutcome::Refused),
+        (_, Some(Cause::DeadlineExceeded)) => Ok(BodyOutcome::DeadlineExceeded),
+        _ => Ok(BodyOutcome::Cancelled),
+    }
+    .map_err(|error| format!("the body's result cannot be journaled: {error}"))
+}

@@ -1,0 +1,291 @@
+//! Calls of one step, check or undo with a test context.
+
+use crate::attempt::{Failed, Request, Success, TestRun};
+use crate::fail;
+use saga_engine::authoring::step_table::bind_step;
+use saga_engine::authoring::test_hooks::{self, TestAttempt};
+use saga_engine::authoring::{AttemptCx, Call, Done, FindsEnvironment, Found, Made, Provides, Step, StepCx, UndoCx};
+use saga_model::contract::DEFAULT_TIMEOUT;
+use saga_model::exchange::{Exchange, Saga};
+use saga_model::journal::Phase;
+use saga_model::payload::Payload;
+use saga_model::run::{CallNumber, RunId};
+use std::fmt;
+use std::sync::Arc;
+use std::time::Duration;
+
+/// A substitute for one run, in which a test calls steps: `TestCx::new(env).call(|cx| charge(cx, 500)).run().await`.
+///
+/// `P` is the environment, as an engine would have it. Each `TestCx` has a new run ID, and so new keys. It also has an
+/// in-memory blob store.
+///
+/// A transactional step needs its store in the environment. Its transaction commits if the step succeeds, and rolls
+/// back otherwise. Each such attempt leaves one ended run of the saga `unit_test` in that store.
+pub struct TestCx<P = ()> {
+    env: Arc<P>,
+    pub(crate) run: Arc<TestRun>,
+    tenant: Arc<str>,
+    attempt: u32,
+    time_left: Option<Duration>,
+}
+
+impl<P> fmt::Debug for TestCx<P> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("TestCx").field("run", &self.run.id).finish_non_exhaustive()
+    }
+}
+
+impl<P: Send + Sync + 'static> TestCx<P> {
+    /// Creates a context with this environment. Pass `()` if the steps need none.
+    pub fn new(env: P) -> TestCx<P> {
+        TestCx::shared(Arc::new(env), Arc::new(TestRun::new(None)))
+    }
+
+    pub(crate) fn shared(env: Arc<P>, run: Arc<TestRun>) -> TestCx<P> {
+        TestCx { env, run, tenant: "".into(), attempt: 1, time_left: None }
+    }
+
+    /// Sets the tenant. By default there is none.
+    pub fn tenant(self, tenant: &str) -> Self {
+        TestCx { tenant: tenant.into(), ..self }
+    }
+
+    /// Sets the attempt number that contexts report. The default is 1. See also [`TestCall::attempt`].
+    pub fn attempt(self, attempt: u32) -> Self {
+        TestCx { attempt, ..self }
+    }
+
+    /// Sets the time that contexts report as left. The default is the step's timeout, which applies in any case.
+    pub fn time_left(self, time_left: Duration) -> Self {
+        TestCx { time_left: Some(time_left), ..self }
+    }
+
+    /// Cancels the run, before or during an attempt. Steps and checks see the cancellation, but undos do not.
+    pub fn cancel(&self) {
+        self.run.cancellation.cancel();
+    }
+
+    /// Returns the environment.
+    pub fn env(&self) -> &P {
+        &self.env
+    }
+
+    /// Returns the ID of the run. It is unique, so inputs that must be fresh can include it.
+    pub fn run_id(&self) -> RunId {
+        self.run.id
+    }
+
+    /// Prepares a call, written as in a body but without `.await`: `test.call(|cx| charge(cx, 500))`.
+    ///
+    /// Each call has its own keys, which its step, check and undo share.
+    ///
+    /// # Panics
+    /// Panics if an input cannot be serialized, or is evidence from another `TestCx`.
+    #[track_caller]
+    pub fn call<S>(&self, call: impl for<'a> FnOnce(&'a mut Saga) -> Call<'a, S>) -> TestCall<S>
+    where
+        S: Step<Lookup: FindsEnvironment<S::Env, P>>,
+    {
+        let name = S::CONTRACT.name;
+        let mut saga = Saga { exchange: Exchange::new(self.run.id) };
+        let (inputs, consumes) = match test_hooks::call_inputs(call(&mut saga)) {
+            Ok(inputs) => inputs,
+            Err(error) => fail(format_args!("`{name}` cannot be called: {error}")),
+        };
+        let context = self.context(self.run.next_call(), name, S::CONTRACT.timeout);
+        let env = self.env.clone();
+        TestCall {
+            request: Request { step: bind_step::<S, P>(env.clone()), inputs, consumes, context },
+            run: self.run.clone(),
+            with_env: Arc::new(move |cx| test_hooks::step_cx(env.clone(), S::Lookup::find, cx)),
+        }
+    }
+
+    /// Creates the evidence of a step without running it: `test.done::<reserve>(7).await`.
+    ///
+    /// The evidence is valid only for the calls of this context, and a real run rejects it. The method is `async` so
+    /// that the compiler also rejects it in a saga's body.
+    ///
+    /// # Panics
+    /// Panics if the output cannot be journaled.
+    pub async fn done<S: Step>(&self, output: S::Output) -> Done<S> {
+        let call = self.run.next_call();
+        self.run.ledger().evidence.push((call, serialize::<S>(&output)));
+        test_hooks::evidence(self.run.id, call, output)
+    }
+
+    /// Returns a context for calling a check or a helper function directly.
+    ///
+    /// Its key belongs to no step. To share keys with a step, use [`TestCall::step_cx`].
+    pub fn step_cx<E: 'static>(&self) -> StepCx<E>
+    where
+        P: Provides<E>,
+    {
+        self.direct(Phase::Forward)
+    }
+
+    /// Returns a context for calling an undo directly. Its `effect_key` is the `key` of [`TestCx::step_cx`].
+    pub fn undo_cx<E: 'static>(&self) -> UndoCx<E>
+    where
+        P: Provides<E>,
+    {
+        test_hooks::undo_cx(self.direct(Phase::Undo))
+    }
+
+    fn direct<E: 'static>(&self, phase: Phase) -> StepCx<E>
+    where
+        P: Provides<E>,
+    {
+        let cx = self.context(CallNumber(0), "test", DEFAULT_TIMEOUT).context(phase, None);
+        test_hooks::step_cx(self.env.clone(), <P as Provides<E>>::provide, cx)
+    }
+
+    fn context(&self, call: CallNumber, step: &'static str, timeout: Duration) -> TestAttempt {
+        TestAttempt {
+            run: self.run.id,
+            tenant: self.tenant.clone(),
+            call,
+            step,
+            attempt: self.attempt,
+            time_left: self.time_left.unwrap_or(timeout),
+            cancellation: self.run.cancellation.clone(),
+            blobs: self.run.blobs.clone(),
+        }
+    }
+}
+
+/// One call of the step `S`, with fixed inputs and keys. Created by [`TestCx::call`].
+///
+/// Each method makes one attempt, and can be repeated. Inputs and outputs are serialized and deserialized, as in a run.
+#[must_use = "nothing is called until you await `run`, `check` or `undo`"]
+pub struct TestCall<S: Step> {
+    pub(crate) request: Request,
+    pub(crate) run: Arc<TestRun>,
+    with_env: Arc<dyn Fn(AttemptCx) -> StepCx<S::Env> + Send + Sync>,
+}
+
+impl<S: Step> fmt::Debug for TestCall<S> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("TestCall").field("key", &self.key()).finish_non_exhaustive()
+    }
+}
+
+impl<S: Step> TestCall<S> {
+    /// Returns the same call with another attempt number: `call.attempt(2).run().await`.
+    pub fn attempt(&self, attempt: u32) -> TestCall<S> {
+        let mut request = self.request.clone();
+        request.context.attempt = attempt;
+        TestCall { request, run: self.run.clone(), with_env: self.with_env.clone() }
+    }
+
+    /// Returns the idempotency key of the step and its check. It is the undo's `effect_key`.
+    pub fn key(&self) -> String {
+        self.request.context.key(Phase::Forward)
+    }
+
+    /// Returns the idempotency key of the undo's own request.
+    pub fn undo_key(&self) -> String {
+        self.request.context.key(Phase::Undo)
+    }
+
+    /// Returns the context that the step and its check get. Use it to call the check directly, or for `key_in`.
+    pub fn step_cx(&self) -> StepCx<S::Env> {
+        (self.with_env)(self.request.context.context(Phase::Forward, None))
+    }
+
+    /// Returns the context that the undo gets, for calling the undo directly.
+    pub fn undo_cx(&self) -> UndoCx<S::Env> {
+        test_hooks::undo_cx((self.with_env)(self.request.context.context(Phase::Undo, None)))
+    }
+
+    /// Runs the step. The evidence dereferences to the output, and later calls of the same context accept it.
+    ///
+    /// # Errors
+    /// Returns the step's own error.
+    ///
+    /// # Panics
+    /// Panics if the step fails without an error value: it panics or times out, its output cannot be journaled, or its
+    /// transaction cannot begin or commit.
+    pub async fn run(&self) -> Result<Done<S>, S::Error> {
+        let Success::Done(output) = self.send(Phase::Forward, None).await? else { unexpected::<S>() };
+        let (call, value) = (self.request.context.call, deserialize::<S>(&output));
+        let evidence = &mut self.run.ledger().evidence;
+        evidence.retain(|(known, _)| *known != call);
+        evidence.push((call, output));
+        Ok(test_hooks::evidence(self.run.id, call, value))
+    }
+
+    /// Runs the step's check.
+    ///
+    /// # Errors
+    /// Returns the check's error.
+    ///
+    /// # Panics
+    /// Panics like [`TestCall::run`], if the step has no check, or if the check fails with another error type than the
+    /// step's. Call such a check directly, with [`TestCall::step_cx`].
+    pub async fn check(&self) -> Result<Found<S::Output>, S::Error> {
+        if S::CONTRACT.verification.is_none() {
+            fail(format_args!("`{}` has no check: it does not declare `verifiable`", S::CONTRACT.name));
+        }
+        let Success::Found(found) = self.send(Phase::Check, None).await? else { unexpected::<S>() };
+        Ok(match found {
+            Found::Applied(output) => Found::Applied(deserialize::<S>(&output)),
+            Found::NotApplied => Found::NotApplied,
+            Found::Pending => Found::Pending,
+            Found::CannotTell => Found::CannotTell,
+        })
+    }
+
+    /// Runs the step's undo. Pass `Made::Known(&output)`, or `Made::Unknown` as after a lost reply.
+    ///
+    /// # Errors
+    /// Returns the undo's error.
+    ///
+    /// # Panics
+    /// Panics like [`TestCall::run`], if the step has no undo, if the undo needs an output and gets `Made::Unknown`, or
+    /// if it fails with another error type than the step's. Call such an undo directly, with [`TestCall::undo_cx`].
+    pub async fn undo(&self, made: Made<'_, S::Output>) -> Result<(), S::Error> {
+        let name = S::CONTRACT.name;
+        let made = match made {
+            _ if !S::CONTRACT.is_compensable() => {
+                fail(format_args!("`{name}` has no undo: it does not declare `compensable`"))
+            }
+            Made::Known(output) => Some(serialize::<S>(output)),
+            Made::Unknown if S::CONTRACT.undo_is_safe_when_absent() => None,
+            Made::Unknown => fail(format_args!("`{name}` declares `needs = output`: pass `Made::Known(&output)`")),
+        };
+        self.send(Phase::Undo, made.as_ref()).await.map(drop)
+    }
+
+    async fn send(&self, phase: Phase, made: Option<&Payload>) -> Result<Success, S::Error> {
+        self.request.send(&self.run, phase, made).await.map_err(|Failed { report, error, .. }| {
+            let (name, message) = (S::CONTRACT.name, report.message);
+            let (function, context) = match phase {
+                Phase::Forward => (format!("`{name}`"), "step_cx"),
+                Phase::Check => (format!("the check of `{name}`"), "step_cx"),
+                Phase::Undo => (format!("the undo of `{name}`"), "undo_cx"),
+            };
+            match error.map(|error| error.downcast()) {
+                Some(Ok(error)) => *error,
+                Some(Err(_)) => fail(format_args!(
+                    "{function} failed with another error type than the step's ({message}): to get that error, call \
+                     the function directly with `&call.{context}()`"
+                )),
+                None => fail(format_args!("{function} failed without an error value: {message}")),
+            }
+        })
+    }
+}
+
+fn serialize<S: Step>(output: &S::Output) -> Payload {
+    Payload::round_tripped(output)
+        .unwrap_or_else(|error| fail(format_args!("the output of `{}` cannot be journaled: {error}", S::CONTRACT.name)))
+}
+
+fn deserialize<S: Step>(output: &Payload) -> S::Output {
+    output.read().unwrap_or_else(|error| fail(format_args!("the output of `{}`: {error}", S::CONTRACT.name)))
+}
+
+fn unexpected<S: Step>() -> ! {
+    fail(format_args!("`{}` returned the result of another phase", S::CONTRACT.name))
+}

@@ -1,0 +1,91 @@
+//! The run that lets a transactional step commit in the user's store.
+//!
+//! A store commits a step's transaction only together with a journal append. Each attempt therefore gets a run of its
+//! own, which that append ends. No worker ever finds an open run of a saga that does not exist.
+
+use saga_engine::authoring::step::Commit;
+use saga_engine::authoring::test_hooks::TestStore;
+use saga_engine::storage::codec::encode;
+use saga_engine::storage::encoding::Encoding;
+use saga_model::decide::RunSummary;
+use saga_model::definition::Fingerprint;
+use saga_model::journal::{End, Entry, Run};
+use saga_model::payload::Payload;
+use saga_model::run::{RunId, Timestamp};
+use saga_store::{Append, DefinitionRow, Due, LeaseAction, NewRun, Refused, WorkerId, Write};
+use std::sync::Arc;
+use std::time::Duration;
+
+/// The saga name, owner and worker name of these runs.
+const NAME: &str = "unit_test";
+
+/// The lease outlasts the attempt by this much, so that no worker claims the run first.
+const LEASE_MARGIN: Duration = Duration::from_secs(60);
+
+pub(crate) struct TransactionRun {
+    pub(crate) store: Arc<TestStore>,
+    end: Append,
+}
+
+impl TransactionRun {
+    pub(crate) fn new(timeout: Duration) -> Result<TransactionRun, String> {
+        let (id, encoding, inputs) = (RunId::fresh(), Encoding::default(), Payload::from_bytes(*b"{}"));
+        let definition = DefinitionRow { saga: NAME.to_owned(), version: 1, fingerprint: Fingerprint(0) };
+        let mut started = Entry::Started {
+            saga: definition.saga.clone(),
+            version: definition.version,
+            fingerprint: definition.fingerprint,
+            tenant: String::new(),
+            inputs: inputs.clone(),
+            deadline: None,
+            parent: None,
+        };
+        let mut run = Run::begin(id, &started, Timestamp(0)).map_err(|error| error.to_string())?;
+        let new = NewRun {
+            run: id,
+            tenant: String::new(),
+            key: id.to_string(),
+            definition,
+            owner: NAME.to_owned(),
+            input_digest: inputs.digest(),
+            input_size: inputs.bytes().len(),
+            entries: vec![encode(&mut started, Some(&run), &encoding)?],
+            head: RunSummary::of(&run),
+            claim: Some((WorkerId::fresh(NAME), timeout.saturating_add(LEASE_MARGIN))),
+            then: LeaseAction::Keep,
+        };
+        let mut ended = Entry::Ended { end: End::Completed { output: Payload::from_bytes(*b"null") } };
+        run.apply(&ended, Timestamp(0)).map_err(|error| error.to_string())?;
+        let end = Append {
+            run: id,
+            fence: 1,
+            length: 1,
+            entries: vec![encode(&mut ended, Some(&run), &encoding)?],
+            head: RunSummary::of(&run),
+            inbox_seen: None,
+            inbox_taken: Vec::new(),
+            reviews: Vec::new(),
+            relatives: Vec::new(),
+            then: LeaseAction::Release(Due::Never),
+        };
+        Ok(TransactionRun { store: Arc::new(TestStore::new(new)), end })
+    }
+
+    /// Ends the run, and commits the step's transaction with it if the step succeeded.
+    pub(crate) async fn finish(self, commit: Option<Commit>) -> Result<(), String> {
+        let result = match commit {
+            None => Ok(()),
+            Some(commit) => match commit(self.end.clone()).await {
+                Ok(Ok(_)) => return Ok(()),
+                Ok(Err(Refused::Rejected(reason))) => Err(format!("the database rejected the commit: {reason}")),
+                Ok(Err(refused)) => Err(format!("the store refused the commit: {refused:?}")),
+                Err(error) => Err(format!("the commit failed: {error}")),
+            },
+        };
+        if let Some(store) = self.store.store() {
+            // The test is about the step's result, so a failure of this cleanup must not replace it.
+            drop(store.commit(vec![Write::Append(self.end)]).await);
+        }
+        result
+    }
+}

@@ -1,0 +1,8 @@
+//! The tests of the `testing` module, in one binary. The book shows parts of them.
+#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, missing_docs, unreachable_pub, reason = "test code")]
+
+pub mod bodies;
+pub mod contracts;
+pub mod gateway;
+pub mod steps;
+pub mod transactional;
