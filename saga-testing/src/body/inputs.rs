@@ -173,7 +173,7 @@ macro_rules! callable {
             Fn($($Input),*) -> Start<S>);
     )*};
     (@impl $Kind:ident, $name:expr, $reply:ident, $Marker:ty, $($Input:ident $Form:ident),*; $($Function:tt)*) => {
-        #[allow(unused_parens, reason = "a single input is not wrapped in a tuple")]
+        #[allow(unused_parens, clippy::needless_question_mark, reason = "a single input is not wrapped in a tuple")]
         impl<Function, S: $Kind $(, $Input: StubInput<$Form>, $Form)*> Callable<($Marker, $(($Input, $Form),)*)>
             for Function
         where

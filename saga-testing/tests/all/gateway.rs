@@ -142,7 +142,11 @@ pub async fn find_charge(cx: &StepCx<Gateway>, _cents: u64) -> Result<Found<usiz
     Ok(cx.env().find(cx.effect_key()))
 }
 
-#[step(compensable(undo = refund_by_id, needs = output), verifiable(check = find_charge, settle = "3s"), not_idempotent)]
+#[step(
+    compensable(undo = refund_by_id, needs = output),
+    verifiable(check = find_charge, settle = "3s"),
+    not_idempotent
+)]
 pub async fn authorize(cx: &StepCx<Gateway>, cents: u64) -> Result<usize, GatewayError> {
     cx.env().charge(cx.key(), cents)
 }
