@@ -151,6 +151,7 @@ pub fn step_failed<E: Failure>(error: &E) -> Outcome {
 pub fn after_undo<S: SagaType>(run: &Run, cause: &Cause) -> Result<Option<(&'static str, Payload)>, String> {
     let Some(start) = S::AFTER_UNDO else { return Ok(None) };
     let inputs = InputReader::new(run.id, &run.inputs, &[]).map_err(|error| error.to_string())?;
-    let next = start(&inputs, UndoReason::of(cause)).map_err(|error| error.to_string())?;
+    let error = if let Cause::Refused { error, .. } = cause { Some(error) } else { None };
+    let next = start(&inputs, UndoReason::of(cause), error).map_err(|error| error.to_string())?;
     Ok(Some((next.saga, next.inputs.map_err(|error| error.to_string())?)))
 }

@@ -145,6 +145,7 @@ impl<'a> Driver<'a> {
             fresh: Uuid::from_u128(self.last_id + 1),
             worker: "test",
             permits: Permits::default(),
+            retries: &decide::RetryDefaults::BUILT_IN,
         })
     }
 
