@@ -5,6 +5,7 @@ pub mod backend;
 pub mod compiler_chapter;
 pub mod conformance;
 pub mod examples;
+pub mod http;
 pub mod metrics;
 pub mod proving;
 pub mod readme;
