@@ -141,8 +141,8 @@ async fn unique_violation_after_a_lost_reply_opens_a_review() {
 pub async fn add_seat(_cx: &StepCx<PgStore>, tx: &mut PgTransaction) -> Result<(), PlainFailure> {
     let insert = "INSERT INTO seats VALUES (nextval('attempts') + 10) RETURNING number";
     match sqlx::query_scalar(insert).fetch_one(&mut **tx).await? {
-        11 => drop(tx.execute("SELECT pg_terminate_backend(pg_backend_pid()), pg_sleep(9)").await?),
-        12 => drop(sqlx::query("SELECT WHERE false").fetch_one(&mut **tx).await?),
+        11 => _ = tx.execute("SELECT pg_terminate_backend(pg_backend_pid()), pg_sleep(9)").await?,
+        12 => _ = sqlx::query("SELECT WHERE false").fetch_one(&mut **tx).await?,
         _ => {}
     }
     Ok(())
