@@ -93,9 +93,21 @@ pub(crate) struct Failed {
     retry_after: Option<Duration>,
 }
 
+/// The codes of the failures that have no error value.
+pub(crate) const PANICKED: &str = "panicked";
+pub(crate) const TIMED_OUT: &str = "timed_out";
+
 impl Failed {
     fn new(class: Class, message: impl AsRef<str>) -> Failed {
-        Failed { report: FailureReport::internal(class, "test", message), error: None, retry_after: None }
+        Failed::with_code(class, "test", message)
+    }
+
+    fn with_code(class: Class, code: &'static str, message: impl AsRef<str>) -> Failed {
+        Failed { report: FailureReport::internal(class, code, message), error: None, retry_after: None }
+    }
+
+    pub(crate) fn is(&self, code: &str) -> bool {
+        self.error.is_none() && self.report.code.as_deref() == Some(code)
     }
 }
 
@@ -139,8 +151,10 @@ impl Request {
         let attempt = catch_async_panic(self.step.attempt(phase, cx, input));
         let mut result = match tokio::time::timeout(timeout, attempt).await {
             Ok(Ok(result)) => result.map_err(|error| refused(error.to_string())),
-            Ok(Err(message)) => Err(Failed::new(unknown, format!("it panicked: {message}"))),
-            Err(_) => Err(Failed::new(unknown, format!("no answer within its timeout of {timeout:?}"))),
+            Ok(Err(message)) => Err(Failed::with_code(unknown, PANICKED, format!("it panicked: {message}"))),
+            Err(_) => {
+                Err(Failed::with_code(unknown, TIMED_OUT, format!("no answer within its timeout of {timeout:?}")))
+            }
         };
         if let Some(transaction) = transaction {
             let commit = result.as_mut().ok().and_then(|result| result.commit.take());
@@ -172,7 +186,7 @@ impl Request {
                 Err(failed) => failed,
             };
             let class = failed.report.class;
-            if class == Class::Refused || class == Class::Unknown && !may_repeat {
+            if class == Class::Refused || class == Class::Unknown && !may_repeat || failed.is(PANICKED) {
                 return Err(failed);
             }
             let delay = failed.retry_after.map_or(backoff, |delay| delay.max(backoff));

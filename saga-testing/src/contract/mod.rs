@@ -1,6 +1,7 @@
 //! Contract tests, which compare a step's declaration with a test instance of its remote service.
 
 mod experiments;
+mod lab;
 mod report;
 mod trial;
 
@@ -9,7 +10,8 @@ pub use report::{ContractReport, Experiment, Finding, Verdict};
 use crate::attempt::TestRun;
 use crate::fail;
 use crate::step::{TestCall, TestCx};
-use experiments::{Judgement, Lab, Prepare};
+use experiments::Judgement;
+use lab::{Lab, Prepare};
 use saga_engine::authoring::{Call, FindsEnvironment, Saga, Step, StepCx};
 use saga_engine::runtime::body::catch_async_panic;
 use std::cell::RefCell;
@@ -99,6 +101,9 @@ impl<'a, S: Step> ContractTest<'a, S> {
 
     /// Sets how long the test retries a transient error, and polls beyond `settle` for a change. The default is 5
     /// seconds. A delay that the remote service requests does not count, up to two minutes for each request.
+    ///
+    /// If the test has a count, it waits this long once for a `read_only` step, and once for the effects of the earlier
+    /// steps of [`contract_with`]. Shorten it if the count never lags.
     pub fn wait_up_to(self, wait: Duration) -> Self {
         ContractTest { wait, ..self }
     }
@@ -110,6 +115,8 @@ impl<'a, S: Step> ContractTest<'a, S> {
     }
 
     /// Accepts every experiment that cannot be observed, for a service whose effects cannot be counted.
+    ///
+    /// An observation that may well be a violation, such as two different outputs, still needs [`ContractTest::allow`].
     pub fn allow_unobserved(self) -> Self {
         ContractTest { allows_unobserved: true, ..self }
     }
@@ -123,7 +130,7 @@ impl<'a, S: Step> ContractTest<'a, S> {
             Box::pin(async move {
                 // Catch a panic, so that the steps that have already run are undone.
                 let call = catch_async_panic(prepared).await.and_then(|prepared| prepared);
-                let call = call.map_err(|error| Abort::Unusable(format!("the call cannot be prepared: {error}")))?;
+                let call = call.map_err(|error| Abort::fatal(format!("the call cannot be prepared: {error}")))?;
                 let (request, run) = (call.request.clone(), call.run.clone());
                 let count = count.map(|count| -> Count<'a> {
                     Box::new(move || {
@@ -137,10 +144,10 @@ impl<'a, S: Step> ContractTest<'a, S> {
         let mut lab = Lab::new(const { &S::CONTRACT }, prepare, has_count, wait);
         let mut findings = Vec::new();
         for experiment in Experiment::ALL {
-            let Judgement { verdict, detail, advice } = lab.run(experiment).await;
+            let Judgement { verdict, detail, advice, is_suspect } = lab.run(experiment).await;
             let is_allowed = match verdict {
                 Verdict::Violated => allowed.contains(&experiment),
-                Verdict::NotObserved => allows_unobserved || allowed.contains(&experiment),
+                Verdict::NotObserved => allows_unobserved && !is_suspect || allowed.contains(&experiment),
                 Verdict::Holds | Verdict::NotApplicable | Verdict::Failed => false,
             };
             findings.push(Finding { experiment, verdict, detail, advice, is_allowed });

@@ -1,10 +1,11 @@
 //! One call of the step under test, with the means to observe its effect.
 
-use crate::attempt::{Effect, FIRST_DELAY, MAX_DELAY, Request, Success, TestRun};
-use saga_model::contract::{Class, StepContract};
+use crate::attempt::{Effect, FIRST_DELAY, MAX_DELAY, PANICKED, Request, Success, TIMED_OUT, TestRun};
+use saga_model::contract::{Class, StepContract, Verification};
 use saga_model::exchange::Found;
 use saga_model::journal::Phase;
 use saga_model::payload::Payload;
+use std::cell::Cell;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Duration;
@@ -16,11 +17,37 @@ pub(super) type LocalFuture<'a, T> = Pin<Box<dyn Future<Output = T> + 'a>>;
 pub(super) type Count<'a> = Box<dyn Fn() -> LocalFuture<'a, Result<i64, String>> + 'a>;
 
 /// The reason that an experiment cannot continue.
-pub(super) enum Abort {
-    /// The step itself cannot be prepared or sent, so later experiments would prove nothing either.
-    Unusable(String),
-    /// A check, an undo, a repeated request or the count failed.
-    Failed(String),
+pub(super) struct Abort {
+    pub(super) detail: String,
+    /// The change to make, if the cause is known.
+    pub(super) advice: Option<String>,
+    /// Whether the step itself cannot be prepared, sent or counted, so that later experiments would prove nothing.
+    pub(super) is_fatal: bool,
+    /// The message, if the function returned an error of the class `unknown`.
+    unknown: Option<String>,
+}
+
+impl Abort {
+    pub(super) fn failed(detail: impl Into<String>) -> Abort {
+        Abort { detail: detail.into(), advice: None, is_fatal: false, unknown: None }
+    }
+
+    pub(super) fn fatal(detail: impl Into<String>) -> Abort {
+        Abort { is_fatal: true, ..Abort::failed(detail) }
+    }
+
+    /// Adds advice, unless a more specific cause is known.
+    pub(super) fn advise(mut self, advice: impl Into<String>) -> Abort {
+        self.advice.get_or_insert_with(|| advice.into());
+        self
+    }
+}
+
+/// The reply to a duplicate or a late request. A correct service may answer it with an error, such as a conflict.
+pub(super) enum Reply {
+    Output(Payload),
+    Refused(String),
+    Unknown(String),
 }
 
 /// The reply to a request that the remote service may refuse. The error is the message of the refusal.
@@ -32,6 +59,7 @@ pub(super) struct Trial<'a> {
     count: Option<Count<'a>>,
     /// The count before anything was sent.
     baseline: i64,
+    was_sent: Cell<bool>,
     /// How long to poll for a change that may lag.
     wait: Duration,
 }
@@ -43,9 +71,20 @@ impl<'a> Trial<'a> {
         count: Option<Count<'a>>,
         wait: Duration,
     ) -> Result<Trial<'a>, Abort> {
-        let mut trial = Trial { request, run, count, baseline: 0, wait };
-        trial.baseline = trial.count().await?.unwrap_or(0);
+        let mut trial = Trial { request, run, count, baseline: 0, was_sent: Cell::new(false), wait };
+        trial.reset_baseline().await?;
         Ok(trial)
+    }
+
+    pub(super) async fn reset_baseline(&mut self) -> Result<(), Abort> {
+        self.baseline = self.baseline.saturating_add(self.count().await?.unwrap_or(0));
+        Ok(())
+    }
+
+    /// Returns the inputs, and the outputs that their evidence refers to.
+    pub(super) fn inputs(&self) -> Vec<Payload> {
+        let ledger = self.run.ledger();
+        ledger.evidence.iter().map(|(_, output)| output).chain([&self.request.inputs]).cloned().collect()
     }
 
     pub(super) fn contract(&self) -> &'static StepContract {
@@ -67,37 +106,49 @@ impl<'a> Trial<'a> {
     }
 
     async fn call(&self, request: &Request, phase: Phase, made: Option<&Payload>) -> Result<Refusable<Success>, Abort> {
-        let report = match request.send(&self.run, phase, made).await {
+        self.was_sent.set(self.was_sent.get() || phase == Phase::Forward);
+        let failed = match request.send(&self.run, phase, made).await {
             Ok(success) => return Ok(Ok(success)),
             Err(failed) if failed.report.class == Class::Refused && failed.error.is_some() => {
                 return Ok(Err(failed.report.message));
             }
-            Err(failed) => failed.report,
+            Err(failed) => failed,
         };
-        let function = if phase == Phase::Forward { "step" } else { phase.name() };
-        let class = if report.class == Class::Transient { "a transient error" } else { "an unknown outcome" };
-        Err(Abort::Failed(format!("the {function} failed with {class}: {}", report.message)))
+        let (function, message) = (if phase == Phase::Forward { "step" } else { phase.name() }, &failed.report.message);
+        let abort = Abort::failed(format!("the {function} failed: {message}"));
+        Err(match failed.report.class {
+            _ if failed.is(PANICKED) => abort.advise("handle this case, or return an error, instead of panicking"),
+            _ if failed.is(TIMED_OUT) => abort.advise("if the remote service is up, raise the step's `timeout`"),
+            Class::Refused => abort,
+            Class::Transient => Abort::failed(format!("the {function} failed with a transient error: {message}")),
+            Class::Unknown => Abort {
+                unknown: failed.error.is_some().then(|| message.clone()),
+                ..Abort::failed(format!("the {function} failed with an unknown outcome: {message}"))
+            },
+        })
     }
 
     /// Sends the step, which must succeed.
     pub(super) async fn send(&self) -> Result<Payload, Abort> {
-        match self.try_send(&self.request).await {
-            Ok(Ok(output)) => Ok(output),
-            Ok(Err(refusal)) => Err(Abort::Unusable(format!("the step was refused: {refusal}"))),
-            Err(Abort::Failed(reason) | Abort::Unusable(reason)) => Err(Abort::Unusable(reason)),
+        match self.try_send(&self.request).await.map_err(|abort| Abort { is_fatal: true, ..abort })? {
+            Reply::Output(output) => Ok(output),
+            Reply::Refused(reason) => Err(Abort::fatal(format!("the step was refused: {reason}"))),
+            Reply::Unknown(reason) => Err(Abort::fatal(format!("the step failed with an unknown outcome: {reason}"))),
         }
     }
 
     /// Sends the step with the same key, as a retry would.
-    pub(super) async fn resend(&self) -> Result<Refusable<Payload>, Abort> {
+    pub(super) async fn resend(&self) -> Result<Reply, Abort> {
         self.try_send(&self.request.repeated()).await
     }
 
-    pub(super) async fn try_send(&self, request: &Request) -> Result<Refusable<Payload>, Abort> {
-        match self.call(request, Phase::Forward, None).await? {
-            Ok(Success::Done(output)) => Ok(Ok(output)),
-            Ok(_) => Err(Abort::Failed("the step returned no output".to_owned())),
-            Err(refusal) => Ok(Err(refusal)),
+    pub(super) async fn try_send(&self, request: &Request) -> Result<Reply, Abort> {
+        match self.call(request, Phase::Forward, None).await {
+            Ok(Ok(Success::Done(output))) => Ok(Reply::Output(output)),
+            Ok(Ok(_)) => Err(Abort::failed("the step returned no output")),
+            Ok(Err(refusal)) => Ok(Reply::Refused(refusal)),
+            Err(Abort { unknown: Some(message), .. }) => Ok(Reply::Unknown(message)),
+            Err(abort) => Err(abort),
         }
     }
 
@@ -112,7 +163,7 @@ impl<'a> Trial<'a> {
     pub(super) async fn check(&self) -> Result<Refusable<Found<Payload>>, Abort> {
         match self.call(&self.request, Phase::Check, None).await? {
             Ok(Success::Found(found)) => Ok(Ok(found)),
-            Ok(_) => Err(Abort::Failed("the check returned no answer".to_owned())),
+            Ok(_) => Err(Abort::failed("the check returned no answer")),
             Err(refusal) => Ok(Err(refusal)),
         }
     }
@@ -144,7 +195,8 @@ impl<'a> Trial<'a> {
                 Err(_) => format!("no answer within {timeout:?}"),
             };
             if !poller.pause().await {
-                return Err(Abort::Unusable(format!("the count of effects failed: {error}")));
+                let advice = "if the remote service is up, correct the function in `.effects(..)`";
+                return Err(Abort::fatal(format!("the count of effects failed: {error}")).advise(advice));
             }
         }
     }
@@ -164,7 +216,35 @@ impl<'a> Trial<'a> {
 
     /// Returns whether this trial's effect has been sent since its last undo.
     pub(super) fn is_live(&self) -> bool {
-        self.run.ledger().effects.iter().any(|effect| effect.request.context.call == self.request.context.call)
+        self.run.ledger().effects.iter().any(|effect| self.owns(effect))
+    }
+
+    pub(super) fn was_sent(&self) -> bool {
+        self.was_sent.get()
+    }
+
+    fn owns(&self, effect: &Effect) -> bool {
+        effect.request.context.call == self.request.context.call
+    }
+
+    /// Forgets all but the first `count` of this trial's effects, because the later replies were shown to have none.
+    pub(super) fn keep_effects(&self, count: usize) {
+        let mut seen = 0;
+        self.run.ledger().effects.retain(|effect| {
+            seen += usize::from(self.owns(effect));
+            !self.owns(effect) || seen <= count
+        });
+    }
+
+    /// Undoes this trial's effects, but not those of earlier steps. Returns the reason for each one that remains.
+    pub(super) async fn undo_effects(&self) -> Vec<String> {
+        let own: Vec<_> = self.run.ledger().effects.extract_if(.., |effect| self.owns(effect)).collect();
+        let mut left = Vec::new();
+        for Effect { request, output } in own.into_iter().rev() {
+            left.extend(undo(&self.run, &request, output).await.err());
+        }
+        self.keep_effects(0);
+        left
     }
 }
 
@@ -229,5 +309,14 @@ async fn undo(run: &TestRun, request: &Request, mut output: Option<Payload>) -> 
         return Err("its outcome is unknown, and its undo needs the output".to_owned());
     }
     let undone = request.send(run, Phase::Undo, output.as_ref()).await;
-    undone.map(drop).map_err(|failed| format!("its undo failed: {}", failed.report.message))
+    undone.map_err(|failed| format!("its undo failed: {}", failed.report.message))?;
+    match output.is_some() || has_settle(contract) {
+        true => Ok(()),
+        false => Err("its outcome is unknown, and its request may still arrive after the undo".to_owned()),
+    }
+}
+
+/// Returns whether the step declares a time within which any request has arrived.
+pub(super) fn has_settle(contract: &StepContract) -> bool {
+    contract.verification.is_some_and(|check| check.settle > Verification::EXPLICIT_ZERO)
 }

@@ -20,7 +20,7 @@ async fn uncounted(flaws: &[Flaw]) -> ContractReport {
     contract(Gateway::with(flaws), |cx| charge(cx, 500)).run().await
 }
 
-fn rows(report: &ContractReport, verdict: Verdict) -> Vec<Experiment> {
+pub fn rows(report: &ContractReport, verdict: Verdict) -> Vec<Experiment> {
     report.findings.iter().filter(|row| row.verdict == verdict).map(|row| row.experiment).collect()
 }
 

@@ -4,5 +4,6 @@
 pub mod bodies;
 pub mod contracts;
 pub mod gateway;
+pub mod records;
 pub mod steps;
 pub mod transactional;
