@@ -43,6 +43,8 @@ pub use client::untyped_handle::CancelAnswer;
 pub use driver::CreateResult;
 pub use driver::execution::key_of;
 pub use engine::adoption::{Adopted, Adopter, Adoption, UntypedAdoption};
+#[doc(hidden)]
+pub use engine::builder::validate_retry;
 pub use engine::builder::{BuildError, EngineBuilder};
 pub use engine::health::{EngineHealth, HealthProblem};
 pub use engine::local_start::EngineStart;

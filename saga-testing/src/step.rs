@@ -116,12 +116,13 @@ impl<P: Send + Sync + 'static> TestCx<P> {
 
     /// Returns a context for calling a check or a helper function directly.
     ///
-    /// Its key belongs to no step. To share keys with a step, use [`TestCall::step_cx`].
+    /// It is the context of a lookup, so the HTTP client sends no idempotency key. Its key belongs to no step. To share
+    /// keys with a step, use [`TestCall::step_cx`].
     pub fn step_cx<E: 'static>(&self) -> StepCx<E>
     where
         P: Provides<E>,
     {
-        self.direct(Phase::Forward)
+        test_hooks::check_cx(self.direct(Phase::Check))
     }
 
     /// Returns a context for calling an undo directly. Its `effect_key` is the `key` of [`TestCx::step_cx`].
@@ -188,9 +189,11 @@ impl<S: Step> TestCall<S> {
         self.request.context.key(Phase::Undo)
     }
 
-    /// Returns the context that the step and its check get. Use it to call the check directly, or for `key_in`.
+    /// Returns the context that the check gets. Use it to call the check directly, or for `key_in`.
+    ///
+    /// It has the step's key, but the HTTP client does not send that key with a lookup.
     pub fn step_cx(&self) -> StepCx<S::Env> {
-        (self.with_env)(self.request.context.context(Phase::Forward, None))
+        test_hooks::check_cx((self.with_env)(self.request.context.context(Phase::Check, None)))
     }
 
     /// Returns the context that the undo gets, for calling the undo directly.

@@ -116,6 +116,11 @@ pub fn step_cx<P: Send + Sync + 'static, E: 'static>(env: Arc<P>, find: fn(&P) -
     StepCx::new(Arc::new(Projection(env, find)), cx)
 }
 
+/// Marks a context as that of a check, whose requests have no effect.
+pub fn check_cx<E>(cx: StepCx<E>) -> StepCx<E> {
+    cx.for_lookup(true)
+}
+
 /// Converts a context to the type that an undo takes.
 pub fn undo_cx<E>(cx: StepCx<E>) -> UndoCx<E> {
     cx.into_undo()

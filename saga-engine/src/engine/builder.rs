@@ -361,7 +361,7 @@ fn validate_settings(settings: &Settings) -> Result<(), BuildError> {
 }
 
 /// Applies the rules that `Retry::check` applies to a declared policy at compile time.
-fn validate_retry(retry: Retry) -> Result<(), BuildError> {
+pub fn validate_retry(retry: Retry) -> Result<(), BuildError> {
     let invalid = |setting, range| Err(BuildError::Setting { setting, range });
     if retry.times == 0 {
         return invalid("`times` of default_retry", "at least 1, because it counts the first attempt");

@@ -5,7 +5,8 @@ use crate::duration_text;
 use saga_engine::runtime::body::Body;
 use saga_model::contract::{Class, StepContract};
 use saga_model::decide::{
-    self, AttemptStart, BodyState, Command, Item, JOURNAL_LIMIT, Next, Outcome, Permits, Situation, to_perform,
+    self, AttemptStart, BodyState, Command, Item, JOURNAL_LIMIT, Next, Outcome, Permits, RetryDefaults, Situation,
+    to_perform,
 };
 use saga_model::definition::Definition;
 use saga_model::exchange::FailureReport;
@@ -41,6 +42,8 @@ pub(super) struct Line {
 pub(super) struct Record {
     pub(super) lines: Vec<Line>,
     pub(super) undone: Vec<String>,
+    /// The sagas that would start as independent runs.
+    started: Vec<String>,
     pub(super) shown: Vec<Payload>,
     /// The answers to requests, each with the name of its request.
     pub(super) answers: Vec<(String, Payload)>,
@@ -56,6 +59,7 @@ pub(super) struct Driver<'a> {
     definition: &'static Definition,
     build: fn(RunId, Payload) -> Body,
     stubs: Vec<Stub<'a>>,
+    retries: RetryDefaults,
     pub(super) now: Timestamp,
     /// The future events, in the order in which they were scheduled.
     events: Vec<(Timestamp, Event)>,
@@ -87,10 +91,11 @@ impl<'a> Driver<'a> {
         stubs: Vec<Stub<'a>>,
         messages: Vec<(Duration, Command)>,
         now: Timestamp,
+        retries: RetryDefaults,
     ) -> Driver<'a> {
         let events = messages.into_iter().map(|(delay, command)| (now.plus(delay), Event::Message(command))).collect();
         let (inbox, arrived, record) = Default::default();
-        Driver { definition, build, stubs, now, events, inbox, arrived, last_item: 0, last_id: 0, record }
+        Driver { definition, build, stubs, retries, now, events, inbox, arrived, last_item: 0, last_id: 0, record }
     }
 
     /// Runs one turn until it ends or opens a review. Returns its run, and the inputs of the next turn if there is one.
@@ -145,7 +150,7 @@ impl<'a> Driver<'a> {
             fresh: Uuid::from_u128(self.last_id + 1),
             worker: "test",
             permits: Permits::default(),
-            retries: &decide::RetryDefaults::BUILT_IN,
+            retries: &self.retries,
         })
     }
 
@@ -221,7 +226,7 @@ impl<'a> Driver<'a> {
         started: Timestamp,
         outcome: Outcome,
     ) -> Result<(), String> {
-        let contract = self.contract(&turn.run, start.call)?;
+        let contract = &self.retries.apply(self.contract(&turn.run, start.call)?);
         let entries = decide::outcome(&turn.run, contract, start.call, start.phase, outcome, started, 0.0);
         entries.iter().try_for_each(|entry| self.write(turn, entry))
     }
@@ -319,10 +324,7 @@ impl<'a> Driver<'a> {
 
     /// Returns a message for each stub and each signal or cancel that the run did not use.
     pub(super) fn unused(&self) -> Vec<String> {
-        let stubs = self.stubs.iter().filter(|stub| !stub.is_used).map(|stub| match stub.phase {
-            Phase::Check => format!("the check of `{}` has a stub, but was never called", stub.name),
-            _ => format!("`{}` has a stub, but was never called", stub.name),
-        });
+        let stubs = self.stubs.iter().filter(|stub| !stub.is_used).map(|stub| self.explain_unused(stub));
         let late = self.events.iter().filter_map(|(_, event)| match event {
             Event::Message(command) => Some(command),
             Event::AttemptEnd { .. } => None,
@@ -333,6 +335,20 @@ impl<'a> Driver<'a> {
             _ => None,
         });
         stubs.chain(messages).collect()
+    }
+
+    fn explain_unused(&self, &Stub { name, phase, .. }: &Stub<'_>) -> String {
+        let step = self.definition.step(name);
+        match phase {
+            Phase::Check if step.is_none_or(|step| step.verification.is_some()) => {
+                format!("the check of `{name}` has a stub, but was never called")
+            }
+            Phase::Check => format!("`{name}` has no check: it does not declare `verifiable`"),
+            _ if self.record.started.iter().any(|saga| saga == name) => {
+                format!("`{name}` has a stub, but only a child needs one: this saga starts as an independent run")
+            }
+            _ => format!("`{name}` has a stub, but was never called"),
+        }
     }
 }
 
@@ -347,6 +363,7 @@ impl Record {
     }
 
     pub(super) fn add_start(&mut self, prefix: &str, run: &Run, saga: &str, inputs: &Payload) -> Result<(), String> {
+        self.started.push(saga.to_owned());
         self.add_call(prefix, saga, split(run.id, inputs, &[])?);
         Ok(())
     }

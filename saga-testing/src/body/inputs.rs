@@ -19,9 +19,16 @@ use std::marker::PhantomData;
 /// One serialized input.
 #[derive(Debug, Clone)]
 pub struct RawInput {
-    /// The value or, for evidence, the output of its step.
     json: String,
-    evidence: Option<(RunId, CallNumber)>,
+    /// The call and output that the JSON refers to if it is evidence. A value can look the same, so the input's type
+    /// decides.
+    evidence: Option<(RunId, CallNumber, Payload)>,
+}
+
+impl RawInput {
+    fn text(&self) -> String {
+        self.evidence.as_ref().map_or_else(|| self.json.clone(), |(.., output)| output.text())
+    }
 }
 
 /// Splits the inputs of a call, in the order of the parameters. `evidence` has the outputs that they refer to.
@@ -53,10 +60,8 @@ pub(super) fn split(
 
     let input = |value: &RawValue| {
         let reference = serde_json::from_str(value.get()).ok().filter(|_| value.get().starts_with('{'));
-        match reference.and_then(|Reference { done }| evidence.iter().find(|(call, _)| *call == done)) {
-            Some((call, output)) => RawInput { json: output.text(), evidence: Some((run, *call)) },
-            None => RawInput { json: value.get().to_owned(), evidence: None },
-        }
+        let known = reference.and_then(|Reference { done }| evidence.iter().find(|(call, _)| *call == done));
+        RawInput { json: value.get().to_owned(), evidence: known.map(|&(call, output)| (run, call, output.clone())) }
     };
     let values = serde_json::Deserializer::from_slice(inputs.bytes()).deserialize_map(Values);
     Ok(values.map_err(|error| error.to_string())?.into_iter().map(input).collect())
@@ -64,7 +69,7 @@ pub(super) fn split(
 
 /// Formats a call as `name(first, second)`, with each input as JSON.
 pub(super) fn describe(name: &str, inputs: &[RawInput]) -> String {
-    format!("{name}({})", inputs.iter().map(|input| input.json.as_str()).collect::<Vec<_>>().join(", "))
+    format!("{name}({})", inputs.iter().map(RawInput::text).collect::<Vec<_>>().join(", "))
 }
 
 /// A type that a stub can receive as an input. `Form` only keeps the implementations apart, and is inferred.
@@ -100,9 +105,8 @@ impl<T: Deserialize<'static>> StubInput<Value> for T {
 
 impl<S: Step> StubInput<Evidence> for Done<S> {
     fn read(input: &RawInput) -> Result<Done<S>, String> {
-        let (run, call) = input.evidence.ok_or("expected evidence")?;
-        let output = Payload::from_bytes(input.json.as_bytes()).read().map_err(|error| error.to_string())?;
-        Ok(test_hooks::evidence(run, call, output))
+        let (run, call, output) = input.evidence.as_ref().ok_or("expected evidence")?;
+        Ok(test_hooks::evidence(*run, *call, output.read().map_err(|error| error.to_string())?))
     }
 }
 

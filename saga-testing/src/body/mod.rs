@@ -13,7 +13,8 @@ use inputs::{Reply, step_reply};
 use saga_engine::authoring::{Answers, Awaits, Found, Request, SagaType, Signal, Start, Step, test_hooks};
 use saga_engine::runtime::body::Body;
 use saga_engine::runtime::registry::definition_of;
-use saga_model::decide::{Command, JOURNAL_LIMIT, Outcome};
+use saga_model::contract::Retry;
+use saga_model::decide::{Command, JOURNAL_LIMIT, Outcome, RetryDefaults};
 use saga_model::journal::{Cause, End, Phase, Run};
 use saga_model::payload::Payload;
 use saga_model::run::Timestamp;
@@ -43,6 +44,7 @@ pub fn body<'a, S: SagaType>(start: Start<S>) -> BodyTest<'a, S> {
         start: START,
         version: S::DEFINITION.version,
         turns: 1,
+        retries: RetryDefaults::BUILT_IN,
         saga: PhantomData,
     }
 }
@@ -58,6 +60,7 @@ pub struct BodyTest<'a, S> {
     start: Timestamp,
     version: u32,
     turns: u64,
+    retries: RetryDefaults,
     saga: PhantomData<fn() -> S>,
 }
 
@@ -160,13 +163,29 @@ impl<'a, S: SagaType> BodyTest<'a, S> {
     }
 
     /// Starts the run under an earlier version that the saga `continues`. This determines the result of `since`.
-    pub fn started_under(self, version: u32) -> Self {
+    pub fn started_under(mut self, version: u32) -> Self {
+        let current = S::DEFINITION.version;
+        if version > current {
+            self.reject(format!("`.started_under({version})` must be at most the saga's version, {current}"));
+        }
         BodyTest { version, ..self }
     }
 
     /// Sets the most turns of an endless saga that run. The default is 1.
-    pub fn turns(self, turns: u64) -> Self {
+    pub fn turns(mut self, turns: u64) -> Self {
+        if turns == 0 {
+            self.reject("`.turns(..)` must be at least 1".to_owned());
+        }
         BodyTest { turns, ..self }
+    }
+
+    /// Sets the retry policy of the steps that declare none, as `EngineBuilder::default_retry` does.
+    pub fn default_retry(mut self, retry: Retry) -> Self {
+        match saga_engine::validate_retry(retry) {
+            Ok(()) => self.retries = RetryDefaults::new(retry),
+            Err(error) => self.reject(error.to_string()),
+        }
+        self
     }
 
     /// Runs the body until the run ends or opens a review.
@@ -176,16 +195,14 @@ impl<'a, S: SagaType> BodyTest<'a, S> {
     /// message lists the calls so far.
     #[track_caller]
     pub fn run(self) -> BodyRun<S> {
-        let BodyTest { inputs, stubs, messages, start, version, turns, .. } = self;
-        let mut driver = Driver::new(definition_of::<S>(), Body::of::<S>, stubs, messages, start);
+        let BodyTest { inputs, stubs, messages, start, version, turns, retries, .. } = self;
+        let mut driver = Driver::new(definition_of::<S>(), Body::of::<S>, stubs, messages, start, retries);
         let outcome = inputs.and_then(|inputs| run_turns::<S>(&mut driver, version, inputs, turns));
         let problem = match (outcome, driver.unused()) {
             (Ok(outcome), unused) if unused.is_empty() => {
                 return BodyRun { outcome, elapsed: driver.now.since(start), record: driver.record };
             }
-            (Ok(BodyOutcome::InReview(reason)), unused) => format!("{}; a review opened: {reason}", unused.join("; ")),
-            (Ok(BodyOutcome::Refused(error)), unused) => format!("{}; the body failed: {error}", unused.join("; ")),
-            (Ok(_), unused) => unused.join("; "),
+            (Ok(outcome), unused) => format!("{}; {}", unused.join("; "), describe_end(&outcome)),
             (Err(problem), _) => problem,
         };
         let lines = &driver.record.lines;
@@ -223,10 +240,21 @@ impl<'a, S: SagaType> BodyTest<'a, S> {
     }
 }
 
+fn describe_end<T>(outcome: &BodyOutcome<T, impl fmt::Display>) -> String {
+    match outcome {
+        BodyOutcome::Completed(_) => "the run completed".to_owned(),
+        BodyOutcome::Refused(error) => format!("the body failed: {error}"),
+        BodyOutcome::Cancelled => "the run was cancelled".to_owned(),
+        BodyOutcome::DeadlineExceeded => "the saga's deadline passed".to_owned(),
+        BodyOutcome::Again => "the last turn called `again`: to run more turns, use `.turns(..)`".to_owned(),
+        BodyOutcome::InReview(reason) => format!("a review opened: {reason}"),
+    }
+}
+
 type OutcomeOf<S> = Result<BodyOutcome<<S as SagaType>::Output, <S as SagaType>::Error>, String>;
 
 fn run_turns<S: SagaType>(driver: &mut Driver<'_>, mut version: u32, mut inputs: Payload, turns: u64) -> OutcomeOf<S> {
-    for _ in 0..turns.max(1) {
+    for _ in 0..turns {
         match driver.run_turn(version, inputs)? {
             (_, Some(next)) => (version, inputs) = (S::DEFINITION.version, next),
             (run, None) => return outcome_of::<S>(driver, &run),

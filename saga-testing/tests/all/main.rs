@@ -3,6 +3,7 @@
 
 pub mod bodies;
 pub mod contracts;
+pub mod flows;
 pub mod gateway;
 pub mod records;
 pub mod steps;

@@ -2,6 +2,7 @@
 
 use crate::gateway::*;
 use saga_core::blobs::{Blob, BlobError};
+use saga_core::http::step_headers;
 use saga_core::testing::TestCx;
 use saga_core::time::seconds;
 use saga_core::{Environment, Found, KeyForm, Made, PlainFailure, StepCx, UndoCx, step};
@@ -129,4 +130,26 @@ async fn a_step_gets_its_field_of_the_environment() {
     test.call(|cx| charge(cx, 5)).run().await.unwrap();
     let undo: UndoCx<Gateway> = test.undo_cx();
     assert_eq!(undo.effect_key(), test.step_cx::<Gateway>().key());
+}
+
+#[step(read_only, idempotent)]
+async fn echo(_cx: &StepCx, text: &str, bytes: &[u8], ratio: f64) -> Result<(String, Vec<u8>, f64), GatewayError> {
+    Ok((text.to_owned(), bytes.to_vec(), ratio))
+}
+
+#[tokio::test]
+async fn borrowed_inputs_reach_the_step() {
+    let text = "a \"quoted\"\nline".to_owned();
+    let echoed = TestCx::new(()).call(|cx| echo(cx, &text, &[1, 2], 0.1)).run().await.unwrap();
+    assert_eq!(*echoed, (text, vec![1, 2], 0.1));
+}
+
+#[test]
+fn a_direct_check_sends_no_key_but_a_direct_undo_does() {
+    let test = TestCx::new(Gateway::default());
+    let call = test.call(|cx| charge(cx, 5));
+    for cx in [test.step_cx::<Gateway>(), call.step_cx()] {
+        assert_eq!(step_headers(&cx).get("idempotency-key"), None);
+    }
+    assert_eq!(step_headers(&call.undo_cx())["idempotency-key"], call.undo_key());
 }
