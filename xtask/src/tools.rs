@@ -6,7 +6,7 @@ use crate::Result;
 use crate::files::read;
 use crate::stage::run_command;
 use crate::workspace::Workspace;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::Command;
 
 /// The test runner. It provides test groups, timeouts and one process per test.
@@ -108,7 +108,34 @@ pub(crate) fn programs(workspace: &Workspace) -> Result<()> {
         (starts_browser, ("chromium", || is_on_path("chromium"))),
         (starts_browser, ("chromium-driver", || is_on_path("chromedriver"))),
     ];
-    install(&programs.into_iter().filter_map(|(needed, program)| needed.then_some(program)).collect::<Vec<_>>())
+    install(&programs.into_iter().filter_map(|(needed, program)| needed.then_some(program)).collect::<Vec<_>>())?;
+    if is_checked("saga-testing") { localstripe(workspace) } else { Ok(()) }
+}
+
+/// Installs localstripe from PyPI into a virtual environment, where the tests of `saga-testing` look for it.
+fn localstripe(workspace: &Workspace) -> Result<()> {
+    let requirements = workspace.root.join("saga-testing/tests/all/localstripe/requirements.txt");
+    let (venv, wanted) = (workspace.tools().join("localstripe"), read(&requirements)?);
+    let (python, installed) = (venv.join("bin/python"), venv.join("requirements.txt"));
+    // The import fails if the interpreter that created the environment has been removed or upgraded.
+    if read(&installed).is_ok_and(|installed| installed == wanted) && can_import(&python, "localstripe") {
+        return Ok(());
+    }
+    // Debian's `python3` lacks `ensurepip`, without which a new environment has no pip.
+    install(&[("python3-venv", || can_import(Path::new("python3"), "ensurepip, venv"))])?;
+    let mut create = Command::new("python3");
+    create.args(["-m", "venv", "--clear"]).arg(&venv);
+    run_command(create)?;
+    let mut pip = Command::new(python);
+    pip.args(["-m", "pip", "install", "--quiet", "--disable-pip-version-check", "--requirement"]).arg(requirements);
+    run_command(pip)?;
+    // Written last, so that an interrupted installation is repeated.
+    std::fs::write(&installed, wanted).map_err(|error| format!("cannot write {}: {error}", installed.display()))
+}
+
+fn can_import(python: &Path, modules: &str) -> bool {
+    let output = Command::new(python).args(["-I", "-c", &format!("import {modules}")]).output();
+    output.is_ok_and(|output| output.status.success())
 }
 
 /// Installs PostgreSQL if it is missing.
@@ -132,7 +159,7 @@ pub(crate) fn postgres_version(workspace: &Workspace, version: u32) -> Result<Pa
 }
 
 /// Returns the command that downloads a conda-forge package, or `None` if `micromamba` is not installed.
-fn conda_command(package: &str, prefix: &std::path::Path) -> Option<Command> {
+fn conda_command(package: &str, prefix: &Path) -> Option<Command> {
     let mut create = is_on_path("micromamba").then(|| Command::new("micromamba"))?;
     create.args(["create", "--yes", "--quiet", "--override-channels", "--channel", "conda-forge", package]);
     create.arg("--prefix").arg(prefix);
@@ -155,7 +182,7 @@ pub(crate) fn patroni() -> Result<()> {
 /// Returns whether Patroni can use etcd. Debian's Patroni needs `python3-etcd` for that, but can be installed without
 /// it. Any other installation is assumed to support etcd.
 fn patroni_supports_etcd() -> bool {
-    let exists = |path: &str| std::path::Path::new(path).exists();
+    let exists = |path: &str| Path::new(path).exists();
     !exists("/usr/lib/python3/dist-packages/patroni") || exists("/usr/lib/python3/dist-packages/etcd")
 }
 
@@ -195,7 +222,7 @@ fn has_faketime() -> bool {
 
 /// Also looks in `/usr/sbin`, where Debian installs servers, as `saga-nats/tests` and `tests/cluster` do.
 fn has_server(server: &str) -> bool {
-    is_on_path(server) || std::path::Path::new("/usr/sbin").join(server).exists()
+    is_on_path(server) || Path::new("/usr/sbin").join(server).exists()
 }
 
 fn is_on_path(program: &str) -> bool {
