@@ -1,0 +1,1 @@
+//! All of the shop's tests, in one binary.
