@@ -5,6 +5,7 @@ use crate::fail;
 use saga_engine::authoring::step_table::bind_step;
 use saga_engine::authoring::test_hooks::{self, TestAttempt};
 use saga_engine::authoring::{AttemptCx, Call, Done, FindsEnvironment, Found, Made, Provides, Step, StepCx, UndoCx};
+use saga_engine::key_of;
 use saga_model::contract::DEFAULT_TIMEOUT;
 use saga_model::exchange::{Exchange, Saga};
 use saga_model::journal::Phase;
@@ -146,7 +147,8 @@ impl<P: Send + Sync + 'static> TestCx<P> {
             run: self.run.id,
             tenant: self.tenant.clone(),
             call,
-            step,
+            effect_key: key_of(self.run.id, call, step, Phase::Forward),
+            undo_key: key_of(self.run.id, call, step, Phase::Undo),
             attempt: self.attempt,
             time_left: self.time_left.unwrap_or(timeout),
             cancellation: self.run.cancellation.clone(),

@@ -26,8 +26,10 @@ pub struct TestAttempt {
     pub tenant: Arc<str>,
     /// The number of the call.
     pub call: CallNumber,
-    /// The name of the step.
-    pub step: &'static str,
+    /// The idempotency key of the step and its check.
+    pub effect_key: String,
+    /// The idempotency key of the undo.
+    pub undo_key: String,
     /// The number of the attempt, starting at 1.
     pub attempt: u32,
     /// The time that the context reports as left.
@@ -41,7 +43,7 @@ pub struct TestAttempt {
 impl TestAttempt {
     /// Returns the idempotency key that the engine would use in this phase.
     pub fn key(&self, phase: Phase) -> String {
-        crate::key_of(self.run, self.call, self.step, phase)
+        if phase == Phase::Undo { self.undo_key.clone() } else { self.effect_key.clone() }
     }
 
     /// Creates the context of an attempt. A transactional step needs `store`.
