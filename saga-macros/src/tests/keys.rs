@@ -344,3 +344,20 @@ fn a_key_appended_to_a_string_is_sent_with_it() {
     let body = r#"let mut id = String::from("o-"); id += cx.key(); cx.env().pay(&id).await?"#;
     assert_eq!(verdict("idempotent(key)", body), "accepted");
 }
+
+#[test]
+fn a_key_stays_unchanged_however_it_is_bound() {
+    assert_companions(
+        "accepted",
+        &[
+            "let (key, n) = (cx.key().to_owned(), 1); run(move || send(&key, n)).await",
+            "let (n, (key, m)): (u8, (String, u8)) = (1, (cx.key().into(), 2)); send(&key).await",
+            "let [key, name] = [cx.key(), \"a\"]; send(key, name).await",
+            "let key = String::from(cx.key()); send(&(key)).await",
+            "let key: Arc<str> = Arc::from(cx.key()); send(&*key).await",
+        ]
+        .map(|step| (step, "find(cx.effect_key()).await")),
+    );
+    let changed = "let (key, whole) = (cx.key().replace(':', \"-\"), 1); send(&key, whole).await";
+    assert_companions("another form", &[(changed, "find(cx.effect_key()).await")]);
+}

@@ -196,9 +196,25 @@ impl Finder {
             Expr::Path(path) => path.path.get_ident().is_some_and(|name| self.whole.contains(&name.to_string())),
             Expr::MethodCall(call) if self.is_context(&call.receiver) => is_key(&call.method),
             Expr::MethodCall(call) => is_one_of(&call.method, CONVERSIONS) && self.is_the_key(&call.receiver),
+            Expr::Call(call) => is_named(&call.func, &["from"]) && call.args.iter().any(|text| self.is_the_key(text)),
+            Expr::Group(inner) => self.is_the_key(&inner.expr),
+            Expr::Paren(inner) => self.is_the_key(&inner.expr),
             Expr::Reference(inner) => self.is_the_key(&inner.expr),
+            Expr::Unary(inner) => self.is_the_key(&inner.expr),
             _ => false,
         }
+    }
+
+    /// Returns the variables that `let pattern = value` binds to the unchanged key.
+    fn bound_to_the_key(&self, pattern: &Pat, value: &Expr) -> Vec<String> {
+        let (patterns, values) = match (pattern, value) {
+            (Pat::Type(typed), _) => return self.bound_to_the_key(&typed.pat, value),
+            (Pat::Tuple(patterns), Expr::Tuple(values)) => (&patterns.elems, &values.elems),
+            (Pat::Slice(patterns), Expr::Array(values)) => (&patterns.elems, &values.elems),
+            _ if self.is_the_key(value) => return names(pattern).into_iter().collect(),
+            _ => return Vec::new(),
+        };
+        patterns.iter().zip(values).flat_map(|(pattern, value)| self.bound_to_the_key(pattern, value)).collect()
     }
 
     fn is_context(&self, expr: &Expr) -> bool {
@@ -291,9 +307,7 @@ impl Visit<'_> for Finder {
         if self.varying.occurs_in(&init.expr.to_token_stream(), PER_ATTEMPT) && !self.holds(&init.expr) {
             self.varying.insert(&local.pat);
         }
-        if self.is_the_key(&init.expr) {
-            self.whole.extend(names(&local.pat));
-        }
+        self.whole.extend(self.bound_to_the_key(&local.pat, &init.expr));
         if let (Pat::Wild(_), Expr::MethodCall(call)) = (&local.pat, &*init.expr)
             && self.is_context(&call.receiver)
             && is_own_key(&call.method)
