@@ -49,10 +49,24 @@ impl Default for KeyStyle {
 }
 
 impl KeyStyle {
+    /// Rejects a key that its header cannot carry unchanged. A check or an undo would look for the original, and miss
+    /// the effect.
+    pub(crate) fn problem(&self, attempt: &AttemptView<'_>, headers: &HeaderMap) -> Option<String> {
+        let name = self.header.as_ref().filter(|name| !headers.contains_key(*name))?;
+        let key = attempt.key_in(self.form);
+        let is_intact = key.trim() == key && key.chars().all(|character| matches!(character, ' '..='~'));
+        (!is_intact).then(|| {
+            format!(
+                "the header `{name}` takes only printable ASCII, but the key is {key:?}; rename the step, or use \
+                 `key_form(KeyForm::Short)`"
+            )
+        })
+    }
+
     fn value(&self, attempt: &AttemptView<'_>) -> HeaderValue {
         let key = attempt.key_in(self.form);
         let key = if self.is_quoted { format!("\"{}\"", key.replace('\\', "\\\\").replace('"', "\\\"")) } else { key };
-        // Only an adopted key can contain a control character.
+        // `step_headers` cannot fail, so it escapes a key that `problem` would reject.
         let escaped = percent_encoding::utf8_percent_encode(&key, percent_encoding::CONTROLS).to_string();
         HeaderValue::try_from(escaped).unwrap_or(HeaderValue::from_static(""))
     }

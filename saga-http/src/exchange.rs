@@ -7,11 +7,19 @@ use crate::response::Response;
 use crate::status;
 use crate::transport::{Transport, TransportError};
 use bytes::Bytes;
+use http::Method;
+use http::header::CONTENT_LENGTH;
 use saga_engine::authoring::AttemptView;
 use saga_model::contract::Class;
 use saga_model::exchange::Failure;
 use std::sync::Arc;
 use std::time::Duration;
+
+/// The words that mark a header's name as that of a credential.
+const CREDENTIALS: [&str; 5] = ["auth", "cookie", "key", "secret", "token"];
+
+/// A shorter text is too likely to occur in a message by chance.
+const MIN_SECRET: usize = 8;
 
 pub(crate) type Classifier = Arc<dyn Fn(&Response) -> Option<Class> + Send + Sync>;
 
@@ -63,6 +71,14 @@ impl Endpoint {
         has_effect: bool,
         timeout: Option<Duration>,
     ) -> Result<Response, HttpFailure> {
+        if has_effect && let Some(problem) = self.key.problem(attempt, request.headers()) {
+            return Err(HttpFailure::invalid_request(problem));
+        }
+        // hyper omits the length of an empty body, and some servers answer that with 411.
+        if request.body().is_empty() && matches!(*request.method(), Method::POST | Method::PUT | Method::PATCH) {
+            request.headers_mut().entry(CONTENT_LENGTH).or_insert(0.into());
+        }
+        let secrets = self.secrets(&request);
         let timeout = context::timeout(attempt).min(timeout.unwrap_or(Duration::MAX));
         context::add_headers(request.headers_mut(), attempt, has_effect.then_some(&self.key), timeout);
         // The query string is left out, because it may contain secrets.
@@ -78,8 +94,25 @@ impl Endpoint {
         };
         let overridden = self.classifier.as_ref().and_then(|classify| classify(&response));
         match overridden.or_else(|| status::classify(response.status(), response.headers(), response.bytes())) {
-            Some(class) => Err(response.to_failure(class)),
+            Some(class) => Err(response.to_failure(class).redacted(&secrets)),
             None => Ok(response),
         }
+    }
+
+    /// Returns the query string and the credentials of a request, which a service may quote in its error message.
+    fn secrets(&self, request: &http::Request<Bytes>) -> Vec<String> {
+        let credentials = request.headers().iter().filter(|(name, _)| {
+            Some(*name) != self.key.header.as_ref() && CREDENTIALS.iter().any(|word| name.as_str().contains(word))
+        });
+        // The last word is the value without a scheme such as `Bearer`.
+        let values = credentials.filter_map(|(_, value)| value.to_str().ok()?.split_whitespace().next_back());
+        request
+            .uri()
+            .query()
+            .into_iter()
+            .chain(values)
+            .filter(|text| text.len() >= MIN_SECRET)
+            .map(Into::into)
+            .collect()
     }
 }

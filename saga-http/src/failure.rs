@@ -161,6 +161,14 @@ impl HttpFailure {
         HttpFailure::new(Class::Refused, Some("invalid_request"), format!("the request is invalid: {problem}"))
     }
 
+    /// Removes these texts from the message, which is logged.
+    pub(crate) fn redacted(mut self, secrets: &[String]) -> HttpFailure {
+        for secret in secrets {
+            self.0.message = self.0.message.replace(secret, "[redacted]");
+        }
+        self
+    }
+
     /// Accounts for an earlier request of the same attempt, whose effect may exist.
     pub(crate) fn after_an_effect(mut self) -> HttpFailure {
         if self.0.class != Class::Unknown {

@@ -15,11 +15,24 @@ use std::time::Duration;
 /// All characters except the unreserved ones of RFC 3986.
 const RESERVED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~');
 
+/// Stands for a value that no encoding can turn into a segment. It matches no resource, even with another client.
+const INVALID_SEGMENT: &str = "%00";
+
 /// Percent-encodes a value for use as one segment of a path: `format!("/orders/{}", segment(&id))`.
 ///
 /// Use it for any text that comes from outside. Otherwise, a `/` or `?` in the text would change the request's target.
+///
+/// An empty value, `.` or `..` would address the collection or its parent, so a request with such a value is refused.
 pub fn segment(value: impl fmt::Display) -> String {
-    utf8_percent_encode(&value.to_string(), RESERVED).to_string()
+    match value.to_string().as_str() {
+        "" | "." | ".." => INVALID_SEGMENT.to_owned(),
+        text => utf8_percent_encode(text, RESERVED).to_string(),
+    }
+}
+
+/// Rejects a path that contains a value which [`segment`] could not encode.
+pub(crate) fn segment_problem(path: &str) -> Option<String> {
+    path.contains(INVALID_SEGMENT).then(|| "a value in its path is empty, `.` or `..`, or contains NUL".to_owned())
 }
 
 /// A request to a [`Remote`](crate::Remote). Errors in building it are returned by [`Request::send`].
@@ -36,7 +49,8 @@ pub struct Request<'a> {
 
 impl<'a> Request<'a> {
     pub(crate) fn new(endpoint: &'a Endpoint, method: Method, base: &str, path: &str, headers: HeaderMap) -> Self {
-        let url = format!("{base}{path}");
+        // A request line must be ASCII. The empty set encodes all other characters.
+        let url = utf8_percent_encode(&format!("{base}{path}"), &AsciiSet::EMPTY).to_string();
         let (body, options) = (Bytes::new(), Options::default());
         Request { endpoint, method, url, headers, body, options, problem: path_problem(path) }
     }
@@ -159,7 +173,7 @@ fn path_problem(path: &str) -> Option<String> {
     } else if path.contains(['#', '\\']) || without_query.split('/').any(is_relative) {
         Some(format!("its path contains `#`, `\\`, or a segment `.` or `..`; {ENCODE}"))
     } else {
-        None
+        segment_problem(path)
     }
 }
 

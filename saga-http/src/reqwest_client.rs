@@ -3,6 +3,7 @@
 use crate::context::{HttpContext, KeyStyle};
 use crate::exchange::{Endpoint, Options};
 use crate::failure::HttpFailure;
+use crate::request::segment_problem;
 use crate::response::Response;
 use crate::transport::Transport;
 use bytes::Bytes;
@@ -30,6 +31,9 @@ impl SendStep for reqwest::RequestBuilder {
 }
 
 fn buffered(request: reqwest::Request) -> Result<http::Request<Bytes>, HttpFailure> {
+    if let Some(problem) = segment_problem(request.url().path()) {
+        return Err(HttpFailure::invalid_request(problem));
+    }
     let Some(body) = request.body().map_or(Some(&[][..]), reqwest::Body::as_bytes).map(Bytes::copy_from_slice) else {
         return Err(HttpFailure::invalid_request("its body is a stream; use `send()` with `http::step_headers(cx)`"));
     };

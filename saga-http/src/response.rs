@@ -6,9 +6,10 @@ use bytes::Bytes;
 use http::{HeaderMap, StatusCode};
 use saga_model::contract::Class;
 use serde::de::DeserializeOwned;
+use std::fmt;
 
 /// A complete HTTP response.
-#[derive(Debug, Clone)]
+#[derive(Clone)]
 pub struct Response {
     /// The method, host and path of the request, for error messages.
     request: String,
@@ -40,7 +41,7 @@ impl Response {
     /// # Errors
     /// Fails as unknown if the body is not UTF-8.
     pub fn text(&self) -> Result<&str, HttpFailure> {
-        str::from_utf8(self.bytes()).map_err(|error| self.unreadable(&error))
+        str::from_utf8(self.bytes()).map_err(|error| self.unreadable(error.to_string()))
     }
 
     /// Deserializes the body from JSON.
@@ -48,14 +49,32 @@ impl Response {
     /// # Errors
     /// Fails as unknown if the body is not a `T`, because the request has probably taken effect.
     pub fn json<T: DeserializeOwned>(&self) -> Result<T, HttpFailure> {
-        serde_json::from_slice(self.bytes()).map_err(|error| self.unreadable(&error))
+        serde_json::from_slice(self.bytes()).map_err(|error| self.unreadable(without_value(error.to_string())))
     }
 
     pub(crate) fn to_failure(&self, class: Class) -> HttpFailure {
         HttpFailure::of_response(class, &self.request, self.status(), self.headers(), self.bytes())
     }
 
-    fn unreadable(&self, error: &dyn std::error::Error) -> HttpFailure {
-        HttpFailure::of_transport(&self.request, TransportError::Unreadable(error.to_string()))
+    fn unreadable(&self, problem: String) -> HttpFailure {
+        HttpFailure::of_transport(&self.request, TransportError::Unreadable(problem))
+    }
+}
+
+/// Omits the headers and the body, which may contain secrets.
+impl fmt::Debug for Response {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Response")
+            .field("request", &self.request)
+            .field("status", &self.status())
+            .finish_non_exhaustive()
+    }
+}
+
+/// Removes the value that serde quotes in a type error. It may be a secret, and the message is logged.
+fn without_value(message: String) -> String {
+    match message.rsplit_once(", expected ") {
+        Some((found, expected)) if found.starts_with("invalid ") => format!("expected {expected}"),
+        _ => message,
     }
 }

@@ -146,9 +146,17 @@ impl Transport {
         Transport(Arc::new(move |request| {
             let client = client.clone();
             Box::pin(async move {
-                let request = request.try_into().map_err(|error| TransportError::NotSent(root_cause(&error)))?;
+                let request =
+                    reqwest::Request::try_from(request).map_err(|error| TransportError::NotSent(root_cause(&error)))?;
+                let (url, is_safe) = (request.url().clone(), request.method().is_safe());
                 let response = client.execute(request).await;
-                collect(http::Response::from(response.map_err(|error| TransportError::of(&error.without_url()))?)).await
+                let response = response.map_err(|error| TransportError::of(&error.without_url()))?;
+                // reqwest follows most redirects with a `GET`, whose status says nothing about this request.
+                if !is_safe && *response.url() != url {
+                    let advice = "the client followed a redirect; build it with `redirect(Policy::none())`";
+                    return Err(TransportError::Unreadable(advice.to_owned()));
+                }
+                collect(http::Response::from(response)).await
             })
         }))
     }
