@@ -4,6 +4,10 @@
 mod bank;
 mod client;
 mod mistakes;
+mod provider;
 mod server;
 mod simulation;
+mod styles;
+mod verdicts;
+mod wire;
 mod world;

@@ -1,7 +1,7 @@
 //! The same faults reach a step that calls a fake through the `World`.
 
 use saga_core::simulate::{Counterexample, Fault, Summary, World, explore};
-use saga_core::{Made, PlainFailure, Saga, StepCx, UndoCx, saga, step};
+use saga_core::{Found, Made, PlainFailure, Saga, StepCx, UndoCx, saga, step};
 
 #[derive(Clone, Copy, PartialEq)]
 enum Mistake {
@@ -10,6 +10,8 @@ enum Mistake {
     UndoSwallowsErrors,
     ServiceIgnoresKeys,
     ServiceAcceptsLateRequests,
+    CheckSwallowsErrors,
+    CheckNeverFinds,
 }
 
 struct Queue(World, Mistake);
@@ -23,8 +25,7 @@ fn classify(fault: Fault) -> PlainFailure {
 
 #[step(compensable(undo = dequeue), idempotent(key), retry(times = 2))]
 async fn enqueue(cx: &StepCx<Queue>) -> Result<(), PlainFailure> {
-    let key = cx.key().to_owned();
-    let mistake = cx.env().1;
+    let (key, mistake) = (cx.key().to_owned(), cx.env().1);
     let sent = cx.env().0.send(move |world| match mistake {
         Mistake::ServiceIgnoresKeys => world.add(&key),
         Mistake::ServiceAcceptsLateRequests if !world.holds(&key) => world.add(&key),
@@ -65,6 +66,39 @@ fn faults_pass_through_the_error_handling_of_a_fake_client() {
         (Mistake::ServiceAcceptsLateRequests, "arrived after the undo"),
     ] {
         let finding = simulate(mistake).unwrap_err();
+        assert!(finding.fault.contains(expected), "{finding}");
+    }
+}
+
+#[step(irreversible, verifiable(check = find), idempotent(key))]
+async fn publish(cx: &StepCx<Queue>) -> Result<(), PlainFailure> {
+    let (key, world) = (cx.key().to_owned(), &cx.env().0);
+    world.send(move |world| world.apply(&key)).await.map(drop).map_err(classify)
+}
+
+async fn find(cx: &StepCx<Queue>) -> Result<Found<()>, PlainFailure> {
+    let key = cx.effect_key().to_owned();
+    match (cx.env().0.query(move |world| world.holds(&key)).await, cx.env().1) {
+        (Err(_), Mistake::CheckSwallowsErrors) | (Ok(_), Mistake::CheckNeverFinds) => Ok(Found::NotApplied),
+        (found, _) => Ok(if found.map_err(classify)? { Found::Applied(()) } else { Found::NotApplied }),
+    }
+}
+
+#[saga(version = 1, owner = "support")]
+async fn publication(cx: &mut Saga) -> Result<(), PlainFailure> {
+    publish(cx).await?;
+    Ok(())
+}
+
+#[test]
+fn one_fault_reveals_a_check_of_a_fake_that_lies() {
+    let run = |mistake| explore(publication).environment(move |world| Queue(world.clone(), mistake)).faults(1).run();
+    run(Mistake::None).unwrap_or_else(|finding| panic!("{finding}"));
+    for (mistake, expected) in [
+        (Mistake::CheckSwallowsErrors, "returned `NotApplied` although a query"),
+        (Mistake::CheckNeverFinds, "returned `NotApplied`, but the effect exists"),
+    ] {
+        let finding = run(mistake).unwrap_err();
         assert!(finding.fault.contains(expected), "{finding}");
     }
 }

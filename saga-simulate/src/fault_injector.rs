@@ -242,7 +242,8 @@ impl FaultInjector {
     /// Executes an attempt that has no fault as a whole, so that faults can hit its requests.
     ///
     /// The engine calls a check only after one or more faults, which leaves few or none for the check's own requests.
-    /// With mocks, the check is therefore also tried before and after a step's first attempt on the happy path.
+    /// With mocks, the check is therefore also tried before and after a step's first attempt on the happy path. With a
+    /// fake, it is tried only afterwards, because only the attempt shows whether the step uses the simulated network.
     async fn deliver_with_faults(
         &self,
         phase: Phase,
@@ -250,15 +251,19 @@ impl FaultInjector {
         input: AttemptInput,
     ) -> Result<AttemptResult, DecodeError> {
         let (contract, chooser) = (self.contract(), &self.context.chooser);
-        let is_real = self.outside.traffic.has_mocks() && self.declared.is_none() && !contract.is_transactional();
+        let is_real = self.declared.is_none() && !contract.is_transactional();
         let is_first = phase == Phase::Forward && cx.attempt == 1 && !contract.is_read_only();
         let Some(verification) = contract.verification.filter(|_| is_real && is_first && chooser.is_happy_path())
         else {
             return self.deliver(phase, cx, input, true).await;
         };
-        self.real(Phase::Check).run(cx.clone(), input.clone()).await?;
+        let has_mocks = self.outside.traffic.has_mocks();
+        if has_mocks {
+            self.real(Phase::Check).run(cx.clone(), input.clone()).await?;
+        }
         let attempted = self.deliver(phase, cx.clone(), input.clone(), true).await?;
-        if matches!(attempted.outcome, Outcome::Done(_)) && chooser.is_happy_path() {
+        let uses_network = has_mocks || self.context.world.is_network_user(contract.name);
+        if uses_network && matches!(attempted.outcome, Outcome::Done(_)) && chooser.is_happy_path() {
             let may_lag = verification.declares_settle();
             RealAttempt { has_faults: true, may_lag, ..self.real(Phase::Check) }.run(cx, input).await?;
         }

@@ -90,7 +90,7 @@ impl RealAttempt<'_> {
                 link.subject()
             )));
         }
-        http.check_requests();
+        http.check_requests(&outcome).await;
         let is_observed = world.is_used_by(contract.name) || http.record_effects(&outcome).await;
         self.report(handling::check(&link, &outcome));
         match (&outcome, phase) {

@@ -51,6 +51,8 @@ struct Ledger {
     /// The keys passed to `apply` and `add`, in call order.
     sent: Vec<String>,
     users: BTreeSet<&'static str>,
+    /// The steps that have called [`World::send`] or [`World::query`].
+    network_users: BTreeSet<&'static str>,
     /// The number of attempts in flight under each key, and whether any of them overlapped.
     attempts: BTreeMap<String, (u32, bool)>,
     /// For each request whose step has run, its long key and target, by the request's name.
@@ -334,6 +336,14 @@ impl World {
 
     pub(crate) fn is_used_by(&self, step: &str) -> bool {
         self.0.locked().users.contains(step)
+    }
+
+    pub(crate) fn add_network_user(&self, step: &'static str) {
+        self.0.locked().network_users.insert(step);
+    }
+
+    pub(crate) fn is_network_user(&self, step: &str) -> bool {
+        self.0.locked().network_users.contains(step)
     }
 
     /// Hashes the effects, with run IDs replaced by their positions.

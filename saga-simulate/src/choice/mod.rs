@@ -60,6 +60,8 @@ pub enum Choice {
     Throttled,
     /// A request takes effect, and the response is `500 Internal Server Error`.
     ServerError,
+    /// A request takes effect, and a proxy answers `504 Gateway Timeout`.
+    GatewayTimeout,
     /// A request takes effect, and the JSON body of its successful response is unreadable.
     Garbled,
     /// A request arrives twice.
@@ -122,6 +124,7 @@ const NAMES: &[(Choice, &str)] = &[
     (Choice::Unreachable, "unreachable"),
     (Choice::Throttled, "throttled"),
     (Choice::ServerError, "server-error"),
+    (Choice::GatewayTimeout, "gateway-timeout"),
     (Choice::Garbled, "garbled"),
     (Choice::Duplicated, "duplicated"),
     (Choice::Cancel, "cancel"),

@@ -30,7 +30,7 @@ pub(crate) fn check(link: &Link, outcome: &Outcome) -> Option<String> {
         (Phase::Check, Outcome::Found(Found::NotApplied)) => {
             unresolved(&sent).next().map(|failed| swallowed(failed, "NotApplied", "it may miss an existing effect"))
         }
-        (Phase::Check, Outcome::Found(Found::Applied(_))) if sent.iter().all(Sent::has_failed) => {
+        (Phase::Check, Outcome::Found(Found::Applied(_))) if sent.iter().all(hides_status) => {
             sent.last().map(|failed| swallowed(failed, "Applied", "it may report an effect that does not exist"))
         }
         (Phase::Forward | Phase::Undo, Outcome::Failed(report, _) | Outcome::Deferred(report, ..)) => {
@@ -38,6 +38,11 @@ pub(crate) fn check(link: &Link, outcome: &Outcome) -> Option<String> {
         }
         _ => None,
     }
+}
+
+/// Whether a fault has kept even the response's status from the step.
+fn hides_status(sent: &Sent) -> bool {
+    sent.has_failed() && sent.choice != Choice::Garbled
 }
 
 /// Returns the failed requests that were neither repeated successfully nor followed by a successful lookup.
@@ -81,6 +86,7 @@ fn describe(failed: &Sent) -> String {
         Choice::Throttled => "was throttled (429)",
         Choice::ReplyLost => "lost its connection",
         Choice::ServerError => "got a server error (500)",
+        Choice::GatewayTimeout => "got a gateway timeout (504)",
         Choice::Garbled => "got an unreadable response",
         _ => "timed out",
     };

@@ -83,16 +83,16 @@ impl Link {
         format!("{prefix}{} ({})", self.contract.name, self.cx.call)
     }
 
-    /// Chooses what happens to a request. Returns its index in [`Link::sent`] too. `extra` is a fault that only the
-    /// caller's protocol has.
-    pub(crate) async fn choose(&self, request: String, has_effect: bool, extra: Option<Choice>) -> (usize, Choice) {
+    /// Chooses what happens to a request. Returns its index in [`Link::sent`] too. `extra` lists the faults that only
+    /// the caller's protocol has.
+    pub(crate) async fn choose(&self, request: String, has_effect: bool, extra: &[Choice]) -> (usize, Choice) {
         let (context, cx) = (&self.context, &self.cx);
         let mut choice = Choice::Go;
         if self.has_faults {
             let earlier: Vec<Choice> = self.sent().iter().map(|sent| sent.choice).collect();
             // The request's description may contain IDs, which differ between schedules.
             let state = context.state_hash(cx.run, &format!("{} sends after {earlier:?}", self.subject()), &[]).await;
-            let options = self.options(has_effect).into_iter().chain(extra).collect();
+            let options = self.options(has_effect).into_iter().chain(extra.iter().copied()).collect();
             choice = context.chooser.at(format!("  {} sends {request}", self.subject()), options, state).await;
         }
         if !choice.is_free() {

@@ -44,7 +44,7 @@ pub(crate) mod attempt {
             attempt
         }
 
-        pub(crate) fn check_requests(&self) {}
+        pub(crate) async fn check_requests(&self, _: &Outcome) {}
 
         pub(crate) async fn record_effects(&self, _: &Outcome) -> bool {
             false

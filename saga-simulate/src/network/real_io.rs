@@ -23,9 +23,14 @@ pub(crate) fn explain_panic(subject: &str, message: &str) -> Option<String> {
     message.contains("IO is disabled").then(|| format!("{subject} {ADVICE}"))
 }
 
-/// Explains a failure to resolve a host name. It comes before any socket is opened, so tokio does not panic.
+/// Explains an error that real I/O has caused. Resolving a host name fails before any socket is opened, so tokio does
+/// not panic then.
 pub(crate) fn explain_failure(subject: &str, outcome: &Outcome, threads: &BlockingThreads) -> Option<String> {
     let (Outcome::Failed(report, _) | Outcome::Deferred(report, ..)) = outcome else { return None };
+    // The panic happened in a task that the step has spawned.
+    if let Some(explanation) = explain_panic(subject, &report.message) {
+        return Some(explanation);
+    }
     let symptoms = ["dns error", "failed to lookup address", "No such host is known", "error sending request"];
     let is_lookup = symptoms.iter().any(|symptom| report.message.contains(symptom));
     (is_lookup && threads.0.load(Ordering::Relaxed))

@@ -7,10 +7,11 @@ use crate::choice::Choice;
 use crate::network::link::{Link, arrive_late};
 use crate::record::hash;
 use bytes::Bytes;
-use http::StatusCode;
+use http::{Method, StatusCode};
 use saga_engine::authoring::step_table::{AnyStep, AttemptInput};
 use saga_http::intercept::{self, Interceptor, Outgoing};
 use saga_http::transport::{Reply, ReplyFuture, Transport, TransportError};
+use saga_model::contract::Class;
 use saga_model::decide::Outcome;
 use saga_model::journal::Phase;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -68,13 +69,16 @@ impl HttpAttempt {
             return Err(TransportError::NotSent("the service has no mock".to_owned()));
         };
         if has_effect {
+            let answered = self.exchanges().clone();
             self.report(self.traffic.with_history(&link.cx.key, |history| {
-                let mistake = history.sent.iter().find_map(|earlier| repeats::check_pair(link, earlier, &exchange));
+                let mistake = repeats::check_shared_key(link, &history.sent, &answered, &exchange)
+                    .or_else(|| repeats::check_retry(link, &history.sent, &exchange));
                 history.sent.push(exchange.clone());
                 mistake
             }));
         }
-        let (index, choice) = link.choose(exchange.describe(), has_effect, Some(Choice::Garbled)).await;
+        let extra: &[_] = if has_effect { &[Choice::Garbled, Choice::GatewayTimeout] } else { &[Choice::Garbled] };
+        let (index, choice) = link.choose(exchange.describe(), has_effect, extra).await;
         if matches!(choice, Choice::Unreachable | Choice::Throttled | Choice::RequestLost | Choice::Late) {
             self.exchanges().push(exchange.clone());
         }
@@ -97,6 +101,7 @@ impl HttpAttempt {
         match choice {
             Choice::ReplyLost => Err(TransportError::Interrupted("connection reset by peer".to_owned())),
             Choice::ServerError => Ok(error_response(StatusCode::INTERNAL_SERVER_ERROR)),
+            Choice::GatewayTimeout => Ok(error_response(StatusCode::GATEWAY_TIMEOUT)),
             Choice::Garbled if response.status().is_success() && json(response.body()).is_some() => {
                 Ok(response.map(|_| Bytes::from_static(b"<html>")))
             }
@@ -145,13 +150,50 @@ impl HttpAttempt {
         let is_context = |other: &&Exchange| other.response.is_some() && !other.has_same_target(exchange);
         let recorded = self.exchanges().iter().filter(is_context).chain([exchange]).cloned().collect();
         let attempt = self.step.attempt(Phase::Forward, self.link.cx.clone(), self.input.clone());
+        // A step that sleeps does so again, and the engine may time the attempt out before the playback ends.
+        let playbacks = |change: fn(u32) -> u32| {
+            self.traffic.with_history(&self.link.cx.key, |history| history.playbacks = change(history.playbacks));
+        };
+        playbacks(|open| open + 1);
         let reading = playback::outcome(attempt, recorded).await;
+        playbacks(|open| open - 1);
         self.report(effects::record_step(&self.link, &self.traffic, exchange, reading.as_ref()));
     }
 
     /// Checks the requests of the finished attempt.
-    pub(crate) fn check_requests(&self) {
-        self.report(repeats::check_key(&self.link, &self.exchanges()));
+    pub(crate) async fn check_requests(&self, outcome: &Outcome) {
+        let (link, sent) = (&*self.link, self.exchanges().clone());
+        let has_written = self.traffic.with_history(&link.cx.key, |history| !history.sent.is_empty());
+        let claims_effect = matches!(outcome, Outcome::Done(_)) && !has_written && !link.is_disturbed();
+        self.report(repeats::check_key(link, &sent, claims_effect));
+        // Every schedule would end with this refusal, and the simulation would pass without testing anything.
+        if matches!(outcome, Outcome::Failed(report, _) if report.class == Class::Refused)
+            && link.phase == Phase::Forward
+            && link.context.chooser.is_happy_path()
+            && let Some(last) = sent.last()
+            && self.lacks_route(last).await
+        {
+            self.report(Some(format!(
+                "{} is refused because the mock has no route for {}. A mock receives the whole path, including that \
+                 of its base URL. If you intend this response, give it a body",
+                link.subject(),
+                last.describe()
+            )));
+        }
+    }
+
+    /// Tells a router's own 404 or 405 from that of a handler. A router answers 405 if only the method is unknown.
+    async fn lacks_route(&self, exchange: &Exchange) -> bool {
+        let service = self.traffic.service(exchange.request().uri()).filter(|_| exchange.response_body().is_empty());
+        match (service, exchange.status()) {
+            (Some(_), Some(StatusCode::METHOD_NOT_ALLOWED)) => true,
+            (Some(service), Some(StatusCode::NOT_FOUND)) => {
+                let mut probe = exchange.request().clone();
+                *probe.method_mut() = Method::OPTIONS;
+                service.send(probe).await.is_ok_and(|response| response.status() == StatusCode::NOT_FOUND)
+            }
+            _ => false,
+        }
     }
 
     /// Records the effects of the finished attempt. Returns `false` if the step has never sent a request with an
@@ -163,7 +205,7 @@ impl HttpAttempt {
         }
         match link.phase {
             Phase::Forward => self.record_writes(sent, outcome).await,
-            Phase::Undo => self.report(effects::record_undo(link, &self.traffic, &sent).await),
+            Phase::Undo => self.report(effects::record_undo(link, &self.traffic, &sent, outcome).await),
             Phase::Check => {}
         }
         effects::resolve_uncertainty(link, &self.traffic, outcome);

@@ -4,7 +4,8 @@
 //! is the same effect if it describes the same thing. An undo removes the effect once the mock has accepted its
 //! request.
 
-use super::exchange::{Exchange, excerpt, json, spellings};
+use super::exchange::{Exchange, excerpt, json, message, spellings};
+use super::identity::{Evidence, is_another};
 use super::mocks::Traffic;
 use crate::events::reports;
 use crate::network::link::Link;
@@ -31,22 +32,26 @@ pub(super) fn record_step(
             return None;
         }
         _ => {
-            traffic.with_history(key, |history| history.is_uncertain = true);
+            traffic.with_history(key, |history| history.has_unclear_response = true);
             return None;
         }
     };
     let must_not_repeat = link.contract.idempotency == Idempotency::NotIdempotent;
+    let is_replayed = link.contract.idempotency == Idempotency::ByKey;
+    let evidence = |first: Option<&Payload>| Evidence { outputs_differ: first != Some(output), is_replayed };
     let is_new = match first_applied(link, traffic, exchange, Some(output)) {
         // The step has found an effect that it learned of in no other way, as in an "already exists" response.
         None if !exchange.was_accepted() => !world.has_effect(&name),
+        // The service has seen the key before the undo, so this response is a replay.
+        None if is_replayed && world.was_reverted(&name) && traffic.with_history(key, |known| known.is_uncertain()) => {
+            false
+        }
         None => must_not_repeat || !world.has_effect(&name),
         Some(_) if !exchange.was_accepted() => false,
         Some(_) if must_not_repeat => true,
         // A `PUT` that arrives after its undo creates the resource again.
-        Some(_) if exchange.request().method() == Method::PUT && link.contract.idempotency != Idempotency::ByKey => {
-            !world.has_effect(&name)
-        }
-        Some((first, first_output)) if is_another(&first, exchange, first_output.as_ref() != Some(output)) => {
+        Some(_) if exchange.request().method() == Method::PUT && !is_replayed => !world.has_effect(&name),
+        Some((first, first_output)) if is_another(&first, exchange, evidence(first_output.as_ref())) => {
             let fix = "Check that the service reads the key where the step sends it, and that the mock replays its \
                        first response. If the service cannot deduplicate, declare the step `not_idempotent`";
             return Some(duplicated(link, &first, exchange, fix));
@@ -66,22 +71,36 @@ pub(super) fn record_step(
 pub(super) fn resolve_uncertainty(link: &Link, traffic: &Traffic, outcome: &Outcome) {
     let (world, name) = (&link.context.world, link.effect_name());
     let is_found = matches!(outcome, Outcome::Done(_) | Outcome::Found(Found::Applied(_)));
-    let is_uncertain = traffic.with_history(&link.cx.effect_key, |history| history.is_uncertain);
+    let is_uncertain = traffic.with_history(&link.cx.effect_key, |history| history.is_uncertain());
     if is_found && is_uncertain && !world.has_effect(&name) {
         world.add_inferred(&name);
     }
 }
 
 /// Records the requests of one attempt of an undo. Returns a description of its mistake, if it has one.
-pub(super) async fn record_undo(link: &Link, traffic: &Traffic, sent: &[Exchange]) -> Option<String> {
+pub(super) async fn record_undo(
+    link: &Link,
+    traffic: &Traffic,
+    sent: &[Exchange],
+    outcome: &Outcome,
+) -> Option<String> {
     let (world, name) = (&link.context.world, link.effect_name());
+    // The undo has read its responses, and knows better than their status: some services decline with `200 OK`.
+    if let Outcome::Failed(report, _) | Outcome::Deferred(report, ..) = outcome
+        && report.class != Class::Unknown
+        && !link.is_disturbed()
+    {
+        return None;
+    }
     let accepted: Vec<_> =
         sent.iter().filter(|exchange| exchange.outgoing.has_effect && exchange.was_accepted()).collect();
-    let request = *accepted.first()?;
-    for exchange in accepted {
+    let claims_success = matches!(outcome, Outcome::Undone) && !link.is_disturbed();
+    let request = accepted.first().copied().or(sent.last().filter(|_| claims_success))?;
+    for exchange in &accepted {
         let first = first_applied(link, traffic, exchange, None).map(|(first, _)| first);
         let is_repeat = |first: &Exchange| first.has_same_target(exchange) && first.has_same_body(exchange);
-        if let Some(first) = first.filter(|first| is_repeat(first) && is_another(first, exchange, false)) {
+        if let Some(first) = first.filter(|first| is_repeat(first) && is_another(first, exchange, Evidence::default()))
+        {
             let fix = "An undo is retried after a lost reply, so let the service deduplicate by `cx.undo_key()`";
             return Some(duplicated(link, &first, exchange, fix));
         }
@@ -92,7 +111,9 @@ pub(super) async fn record_undo(link: &Link, traffic: &Traffic, sent: &[Exchange
         let (subject, request) = (link.subject(), request.describe());
         return Some(format!("{subject} sends {request} with {mistake}, so the effect is left behind"));
     }
-    world.revert_any_form(&name);
+    if !accepted.is_empty() {
+        world.revert_any_form(&name);
+    }
     None
 }
 
@@ -110,15 +131,6 @@ fn first_applied(
     })
 }
 
-/// Whether the responses to a request and its repetition describe two different things.
-fn is_another(first: &Exchange, second: &Exchange, outputs_differ: bool) -> bool {
-    let differ = match first.created_id().zip(second.created_id()) {
-        Some((first, second)) => first != second,
-        None => outputs_differ && first.response_body() != second.response_body(),
-    };
-    differ && first.was_accepted() && !second.has_idempotent_method()
-}
-
 fn duplicated(link: &Link, first: &Exchange, second: &Exchange, fix: &str) -> String {
     format!(
         "{} took effect twice: the mock answered {} with `{}`, and its repetition with `{}`. {fix}",
@@ -133,9 +145,8 @@ fn duplicated(link: &Link, first: &Exchange, second: &Exchange, fix: &str) -> St
 /// undo of an unknown effect, so its response does not show the mistake.
 async fn wrong_key(link: &Link, traffic: &Traffic, sent: &[Exchange]) -> Option<&'static str> {
     // A lookup may have found the effect's ID.
-    if sent.iter().any(|exchange| !exchange.outgoing.has_effect) {
-        return None;
-    }
+    let lookups = sent.iter().filter(|exchange| !exchange.outgoing.has_effect && exchange.was_accepted());
+    let found: Vec<Value> = lookups.map(|lookup| message(lookup.response_body())).collect::<Option<_>>()?;
     let (world, cx) = (&link.context.world, &link.cx);
     let mut content = sent.iter().map(Exchange::content).collect::<Vec<_>>().join(" ");
     let mut mistake = None;
@@ -162,7 +173,8 @@ async fn wrong_key(link: &Link, traffic: &Traffic, sent: &[Exchange]) -> Option<
         payloads.filter_map(|payload| json(payload.bytes())).collect()
     };
     let known = link.context.with_run(cx.run, payloads).await.ok()?;
-    let has_other_id = content.contains(&cx.run.to_string()) || known.iter().any(|value| occurs_in(value, &content));
+    let has_other_id =
+        content.contains(&cx.run.to_string()) || known.iter().chain(&found).any(|value| occurs_in(value, &content));
     mistake.filter(|_| !has_other_id)
 }
 

@@ -2,7 +2,7 @@
 
 use crate::world::World;
 use bytes::Bytes;
-use http::{HeaderValue, Method};
+use http::{HeaderValue, Method, StatusCode};
 use percent_encoding::percent_decode;
 use saga_http::intercept::Outgoing;
 use saga_model::key::{KeyForm, KeyTarget};
@@ -36,28 +36,29 @@ impl Exchange {
         matches!(*self.request().method(), Method::PUT | Method::DELETE)
     }
 
+    /// GraphQL and JSON-RPC send lookups and writes to one URL. These count as different targets.
     pub(super) fn has_same_target(&self, other: &Exchange) -> bool {
         (self.request().method(), self.request().uri()) == (other.request().method(), other.request().uri())
+            && self.outgoing.has_effect == other.outgoing.has_effect
     }
 
     /// Ignores the order of JSON fields, which is random for a `HashMap`.
     pub(super) fn has_same_body(&self, other: &Exchange) -> bool {
         let (own, other) = (self.request().body(), other.request().body());
-        own == other || json(own).is_some_and(|own| Some(own) == json(other))
+        own == other || message(own).is_some_and(|own| Some(own) == message(other))
+    }
+
+    pub(super) fn status(&self) -> Option<StatusCode> {
+        self.response.as_ref().map(http::Response::status)
     }
 
     /// Whether the mock answered with a 2xx status.
     pub(super) fn was_accepted(&self) -> bool {
-        self.response.as_ref().is_some_and(|response| response.status().is_success())
+        self.status().is_some_and(|status| status.is_success())
     }
 
     pub(super) fn response_body(&self) -> &[u8] {
         self.response.as_ref().map_or(&[], |response| response.body())
-    }
-
-    /// Returns the `id` field of a JSON response.
-    pub(super) fn created_id(&self) -> Option<Value> {
-        json(self.response_body())?.get("id").cloned()
     }
 
     /// Returns the request's URL, headers and body, decoded and in lower case, without the key's header.
@@ -65,7 +66,8 @@ impl Exchange {
         let request = self.request();
         let is_content = |name: &http::HeaderName| {
             Some(name) != self.outgoing.key_header.as_ref()
-                && !["user-agent", "x-request-timeout-ms"].contains(&name.as_str())
+                && !["authorization", "content-length", "content-type", "user-agent", "x-request-timeout-ms"]
+                    .contains(&name.as_str())
         };
         let target = request.uri().path_and_query().map_or("", |target| target.as_str());
         let headers = request.headers().iter().filter(|(name, _)| is_content(name)).map(|(_, value)| value.as_bytes());
@@ -85,6 +87,15 @@ fn decode(bytes: &[u8]) -> String {
 
 pub(super) fn json(bytes: &[u8]) -> Option<Value> {
     serde_json::from_slice(bytes).ok()
+}
+
+/// Parses a JSON body, without the `id` that only pairs a JSON-RPC request with its response.
+pub(super) fn message(bytes: &[u8]) -> Option<Value> {
+    let mut message = json(bytes)?;
+    if let Some(envelope) = message.as_object_mut().filter(|fields| fields.contains_key("jsonrpc")) {
+        envelope.remove("id");
+    }
+    Some(message)
 }
 
 /// Returns the texts by which a request can carry a key, in lower case.

@@ -48,7 +48,16 @@ pub(crate) struct History {
     /// The first request that took effect, and the step's output for it.
     pub(super) applied: Option<(Exchange, Option<Payload>)>,
     /// Whether the mock gave a response that leaves open whether the effect exists.
-    pub(super) is_uncertain: bool,
+    pub(super) has_unclear_response: bool,
+    /// The number of playbacks that have not ended.
+    pub(super) playbacks: u32,
+}
+
+impl History {
+    /// Whether a request has reached the mock, and may have an effect that the world does not show.
+    pub(super) fn is_uncertain(&self) -> bool {
+        self.has_unclear_response || self.playbacks > 0
+    }
 }
 
 impl Traffic {

@@ -21,7 +21,9 @@ impl Interceptor for Playback {
     fn send(self: Arc<Self>, outgoing: Outgoing) -> ReplyFuture {
         let request = Exchange { outgoing, attempt: 0, response: None };
         let mut unused = self.unused.lock().unwrap_or_else(PoisonError::into_inner);
-        let recorded = unused.iter().position(|recorded| recorded.has_same_target(&request));
+        let is_same = |recorded: &Exchange| recorded.has_same_target(&request) && recorded.has_same_body(&request);
+        let recorded = unused.iter().position(is_same);
+        let recorded = recorded.or_else(|| unused.iter().position(|recorded| recorded.has_same_target(&request)));
         match recorded.and_then(|index| unused.remove(index).response) {
             Some(response) => Box::pin(std::future::ready(Ok(response))),
             None => {

@@ -8,56 +8,106 @@ use saga_model::journal::Phase;
 const SAME_REQUEST: &str = "A remote service rejects the retry, or executes it as a new request. Build the request \
      only from the step's inputs; get the time or a random ID in the saga, and pass it in";
 
-/// Compares a request that has an effect with one that was sent earlier for the same step or undo.
-pub(super) fn check_pair(link: &Link, earlier: &Exchange, new: &Exchange) -> Option<String> {
-    // A late request arrives after its retry.
-    let (earlier, new) = if earlier.attempt <= new.attempt { (earlier, new) } else { (new, earlier) };
-    let is_forward = link.phase == Phase::Forward;
-    let is_other_service = earlier.request().uri().authority() != new.request().uri().authority();
-    if is_other_service || is_forward && link.contract.idempotency == Idempotency::NotIdempotent {
+/// Checks that a write does not share its key with another write of its attempt. `history` has the earlier writes of
+/// all attempts, and `answered` the finished requests of this one.
+pub(super) fn check_shared_key(
+    link: &Link,
+    history: &[Exchange],
+    answered: &[Exchange],
+    new: &Exchange,
+) -> Option<String> {
+    let was_rejected = |write: &Exchange| {
+        answered.iter().any(|other| is_same(other, write) && other.status().is_some_and(|code| code.is_client_error()))
+    };
+    let earlier = comparable(link, history, new).find(|earlier| {
+        // A step that needs no key may try something else after a rejection, such as an update after a failed insert.
+        let is_fallback = is_naturally_idempotent(link) && was_rejected(earlier);
+        earlier.attempt == new.attempt && shares_key(earlier, new) && !is_same(earlier, new) && !is_fallback
+    })?;
+    let fix = match link.phase {
+        Phase::Undo => "Give each request its own key, derived from `cx.undo_key()`, with `.header(..)`",
+        _ => "Make each request a separate step",
+    };
+    Some(format!(
+        "{} sends {} and then {} with the same idempotency key, so the remote service would reject or drop the second \
+         request. {fix}. If a request has no effect, mark it with `.read_only()`",
+        link.subject(),
+        earlier.describe(),
+        new.describe()
+    ))
+}
+
+/// Compares a write with its counterpart in another attempt.
+pub(super) fn check_retry(link: &Link, history: &[Exchange], new: &Exchange) -> Option<String> {
+    let (own, mut others): (Vec<_>, Vec<_>) =
+        comparable(link, history, new).partition(|write| write.attempt == new.attempt);
+    if others.iter().any(|other| is_same(other, new)) {
         return None;
     }
-    let (subject, request) = (link.subject(), new.describe());
-    let (is_retry, same_target, same_body) =
-        (earlier.attempt != new.attempt, earlier.has_same_target(new), earlier.has_same_body(new));
-    if earlier.key() != new.key() {
-        let key = |exchange: &Exchange| exchange.key().map(|key| excerpt(key.as_bytes())).unwrap_or_default();
-        return (is_retry && same_target && same_body).then(|| {
+    others.retain(|other| !own.iter().any(|write| is_same(write, other)));
+    let other = *others.iter().min_by_key(|other| (!other.has_same_target(new), !other.has_same_body(new)))?;
+    // A late request arrives after its retry.
+    let (earlier, new) = if other.attempt <= new.attempt { (other, new) } else { (new, other) };
+    let (subject, request, is_forward) = (link.subject(), new.describe(), link.phase == Phase::Forward);
+    if !earlier.has_same_target(new) {
+        // Another method or a longer path is another operation, which a retry may choose after a lookup.
+        let shape =
+            |write: &Exchange| (write.request().method().clone(), write.request().uri().path().split('/').count());
+        let is_same_operation = is_forward && shape(earlier) == shape(new);
+        return (is_same_operation || shares_key(earlier, new) && !is_naturally_idempotent(link)).then(|| {
             format!(
-                "{subject} retries {request} with another idempotency key, `{}` after `{}`, so the remote service \
-                 would execute it twice: send the same key with every attempt",
-                key(new),
-                key(earlier)
+                "{subject} sends a request that changes between attempts, from `{} {}` to `{} {}`. {SAME_REQUEST}",
+                earlier.request().method(),
+                earlier.request().uri(),
+                new.request().method(),
+                new.request().uri()
             )
         });
     }
-    let ignores_keys = new.key().is_none() || earlier.has_idempotent_method() && new.has_idempotent_method();
-    match (same_target, is_retry) {
-        (true, _) if same_body => None,
-        (true, true) => Some(format!(
+    if earlier.key() == new.key() {
+        return Some(format!(
             "{subject} sends {request} with a body that changes between attempts, from `{}` to `{}`. {SAME_REQUEST}",
             excerpt(earlier.request().body()),
             excerpt(new.request().body())
-        )),
-        (false, true) if is_forward || !ignores_keys => Some(format!(
-            "{subject} sends a request that changes between attempts, from `{} {}` to `{} {}`. {SAME_REQUEST}",
-            earlier.request().method(),
-            earlier.request().uri(),
-            new.request().method(),
-            new.request().uri()
-        )),
-        _ if ignores_keys => None,
-        _ => Some(format!(
-            "{subject} sends {} and then {request} with the same idempotency key, so the remote service would reject \
-             or drop the second request. Make each request a separate step. If a request has no effect, mark it with \
-             `.read_only()`",
-            earlier.describe()
-        )),
+        ));
     }
+    // An undo may send several requests to one URL, each with its own key.
+    (is_forward || earlier.has_same_body(new)).then(|| {
+        let key = |exchange: &Exchange| exchange.key().map(|key| excerpt(key.as_bytes())).unwrap_or_default();
+        format!(
+            "{subject} retries {request} with another idempotency key, `{}` after `{}`, so the remote service would \
+             execute it twice: send the same key with every attempt",
+            key(new),
+            key(earlier)
+        )
+    })
 }
 
-/// Checks that an attempt of an `idempotent(key)` step has sent its key.
-pub(super) fn check_key(link: &Link, sent: &[Exchange]) -> Option<String> {
+/// Returns the writes that a service could confuse with `new`, or must recognize in it.
+fn comparable<'a>(link: &Link, history: &'a [Exchange], new: &'a Exchange) -> impl Iterator<Item = &'a Exchange> {
+    let may_repeat = link.phase != Phase::Forward || link.contract.idempotency != Idempotency::NotIdempotent;
+    history
+        .iter()
+        .filter(move |write| may_repeat && write.request().uri().authority() == new.request().uri().authority())
+}
+
+fn is_same(first: &Exchange, second: &Exchange) -> bool {
+    first.has_same_target(second) && first.has_same_body(second) && first.key() == second.key()
+}
+
+/// Services ignore the keys of `PUT` and `DELETE` requests.
+fn shares_key(first: &Exchange, second: &Exchange) -> bool {
+    let ignores_keys = first.has_idempotent_method() && second.has_idempotent_method();
+    first.key().is_some() && first.key() == second.key() && !ignores_keys
+}
+
+fn is_naturally_idempotent(link: &Link) -> bool {
+    link.phase == Phase::Forward && link.contract.idempotency != Idempotency::ByKey
+}
+
+/// Checks that an attempt of an `idempotent(key)` step has sent its key. `claims_effect` is whether the step has
+/// succeeded without any write, so that its last request may be a write that is wrongly marked as read-only.
+pub(super) fn check_key(link: &Link, sent: &[Exchange], claims_effect: bool) -> Option<String> {
     if link.phase != Phase::Forward || link.is_lookup() || link.contract.idempotency != Idempotency::ByKey {
         return None;
     }
@@ -66,7 +116,7 @@ pub(super) fn check_key(link: &Link, sent: &[Exchange]) -> Option<String> {
     let writes = || sent.iter().filter(|exchange| !exchange.request().method().is_safe());
     let request = writes().next_back().filter(|_| !writes().any(|exchange| has_key(&exchange)))?;
     // The attempt may have failed at a request for a token, before the request that matters.
-    (request.outgoing.has_effect || request.was_accepted() && !link.is_disturbed()).then(|| {
+    (request.outgoing.has_effect || claims_effect && sent.last().is_some_and(|last| is_same(last, request))).then(|| {
         format!(
             "{} is declared `idempotent(key)`, but {} does not contain its key, so a retry would repeat the effect: \
              send `cx.key()`, or declare the step `not_idempotent`. If you transform the key, declare that with \

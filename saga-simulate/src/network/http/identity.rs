@@ -1,0 +1,71 @@
+//! Decides whether the responses to a request and to its repetition describe one effect or two.
+
+use super::exchange::{Exchange, message};
+use http::StatusCode;
+use http::header::LOCATION;
+use serde_json::Value;
+use std::collections::BTreeMap;
+
+/// The fields in which APIs wrap the object that they return.
+const WRAPPERS: [&str; 2] = ["data", "result"];
+
+/// The endings of the names of fields that identify an object.
+const IDENTIFIERS: [&str; 6] = ["_id", "Id", "ID", "uuid", "reference", "Reference"];
+
+/// The words in the names of fields that describe a request or an object's progress, and so may differ in a replay.
+const VOLATILE: [&str; 7] = ["request", "trace", "correlation", "status", "state", "time", "updated"];
+
+/// The evidence that is available besides the two responses.
+#[derive(Debug, Clone, Copy, Default)]
+pub(super) struct Evidence {
+    /// Whether the step has returned different outputs for them.
+    pub(super) outputs_differ: bool,
+    /// Whether the step declares that the service deduplicates by key, and so replays all identifiers.
+    pub(super) is_replayed: bool,
+}
+
+pub(super) fn is_another(first: &Exchange, second: &Exchange, evidence: Evidence) -> bool {
+    if !first.was_accepted() || second.has_idempotent_method() {
+        return false;
+    }
+    let bodies = message(first.response_body()).zip(message(second.response_body()));
+    if let Some((first, second)) = bodies.as_ref().and_then(|(first, second)| id(first).zip(id(second))) {
+        return first != second;
+    }
+    if let Some((first, second)) = location(first).zip(location(second)) {
+        return first != second;
+    }
+    let Some((first, second)) = bodies else {
+        return evidence.outputs_differ && first.response_body() != second.response_body();
+    };
+    let (first, second) = (stable_fields(&first, ""), stable_fields(&second, ""));
+    let is_identifier = |path: &str| IDENTIFIERS.iter().any(|ending| path.ends_with(ending));
+    let mut changed = first.iter().filter(|(path, value)| second.get(*path).is_some_and(|other| other != *value));
+    changed.any(|(path, _)| evidence.outputs_differ || evidence.is_replayed && is_identifier(path))
+}
+
+/// Returns the `id` of the object that a response describes.
+fn id(body: &Value) -> Option<&Value> {
+    let fields = body.as_object()?;
+    let only = || fields.values().next().filter(|_| fields.len() == 1);
+    fields.get("id").or_else(|| id(WRAPPERS.iter().find_map(|name| fields.get(*name)).or_else(only)?))
+}
+
+/// Returns the address of a created resource.
+fn location(exchange: &Exchange) -> Option<&http::HeaderValue> {
+    exchange.response.as_ref().filter(|response| response.status() == StatusCode::CREATED)?.headers().get(LOCATION)
+}
+
+/// Returns the strings and numbers that a replay leaves unchanged, by their paths.
+fn stable_fields<'a>(value: &'a Value, path: &str) -> BTreeMap<String, &'a Value> {
+    let is_stable = |name: &str| !VOLATILE.iter().any(|word| name.to_lowercase().contains(word));
+    let inside = |name: &dyn std::fmt::Display, value: &'a Value| stable_fields(value, &format!("{path}/{name}"));
+    match value {
+        Value::Object(fields) => {
+            fields.iter().filter(|(name, _)| is_stable(name)).flat_map(|(name, value)| inside(name, value)).collect()
+        }
+        Value::Array(values) => values.iter().enumerate().flat_map(|(index, value)| inside(&index, value)).collect(),
+        Value::String(_) | Value::Number(_) => BTreeMap::from([(path.to_owned(), value)]),
+        Value::Null | Value::Bool(_) => BTreeMap::new(),
+    }
+}
