@@ -83,6 +83,8 @@ impl Served {
 
     /// Returns the console's router, including the login routes. Set `is_open` if other machines can reach the server:
     /// the session cookie then requires TLS.
+    ///
+    /// The router can be mounted under any path, with [`Router::nest_service`].
     pub fn router(self, is_open: bool) -> Router {
         let is_open = is_open || !self.proxies.is_empty();
         let names = self.people.names();
@@ -144,8 +146,10 @@ async fn redirect_to_login(request: Request, next: Next) -> Response {
     let is_page = *request.method() == Method::GET && !request.headers().contains_key("x-by-itself");
     let is_cross_site =
         request.headers().get("sec-fetch-site").is_some_and(|site| site == "cross-site" || site == "same-site");
-    let wanted = request.uri().path_and_query().map_or("/", |path| path.as_str()).to_owned();
-    let response = next.run(request).await;
+    let (parts, body) = request.into_parts();
+    let base = base_path(&parts);
+    let wanted = format!("{base}{}", parts.uri.path_and_query().map_or("/", |path| path.as_str()));
+    let response = next.run(Request::from_parts(parts, body)).await;
     if response.status() == StatusCode::UNAUTHORIZED && is_page {
         if is_cross_site {
             // Browsers withhold a `SameSite=Strict` cookie when the user follows a link from a chat or an email. Make
@@ -153,7 +157,7 @@ async fn redirect_to_login(request: Request, next: Next) -> Response {
             return ([(header::REFRESH, "0"), (header::CACHE_CONTROL, "no-store")], "One moment\u{2026}")
                 .into_response();
         }
-        return Redirect::to(&format!("/login{}", Fields::default().with("to", Some(&wanted)).query_string()))
+        return Redirect::to(&format!("{base}/login{}", Fields::default().with("to", Some(&wanted)).query_string()))
             .into_response();
     }
     response
@@ -168,7 +172,7 @@ async fn login_form(request: Request) -> Markup {
 fn login_page(base_path: &str, to: Option<&str>, error: Option<&str>) -> Markup {
     let content = html! {
         @if let Some(error) = error { p.notice.bad role="alert" { (error) } }
-        form.sheet method="post" action="/login" {
+        form.sheet method="post" action={ (base_path) "/login" } {
             input type="hidden" name="to" value=[to];
             label.wide { span { "Your token, from your administrator or from " code { "saga token" } } input type="password" name="token" required autofocus autocomplete="current-password"; }
             button type="submit" { "Log in" }
@@ -183,8 +187,9 @@ async fn log_in(State(login): State<Login>, request: Request) -> Response {
     let body: Bytes = axum::body::to_bytes(body, 16 * 1_024).await.unwrap_or_default();
     let (form, from) = (Fields::parse(&body), client_address(&parts, &login.proxies));
     let token = form.get("token").unwrap_or_default();
+    let base = base_path(&parts);
     let reject =
-        |status: StatusCode, error: &str| (status, login_page("", form.get("to"), Some(error))).into_response();
+        |status: StatusCode, error: &str| (status, login_page(&base, form.get("to"), Some(error))).into_response();
     if !login.sessions.may_try(token) {
         return reject(
             StatusCode::TOO_MANY_REQUESTS,
@@ -201,14 +206,15 @@ async fn log_in(State(login): State<Login>, request: Request) -> Response {
     // a slash, and ignores tabs.
     let is_unsafe = |character: char| character == '\\' || character.is_control();
     let to = form.get("to").filter(|to| to.starts_with('/') && !to.starts_with("//") && !to.contains(is_unsafe));
-    redirect_with_cookie(to.unwrap_or("/"), &login.cookie(&parts.headers, &login.sessions.create(&person.id)))
+    let home = format!("{base}/");
+    redirect_with_cookie(to.unwrap_or(&home), &login.cookie(&parts.headers, &login.sessions.create(&person.id)))
 }
 
-async fn log_out(State(login): State<Login>, headers: HeaderMap) -> Response {
-    if let Some(session) = session(&headers) {
+async fn log_out(State(login): State<Login>, parts: Parts) -> Response {
+    if let Some(session) = session(&parts.headers) {
         login.sessions.end(session);
     }
-    redirect_with_cookie("/login", &login.cookie(&headers, ""))
+    redirect_with_cookie(&format!("{}/login", base_path(&parts)), &login.cookie(&parts.headers, ""))
 }
 
 fn redirect_with_cookie(to: &str, cookie: &str) -> Response {
