@@ -21,6 +21,7 @@ use std::fs;
 use std::io::Write as _;
 use std::net::{Ipv4Addr, TcpStream};
 use std::os::unix::fs::chown;
+use std::os::unix::process::CommandExt as _;
 use std::path::{Path, PathBuf};
 use std::process::{Child, ChildStdin, Command, Stdio};
 use std::time::{Duration, Instant};
@@ -53,6 +54,8 @@ impl Server {
         // Discard the shell's output. Otherwise the shell would print a message when the server is killed, and would
         // keep a test's output pipes open after the test ends.
         shell.stdout(Stdio::null()).stderr(Stdio::null());
+        // Ctrl-C signals the terminal's whole process group. The server must outlast its client's shutdown.
+        shell.process_group(0);
         let mut shell = shell.stdin(Stdio::piped()).spawn().map_err(|error| format!("/bin/sh: {error}"))?;
         let stdin = shell.stdin.take();
         Ok(Server { shell, stdin })
