@@ -1,1 +1,11 @@
 //! All of the shop's tests, in one binary.
+#![allow(clippy::unwrap_used, clippy::panic, reason = "a panic is how a test fails")]
+
+mod contracts;
+#[cfg(unix)]
+mod end_to_end;
+mod mocks;
+#[cfg(unix)]
+mod process;
+mod simulation;
+mod unit;
