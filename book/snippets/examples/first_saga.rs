@@ -1,64 +1,42 @@
-//! The tutorial's saga as a program, with tests for a rejection and a lost reply.
-#![allow(clippy::print_stdout, reason = "the tutorial's program prints its outcome")]
+//! The tutorial's first program. It uses the shop example's payment steps and mock, as the reader does.
+#![allow(clippy::print_stdout, reason = "the tutorial's program prints its outcomes")]
 
-use book_snippets::{Act, Decision, Gateway, Publication, Refusal, Submission, approval};
+#[path = "../../../examples/shop/src/payments.rs"]
+pub mod payments;
+#[path = "../../../examples/shop/tests/mocks/provider.rs"]
+pub mod provider;
 
 // ANCHOR: main
-use std::{error::Error, sync::Arc};
-use typed_sagas::{Engine, MemoryStore, RunOutcome};
+use payments::{Payment, Payments, authorize, capture};
+use std::sync::Arc;
+use typed_sagas::http::{HttpFailure, Remote};
+use typed_sagas::prelude::*;
 
-async fn start_engine(gateway: &Gateway) -> Result<Engine<Gateway>, Box<dyn Error>> {
-    let store = Arc::new(MemoryStore::new());
-    Ok(Engine::builder(store, gateway.clone()).saga::<approval>().start().await?)
+#[saga(version = 1, owner = "payments")]
+async fn checkout(cx: &mut Saga, id: String, card: String) -> Result<Payment, StepError<HttpFailure>> {
+    let hold = authorize(cx, &id, &card, 1500).await?;
+    Ok(capture(cx, hold).await?.into_inner())
 }
 
-#[typed_sagas::main]
-async fn main() -> Result<(), Box<dyn Error>> {
-    let gateway = Gateway::default();
-    let engine = start_engine(&gateway).await?;
+#[tokio::main]
+async fn main() -> Result<(), Box<dyn std::error::Error>> {
+    // `service` passes the requests to the mock instead of the network.
+    let remote = Remote::builder("https://pay.example").service(provider::router(Arc::default())).build()?;
+    let engine = Engine::builder(Arc::new(MemoryStore::new()), Payments(remote)).saga::<checkout>().start().await?;
 
-    let submission = Submission { title: "On tides".to_owned() };
-    let run = engine.start(approval(submission)).key("tides").await?;
-    run.send(Decision::Approve).await?;
-
-    let outcome = run.outcome().await?;
-    println!("{outcome:?}");
-    assert_eq!(outcome, RunOutcome::Completed(Publication(2)));
-    assert_eq!(gateway.bodies(), ["On tides", "On tides in slot 1"]);
+    for (id, card) in [("order-1", "visa"), ("order-1", "visa"), ("order-2", "declined")] {
+        let run = engine.start(checkout(id.to_owned(), card.to_owned())).key(id).await?;
+        match run.outcome().await? {
+            RunOutcome::Completed(payment) => println!("{id}: paid with {}", payment.id),
+            RunOutcome::Refused(error) => println!("{id}: {error}"),
+            other => println!("{id}: {other:?}"),
+        }
+    }
     Ok(())
 }
 // ANCHOR_END: main
 
 #[test]
-fn an_approved_submission_is_published() -> Result<(), Box<dyn Error>> {
+fn the_first_program_runs() -> Result<(), Box<dyn std::error::Error>> {
     main()
 }
-
-// ANCHOR: tests
-#[tokio::test]
-async fn a_rejection_releases_the_slot() -> Result<(), Box<dyn Error>> {
-    let gateway = Gateway::default();
-    let engine = start_engine(&gateway).await?;
-    let run = engine.start(approval(Submission { title: "On ferns".to_owned() })).await?;
-    run.send(Decision::Reject { reason: "needs sources".to_owned() }).await?;
-
-    assert_eq!(run.outcome().await?, RunOutcome::Refused(Refusal::Rejected("needs sources".to_owned())));
-    assert_eq!(gateway.sent(), ["reserve", "release"]);
-    assert!(gateway.effects().is_empty());
-    Ok(())
-}
-
-#[tokio::test]
-async fn a_lost_reply_does_not_publish_twice() -> Result<(), Box<dyn Error>> {
-    let gateway = Gateway::default();
-    gateway.script("publish", &[Act::LoseReply]);
-    let engine = start_engine(&gateway).await?;
-    let run = engine.start(approval(Submission { title: "On moths".to_owned() })).await?;
-    run.send(Decision::Approve).await?;
-
-    assert!(matches!(run.outcome().await?, RunOutcome::Completed(_)));
-    assert_eq!(gateway.sent(), ["reserve", "publish", "publish"]); // retried under the same key
-    assert_eq!(gateway.effects(), ["reserve", "publish"]);
-    Ok(())
-}
-// ANCHOR_END: tests

@@ -1,4 +1,4 @@
-//! Code that the book's snippets share: the tutorial's saga, a mock gateway, and test helpers.
+//! Code that the book's snippets share: an approval saga, a mock gateway, and test helpers.
 
 mod gateway;
 mod harness;
@@ -8,12 +8,9 @@ pub use gateway::{Act, Gateway, GatewayError};
 pub use harness::{RunReport, run_scripted, settings, wait_for_state};
 pub use operators::operator;
 
-// ANCHOR: imports
 use serde::{Deserialize, Serialize};
 use typed_sagas::{Done, Found, Made, Saga, Signal, StepCx, StepError, UndoCx, saga, signal, step, time::days};
-// ANCHOR_END: imports
 
-// ANCHOR: types
 /// An article that an author wants published.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Submission {
@@ -28,7 +25,6 @@ pub struct Slot(pub u64);
 /// The ID of a published article.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Publication(pub u64);
-// ANCHOR_END: types
 
 // ANCHOR: reserve
 /// Reserves a slot for the submission.
@@ -48,7 +44,6 @@ pub async fn release_slot(
 }
 // ANCHOR_END: reserve
 
-// ANCHOR: publish
 /// Publishes the submission in its slot.
 #[step(irreversible, verifiable(check = find_publication), idempotent(key))]
 pub async fn publish(
@@ -72,9 +67,7 @@ pub async fn find_publication(
         None => Found::NotApplied,
     })
 }
-// ANCHOR_END: publish
 
-// ANCHOR: saga
 /// An editor's decision.
 #[derive(Debug, Serialize, Deserialize, Signal)]
 pub enum Decision {
@@ -112,4 +105,3 @@ pub async fn approval(cx: &mut Saga, submission: Submission) -> Result<Publicati
     }
     Ok(publish(cx, slot, &submission).await?.into_inner())
 }
-// ANCHOR_END: saga

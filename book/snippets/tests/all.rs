@@ -7,6 +7,5 @@ pub mod conformance;
 pub mod examples;
 pub mod http;
 pub mod metrics;
-pub mod proving;
 pub mod readme;
 pub mod recipes;

@@ -56,14 +56,10 @@ pub mod reviews;
 pub mod rewind;
 #[path = "../examples/schedules.rs"]
 pub mod schedules;
-#[path = "../examples/service.rs"]
-pub mod service;
 #[path = "../examples/stopping.rs"]
 pub mod stopping;
 #[path = "../examples/stores.rs"]
 pub mod stores;
-#[path = "../examples/stuck_run.rs"]
-pub mod stuck_run;
 #[path = "../examples/tenants.rs"]
 pub mod tenants;
 #[path = "../examples/testing.rs"]

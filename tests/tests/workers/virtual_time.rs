@@ -9,7 +9,6 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 
-// ANCHOR: day
 #[saga(version = 1, owner = "support")]
 pub async fn napping(cx: &mut Saga) -> Result<u32, PlainFailure> {
     sleep(cx, days(1)).await;
@@ -25,7 +24,6 @@ async fn a_day_passes_instantly_on_a_virtual_clock() {
     assert!(started.elapsed() >= days(1));
     engine.stop(seconds(1)).await;
 }
-// ANCHOR_END: day
 
 #[derive(Default)]
 struct Claims(AtomicU32);
