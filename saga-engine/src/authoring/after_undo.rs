@@ -1,9 +1,9 @@
 //! The arguments and the result of the `after_undo` closure in `#[saga(..)]`.
 
 use super::inputs::InputReader;
-use super::saga_type::SagaType;
 use saga_model::exchange::{DecodeError, EncodeError};
 use saga_model::journal::Cause;
+use saga_model::journaled::Journaled;
 use saga_model::payload::Payload;
 use serde::{Deserialize, Serialize};
 
@@ -55,8 +55,8 @@ pub type AfterUndo = fn(&InputReader<'_>, UndoReason, Option<&Payload>) -> Resul
 ///
 /// An earlier version with another error type may have written it. The result is then `None`, because the follow-up
 /// saga must still start.
-pub fn undo_error<S: SagaType>(error: Option<&Payload>) -> Option<S::Error> {
-    error?.read().inspect_err(|_| log_unreadable_error(S::DEFINITION.name)).ok()
+pub fn undo_error<E: Journaled>(saga: &str, error: Option<&Payload>) -> Option<E> {
+    error?.read().inspect_err(|_| log_unreadable_error(saga)).ok()
 }
 
 fn log_unreadable_error(saga: &str) {

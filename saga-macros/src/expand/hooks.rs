@@ -91,8 +91,10 @@ fn after_undo(saga: &SagaModel) -> Option<TokenStream> {
     let krate = &saga.krate;
     let next = saga.settings.start("after_undo").filter(|next| !next.saga.is_ident(&saga.item.signature.ident))?;
     let reason = next.parameters.first().map_or_else(|| quote!(_), ToTokens::to_token_stream);
-    let error =
-        next.parameters.get(1).map(|error| quote!(let #error = #krate::__private::undo_error::<Self>(__error);));
+    let error = next.parameters.get(1).map(|error| {
+        let saga = quote!(<Self as #krate::SagaType>);
+        quote!(let #error = #krate::__private::undo_error::<#saga::Error>(#saga::DEFINITION.name, __error);)
+    });
     let (inputs, path, arguments) = (read_inputs(krate, &saga.inputs), &next.saga, &next.call.args);
     let at = krate_span(krate, path.span());
     let call = quote_spanned!(path.span()=> <#path as #at::__private::generated::FollowsAnUndo<_, _>>::function(#path)(#arguments));
