@@ -15,11 +15,11 @@ fn compiled_with(features: &str) -> Vec<String> {
 
 #[test]
 fn only_its_feature_compiles_an_integration() {
-    let optional = ["chrono", "http", "jiff", "reqwest", "rustls", "saga-http", "sqlx-core", "time"];
+    let optional = ["chrono", "http", "reqwest", "rustls", "saga-http", "sqlx-core", "time"];
     let enabled = |features| {
         let compiled = compiled_with(features);
         optional.into_iter().filter(|name| compiled.iter().any(|found| found == name)).collect::<Vec<_>>()
     };
     assert_eq!(enabled("simulate"), [""; 0]);
-    assert_eq!(enabled("http,chrono,jiff,sqlx,time"), optional);
+    assert_eq!(enabled("http,chrono,sqlx,time"), optional);
 }
