@@ -33,6 +33,7 @@ pub async fn run(config: Config, listener: TcpListener) -> anyhow::Result<()> {
     let services = Services { payments: config.payments, carrier: config.carrier, store: store.clone() };
     let mut settings = Settings::default();
     settings.lease = config.lease;
+    settings.renew = settings.renew.min(config.lease / 4);
     let engine = Engine::builder(Arc::new(store.clone()), services)
         .saga::<order>()
         .saga::<shipment>()
