@@ -366,7 +366,10 @@ fn quick_tests(workspace: &Workspace) -> Result<Count, Failed> {
     command.args(tests.filter_map(|test| test["name"].as_str()).flat_map(|name| ["--test", name]));
     // `--test` selects by name, so it may also select a slow package's test binary. Filter those out.
     let slow: Vec<String> = SLOW_PACKAGES.iter().map(|package| format!("package({package})")).collect();
-    command.args(["-E", &format!("not (kind(test) & ({})) & not test(/^(browser|localstripe)::/)", slow.join(" | "))]);
+    command.args([
+        "-E",
+        &format!("not (kind(test) & ({})) & not test(/^(alerts|browser|localstripe)::/)", slow.join(" | ")),
+    ]);
     require_at_least(workspace, MIN_QUICK_TESTS, run_nextest(&workspace.target, command)?)
 }
 

@@ -100,11 +100,12 @@ pub(crate) fn programs(workspace: &Workspace) -> Result<()> {
         checked.any(|(_, folder)| read(&folder.join("Cargo.toml")).is_ok_and(|text| text.contains("saga-cluster")));
     let starts_browser = ["saga-console", "approval", "partial-recovery"].into_iter().any(is_checked);
     let starts_pooler = ["saga-postgres", "saga-crash", "saga-faults"].into_iter().any(is_checked);
-    let programs: [(bool, Program); 6] = [
+    let programs: [(bool, Program); 7] = [
         (starts_postgres, POSTGRES),
         (starts_pooler, ("pgbouncer", || has_server("pgbouncer"))),
         (is_checked("saga-nats"), ("nats-server", || has_server("nats-server"))),
         (is_checked("saga-crash"), FAKETIME),
+        (is_checked("book-snippets"), ("prometheus", || is_on_path("promtool"))),
         (starts_browser, ("chromium", || is_on_path("chromium"))),
         (starts_browser, ("chromium-driver", || is_on_path("chromedriver"))),
     ];

@@ -34,7 +34,7 @@ fn every_metric_is_in_the_book() {
     }
     assert!(found.len() > 9, "{found:?}");
     assert_eq!(named, found);
-    let rules = fs::read_to_string("alerts.yml").unwrap();
+    let rules = fs::read_to_string("../../examples/shop/monitoring/alerts.yml").unwrap();
     let tokens = rules.split(|character: char| !character.is_alphanumeric() && character != '_');
     for metric in tokens.filter(|token| token.starts_with("saga_")) {
         assert!(found.contains(metric), "an alert rule uses the unknown metric {metric}");
