@@ -149,7 +149,7 @@ impl<P: Send + Sync + 'static> EngineBuilder<P> {
     /// after 3 seconds at most. Most services want [`Retry::PATIENT`].
     ///
     /// Undos and checks that declare no policy use it too, if it lasts longer than their own default. They still give
-    /// up after at most a day or 1,000 attempts, so that a person learns of the effect.
+    /// up after 1,000 attempts or a day of delays, so that a person learns of the effect.
     ///
     /// A declared policy is never replaced. The fields that `retry(times = 3)` omits come from the built-in default,
     /// not from this one.

@@ -4,4 +4,5 @@
 mod gauges;
 mod health;
 mod logs;
+mod long_outages;
 mod paused_time;

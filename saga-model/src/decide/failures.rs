@@ -3,6 +3,7 @@
 use super::Situation;
 use crate::contract::Class;
 use crate::exchange::{FailureReport, StepErrorRecord};
+use crate::journal::long_failures::KEY_FORGOTTEN;
 use crate::journal::{Phase, StepState};
 use crate::run::Timestamp;
 
@@ -16,7 +17,13 @@ pub(super) fn key_expired(last: &FailureReport) -> FailureReport {
          service whether the request took effect ({})",
         last.message
     );
-    FailureReport::internal(Class::Unknown, "key_forgotten", message)
+    FailureReport::internal(Class::Unknown, KEY_FORGOTTEN, message)
+}
+
+/// Returns the report for an undo that could do harm after a key has expired. `risk` says how.
+pub(super) fn undo_key_expired(risk: &str, last: &FailureReport) -> FailureReport {
+    let message = format!("{risk}: check the state of the effect at that service before you retry ({})", last.message);
+    FailureReport::internal(Class::Unknown, KEY_FORGOTTEN, message)
 }
 
 pub(super) fn crash_loop(at: &Situation<'_>, step: &StepState, phase: Phase) -> FailureReport {

@@ -4,9 +4,10 @@
 //! the whole run, so neither starts while an attempt is in flight.
 
 use super::failures::{crash_loop, key_expired, last_failure, step_error};
+use super::key_expiry::has_key_expired;
 use super::requests::{self, journal_limit};
 use super::undo::undo;
-use super::unknown_outcome::{exhausted, has_key_expired, resolve_doubt};
+use super::unknown_outcome::{exhausted, resolve_doubt};
 use super::{
     Blocker, BodyState, CRASH_LIMIT, LimitedCall, Next, Situation, blob_store, permits, races, start, unwind, waits,
 };

@@ -17,6 +17,7 @@ pub mod effect_reports;
 mod failures;
 mod forward;
 mod inbox;
+mod key_expiry;
 mod outcome;
 mod pauses;
 mod permits;
@@ -40,13 +41,13 @@ pub use actions::{actions_aside, legal_actions};
 pub use children::child_effects;
 pub use command::{ChildEffect, Command, Item};
 pub use inbox::left;
+pub use key_expiry::is_key_expired;
 pub use outcome::{Outcome, outcome};
 pub use permits::{Blocker, LimitedCall, Permits};
 pub use preview::{Plan, Planned, preview};
 pub use requests::{check_open_call, recorded_answer};
 pub use retries::RetryDefaults;
 pub use summary::{RunSummary, State};
-pub use unknown_outcome::is_key_expired;
 
 use crate::contract::{Class, StepContract};
 use crate::definition::Definition;
@@ -283,7 +284,7 @@ impl Situation<'_> {
             _ => step.and_then(|step| step.first_unknown.as_deref().cloned()).filter(|first| *first != last),
         };
         let key_expired =
-            step.zip(contract).is_some_and(|(step, contract)| unknown_outcome::has_key_expired(self, step, contract));
+            step.zip(contract).is_some_and(|(step, contract)| key_expiry::has_key_expired(self, step, contract));
         Next::Write(vec![Entry::ReviewOpened {
             review: u32::try_from(self.run.reviews.len()).unwrap_or(u32::MAX - 1) + 1,
             call,

@@ -1,10 +1,21 @@
 //! The effective retry policies of a step: its own, or else the engine's defaults.
 
 use crate::contract::{DEFAULT_CHECKS, DEFAULT_MEMORY, Retry, StepContract, Verification};
-use crate::journal::Phase;
+use crate::journal::{Phase, Run};
+use crate::run::CallNumber;
 
-/// The most attempts that an undo or a check inherits. The journal limit does not stop them, so their policy must.
-const MAX_INHERITED_ATTEMPTS: u32 = 1_000;
+/// The most attempts that an undo or a check gets without declaring them. The journal limit does not stop them.
+const MAX_UNDECLARED_ATTEMPTS: u32 = 1_000;
+
+/// Returns whether a failed undo or check gets another attempt.
+///
+/// An attempt that the remote service postpones does not count against `policy`. Those attempts have their own limits,
+/// because only a review tells a person about the effect.
+pub(super) fn allows_retry(run: &Run, policy: Retry, call: CallNumber, phase: Phase) -> bool {
+    let (postponed, waited) = run.postponements(call, phase);
+    let failed = run.step(call).map_or(0, |step| step.attempts(phase).failed);
+    policy.allows_another(failed) && postponed < MAX_UNDECLARED_ATTEMPTS && waited < DEFAULT_MEMORY
+}
 
 /// The retry policies of the steps, undos and checks that declare none.
 #[derive(Debug, Clone, Copy, PartialEq)]
@@ -31,7 +42,7 @@ impl RetryDefaults {
     /// only then does a review tell a person about the effect.
     pub fn new(step: Retry) -> RetryDefaults {
         let longest = |policy: Retry| *policy.total_delay().end();
-        let mut shortened = (1..=step.times.min(MAX_INHERITED_ATTEMPTS)).rev().map(|times| Retry { times, ..step });
+        let mut shortened = (1..=step.times.min(MAX_UNDECLARED_ATTEMPTS)).rev().map(|times| Retry { times, ..step });
         let inherited = shortened.find(|policy| longest(*policy) <= DEFAULT_MEMORY);
         let longer = |built_in| inherited.filter(|policy| longest(*policy) > longest(built_in)).unwrap_or(built_in);
         RetryDefaults { step, undo: longer(Retry::DEFAULT_UNDO), check: longer(DEFAULT_CHECKS) }

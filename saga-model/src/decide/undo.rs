@@ -1,6 +1,8 @@
 //! The undo of one effect.
 
-use super::failures::{crash_loop, last_failure, undo_expired};
+use super::failures::{crash_loop, last_failure, undo_expired, undo_key_expired};
+use super::key_expiry::risk_of_undo;
+use super::retries::allows_retry;
 use super::{CRASH_LIMIT, Next, Situation, start};
 use crate::contract::{Class, StepContract};
 use crate::journal::{Phase, Reason, RetryCause, StepState};
@@ -17,7 +19,14 @@ pub(super) fn undo(at: &Situation<'_>, call: CallNumber, step: &StepState, contr
     {
         return at.review(Some(call), Reason::UndoFailed, undo_expired(step, expiry));
     }
-    let start_undo = || start(at, call, Phase::Undo, step);
+    let start_undo = || match risk_of_undo(at, call, step, contract) {
+        Some(risk) => {
+            let last = step.undo.last.as_deref().map_or_else(|| last_failure(step), |(report, _)| report.clone());
+            at.review(Some(call), Reason::UndoFailed, undo_key_expired(risk, &last))
+        }
+        None => start(at, call, Phase::Undo, step),
+    };
+    let may_retry = allows_retry(at.run, at.retries.policy(contract, Phase::Undo), call, Phase::Undo);
     match (step.undo.urge, last_report) {
         (RetryCause::Repeat, Some(_)) if step.undo.lost >= CRASH_LIMIT => {
             at.review(Some(call), Reason::CrashLoop, crash_loop(at, step, Phase::Undo))
@@ -26,9 +35,7 @@ pub(super) fn undo(at: &Situation<'_>, call: CallNumber, step: &StepState, contr
         (RetryCause::None, Some(report)) if report.class == Class::Refused => {
             at.review(Some(call), Reason::UndoRefused, report)
         }
-        (RetryCause::None, Some(_)) if at.retries.policy(contract, Phase::Undo).allows_another(step.undo.failed) => {
-            at.not_before(step.undo.again, start_undo)
-        }
+        (RetryCause::None, Some(_)) if may_retry => at.not_before(step.undo.again, start_undo),
         (RetryCause::None, Some(report)) => at.review(Some(call), Reason::UndoFailed, report),
     }
 }

@@ -1,11 +1,13 @@
 //! Resolves unknown outcomes: by a check, by a precautionary undo, or by a review.
 
 use super::failures::{crash_loop, key_expired, last_failure, step_error};
+use super::key_expiry::has_key_expired;
+use super::retries::allows_retry;
 use super::undo::undo;
 use super::{CRASH_LIMIT, Next, Situation, blob_store, start};
-use crate::contract::{Class, KeyMemory, OnUnknown, StepContract};
-use crate::journal::{Entry, Look, Phase, Reason, RetryCause, RulesVersion, Run, RunPhase, StepState};
-use crate::run::{CallNumber, Timestamp};
+use crate::contract::{Class, OnUnknown, StepContract};
+use crate::journal::{Entry, Look, Phase, Reason, RetryCause, RunPhase, StepState};
+use crate::run::CallNumber;
 
 /// Decides the next action for a step in doubt. Runs the step's check, if it has one. Otherwise runs its undo, if that
 /// is safe when the effect does not exist. Otherwise opens a review.
@@ -28,7 +30,8 @@ pub(super) fn resolve_doubt(at: &Situation<'_>, call: CallNumber, step: &StepSta
     }
     match (&check.look, check.last.as_deref()) {
         (_, Some((report, _))) => {
-            if report.class != Class::Refused && at.retries.policy(contract, Phase::Check).allows_another(check.failed)
+            if report.class != Class::Refused
+                && allows_retry(at.run, at.retries.policy(contract, Phase::Check), call, Phase::Check)
             {
                 at.not_before(check.again, start_check)
             } else {
@@ -39,18 +42,6 @@ pub(super) fn resolve_doubt(at: &Situation<'_>, call: CallNumber, step: &StepSta
         (Some(Look::NotYet | Look::Pending), None) if check.again.is_some() => at.not_before(check.again, start_check),
         (Some(_), None) => give_up(at, call, step, contract),
     }
-}
-
-/// Returns whether the step is in doubt and the remote service may have forgotten the idempotency key. The service
-/// would then treat a retry as a new request, and an undo would find nothing.
-pub(super) fn has_key_expired(at: &Situation<'_>, step: &StepState, contract: &StepContract) -> bool {
-    KeyMemory::of(contract).is_some_and(|memory| is_key_expired(at.run, step, memory, at.now))
-}
-
-/// Returns whether the step is in doubt and its key may have expired. The time counts from the step's intent.
-pub fn is_key_expired(run: &Run, step: &StepState, memory: KeyMemory, now: Timestamp) -> bool {
-    let lasts = memory.lasts(run.rules < RulesVersion::EXPIRING_KEYS);
-    step.doubt.is_some() && lasts.is_some_and(|lasts| now > step.intended.plus(lasts))
 }
 
 fn give_up(at: &Situation<'_>, call: CallNumber, step: &StepState, contract: &StepContract) -> Next {

@@ -25,6 +25,7 @@ impl Run {
         }
         review.open = false;
         let Some(call) = review.call else { return Ok(()) };
+        self.forget_postponements(call);
         let step = self.step_mut(call)?;
         match decision {
             Decision::Retry => {

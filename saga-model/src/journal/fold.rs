@@ -4,6 +4,7 @@ use super::amount::Amount;
 use super::entry::Entry;
 use super::entry_fields::{By, End, Look, PauseCause, Phase, WaitKind};
 use super::error::Broken;
+use super::long_failures::KEY_FORGOTTEN;
 use super::review::{Action, Review};
 use super::state::{
     Attempts, CallState, ChildState, Index, RetryCause, RulesVersion, Run, RunPhase, StepState, StepStatus, ValueKind,
@@ -186,6 +187,7 @@ impl Run {
             }
             Entry::AttemptDeferred { call, phase, report, error, again_in } => {
                 self.attempt_ended(*call, *phase, (report, error), Some(at.plus(*again_in)), at)?;
+                self.note_postponement(*call, *phase, *again_in);
                 self.note_failed_attempt(*call, *phase, report.class);
             }
             Entry::AttemptLost { call, phase } => self.attempt_dropped(*call, *phase, lost(), at)?.lost += 1,
@@ -205,6 +207,7 @@ impl Run {
                 if *found == Look::NotApplied {
                     step.doubt = None;
                     step.forward.urge = RetryCause::Resend;
+                    self.forget_postponements(*call);
                 }
             }
             Entry::StepDone { call, output, by } => self.step_done(*call, output.clone(), *by)?,
@@ -338,6 +341,9 @@ impl Run {
                     actions: actions.clone(),
                     open: true,
                 });
+                if let Some(call) = call.filter(|_| last.code.as_deref() == Some(KEY_FORGOTTEN)) {
+                    self.note_key_warning(call);
+                }
             }
             Entry::ReviewSettled { review, request, decision, .. } => {
                 self.settle_review(*review, *request, decision)?

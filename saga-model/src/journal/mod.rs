@@ -15,6 +15,7 @@ mod error;
 mod fold;
 mod inherited;
 mod label;
+pub(crate) mod long_failures;
 pub(crate) mod micros;
 mod pauses;
 mod payloads;

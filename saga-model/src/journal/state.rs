@@ -12,6 +12,7 @@ use crate::run::{CallNumber, RunId, Timestamp};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
+use std::time::Duration;
 
 /// The version of the engine's defaults that a run started with. An upgrade does not change the behaviour of open runs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -452,6 +453,9 @@ pub(super) struct Rare {
     pub(super) races: Vec<(CallNumber, CallNumber)>,
     /// The start time of each undo attempt that may have taken effect, with the call that it undoes.
     pub(super) undos: Vec<(CallNumber, Timestamp)>,
+    /// The calls whose key a review has warned about, each with the number of its `undos` at the latest warning.
+    pub(super) key_warnings: BTreeMap<CallNumber, usize>,
+    pub(super) postponements: Vec<Postponements>,
     /// The first turn of the endless saga that this later turn belongs to.
     pub(super) first_turn: Option<RunId>,
     /// The state that the previous turn published last.
@@ -460,6 +464,17 @@ pub(super) struct Rare {
     pub(super) blob_owners: BTreeSet<RunId>,
     /// The amounts of the effects, sorted by call.
     pub(super) amounts: Vec<(CallNumber, Amount)>,
+}
+
+/// The delays that a remote service has requested for an undo or a check, since an operator last decided on the call.
+#[derive(Debug, Clone, PartialEq)]
+pub(super) struct Postponements {
+    pub(super) call: CallNumber,
+    pub(super) phase: Phase,
+    pub(super) count: u32,
+    /// The sum of all delays but the `latest`.
+    pub(super) waited: Duration,
+    pub(super) latest: Duration,
 }
 
 impl Run {

@@ -7,7 +7,8 @@ use saga_model::journal::Reason;
 use saga_model::run::{CallNumber, RunId};
 
 impl OperatorClient {
-    /// Checks whether the call under review may be retried. Retrying an undo or a whole run is always safe.
+    /// Checks whether the call under review may be retried. An undo or a whole run always may: the engine
+    /// itself warns before it repeats an undo whose key has expired.
     pub(crate) async fn check_retry(&self, run: RunId, call: Option<CallNumber>, reason: Reason) -> Checked<()> {
         let refuse =
             |cause: &str| Ok(Err(Refusal::InvalidState(format!("{cause}: mark the outcome of the step instead"))));

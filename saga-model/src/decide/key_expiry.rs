@@ -1,0 +1,40 @@
+//! The time after which a remote service may have forgotten the idempotency key of a step or of its undo.
+
+use super::Situation;
+use crate::contract::{KeyMemory, StepContract};
+use crate::journal::{RulesVersion, Run, StepState};
+use crate::run::{CallNumber, Timestamp};
+
+/// Returns whether the step is in doubt and the remote service may have forgotten the idempotency key. The service
+/// would then treat a retry as a new request, and an undo would find nothing.
+pub(super) fn has_key_expired(at: &Situation<'_>, step: &StepState, contract: &StepContract) -> bool {
+    KeyMemory::of(contract).is_some_and(|memory| is_key_expired(at.run, step, memory, at.now))
+}
+
+/// Returns whether the step is in doubt and its key may have expired. The time counts from the step's intent.
+pub fn is_key_expired(run: &Run, step: &StepState, memory: KeyMemory, now: Timestamp) -> bool {
+    step.doubt.is_some() && is_forgotten(run, memory, step.intended, now)
+}
+
+/// Describes the harm that an undo could do now, unless a review has already warned about it.
+pub(super) fn risk_of_undo(
+    at: &Situation<'_>,
+    call: CallNumber,
+    step: &StepState,
+    contract: &StepContract,
+) -> Option<&'static str> {
+    let memory = KeyMemory::of(contract)?;
+    if at.run.undo_in_doubt_since(call).is_some_and(|since| is_forgotten(at.run, memory, since, at.now)) {
+        Some(
+            "an earlier undo may have taken effect, and the remote service could apply it again because its key has expired",
+        )
+    } else if has_key_expired(at, step, contract) && !at.run.has_key_warning(call) {
+        Some("the remote service may have forgotten the key of the step, so the undo could miss its effect")
+    } else {
+        None
+    }
+}
+
+fn is_forgotten(run: &Run, memory: KeyMemory, sent: Timestamp, now: Timestamp) -> bool {
+    memory.lasts(run.rules < RulesVersion::EXPIRING_KEYS).is_some_and(|lasts| now > sent.plus(lasts))
+}
