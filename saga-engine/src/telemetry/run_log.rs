@@ -4,6 +4,7 @@
 //! not when a refused commit is repeated. Text from users is logged only as a field, on one line.
 
 use saga_model::contract::Class;
+use saga_model::decide::recaller;
 use saga_model::definition::Definition;
 use saga_model::exchange::FailureReport;
 use saga_model::journal::{By, Cause, End, Entry, Look, Phase, Run};
@@ -71,6 +72,12 @@ impl Explanation {
                 ("refused", REDACTED.to_owned())
             }
             (_, Some(Cause::Refused { message, .. })) => ("refused", message.clone()),
+            // The reason quotes the parent's error, which only the parent knows whether to redact.
+            (_, Some(Cause::Cancelled { by, .. }))
+                if run.parent.as_ref().is_some_and(|parent| *by == recaller(parent.run)) =>
+            {
+                ("cancelled", format!("cancelled by {by}"))
+            }
             (_, Some(Cause::Cancelled { by, reason })) => ("cancelled", format!("cancelled by {by}: {reason}")),
             (_, Some(Cause::DeadlineExceeded)) => ("deadline", "the saga's deadline passed".to_owned()),
             (_, Some(Cause::Decided { by })) => ("decided", format!("{by} decided to unwind")),

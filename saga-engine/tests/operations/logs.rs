@@ -57,6 +57,19 @@ pub async fn checkout(cx: &mut Saga, card: String) -> Result<(), StepError<Faile
     Ok(())
 }
 
+#[saga(version = 1, owner = "support")]
+pub async fn seating(cx: &mut Saga) -> Result<(), Failed> {
+    let _reserved = reserve(cx).await?;
+    Ok(())
+}
+
+#[saga(version = 1, owner = "support")]
+pub async fn seated_checkout(cx: &mut Saga, card: String) -> Result<(), Failed> {
+    child(cx, seating()).await.map_err(|_| StepError::Failed(PlainFailure::refused("no seat")))?;
+    verify(cx, &card).await?;
+    Ok(())
+}
+
 #[saga(version = 1, owner = "support", deadline = "2h")]
 pub async fn slow(cx: &mut Saga, length: u32) -> Result<(), Failed> {
     hang_once(cx).await?;
@@ -101,7 +114,7 @@ impl Log {
 
 async fn start(store: &MemoryStore) -> Engine {
     let builder = Engine::builder(Arc::new(store.clone()), ()).saga::<order>().saga::<slow>();
-    builder.saga::<payment>().saga::<checkout>().start().await.unwrap()
+    builder.saga::<payment>().saga::<checkout>().saga::<seating>().saga::<seated_checkout>().start().await.unwrap()
 }
 
 #[tokio::test(start_paused = true)]
@@ -143,6 +156,17 @@ async fn errors_that_may_quote_a_redacted_input_are_withheld() {
         &["run is unwinding", r#"saga="checkout""#, hidden],
         &["run ended", r#"saga="checkout""#, hidden],
     ]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_recalled_child_does_not_log_its_parents_error() {
+    let (log, _guard) = Log::record();
+    let engine = start(&MemoryStore::new()).await;
+    let run = engine.start(seated_checkout("4242-4242".to_owned())).await.unwrap();
+    let _ = run.outcome().await.unwrap();
+    let text = String::from_utf8(log.0.lock().unwrap().clone()).unwrap();
+    assert!(text.contains(&format!("cancelled by its parent (run {})", run.run())), "{text}");
+    assert!(!text.contains("4242-4242"), "{text}");
 }
 
 #[tokio::test(start_paused = true)]

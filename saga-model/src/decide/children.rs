@@ -9,7 +9,7 @@
 use super::{ChildEffect, Command, Next, Situation};
 use crate::journal::{ChildReport, ChildState, End, Entry, Parent, Reason, RetryCause, Run, StepState, StepStatus};
 use crate::payload::Payload;
-use crate::run::CallNumber;
+use crate::run::{CallNumber, RunId};
 
 /// Decides the next action for a child that has not reported yet, while its parent goes forward.
 pub(super) fn forward(at: &Situation<'_>, call: CallNumber, step: &StepState) -> Next {
@@ -89,7 +89,7 @@ fn starts_and_ends(run: &Run, entry: &Entry) -> Vec<ChildEffect> {
                 "another branch was first, or its block failed"
             };
             let reason = run.cause.as_deref().map_or_else(|| fallback.to_owned(), super::summary::describe_cause);
-            let recall = Command::Cancel { by: format!("its parent (run {})", run.id), reason };
+            let recall = Command::Cancel { by: recaller(run.id), reason };
             let child = run.step(*call).and_then(|step| step.child);
             child.map(|child| ChildEffect::SendToChild(child.run, recall)).into_iter().collect()
         }
@@ -147,4 +147,9 @@ pub(super) fn held(run: &Run, output: &Payload) -> Next {
     } else {
         Next::Suspend { until: None }
     }
+}
+
+/// Returns the name under which a parent cancels its child.
+pub fn recaller(parent: RunId) -> String {
+    format!("its parent (run {parent})")
 }

@@ -38,7 +38,7 @@ mod waits;
 pub mod walk;
 
 pub use actions::{actions_aside, legal_actions};
-pub use children::child_effects;
+pub use children::{child_effects, recaller};
 pub use command::{ChildEffect, Command, Item};
 pub use inbox::left;
 pub use key_expiry::is_key_expired;
