@@ -12,10 +12,13 @@ use saga_store::Store;
 use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
-use tokio::sync::watch;
+use tokio::sync::{Notify, watch};
 
 /// The interval of polls and idle renewals in paused time, unless the settings make it longer.
 const IDLE_INTERVAL: Duration = Duration::from_secs(10);
+
+/// The number of due times that are kept in real time, in case time turns out to be paused.
+const MAX_EARLY_DUE: usize = 256;
 
 /// Whether time is paused, and the times at which this worker's suspended runs are due.
 #[derive(Debug, Default)]
@@ -23,6 +26,7 @@ pub(crate) struct PausedTime {
     is_paused: AtomicBool,
     due: Mutex<BTreeSet<Timestamp>>,
     is_idle: watch::Sender<bool>,
+    new_due: Notify,
 }
 
 impl PausedTime {
@@ -51,18 +55,27 @@ impl PausedTime {
     }
 
     pub(crate) fn note_due(&self, until: Timestamp) {
+        let mut due = self.due.lock();
+        due.insert(until);
         if self.is_paused() {
-            self.due.lock().insert(until);
+            self.new_due.notify_one();
+        } else if due.len() > MAX_EARLY_DUE {
+            due.pop_last();
         }
+    }
+
+    /// Completes when a run is suspended in paused time, so that the poll interval must be adjusted again.
+    pub(crate) async fn due_changed(&self) {
+        self.new_due.notified().await;
     }
 
     /// Adapts a poll interval to paused time: a long interval, cut short when the next run is due.
     pub(crate) fn adjust(&self, interval: Duration, now: Timestamp) -> Duration {
+        let mut due = self.due.lock();
+        *due = due.split_off(&now.plus(Duration::from_micros(1)));
         if !self.is_paused() {
             return interval;
         }
-        let mut due = self.due.lock();
-        *due = due.split_off(&now.plus(Duration::from_micros(1)));
         let longest = IDLE_INTERVAL.max(interval);
         due.first().map_or(longest, |next| next.since(now).min(longest))
     }

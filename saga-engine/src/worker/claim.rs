@@ -104,6 +104,7 @@ pub(crate) async fn claim_loop(worker: Worker) {
                 biased;
                 () = shared.paused_time.sleep(poll) => {}
                 () = shared.due.notified() => {}
+                () = shared.paused_time.due_changed(), if !shared.random.is_simulated() => {}
                 () = changed => {}
                 () = shared.stop_requested() => return,
             }

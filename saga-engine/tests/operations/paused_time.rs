@@ -147,3 +147,21 @@ async fn a_new_store_uses_the_system_clock_unless_time_is_paused() {
     tokio::time::advance(days(1)).await;
     assert!(store.now().await.unwrap() < before.plus(minutes(60)));
 }
+
+#[saga(version = 1, owner = "support")]
+pub async fn napper(cx: &mut Saga, length: u32) -> Result<(), PlainFailure> {
+    sleep(cx, seconds(length)).await;
+    Ok(())
+}
+
+#[tokio::test(start_paused = true)]
+async fn short_sleeps_end_on_time() {
+    for lengths in [[2, 3, 7], [7, 1, 25], [13, 2, 2]] {
+        let engine = Engine::builder(Arc::new(MemoryStore::new()), ()).saga::<napper>().start().await.unwrap();
+        for length in lengths {
+            let started = Instant::now();
+            let _ = engine.start(napper(length)).await.unwrap().outcome().await.unwrap();
+            assert!(started.elapsed() < seconds(length + 1), "{length} of {lengths:?}: {:?}", started.elapsed());
+        }
+    }
+}
