@@ -16,7 +16,13 @@ use std::ops::Deref;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::task::JoinHandle;
-use tokio::time::Instant;
+use tokio::time::{Instant, timeout_at};
+
+/// How long a stopping worker waits for the store after its grace period.
+const HANDOVER_TIME: Duration = Duration::from_secs(5);
+
+/// The time that it gets to deregister, even if the handover has used up [`HANDOVER_TIME`].
+const MIN_LEAVE_TIME: Duration = Duration::from_secs(2);
 
 /// A running engine: a worker that runs sagas, and a [`Client`] in the same process.
 ///
@@ -76,16 +82,24 @@ impl<P: Send + Sync + 'static> Engine<P> {
     /// other workers. An interrupted attempt does not count as failed, and stopping never undoes a run. Runs that you
     /// start on this engine afterwards are stored for other workers.
     ///
-    /// Returns `false` if other workers have to wait for a lease to expire.
+    /// Returns at most 7 seconds after `grace`, even if the store hangs. The result is `false` if other workers have to
+    /// wait for a lease to expire.
     pub async fn stop(&self, grace: Duration) -> bool {
         let grace = grace.min(LONGEST);
         self.worker.shared.stop(Instant::now() + grace);
-        let handed_over = drained(&self.worker.shared, Instant::now() + grace + Duration::from_secs(5)).await;
-        if let Err(error) = self.worker.shared.store.leave(&self.worker.shared.worker).await {
+        let deadline = Instant::now() + grace + HANDOVER_TIME;
+        let handed_over = drained(&self.worker.shared, deadline).await;
+        let deadline = deadline.max(Instant::now() + MIN_LEAVE_TIME);
+        let error = match timeout_at(deadline, self.worker.shared.store.leave(&self.worker.shared.worker)).await {
+            Ok(left) => left.err().map(|error| error.to_string()),
+            Err(elapsed) => Some(elapsed.to_string()),
+        };
+        if let Some(error) = error {
             warn!(%error, "the worker could not deregister from the store: other workers take over when its leases expire");
         }
         self.abort_loops();
-        crate::worker::release_shares(&self.worker.shared).await;
+        // A share that is not released in time is freed like that of a lost worker.
+        let _ = timeout_at(deadline, crate::worker::release_shares(&self.worker.shared)).await;
         handed_over
     }
 }

@@ -59,6 +59,16 @@ async fn an_engine_is_not_ready_while_its_database_hangs() {
     wait_for(&engine, EngineHealth::is_ready).await;
 }
 
+#[tokio::test]
+async fn stopping_does_not_wait_for_a_database_that_hangs() {
+    let folder = tempfile::tempdir().unwrap();
+    let store = SqliteStore::open(folder.path().join("sagas.db")).unwrap();
+    let engine = quick_engine(Arc::new(store.clone())).await;
+    let _write_lock: SqliteTransaction = store.begin(minutes(60)).await.unwrap();
+    tokio::time::pause();
+    assert!(tokio::time::timeout(seconds(1 + 8), engine.stop(seconds(1))).await.is_ok());
+}
+
 #[derive(Debug, Clone, Default)]
 struct BreakableClock(Arc<AtomicBool>);
 
