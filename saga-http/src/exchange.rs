@@ -83,7 +83,7 @@ impl Endpoint {
         context::add_headers(request.headers_mut(), attempt, has_effect.then_some(&self.key), timeout);
         // The query string is left out, because it may contain secrets.
         let uri = request.uri();
-        let description = format!("{} {}{}", request.method(), uri.host().unwrap_or_default(), uri.path());
+        let description = format!("{} {}{}", request.method(), address(uri), uri.path());
         let reply = match intercept::current() {
             Some(simulator) => simulator.send(Outgoing { request, has_effect, key_header: self.key.header.clone() }),
             None => self.transport.send(request),
@@ -115,4 +115,9 @@ impl Endpoint {
             .map(Into::into)
             .collect()
     }
+}
+
+/// Returns the host and the port, without credentials.
+fn address(uri: &http::Uri) -> &str {
+    uri.authority().and_then(|authority| authority.as_str().rsplit('@').next()).unwrap_or_default()
 }

@@ -80,7 +80,8 @@ async fn a_failure_keeps_the_details_of_its_response() {
     let body = r#"{"error":{"message":"slow down"}}"#;
     let server = Server::start(&[response(429, "retry-after: 7\r\nrequest-id: req_1\r\n", body)]).await;
     let failure = attempt(server.remote(), post).await.unwrap_err();
-    assert_eq!(failure.to_string(), "POST 127.0.0.1/charges returned 429 Too Many Requests: slow down");
+    let address = server.url.trim_start_matches("http://");
+    assert_eq!(failure.to_string(), format!("POST {address}/charges returned 429 Too Many Requests: slow down"));
     assert_eq!((failure.reference().as_deref(), failure.body()), (Some("req_1"), body));
     assert_eq!(serde_json::from_str::<HttpFailure>(&serde_json::to_string(&failure).unwrap()).unwrap(), failure);
     let plain = PlainFailure::from(failure);
