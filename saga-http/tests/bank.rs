@@ -10,6 +10,7 @@ use saga_core::{Done, Found, KeyForm, Made, Saga, StepCx, StepError, UndoCx, sag
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
+use std::time::SystemTime;
 
 pub(crate) const URL: &str = "https://bank.test";
 
@@ -26,10 +27,14 @@ pub(crate) enum Quirk {
     UndoSendsItsOwnKey,
     UndoSendsAnotherForm,
     UndoNeedsTheOutput,
+    UndoNamesAnotherRecord,
     KeyIsNotSent,
     KeyIsInAnotherHeader,
     KeyChanges,
     BodyChanges,
+    BodyHasUnixTime,
+    BodyHasClockTime,
+    BodyHasFixedTime,
     TwoRequestsShareAKey,
     CheckSwallowsErrors,
     CheckAlwaysFinds,
@@ -103,9 +108,15 @@ impl Shop {
 #[step(compensable(undo = release), verifiable(check = find_hold, settle = "10s"), idempotent(key), retry(times = 2), allow(misused_key))]
 async fn hold(cx: &StepCx<Shop>) -> Result<u64, HttpFailure> {
     let Shop { bank, quirk } = cx.env();
+    let now = SystemTime::UNIX_EPOCH.elapsed().unwrap().as_secs();
     let request = match quirk {
         Quirk::KeyChanges => bank.post("/holds").header("idempotency-key", format!("{}-{}", cx.key(), cx.attempt())),
         Quirk::BodyChanges => bank.post("/holds").json(&json!({ "attempt": cx.attempt() })),
+        Quirk::BodyHasUnixTime => bank.post("/holds").json(&json!({ "expires": now + 3_600 })),
+        Quirk::BodyHasClockTime => {
+            bank.post("/holds").form(&[("at", format!("2026-01-01T10:{:02}:{:02}Z", now / 60 % 60, now % 60))])
+        }
+        Quirk::BodyHasFixedTime => bank.post("/holds").json(&json!({ "at": 1_800_000_000 })),
         _ => bank.post("/holds"),
     };
     let status = |failure: &HttpFailure| failure.status().map(|status| status.as_u16());
@@ -143,6 +154,7 @@ async fn release(cx: &UndoCx<Shop>, made: Made<'_, u64>) -> Result<(), HttpFailu
     let key = match (quirk, made) {
         (Quirk::UndoSendsItsOwnKey, _) => cx.undo_key().to_owned(),
         (Quirk::UndoSendsAnotherForm, _) => cx.effect_key_in(KeyForm::Uuid),
+        (Quirk::UndoNamesAnotherRecord, _) => "basket".to_owned(),
         (Quirk::UndoNeedsTheOutput, Made::Unknown) => return Ok(()),
         _ => cx.effect_key().to_owned(),
     };

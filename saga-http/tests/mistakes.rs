@@ -30,6 +30,7 @@ fn a_swallowed_error_is_found() {
 fn an_undo_that_misses_its_effect_is_found() {
     assert_found(Quirk::UndoSendsItsOwnKey, "with its own key");
     assert_found(Quirk::UndoSendsAnotherForm, "with a key that the step has not sent");
+    assert_found(Quirk::UndoNamesAnotherRecord, "DELETE /holds/basket, but its check still finds the effect unchanged");
     assert_found(Quirk::UndoNeedsTheOutput, "the effect is still there: it was called without an output");
 }
 
@@ -44,6 +45,13 @@ fn a_key_that_does_not_reach_the_service_is_found() {
 #[test]
 fn a_body_that_changes_between_attempts_is_found() {
     assert_found(Quirk::BodyChanges, r#"changes between attempts, from `{"attempt":1}` to `{"attempt":2}`"#);
+}
+
+#[test]
+fn a_time_in_whole_seconds_is_found_unless_it_is_fixed() {
+    assert_found(Quirk::BodyHasUnixTime, "a body that changes between attempts");
+    assert_found(Quirk::BodyHasClockTime, "a body that changes between attempts");
+    simulation(Quirk::BodyHasFixedTime).faults(1).prove();
 }
 
 #[test]

@@ -15,7 +15,8 @@ const KEYED: &[Style] = &[Stripe, Token, Adyen, BodyKey, Polling, GraphQl, JsonR
 const ALL: &[Style] = &[Stripe, Reqwest, Token, Adyen, BodyKey, Polling, GraphQl, JsonRpc, Put, Upsert, NoKeys];
 
 fn leaves_nothing(end: &End) -> bool {
-    end.state == State::Review || provider(&end.world).lock().unwrap().count() == 0
+    let is_in_review = |end: &End| end.state == State::Review;
+    is_in_review(end) || end.children.iter().any(is_in_review) || provider(&end.world).lock().unwrap().count() == 0
 }
 
 #[test]
@@ -104,7 +105,7 @@ fn a_check_that_lies_is_found_in_every_style() {
 #[test]
 fn a_check_that_never_finds_its_effect_is_found_despite_a_settle_window() {
     let styles = [Stripe, Polling, JsonRpc, Put, NoKeys];
-    assert_found(&styles, Mistake::CheckNeverFinds, &["returned `NotApplied`, but the effect exists"]);
+    assert_found(&styles, Mistake::CheckNeverFinds, &["`NotApplied`, but the effect exists", "`NotApplied` although"]);
 }
 
 #[test]
@@ -160,6 +161,12 @@ fn steps_in_children_branches_and_races_get_the_same_verdicts() {
             assert!(finding.fault.contains("keyed ("), "{shape}, {mistake:?}: {finding}");
         }
     }
+}
+
+#[test]
+fn a_missing_child_is_reported_with_the_simulators_own_method() {
+    let finding = simulate_saga(|| composite(0), Stripe, Mistake::None).run().unwrap_err();
+    assert!(finding.fault.contains("add `.child::<single>()`"), "{finding}");
 }
 
 #[step(irreversible, idempotent(key), retry(times = 2))]

@@ -10,7 +10,7 @@ use super::store::SimulatedStore;
 use super::world::KEY;
 use saga_engine::authoring::step_table::AnyStep;
 use saga_engine::runtime::registry::describe;
-use saga_engine::{CreateResult, Engine, EngineBuilder, Settings};
+use saga_engine::{BuildError, CreateResult, Engine, EngineBuilder, Settings};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::task::JoinHandle;
@@ -115,7 +115,7 @@ impl<'a> Fleet<'a> {
         let builder = context.encoding.blobs().cloned().into_iter().fold(builder, EngineBuilder::blobs);
         let builder = builder.default_retry(self.setup.retries.of(saga_model::journal::Phase::Forward));
         let engine = builder.simulating_events(context.has_events).start().await;
-        let engine = Arc::new(engine.map_err(|error| format!("the simulated worker cannot start: {error}"))?);
+        let engine = Arc::new(engine.map_err(|error| describe_build_error(&error))?);
         if context.has_events {
             let described = self.setup.described[generation as usize].get_or_init(|| engine.described());
             describe(&*context.store, described.clone()).await.map_err(|error| error.to_string())?;
@@ -124,4 +124,15 @@ impl<'a> Fleet<'a> {
         self.workers.push((engine, generation));
         Ok(())
     }
+}
+
+fn describe_build_error(error: &BuildError) -> String {
+    let problem = match error {
+        BuildError::ChildMissing { parent, child, version } => format!(
+            "`{parent}` starts `{child}` v{version} as a child, but that saga is not registered: add \
+             `.child::<{child}>()`"
+        ),
+        other => other.to_string(),
+    };
+    format!("the simulated worker cannot start: {problem}")
 }

@@ -17,6 +17,8 @@ use saga_model::journal::Phase;
 use std::sync::Arc;
 
 const OTHER_FORM: &str = ": make sure that it uses the same key format (long, short or UUID) as the step";
+const SAME_KEY: &str =
+    ": make sure that the service reads the key where the step sends it, and that the check looks up the same key";
 
 /// The outside world of one execution, as the steps' own code meets it.
 #[derive(Clone)]
@@ -149,7 +151,11 @@ impl RealAttempt<'_> {
             }
             // A lag that the contract allows is not a bug.
             (Outcome::Found(Found::NotApplied), Phase::Check) if existed && !self.may_lag => {
-                let form = if world.has_alias(&key) { OTHER_FORM } else { "" };
+                let form = match (world.has_alias(&key), self.outside.traffic.has_mocks()) {
+                    (true, _) => OTHER_FORM,
+                    (false, true) => SAME_KEY,
+                    (false, false) => "",
+                };
                 format!(
                     "{subject} returned `NotApplied`, but the effect exists (the check says that it is not there, and \
                      it is){form}; if the check can lag, declare the maximum lag with `settle = \"..\"`"

@@ -2,7 +2,7 @@
 
 use super::exchange::{Exchange, json};
 use super::mocks::Traffic;
-use super::{effects, playback, repeats};
+use super::{effects, lookup, playback, repeats, wall_clock};
 use crate::choice::Choice;
 use crate::network::link::{Link, arrive_late};
 use crate::record::hash;
@@ -14,7 +14,7 @@ use saga_http::transport::{Reply, ReplyFuture, Transport, TransportError};
 use saga_model::contract::Class;
 use saga_model::decide::Outcome;
 use saga_model::journal::Phase;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
 pub(crate) struct HttpAttempt {
     link: Arc<Link>,
@@ -22,6 +22,10 @@ pub(crate) struct HttpAttempt {
     step: Arc<dyn AnyStep>,
     input: AttemptInput,
     exchanges: Mutex<Vec<Exchange>>,
+    /// Whether the real clock has ticked since the previous attempt.
+    has_ticked: bool,
+    /// The first `DELETE` of an undo, and the responses in which the check found the effect before it.
+    before_delete: OnceLock<(String, Vec<Bytes>)>,
 }
 
 impl Interceptor for HttpAttempt {
@@ -37,7 +41,15 @@ impl HttpAttempt {
         step: Arc<dyn AnyStep>,
         input: &AttemptInput,
     ) -> Arc<Self> {
-        Arc::new(HttpAttempt { link, traffic, step, input: input.clone(), exchanges: Mutex::default() })
+        let is_unproven = link.cx.attempt > 1 && !traffic.timeless().contains(&(link.contract.name, link.phase));
+        let has_ticked = is_unproven
+            && link.phase != Phase::Check
+            && traffic.with_history(&link.cx.key, |history| history.sent.iter().any(wall_clock::may_contain_time));
+        if has_ticked {
+            wall_clock::wait_for_tick();
+        }
+        let (input, exchanges, before_delete) = (input.clone(), Mutex::default(), OnceLock::new());
+        Arc::new(HttpAttempt { link, traffic, step, input, exchanges, has_ticked, before_delete })
     }
 
     /// Passes all HTTP requests of `attempt` to the mocks.
@@ -70,12 +82,21 @@ impl HttpAttempt {
         };
         if has_effect {
             let answered = self.exchanges().clone();
-            self.report(self.traffic.with_history(&link.cx.key, |history| {
+            let mistake = self.traffic.with_history(&link.cx.key, |history| {
                 let mistake = repeats::check_shared_key(link, &history.sent, &answered, &exchange)
                     .or_else(|| repeats::check_retry(link, &history.sent, &exchange));
                 history.sent.push(exchange.clone());
                 mistake
-            }));
+            });
+            if self.has_ticked && mistake.is_none() {
+                self.traffic.timeless().insert((link.contract.name, link.phase));
+            }
+            self.report(mistake);
+            if effects::is_unconfirmed_delete(link, &self.traffic, &exchange)
+                && let Some(before) = self.sighting().await
+            {
+                let _ = self.before_delete.set((exchange.describe(), before));
+            }
         }
         let extra: &[_] = if has_effect { &[Choice::Garbled, Choice::GatewayTimeout] } else { &[Choice::Garbled] };
         let (index, choice) = link.choose(exchange.describe(), has_effect, extra).await;
@@ -166,6 +187,9 @@ impl HttpAttempt {
         let has_written = self.traffic.with_history(&link.cx.key, |history| !history.sent.is_empty());
         let claims_effect = matches!(outcome, Outcome::Done(_)) && !has_written && !link.is_disturbed();
         self.report(repeats::check_key(link, &sent, claims_effect));
+        if matches!(outcome, Outcome::Undone) {
+            self.check_deletion().await;
+        }
         // Every schedule would end with this refusal, and the simulation would pass without testing anything.
         if matches!(outcome, Outcome::Failed(report, _) if report.class == Class::Refused)
             && link.phase == Phase::Forward
@@ -178,6 +202,28 @@ impl HttpAttempt {
                  of its base URL. If you intend this response, give it a body",
                 link.subject(),
                 last.describe()
+            )));
+        }
+    }
+
+    /// Runs the step's check during its undo. Returns the responses in which it finds the effect.
+    async fn sighting(&self) -> Option<Vec<Bytes>> {
+        let mut cx = self.link.cx.clone();
+        cx.key = cx.effect_key.clone();
+        lookup::sighting(self.step.attempt(Phase::Check, cx, self.input.clone()), self.traffic.clone()).await
+    }
+
+    /// Reports an undo that deletes something else. A mock must accept that, as it accepts the undo of nothing.
+    async fn check_deletion(&self) {
+        let is_pending = self.exchanges().iter().any(|sent| sent.status() == Some(StatusCode::ACCEPTED));
+        if let Some((request, before)) = self.before_delete.get().filter(|_| !is_pending && !self.link.is_disturbed())
+            && self.sighting().await.as_ref() == Some(before)
+        {
+            self.report(Some(format!(
+                "{} sends {request}, but its check still finds the effect unchanged, so the effect is left behind. \
+                 Identify it by `cx.effect_key()` or by the step's output. If the request is correct, let the mock's \
+                 lookup show the deletion",
+                self.link.subject()
             )));
         }
     }

@@ -13,7 +13,7 @@ use http::Method;
 use saga_model::contract::{Class, Idempotency};
 use saga_model::decide::Outcome;
 use saga_model::exchange::Found;
-use saga_model::journal::Run;
+use saga_model::journal::{Phase, Run};
 use saga_model::payload::Payload;
 use serde_json::Value;
 
@@ -176,6 +176,23 @@ async fn wrong_key(link: &Link, traffic: &Traffic, sent: &[Exchange]) -> Option<
     let has_other_id =
         content.contains(&cx.run.to_string()) || known.iter().chain(&found).any(|value| occurs_in(value, &content));
     mistake.filter(|_| !has_other_id)
+}
+
+/// Whether an undo is about to delete something that neither a key nor the step's output identifies, and a check can
+/// tell whether that is the effect.
+pub(super) fn is_unconfirmed_delete(link: &Link, traffic: &Traffic, request: &Exchange) -> bool {
+    let (world, cx) = (&link.context.world, &link.cx);
+    let is_checkable = link.contract.verification.is_some() && !world.is_used_by(link.contract.name);
+    if link.phase != Phase::Undo || request.request().method() != Method::DELETE || !is_checkable {
+        return false;
+    }
+    let content = request.content();
+    let output = traffic.with_history(&cx.effect_key, |history| history.applied.as_ref()?.1.clone());
+    let names_output =
+        output.and_then(|output| json(output.bytes())).is_some_and(|output| occurs_in(&output, &content));
+    let keys = [(&cx.effect_key, cx.effect_target()), (&cx.key, cx.target())];
+    let mut keys = keys.into_iter().flat_map(|(key, target)| spellings(world, key, target));
+    !names_output && !keys.any(|key| content.contains(&key))
 }
 
 /// Whether any string or number in `value` occurs in `text` as a whole word.

@@ -35,11 +35,17 @@ pub(super) fn is_another(first: &Exchange, second: &Exchange, evidence: Evidence
     if let Some((first, second)) = location(first).zip(location(second)) {
         return first != second;
     }
+    let are_creations = [first, second]
+        .iter()
+        .all(|exchange| matches!(exchange.status(), Some(StatusCode::CREATED | StatusCode::ACCEPTED)));
     let Some((first, second)) = bodies else {
         return evidence.outputs_differ && first.response_body() != second.response_body();
     };
     let (first, second) = (stable_fields(&first, ""), stable_fields(&second, ""));
-    let is_identifier = |path: &str| IDENTIFIERS.iter().any(|ending| path.ends_with(ending));
+    // A creation that returns a single value with digits, as in `{"job": 7}`, returns an identifier.
+    let has_digit = |value: &&Value| value.to_string().contains(|character: char| character.is_ascii_digit());
+    let is_sole_id = are_creations && first.len() == 1 && first.values().all(has_digit);
+    let is_identifier = |path: &str| is_sole_id || IDENTIFIERS.iter().any(|ending| path.ends_with(ending));
     let mut changed = first.iter().filter(|(path, value)| second.get(*path).is_some_and(|other| other != *value));
     changed.any(|(path, _)| evidence.outputs_differ || evidence.is_replayed && is_identifier(path))
 }

@@ -4,34 +4,41 @@ use super::exchange::Exchange;
 use crate::world::World;
 use http::Uri;
 use saga_http::transport::Transport;
+use saga_model::journal::Phase;
 use saga_model::payload::Payload;
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 type Factory = Box<dyn Fn(&World) -> Transport + Send + Sync>;
 
 /// The functions that create the mocks, by base URL.
 #[derive(Default)]
-pub(crate) struct Mocks(Vec<(String, Factory)>);
+pub(crate) struct Mocks {
+    factories: Vec<(String, Factory)>,
+    timeless: Timeless,
+}
+
+/// The steps and undos whose requests have stayed the same while the real clock ticked, in any schedule.
+type Timeless = Arc<Mutex<HashSet<(&'static str, Phase)>>>;
 
 impl Mocks {
     pub(crate) fn add(&mut self, url: &str, factory: Factory) -> Result<(), String> {
         let base = saga_http::Remote::new(url).map_err(|error| format!("`.mock(..)`: {error}"))?.base_url().to_owned();
-        if self.0.iter().any(|(known, _)| *known == base) {
+        if self.factories.iter().any(|(known, _)| *known == base) {
             return Err(format!("`.mock(..)` is called twice for `{base}`: merge the two routers"));
         }
-        self.0.push((base, factory));
+        self.factories.push((base, factory));
         Ok(())
     }
 
     pub(crate) fn is_empty(&self) -> bool {
-        self.0.is_empty()
+        self.factories.is_empty()
     }
 
     /// Creates the mocks for one schedule. All its workers share them.
     pub(crate) fn start(&self, world: &World) -> Arc<Traffic> {
-        let services = self.0.iter().map(|(base, factory)| (base.clone(), factory(world))).collect();
-        Arc::new(Traffic { services, histories: Mutex::default() })
+        let services = self.factories.iter().map(|(base, factory)| (base.clone(), factory(world))).collect();
+        Arc::new(Traffic { services, histories: Mutex::default(), timeless: self.timeless.clone() })
     }
 }
 
@@ -39,6 +46,7 @@ pub(crate) struct Traffic {
     services: Vec<(String, Transport)>,
     /// By idempotency key. A step and its undo have separate histories.
     histories: Mutex<HashMap<Arc<str>, History>>,
+    timeless: Timeless,
 }
 
 /// The requests with an effect that all attempts of a step or undo have sent.
@@ -76,6 +84,10 @@ impl Traffic {
 
     pub(super) fn with_history<T>(&self, key: &Arc<str>, action: impl FnOnce(&mut History) -> T) -> T {
         action(self.histories().entry(key.clone()).or_default())
+    }
+
+    pub(super) fn timeless(&self) -> MutexGuard<'_, HashSet<(&'static str, Phase)>> {
+        self.timeless.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     fn histories(&self) -> MutexGuard<'_, HashMap<Arc<str>, History>> {

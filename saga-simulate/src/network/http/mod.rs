@@ -7,6 +7,8 @@ pub(crate) mod attempt;
 mod effects;
 mod exchange;
 mod identity;
+mod lookup;
 pub(crate) mod mocks;
 mod playback;
 mod repeats;
+mod wall_clock;
