@@ -169,6 +169,8 @@ impl Lab<'_> {
             self.let_settle(&trial).await;
             once = trial.count().await?;
         }
+        // A request that contains the time in whole seconds must change, as it would on a real retry.
+        sleep(Duration::from_secs(1)).await;
         let second = trial.resend().await?;
         let (differs, replies) = match &second {
             Reply::Output(second) if second.same_value(&first) => (false, "the outputs are equal".to_owned()),

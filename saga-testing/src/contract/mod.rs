@@ -17,6 +17,7 @@ use saga_engine::runtime::body::catch_async_panic;
 use std::cell::RefCell;
 use std::error::Error;
 use std::fmt;
+use std::io::{self, Write as _};
 use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
@@ -161,6 +162,11 @@ impl<'a, S: Step> ContractTest<'a, S> {
     /// Panics if an experiment fails, or if it is violated or not observed and the test does not allow that.
     #[allow(clippy::print_stdout, reason = "the test harness captures the table")]
     pub async fn prove(self) {
+        if let Some(check) = S::CONTRACT.verification.filter(|check| check.settle > DEFAULT_WAIT) {
+            // Bypasses the harness's capture, because the test would otherwise seem to hang.
+            let (step, settle) = (S::CONTRACT.name, crate::duration_text(check.settle));
+            let _ = writeln!(io::stderr(), "contract of `{step}`: waits several times for its `settle` of {settle}");
+        }
         let report = self.run().await;
         if !report.is_ok() {
             fail(report);
