@@ -36,8 +36,8 @@ async fn place_order(
     request: Result<Json<NewOrder>, JsonRejection>,
 ) -> Result<(StatusCode, Json<Value>), ApiError> {
     let Json(new) = request?;
-    let parcels = validate(&app, &new).await?;
-    let created = create(&app, &new, parcels).await?;
+    // A repeated request must find its order even if a product is no longer for sale.
+    let created = lookup(&app, &new.id).await?.is_none() && create(&app, &new, validate(&app, &new).await?).await?;
     let row = find(&app, &new.id).await?;
     if (&row.card, &row.items) != (&new.card, &new.items) {
         return Err(ApiError::new(StatusCode::CONFLICT, "a different order has this ID: choose a new ID"));
@@ -75,7 +75,7 @@ fn is_identifier(text: &str) -> bool {
 async fn create(app: &App, new: &NewOrder, parcels: Vec<Parcel>) -> Result<bool, ApiError> {
     let mut tx = app.pool.begin().await?;
     let start = app.engine.start(order(new.id.clone(), new.card.clone(), parcels));
-    // Without `or_existing`, a repeated request would fail if a price had changed meanwhile.
+    // Without `or_existing`, a concurrent duplicate would fail if a price had changed meanwhile.
     let run = start.key(&new.id).or_existing().inside(&app.store, &mut tx).await?;
     // The row decides, because it remains after an old run is purged.
     if !db::insert_order(&mut tx, &new.id, &new.card, &new.items).await? {
@@ -87,9 +87,12 @@ async fn create(app: &App, new: &NewOrder, parcels: Vec<Parcel>) -> Result<bool,
 }
 // ANCHOR_END: create
 
+async fn lookup(app: &App, id: &str) -> sqlx::Result<Option<OrderRow>> {
+    if is_identifier(id) { db::find_order(&app.pool, id).await } else { Ok(None) }
+}
+
 async fn find(app: &App, id: &str) -> Result<OrderRow, ApiError> {
-    let row = if is_identifier(id) { db::find_order(&app.pool, id).await? } else { None };
-    row.ok_or_else(|| ApiError::new(StatusCode::NOT_FOUND, "no order has this ID"))
+    lookup(app, id).await?.ok_or_else(|| ApiError::new(StatusCode::NOT_FOUND, "no order has this ID"))
 }
 
 async fn show_order(State(app): State<App>, Path(id): Path<String>) -> Result<Json<Value>, ApiError> {

@@ -55,7 +55,7 @@ pub async fn order(cx: &mut Saga, id: String, card: String, parcels: Vec<Parcel>
         (true, true) => OrderStatus::PartlyShipped,
         (false, _) => OrderStatus::Refunded,
     };
-    set_status(cx, &id, status).await?;
+    set_status(cx, &id, status).await.map_err(|error| OrderError::Failed(error.to_string()))?;
     Ok(status)
 }
 // ANCHOR_END: saga
@@ -81,12 +81,6 @@ impl From<StepError<HttpFailure>> for OrderError {
             Some(failure) if failure.is_refusal() => OrderError::PaymentRefused(failure.to_string()),
             _ => OrderError::Failed(error.to_string()),
         }
-    }
-}
-
-impl From<StepError<PlainFailure>> for OrderError {
-    fn from(error: StepError<PlainFailure>) -> OrderError {
-        OrderError::Failed(error.to_string())
     }
 }
 // ANCHOR_END: error

@@ -53,6 +53,8 @@ async fn an_order_is_placed_once_or_not_at_all() {
     execute(&outside, "UPDATE products SET cents = cents + 1").await;
     assert_eq!(shop.place("a", "visa", &["book"]).await, 200);
     assert_eq!(shop.place("a", "visa", &["lamp"]).await, 409);
+    execute(&outside, "DELETE FROM products").await;
+    assert_eq!(shop.place("a", "visa", &["book"]).await, 200);
     assert_eq!(rows_and_runs(&outside).await, (1, 1));
 
     assert_eq!(shop.fraud_check(WEBHOOK_SECRET, "a", true).await, 200);

@@ -96,7 +96,8 @@ impl Shop {
     }
 
     pub(crate) fn post(&self, path: &str) -> RequestBuilder {
-        self.client.post(format!("{}{path}", self.url))
+        // The console accepts forms only from its own pages.
+        self.client.post(format!("{}{path}", self.url)).header("origin", &self.url)
     }
 
     pub(crate) async fn place(&self, id: &str, card: &str, items: &[&str]) -> u16 {
