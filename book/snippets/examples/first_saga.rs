@@ -40,3 +40,13 @@ async fn main() -> Result<(), Box<dyn std::error::Error>> {
 fn the_first_program_runs() -> Result<(), Box<dyn std::error::Error>> {
     main()
 }
+
+#[tokio::test]
+async fn the_page_shows_the_real_refusal() {
+    let remote = Remote::builder("https://pay.example").service(provider::router(Arc::default())).build().unwrap();
+    let engine = Engine::builder(Arc::new(MemoryStore::new()), Payments(remote)).saga::<checkout>();
+    let engine = engine.start().await.unwrap();
+    let run = engine.start(checkout("order-2".to_owned(), "declined".to_owned())).await.unwrap();
+    let RunOutcome::Refused(error) = run.outcome().await.unwrap() else { panic!("the card was accepted") };
+    assert!(include_str!("../../src/first-saga.md").contains(&format!("\norder-2: {error}\n")), "{error}");
+}

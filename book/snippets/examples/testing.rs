@@ -34,9 +34,13 @@ fn the_simulator_finds_an_undo_that_swallows_its_error() {
         simulation.mock(URL, |world| provider::router(world.state())).faults(1)
     };
     let finding = simulation().run().unwrap_err();
-    let page = include_str!("../../src/testing.md");
-    // Skip the line with the source location: here it points into this file, so it differs from the book's.
-    let shown = |line: &str| line.starts_with("  --> ") || page.contains(line);
+    // The page shortens the run ID and the padding, and has another source location.
+    let words = |line: &str| {
+        let words = line.split_whitespace().map(|word| if word.starts_with("/holds/") { "/holds/.." } else { word });
+        words.collect::<Vec<_>>().join(" ")
+    };
+    let page: Vec<String> = include_str!("../../src/testing.md").lines().map(words).collect();
+    let shown = |line: &str| line.starts_with("  --> ") || page.contains(&words(line));
     assert!(finding.to_string().lines().all(shown), "the page does not show this finding:\n{finding}");
-    assert_eq!(simulation().replay(&finding.schedule).unwrap_err().fault, finding.fault);
+    assert_eq!(words(&simulation().replay(&finding.schedule).unwrap_err().fault), words(&finding.fault));
 }
