@@ -166,7 +166,7 @@ fn steps_in_children_branches_and_races_get_the_same_verdicts() {
 #[test]
 fn a_missing_child_is_reported_with_the_simulators_own_method() {
     let finding = simulate_saga(|| composite(0), Stripe, Mistake::None).run().unwrap_err();
-    assert!(finding.fault.contains("add `.child::<single>()`"), "{finding}");
+    assert!(finding.fault.contains("`.child::<single>()` to a simulation"), "{finding}");
 }
 
 #[step(irreversible, idempotent(key), retry(times = 2))]

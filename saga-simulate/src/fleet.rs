@@ -127,12 +127,10 @@ impl<'a> Fleet<'a> {
 }
 
 fn describe_build_error(error: &BuildError) -> String {
-    let problem = match error {
-        BuildError::ChildMissing { parent, child, version } => format!(
-            "`{parent}` starts `{child}` v{version} as a child, but that saga is not registered: add \
-             `.child::<{child}>()`"
-        ),
-        other => other.to_string(),
+    // Users' tests compare the engine's advice, so it must stay.
+    let advice = match error {
+        BuildError::ChildMissing { child, .. } => format!(" to an engine, and `.child::<{child}>()` to a simulation"),
+        _ => String::new(),
     };
-    format!("the simulated worker cannot start: {problem}")
+    format!("the simulated worker cannot start: {error}{advice}")
 }
