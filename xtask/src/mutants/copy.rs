@@ -32,7 +32,7 @@ pub(super) fn create(workspace: &Workspace, mutants: &[Mutant]) -> Result<PathBu
     let mut texts = BTreeMap::new();
     for member in members() {
         let manifest = Path::new(member).join("Cargo.toml");
-        texts.insert(manifest.clone(), read(&workspace.root.join(manifest))?);
+        texts.insert(manifest.clone(), without_tests(&read(&workspace.root.join(manifest))?));
         read_all(&workspace.root, &Path::new(member).join("src"), &mut texts)?;
     }
     let manifest = with_copied_members(&read(&workspace.root.join("Cargo.toml"))?)?;
@@ -62,6 +62,18 @@ fn mutate(text: &str, mutant: &Mutant) -> Result<String> {
         0 => Err(format!("`{name}` is stale: {file} no longer contains the text that it replaces; {remedy}")),
         times => Err(format!("`{name}` replaces a text that occurs {times} times in {file}; {remedy}")),
     }
+}
+
+/// Removes a manifest's test targets and dev-dependencies, which refer to files that the copy lacks.
+fn without_tests(manifest: &str) -> String {
+    let mut is_kept = true;
+    let lines = manifest.split_inclusive('\n').filter(|line| {
+        if line.starts_with('[') {
+            is_kept = !matches!(line.trim_end(), "[dev-dependencies]" | "[[test]]");
+        }
+        is_kept
+    });
+    lines.collect()
 }
 
 /// Returns the workspace manifest with the members of the copy.
