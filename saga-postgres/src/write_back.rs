@@ -1,14 +1,15 @@
-//! Stores the changes of a [working set](saga_store::working), with one statement per kind of change.
+//! Stores the changes of a [working set](saga_store::working), in one statement. Only reviews need their own.
 
 use crate::escape::escape;
 use crate::fault::{Fault, check_row_count};
-use crate::rows::bigint;
+use crate::rows::{Columns, bigint};
 use crate::statements::{Statement, Statements, sql};
 use crate::timestamptz::Timestamptz;
 use saga_model::run::{RunId, Timestamp};
 use saga_store::working::{Changes, LoadedRun, NewItem, ToTell};
 use saga_store::{ReviewRow, StoredEntry};
 use sqlx::PgConnection;
+use std::sync::LazyLock;
 
 /// Fails with a conflict if another transaction has inserted the same key or ID. The transaction is then retried.
 const CREATE_RUNS: &str = "
@@ -59,7 +60,30 @@ pub(crate) const OR_REPLACE_REVIEW: &str = "ON CONFLICT (run, review) DO UPDATE 
         settled_by = excluded.settled_by, settled_at = excluded.settled_at, notify_at = excluded.notify_at,
         notify_tries = excluded.notify_tries, level = excluded.level";
 
-/// Stores all changes, and checks each statement's row count.
+/// The parts of the statement, each with its number of parameters.
+const PARTS: [(&str, usize); 5] =
+    [(CREATE_RUNS, 24), (CHANGE_RUNS, 16), (ADD_ENTRIES, 7), (ADD_ITEMS, 11), (TAKE_ITEMS, 3)];
+
+/// The statement for each subset of [`PARTS`], indexed by a bit mask. It returns the number of rows that each part wrote.
+///
+/// The server initializes every part of a statement on each execution, so unused parts are left out.
+static TEXTS: LazyLock<[String; 1 << PARTS.len()]> = LazyLock::new(|| std::array::from_fn(text));
+
+fn text(mask: usize) -> String {
+    let (mut parts, mut counts, mut offset) = (Vec::new(), Vec::new(), 0);
+    for (index, (sql, parameters)) in PARTS.into_iter().enumerate().filter(|(index, _)| mask & (1 << index) != 0) {
+        // Descending, so that no parameter is renumbered twice.
+        let renumber =
+            |sql: String, number: usize| sql.replace(&format!("${number}::"), &format!("${}::", number + offset));
+        parts.push(format!("p{index} AS ({} RETURNING 1)", (1..=parameters).rev().fold(sql.to_owned(), renumber)));
+        counts.push(format!("(SELECT count(*) FROM p{index})"));
+        offset += parameters;
+    }
+    // Shorter is faster: sqlx hashes the text on each use.
+    format!("WITH {} SELECT {}", parts.join(", "), counts.join(", ")).split_whitespace().collect::<Vec<_>>().join(" ")
+}
+
+/// Stores all changes, and checks the number of rows of each kind.
 pub(crate) async fn write_back(
     connection: &mut PgConnection,
     statements: &Statements,
@@ -68,11 +92,19 @@ pub(crate) async fn write_back(
     let Changes { mut created, changed, entries, items, taken, reviews } = changes;
     // The same order as in `fast_path::write`, to prevent deadlocks.
     created.sort_by(|one, other| (&one.row.tenant, &one.row.key).cmp(&(&other.row.tenant, &other.row.key)));
-    write(connection, statements, CREATE_RUNS, &created, bind_new_runs).await?;
-    write(connection, statements, CHANGE_RUNS, &changed, bind_mutable_columns).await?;
-    write(connection, statements, ADD_ENTRIES, &entries, bind_entries).await?;
-    write(connection, statements, ADD_ITEMS, &items, bind_items).await?;
-    write(connection, statements, TAKE_ITEMS, &taken, bind_taken).await?;
+    let counts = [created.len(), changed.len(), entries.len(), items.len(), taken.len()];
+    let mask = counts.iter().rev().fold(0, |mask, count| (mask << 1) | usize::from(*count > 0));
+    if mask != 0 {
+        let statement = bind_any(statements.query(&TEXTS[mask]), &created, bind_new_runs);
+        let statement = bind_any(statement, &changed, bind_mutable_columns);
+        let statement = bind_any(statement, &entries, bind_entries);
+        let statement = bind_any(statement, &items, bind_items);
+        let row = bind_any(statement, &taken, bind_taken).fetch_one(&mut *connection).await?;
+        let written = &mut Columns::of(&row);
+        for expected in counts.into_iter().filter(|count| *count > 0) {
+            check_row_count(expected, written.number()?)?;
+        }
+    }
     for (review, notice) in &reviews {
         let upsert = bind_review(sql!(statements, "{INSERT_REVIEW} {OR_REPLACE_REVIEW}"), review, *notice);
         check_row_count(1, upsert.execute(&mut *connection).await?.rows_affected())?;
@@ -80,17 +112,8 @@ pub(crate) async fn write_back(
     Ok(())
 }
 
-async fn write<R>(
-    connection: &mut PgConnection,
-    statements: &Statements,
-    text: &'static str,
-    rows: &[R],
-    bind: fn(Statement, &[R]) -> Statement,
-) -> Result<(), Fault> {
-    if rows.is_empty() {
-        return Ok(());
-    }
-    check_row_count(rows.len(), bind(statements.query(text), rows).execute(connection).await?.rows_affected())
+fn bind_any<R>(statement: Statement, rows: &[R], bind: fn(Statement, &[R]) -> Statement) -> Statement {
+    if rows.is_empty() { statement } else { bind(statement, rows) }
 }
 
 /// Collects one column of many rows, as an array parameter.
