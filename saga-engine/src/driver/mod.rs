@@ -296,7 +296,10 @@ impl RunDriver {
             }
             Next::Blocked { on: Blocker::Limits(attempts), until } => {
                 self.request_permits(shared, &attempts);
-                return Ok(Some(WaitFor::Permit(until)));
+                // A spare permit is granted at once. The attempt then shares its commit with the previous outcome.
+                if !self.granted(shared).iter().any(|granted| attempts.contains(granted)) {
+                    return Ok(Some(WaitFor::Permit(until)));
+                }
             }
             Next::Blocked { on: Blocker::Key, until } => return Ok(Some(WaitFor::Key(until))),
             Next::Diverged(divergence) => {

@@ -1,6 +1,7 @@
 //! One worker's queue for one limit. It tracks waiting and admitted attempts, and admits undos first.
 //!
-//! `worker/limits` decides how many attempts the worker may admit.
+//! `worker/limits` decides how many attempts the worker may admit. While a limit is far from exhausted, it also reserves
+//! *spare* permits, which admit an attempt without a write. They count as admitted attempts that are not sent yet.
 
 use super::leases::HeldLease;
 use crate::sync::Mutex;
@@ -11,11 +12,16 @@ use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
 use tokio::sync::Notify;
 use tokio::time::Instant;
 
 /// The maximum length of [`Usage::expiries`]. If there are more attempts, adjacent ones share an element.
 const MAX_EXPIRIES: usize = 32;
+
+/// A queue gives up its spare permits after this long without a new attempt. It is also how long a report may be delayed
+/// while there are spare permits.
+pub(crate) const SPARES_KEPT: Duration = Duration::from_millis(100);
 
 /// How much of a limit a worker uses, and how much more it requests.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -66,6 +72,10 @@ struct State {
     unsent: u32,
     /// The time at which each sent attempt stops counting against the rate, on the local clock and on the store's.
     sent: VecDeque<(Instant, Timestamp)>,
+    spares: u32,
+    /// When the last successful exchange began. The store may have reclaimed spare permits that are much older.
+    confirmed: Option<Instant>,
+    last_joined: Option<Instant>,
 }
 
 /// One attempt's place in the queue, and later its permit. Dropping the ticket gives up either.
@@ -82,6 +92,9 @@ pub(crate) struct Snapshot {
     pub(crate) expires: Option<Instant>,
     /// The number of tickets issued so far.
     issued: u64,
+    taken_at: Instant,
+    /// The number of further spare permits that the queue can use.
+    pub(crate) wanted_spares: u32,
 }
 
 impl Queue {
@@ -99,13 +112,48 @@ impl Queue {
         let (mut state, lane) = (self.state.lock(), usize::from(!is_undo));
         let position = (since, state.next);
         state.next += 1;
-        state.waiting[lane].insert(position, run);
-        self.changed.notify_one();
+        let now = *state.last_joined.insert(Instant::now());
+        if state.spares > 0 && state.confirmed.is_some_and(|confirmed| now < confirmed + 3 * SPARES_KEPT) {
+            state.spares -= 1;
+            state.under_way += 1;
+            state.unsent += 1;
+        } else {
+            state.waiting[lane].insert(position, run);
+        }
+        self.report_change(&state);
         Ticket { queue: self.clone(), lane, position, is_sent: AtomicBool::new(false) }
+    }
+
+    /// Returns the most spare permits that a worker holds. A small limit has none.
+    fn max_spares(&self) -> u32 {
+        u32::try_from(self.burst() / 16).unwrap_or(u32::MAX).min(128)
+    }
+
+    /// Requests an exchange, unless there are enough spare permits. Then the next exchange is due soon anyway.
+    fn report_change(&self, state: &State) {
+        if state.spares <= self.max_spares() / 2 || state.waiting.iter().any(|lane| !lane.is_empty()) {
+            self.changed.notify_one();
+        }
+    }
+
+    pub(crate) fn has_spares(&self) -> bool {
+        self.state.lock().spares > 0
+    }
+
+    /// Gives up the spare permits, and returns whether there were any. The next exchange frees them.
+    pub(crate) fn drop_spares(&self) -> bool {
+        std::mem::take(&mut self.state.lock().spares) > 0
     }
 
     pub(crate) fn snapshot(&self) -> Snapshot {
         let (mut state, now) = (self.state.lock(), Instant::now());
+        let is_busy = state.last_joined.is_some_and(|joined| now < joined + SPARES_KEPT);
+        let is_stale = state.confirmed.is_none_or(|confirmed| now >= confirmed + 3 * SPARES_KEPT);
+        if !is_busy || is_stale {
+            state.spares = 0;
+        }
+        let needs_spares = is_busy && state.spares <= self.max_spares() / 2;
+        let wanted_spares = if needs_spares { self.max_spares() - state.spares } else { 0 };
         while state.sent.pop_front_if(|(until, _)| *until <= now).is_some() {}
         let count = |length: usize| u32::try_from(length).unwrap_or(u32::MAX);
         let (sent, group) = (state.sent.len(), state.sent.len().div_ceil(MAX_EXPIRIES).max(1));
@@ -114,19 +162,28 @@ impl Queue {
             (state.sent[first + size - 1].1, count(size))
         };
         let usage = Usage {
-            under_way: state.under_way,
-            recent: self.limit.rate.map_or(0, |_| state.unsent + count(sent)),
+            under_way: state.under_way + state.spares,
+            recent: self.limit.rate.map_or(0, |_| state.unsent + state.spares + count(sent)),
             waiting: state.waiting.each_ref().map(|lane| count(lane.len())),
             expiries: (0..sent).step_by(group).map(expiry).collect(),
         };
-        Snapshot { usage, expires: state.sent.front().map(|(until, _)| *until), issued: state.next }
+        Snapshot {
+            usage,
+            expires: state.sent.front().map(|(until, _)| *until),
+            issued: state.next,
+            taken_at: now,
+            wanted_spares,
+        }
     }
 
-    /// Admits up to `attempts` waiting attempts. Also wakes the runs of newly queued attempts that must keep waiting.
-    pub(crate) fn admit(&self, attempts: u32, snapshot: &Snapshot) {
+    /// Admits up to `attempts` waiting attempts, and adds `spares`. Also wakes the runs of newly queued attempts that must
+    /// keep waiting.
+    pub(crate) fn admit(&self, attempts: u32, spares: u32, snapshot: &Snapshot) {
         let state = &mut *self.state.lock();
-        for _ in 0..attempts {
+        (state.spares, state.confirmed) = (state.spares + spares, Some(snapshot.taken_at));
+        for admitted in 0..attempts + state.spares {
             let Some((_, run)) = state.waiting.iter_mut().find_map(BTreeMap::pop_first) else { break };
+            state.spares -= u32::from(admitted >= attempts);
             state.under_way += 1;
             state.unsent += 1;
             run.changed.notify_one();
@@ -173,7 +230,7 @@ impl Ticket {
         state.unsent -= u32::from(!self.is_sent.swap(true, Ordering::Relaxed));
         if let Some((_, period)) = self.queue.limit.rate {
             state.sent.push_back((Instant::now() + period, now.plus(period)));
-            self.queue.changed.notify_one();
+            self.queue.report_change(&state);
         }
     }
 }
@@ -185,7 +242,7 @@ impl Drop for Ticket {
             state.under_way -= 1;
             state.unsent -= u32::from(!*self.is_sent.get_mut());
         }
-        self.queue.changed.notify_one();
+        self.queue.report_change(&state);
     }
 }
 

@@ -112,6 +112,30 @@ impl Ledger {
         }
         granted
     }
+
+    /// Returns whether no attempt waits, and `extra` more attempts would use at most half of the limit.
+    pub(super) fn has_plenty(&self, limit: &Limit, extra: u32) -> bool {
+        let usages = || self.shares.values().map(|share| &share.usage);
+        let fits = |max: Option<u32>, of: fn(&Usage) -> u32| {
+            max.is_none_or(|max| usages().map(of).fold(extra, u32::saturating_add) <= max / 2)
+        };
+        !usages().any(Usage::is_waiting)
+            && fits(limit.at_once, |usage| usage.under_way)
+            && fits(limit.rate.map(|(max, _)| max), |usage| usage.recent)
+    }
+
+    /// Adds spare permits to a worker's share if the limit has plenty, and returns their number. Call it after `grant`.
+    pub(super) fn reserve(&mut self, limit: &Limit, me: &str, wanted: u32, now: Timestamp) -> u32 {
+        if wanted == 0 || !self.has_plenty(limit, wanted) {
+            return 0;
+        }
+        let new = Share { usage: Usage::default(), at: now, served: self.turn, is_lost: false };
+        let share = self.shares.entry(me.to_owned()).or_insert(new);
+        share.at = now;
+        share.usage.under_way += wanted;
+        share.usage.recent += limit.rate.map_or(0, |_| wanted);
+        wanted
+    }
 }
 
 impl Share {

@@ -6,7 +6,7 @@
 mod ledger;
 
 use self::ledger::{Ledger, REPEAT};
-use crate::runtime::limit_queue::{Queue, Usage};
+use crate::runtime::limit_queue::{Queue, SPARES_KEPT, Usage};
 use crate::runtime::shared::Shared;
 use saga_model::run::Timestamp;
 use saga_store::{RegisterStore, StoreError};
@@ -33,7 +33,7 @@ pub(crate) async fn limit_loop(shared: Arc<Shared>, queue: Arc<Queue>) {
         let usage = &snapshot.usage;
         metrics::gauge!("saga_limit_waiting", "limit" => name).set(usage.waiting[0].saturating_add(usage.waiting[1]));
         let checks_liveness = usage.is_waiting() && checked.is_none_or(|at| at.elapsed() >= LIVENESS_POLL);
-        let reply = match exchange(&shared, registers, &queue, usage, checks_liveness).await {
+        let reply = match exchange(&shared, registers, &queue, usage, snapshot.wanted_spares, checks_liveness).await {
             Ok(Some(reply)) => reply,
             // Another worker changed the register first.
             Ok(None) => continue,
@@ -47,8 +47,15 @@ pub(crate) async fn limit_loop(shared: Arc<Shared>, queue: Arc<Queue>) {
         if checks_liveness {
             checked = Some(Instant::now());
         }
-        queue.admit(reply.granted, &snapshot);
-        if reply.granted > 0 {
+        queue.admit(reply.granted, reply.spares, &snapshot);
+        if !reply.has_plenty && queue.drop_spares() {
+            continue;
+        }
+        if queue.has_spares() {
+            drop(tokio::time::timeout(SPARES_KEPT, queue.changed.notified()).await);
+            continue;
+        }
+        if reply.granted + reply.spares > 0 {
             continue;
         }
         let pause = next_exchange(&shared, usage, &reply).or(idle_pause);
@@ -76,8 +83,9 @@ pub(crate) async fn release_shares(shared: &Shared) {
     let Some(registers) = shared.store.registers() else { return };
     shared.parked_tickets.clear();
     for queue in shared.limits.values() {
+        queue.drop_spares();
         let usage = Usage { waiting: [0, 0], ..queue.snapshot().usage };
-        let report = async { while let Ok(None) = exchange(shared, registers, queue, &usage, false).await {} };
+        let report = async { while let Ok(None) = exchange(shared, registers, queue, &usage, 0, false).await {} };
         // If that fails, the share is freed like that of a lost worker.
         let _ = tokio::time::timeout(shared.settings.renew, report).await;
     }
@@ -86,6 +94,10 @@ pub(crate) async fn release_shares(shared: &Shared) {
 struct Reply {
     /// The number of attempts that may start.
     granted: u32,
+    /// The number of new spare permits.
+    spares: u32,
+    /// Whether the worker may keep its spare permits.
+    has_plenty: bool,
     /// Whether no other worker has a share. If so, only this worker can free capacity.
     is_only_user: bool,
     /// The time before which the rate admits nothing, if it is known.
@@ -98,6 +110,7 @@ async fn exchange(
     registers: &dyn RegisterStore,
     queue: &Queue,
     usage: &Usage,
+    wanted_spares: u32,
     checks_liveness: bool,
 ) -> Result<Option<Reply>, StoreError> {
     let (name, me) = (format!("limit {}", queue.limit.name), &shared.worker.0);
@@ -113,8 +126,15 @@ async fn exchange(
     }
     let now = shared.clock.now();
     let granted = ledger.grant(&queue.limit, me, usage.clone(), now);
-    let reply =
-        Reply { granted, is_only_user: ledger.is_only_user(me), exhausted_until: ledger.exhausted_until(&queue.limit) };
+    let spares = ledger.reserve(&queue.limit, me, wanted_spares, now);
+    let has_plenty = ledger.has_plenty(&queue.limit, 0);
+    let reply = Reply {
+        granted,
+        spares,
+        has_plenty,
+        is_only_user: ledger.is_only_user(me),
+        exhausted_until: ledger.exhausted_until(&queue.limit),
+    };
     if ledger == before {
         return Ok(Some(reply));
     }
