@@ -172,6 +172,7 @@ impl Backend for PgBackend {
             let claimed = if has_limits { dedicated.transact(work).await } else { dedicated.perform(work).await };
             let (claimed, scan) = claimed.map_err(Fault::into_store_error)?;
             self.cursor.record(&claim.definitions, from, scan);
+            self.notifier.iter().for_each(|notifier| notifier.claimed(&claimed));
             Ok(claimed)
         })
     }

@@ -61,8 +61,7 @@ impl Transaction for Tx<'_> {
     }
 
     async fn store(&mut self, changes: Changes) -> Result<(), Fault> {
-        let free = changes.created.iter().chain(&changes.changed).filter(|run| run.row.worker.is_none());
-        self.due = free.filter_map(|run| run.row.due).filter(|due| Some(*due) <= self.now).chain(self.due).min();
+        self.due = self.now.and_then(|now| changes.earliest_due(now)).into_iter().chain(self.due).min();
         write_back(self.connection, self.statements, changes).await
     }
 

@@ -7,11 +7,12 @@ use crate::fault::Fault;
 use crate::servers::{Primary, Servers};
 use crate::session::Session;
 use saga_model::run::RunId;
-use saga_store::RunUpdates;
+use saga_store::{Claimed, RemoteWaiters, RunUpdates};
 use sqlx::postgres::{PgListener, PgNotification, PgPoolOptions};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, SystemTime};
 use tokio::sync::{mpsc, watch};
+use tokio::time::Instant;
 
 /// The channel for due runs. All schemas of a database share it, and the payload is the schema.
 const DUE: &str = "typed_sagas";
@@ -43,18 +44,8 @@ fn locked(pending: &Mutex<Pending>) -> MutexGuard<'_, Pending> {
     pending.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// The pause after each notification sent or received. Those that arrive meanwhile are coalesced, so an idle worker is
-/// woken at most 20 times a second.
-const PAUSE: Duration = Duration::from_millis(50);
-
-/// Returns whether the run started less than twice [`PAUSE`] ago, according to the timestamp in its ID.
-///
-/// Other processes are not notified of such a run, because a waiting client polls often at first anyway. A worker with
-/// only short sagas therefore sends no notifications, each of which would cost a WAL flush.
-fn is_young(run: RunId, now: SystemTime) -> bool {
-    let Some((seconds, nanos)) = run.0.get_timestamp().map(|started| started.to_unix()) else { return false };
-    now.duration_since(SystemTime::UNIX_EPOCH + Duration::new(seconds, nanos)).is_ok_and(|age| age < 2 * PAUSE)
-}
+/// The minimum time between two sends. Notifications that arrive meanwhile are coalesced.
+const SPACING: Duration = Duration::from_millis(2);
 
 /// The initial and the maximum delay between connection attempts. It doubles each time.
 const RECONNECT_DELAY: (Duration, Duration) = (Duration::from_millis(50), Duration::from_secs(30));
@@ -69,6 +60,7 @@ pub(crate) struct Notifier {
     pending: Arc<Mutex<Pending>>,
     due_signal: watch::Sender<()>,
     updates: RunUpdates,
+    waiters: Arc<RemoteWaiters>,
 }
 
 impl Notifier {
@@ -80,8 +72,11 @@ impl Notifier {
             pending: Arc::default(),
             due_signal: watch::Sender::new(()),
             updates: RunUpdates::default(),
+            waiters: Arc::default(),
         };
-        let session = Session::new(servers.timeout).named("typed-sagas listen");
+        // The notifications are this connection's only commits, and they need not survive a crash.
+        let settings = [("synchronous_commit", "off"), ("plan_cache_mode", "auto")];
+        let session = Session::new(servers.timeout).named("typed-sagas listen").with(&settings);
         let Notifier { pending, due_signal, updates, .. } = notifier.clone();
         let task = Task {
             session,
@@ -100,6 +95,7 @@ impl Notifier {
 
     /// Announces that a commit has made runs due.
     pub(crate) fn notify_due(&self) {
+        self.due_signal.send_replace(());
         locked(&self.pending).due = true;
         // If the channel is full, a wake-up is already queued.
         let _ = self.wake.try_send(());
@@ -111,14 +107,17 @@ impl Notifier {
             return;
         }
         self.updates.tell(runs);
-        let now = SystemTime::now();
-        let mut older = runs.iter().filter(|run| !is_young(**run, now)).peekable();
-        if older.peek().is_some() {
+        let awaited = self.waiters.among(runs, SystemTime::now());
+        if !awaited.is_empty() {
             let pending = &mut locked(&self.pending).runs;
             let capacity = MAX_RUNS + 1 - pending.len();
-            pending.extend(older.take(capacity));
+            pending.extend(awaited.into_iter().take(capacity));
             let _ = self.wake.try_send(());
         }
+    }
+
+    pub(crate) fn claimed(&self, claimed: &[Claimed]) {
+        self.waiters.claimed(claimed, SystemTime::now());
     }
 
     pub(crate) fn updates(&self) -> RunUpdates {
@@ -218,9 +217,13 @@ impl Task {
 
     /// Sends and receives notifications until the connection fails or the store is dropped.
     async fn serve(&mut self, primary: &Primary, listener: &mut PgListener) -> Result<(), Fault> {
+        let own_process = sqlx::query_scalar::<_, i32>("SELECT pg_backend_pid()").fetch_one(&mut *listener);
+        let own_process = primary.with_timeout(own_process).await?.unsigned_abs();
+        let mut next_send = Instant::now();
         loop {
             let mut notification = None;
             if !self.in_flight.is_empty() {
+                next_send = Instant::now() + SPACING;
                 let (channels, payloads): (Vec<&str>, Vec<String>) = self.in_flight.iter().cloned().unzip();
                 let notify = sqlx::query(
                     "SELECT pg_notify(channel, payload) FROM unnest($1::text[], $2::text[]) n (channel, payload)",
@@ -230,14 +233,16 @@ impl Task {
                 primary.with_timeout(notify.execute(&mut *listener)).await?;
                 self.in_flight.clear();
             } else {
+                let may_send = next_send <= Instant::now();
                 tokio::select! {
-                    wake = self.wakeups.recv() => match wake {
+                    wake = self.wakeups.recv(), if may_send => match wake {
                         Some(()) => {
                             self.in_flight = std::mem::take(&mut *locked(&self.pending)).notifications(&self.schema);
                             continue;
                         }
                         None => return Ok(()),
                     },
+                    () = tokio::time::sleep_until(next_send), if !may_send => {}
                     next = listener.try_recv() => notification = Some(next?.ok_or(sqlx::Error::WorkerCrashed)?),
                     // Without a heartbeat, a dead connection would never be noticed.
                     () = tokio::time::sleep(primary.timeout) => {
@@ -245,26 +250,10 @@ impl Task {
                     }
                 }
             }
-            // This includes our own notifications, which a worker in this process may need.
-            let buffered = std::iter::from_fn(|| listener.next_buffered());
-            notification.into_iter().chain(buffered).for_each(|one| self.receive(&one));
+            // This process has already seen its own notifications.
+            let received = notification.into_iter().chain(std::iter::from_fn(|| listener.next_buffered()));
+            received.filter(|one| one.process_id() != own_process).for_each(|one| self.receive(&one));
             self.pause = RECONNECT_DELAY.0;
-            tokio::time::sleep(PAUSE).await;
         }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn run_is_young_only_just_after_the_time_in_its_id() {
-        let started = SystemTime::UNIX_EPOCH + Duration::from_secs(1_800_000_000);
-        let run = RunId(uuid::Builder::from_unix_timestamp_millis(1_800_000_000_000, &[0; 10]).into_uuid());
-        assert!(is_young(run, started + PAUSE));
-        assert!(!is_young(run, started + 2 * PAUSE));
-        assert!(!is_young(run, started - PAUSE), "its machine's clock is ahead");
-        assert!(!is_young(RunId(uuid::Uuid::new_v4()), started));
     }
 }

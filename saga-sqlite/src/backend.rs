@@ -13,8 +13,9 @@ use saga_store::backend::{
     Backend, Job, JobOutput, Load, Mutation, Operation, Outcome, Query, Rows, Transaction, execute, run_blocking,
 };
 use saga_store::working::Changes;
-use saga_store::{Claim, Claimed, Clock, Lease, Pace, Refused, RunUpdates, StoreError, StoreFuture, WorkerId};
+use saga_store::{Claim, Claimed, Clock, Lease, Pace, Refused, RunUpdates, StoreError, StoreFuture, WorkerId, Write};
 use std::future::ready;
+use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -48,6 +49,24 @@ impl SqliteBackend {
         Box::pin(
             self.writer.perform(priority, move |connection, savepoints| work(connection, clock.reading(), savepoints)),
         )
+    }
+
+    /// Like [`SqliteBackend::write_in_parts`], and wakes idle workers if the commit has made runs due.
+    fn write_and_notify<T: Send + 'static>(
+        &self,
+        work: impl Fn(&mut Tx<'_>, Savepoints) -> Result<T, Fault> + Send + 'static,
+    ) -> StoreFuture<'_, T> {
+        let written = self.write_in_parts(Priority::Normal, move |connection, now, savepoints| {
+            let mut tx = Tx::new(connection, now);
+            Ok((work(&mut tx, savepoints)?, tx.made_due))
+        });
+        Box::pin(async move {
+            let (value, made_due) = written.await?;
+            if made_due {
+                self.updates.notify_due();
+            }
+            Ok(value)
+        })
     }
 
     pub(crate) fn read<T: Send + 'static>(
@@ -85,20 +104,25 @@ impl Backend for SqliteBackend {
     }
 
     fn apply(&self, mutation: Mutation) -> StoreFuture<'_, bool> {
-        self.write(Priority::Normal, move |connection, now| mutation::apply(connection, &mutation, now))
+        let frees_runs = matches!(mutation, Mutation::ReleaseWorker(_));
+        self.write_and_notify(move |tx, _| {
+            tx.made_due = frees_runs;
+            mutation::apply(tx.connection, &mutation, tx.now)
+        })
     }
 
     fn transact(&self, job: Job) -> StoreFuture<'_, Result<JobOutput, Refused>> {
-        self.write_in_parts(Priority::Normal, move |connection, now, savepoints| {
-            split_refusal(atomically(connection, savepoints, || run_blocking(job.run(&mut Tx { connection, now })))?)
+        self.write_and_notify(move |tx, savepoints| {
+            split_refusal(atomically(tx.connection, savepoints, || run_blocking(job.run(tx)))?)
         })
     }
 
     fn claim(&self, claim: Claim) -> StoreFuture<'_, Vec<Claimed>> {
         let (jumps, steady) = (Arc::clone(&self.jumps), self.clock.steady());
-        self.write(Priority::Normal, move |connection, now| {
+        let claimed = self.write(Priority::Normal, move |connection, now| {
             claim::claim(connection, &claim, now, jumps.judged(now, steady, claim.lease))
-        })
+        });
+        Box::pin(async move { claimed.await.inspect(|claimed| self.updates.claimed(claimed)) })
     }
 
     fn renew(&self, worker: &WorkerId, lease: Duration) -> StoreFuture<'_, Vec<Lease>> {
@@ -111,10 +135,7 @@ impl Backend for SqliteBackend {
             // Keep a reference until the job is done, so that this task frees the operations, not the writer thread.
             let operations = Arc::new(operations);
             let shared = Arc::clone(&operations);
-            self.write_in_parts(Priority::Normal, move |connection, now, savepoints| {
-                commit_batch(connection, &shared, now, savepoints)
-            })
-            .await
+            self.write_and_notify(move |tx, savepoints| tx.commit_batch(&shared, savepoints)).await
         })
     }
 
@@ -126,39 +147,54 @@ impl Backend for SqliteBackend {
         self.updates.publish(runs);
     }
 
+    fn changed(&self) -> Pin<Box<dyn Future<Output = ()> + Send + '_>> {
+        Box::pin(self.updates.wait_for_due())
+    }
+
     fn has_one_writer(&self) -> bool {
         true
     }
 }
 
-/// Applies operations in order, each one atomically. After an error, the caller must roll back.
-pub(crate) fn commit_batch(
-    connection: &Connection,
-    operations: &[Operation],
-    now: Timestamp,
-    savepoints: Savepoints,
-) -> Result<Vec<Result<Outcome, Refused>>, Fault> {
-    let (mut results, mut fast_path) = (Vec::with_capacity(operations.len()), FastPath::new(connection));
-    for operation in operations {
-        let work = || match fast_path.write(operation, now)? {
-            Some(written) => Ok(Outcome::Written(written)),
-            None => execute_one(connection, operation, now),
-        };
-        results.push(split_refusal(atomically(connection, savepoints, work)?)?);
-    }
-    Ok(results)
-}
-
-/// Applies one operation through the kernel. Call it within [`atomically`].
-pub(crate) fn execute_one(connection: &Connection, operation: &Operation, now: Timestamp) -> Result<Outcome, Fault> {
-    let result = run_blocking(execute(&mut Tx { connection, now }, &[operation]))?.pop();
-    Ok(result.unwrap_or(Ok(Outcome::Done))?)
-}
-
 /// A transaction that holds SQLite's only write lock, so it needs no row locks.
-struct Tx<'c> {
+pub(crate) struct Tx<'c> {
     connection: &'c Connection,
     now: Timestamp,
+    /// Whether it has left a run due and unleased.
+    made_due: bool,
+}
+
+impl<'c> Tx<'c> {
+    pub(crate) fn new(connection: &'c Connection, now: Timestamp) -> Tx<'c> {
+        Tx { connection, now, made_due: false }
+    }
+
+    /// Applies operations in order, each one atomically. After an error, the caller must roll back.
+    pub(crate) fn commit_batch(
+        &mut self,
+        operations: &[Operation],
+        savepoints: Savepoints,
+    ) -> Result<Vec<Result<Outcome, Refused>>, Fault> {
+        let connection = self.connection;
+        let (mut results, mut fast_path) = (Vec::with_capacity(operations.len()), FastPath::new(connection));
+        for operation in operations {
+            let work = || match fast_path.write(operation, self.now)? {
+                Some(written) => {
+                    self.made_due |= matches!(operation.as_write(), Some(Write::Create(new)) if new.claim.is_none());
+                    Ok(Outcome::Written(written))
+                }
+                None => self.execute_one(operation),
+            };
+            results.push(split_refusal(atomically(connection, savepoints, work)?)?);
+        }
+        Ok(results)
+    }
+
+    /// Applies one operation through the kernel. Call it within [`atomically`].
+    pub(crate) fn execute_one(&mut self, operation: &Operation) -> Result<Outcome, Fault> {
+        let result = run_blocking(execute(self, &[operation]))?.pop();
+        Ok(result.unwrap_or(Ok(Outcome::Done))?)
+    }
 }
 
 impl Transaction for Tx<'_> {
@@ -177,6 +213,7 @@ impl Transaction for Tx<'_> {
     }
 
     async fn store(&mut self, changes: Changes) -> Result<(), Fault> {
+        self.made_due |= changes.earliest_due(self.now).is_some();
         write_back::write_back(self.connection, changes)
     }
 

@@ -3,7 +3,7 @@
 //! The write lock is taken before the first read, so the results stay valid until the caller commits.
 
 use crate::SqliteStore;
-use crate::backend::execute_one;
+use crate::backend::Tx;
 use crate::fault::{Fault, is_busy, store_error};
 use crate::options::Location;
 use crate::writer::{Savepoints, atomically};
@@ -41,7 +41,9 @@ impl JoinsTransactions for SqliteStore {
         transaction: Self::Transaction<'a>,
         then: impl FnOnce() -> T + Send + 'static,
     ) -> Self::Answer<'a, Result<T, rusqlite::Error>> {
-        transaction.commit().map(|()| then())
+        transaction.commit()?;
+        self.backend().updates.notify_due();
+        Ok(then())
     }
 }
 
@@ -78,7 +80,9 @@ struct CallerTransaction<'a> {
 
 impl CallerTransaction<'_> {
     fn write(&self, write: Write) -> Result<(), ClientError> {
-        match atomically(self.connection, Savepoints::On, || execute_one(self.connection, &write.into(), self.now)) {
+        match atomically(self.connection, Savepoints::On, || {
+            Tx::new(self.connection, self.now).execute_one(&write.into())
+        }) {
             Ok(Ok(_)) => Ok(()),
             Ok(Err(fault)) | Err(fault) => Err(fault.into_refusal()?.into()),
         }

@@ -1,6 +1,6 @@
 //! The transaction of a transactional step, which commits the step's statements together with its journal entry.
 
-use crate::backend::commit_batch;
+use crate::backend::Tx;
 use crate::database::Database;
 use crate::fault::{Fault, retry_while_busy};
 use crate::writer::Savepoints;
@@ -131,7 +131,8 @@ fn append_and_commit(
         let message = "the step ended its transaction itself: its effect cannot be committed with its outcome";
         return Ok(Err(Refused::Rejected(message.to_owned())));
     }
-    let results = commit_batch(connection, &[Write::Append(append).into()], now, Savepoints::On)
+    let results = Tx::new(connection, now)
+        .commit_batch(&[Write::Append(append).into()], Savepoints::On)
         .map_err(Fault::into_store_error)?;
     let written = match results.into_iter().next().map(|result| result.and_then(Outcome::into_written)) {
         Some(Ok(written)) => written,

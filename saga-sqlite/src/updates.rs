@@ -1,56 +1,106 @@
-//! Notifies other processes of updated runs, through an empty file next to the database: `<file>-news`.
+//! Notifies other processes through two empty files next to the database: `<file>-news` for clients that wait for a
+//! run, and `<file>-work` for idle workers.
 //!
 //! Watching the database's own files would signal too early: a commit becomes visible only after its last file write,
-//! through shared memory. The first process that waits for a run creates `<file>-news`. Notifications are only hints.
+//! through shared memory. The first process that listens creates the file. Notifications are only hints.
 
 use crate::options::{Location, with_suffix};
 use notify::{RecommendedWatcher, RecursiveMode, Watcher};
 use saga_model::run::RunId;
-use saga_store::RunUpdates;
+use saga_store::{Claimed, RemoteWaiters, RunUpdates};
 use std::fs::OpenOptions;
 use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
 use std::sync::mpsc::{SyncSender, sync_channel};
-use std::time::Duration;
+use std::time::{Duration, SystemTime};
+use tokio::sync::watch;
 
-/// The pause after each notification. Updates during it are coalesced.
-const PAUSE: Duration = Duration::from_millis(25);
+/// The pause after each notification. Those that arrive during it are coalesced.
+const PAUSE: Duration = Duration::from_millis(1);
 
 pub(crate) struct SharedUpdates {
     updates: RunUpdates,
+    waiters: RemoteWaiters,
+    due: watch::Sender<()>,
     /// `None` for an in-memory store.
-    file: Option<PathBuf>,
-    /// Wakes the thread that touches the file. The thread starts with the first update, and ends when this is dropped.
-    touch: OnceLock<SyncSender<()>>,
-    watcher: OnceLock<Option<RecommendedWatcher>>,
+    news: Option<SignalFile>,
+    work: Option<SignalFile>,
 }
 
 impl SharedUpdates {
     pub(crate) fn new(location: &Location) -> SharedUpdates {
         // Canonicalize the path, because processes may reach the database through different symbolic links.
         let database = location.path().map(|path| path.canonicalize().unwrap_or_else(|_| path.to_owned()));
-        let file = database.map(|database| with_suffix(&database, "-news"));
-        SharedUpdates { updates: RunUpdates::default(), file, touch: OnceLock::new(), watcher: OnceLock::new() }
+        let [news, work] =
+            ["-news", "-work"].map(|suffix| Some(SignalFile::at(with_suffix(database.as_ref()?, suffix))));
+        let (updates, waiters) = Default::default();
+        SharedUpdates { updates, waiters, due: watch::Sender::new(()), news, work }
     }
 
     /// Announces committed updates of these runs.
     pub(crate) fn publish(&self, runs: &[RunId]) {
         self.updates.tell(runs);
-        if let Some(file) = self.file.as_ref().filter(|_| !runs.is_empty()) {
-            // A full channel already has a pending notification.
-            let _ = self.touch.get_or_init(|| spawn_toucher(file.clone())).try_send(());
+        if let Some(news) = &self.news
+            && !runs.is_empty()
+            && !self.waiters.among(runs, SystemTime::now()).is_empty()
+        {
+            news.signal();
         }
+    }
+
+    pub(crate) fn claimed(&self, claimed: &[Claimed]) {
+        self.waiters.claimed(claimed, SystemTime::now());
     }
 
     /// Returns the channel, unless the file cannot be watched.
     pub(crate) fn channel(&self) -> Option<RunUpdates> {
-        if let Some(file) = &self.file {
-            let log_failure = |error: &notify::Error| tracing::debug!(%error, "cannot watch the notification file; falling back to polling");
-            self.watcher
-                .get_or_init(|| watch_file(file, self.updates.clone()).inspect_err(log_failure).ok())
-                .as_ref()?;
+        let updates = self.updates.clone();
+        self.news.as_ref().is_none_or(|news| news.watch(move || updates.tell_of_all())).then(|| self.updates.clone())
+    }
+
+    /// Announces that a commit has made runs due.
+    pub(crate) fn notify_due(&self) {
+        self.due.send_replace(());
+        self.work.iter().for_each(SignalFile::signal);
+    }
+
+    /// Resolves at the first notification of due runs after this call.
+    pub(crate) fn wait_for_due(&self) -> impl Future<Output = ()> + Send + '_ {
+        let (mut signal, due) = (self.due.subscribe(), self.due.clone());
+        if let Some(work) = &self.work {
+            work.watch(move || due.send_replace(()));
         }
-        Some(self.updates.clone())
+        async move {
+            // The sender lives in `self`: this cannot fail.
+            let _ = signal.changed().await;
+        }
+    }
+}
+
+/// An empty file whose modification wakes the processes that watch it.
+struct SignalFile {
+    path: PathBuf,
+    /// Wakes the thread that touches the file. The thread starts with the first signal, and ends when this is dropped.
+    touch: OnceLock<SyncSender<()>>,
+    watcher: OnceLock<Option<RecommendedWatcher>>,
+}
+
+impl SignalFile {
+    fn at(path: PathBuf) -> SignalFile {
+        SignalFile { path, touch: OnceLock::new(), watcher: OnceLock::new() }
+    }
+
+    fn signal(&self) {
+        // A full channel already has a pending signal.
+        let _ = self.touch.get_or_init(|| spawn_toucher(self.path.clone())).try_send(());
+    }
+
+    /// Calls `on_signal` for each signal, unless the file is already watched. Returns whether it is watched.
+    fn watch(&self, on_signal: impl Fn() + Send + 'static) -> bool {
+        let log_failure = |error: &notify::Error| {
+            tracing::debug!(%error, "cannot watch the notification file; falling back to polling");
+        };
+        self.watcher.get_or_init(|| watch_file(&self.path, on_signal).inspect_err(log_failure).ok()).is_some()
     }
 }
 
@@ -58,7 +108,7 @@ fn spawn_toucher(file: PathBuf) -> SyncSender<()> {
     let (touch, requests) = sync_channel(1);
     let work = move || {
         for () in requests {
-            // The file is missing if no process has ever waited.
+            // The file is missing if no process has ever listened.
             let _ = OpenOptions::new().write(true).truncate(true).open(&file);
             std::thread::sleep(PAUSE);
         }
@@ -68,13 +118,13 @@ fn spawn_toucher(file: PathBuf) -> SyncSender<()> {
     touch
 }
 
-fn watch_file(file: &Path, updates: RunUpdates) -> notify::Result<RecommendedWatcher> {
+fn watch_file(file: &Path, on_signal: impl Fn() + Send + 'static) -> notify::Result<RecommendedWatcher> {
     if !file.exists() {
         OpenOptions::new().append(true).create(true).open(file)?;
     }
     let mut watcher = notify::recommended_watcher(move |event: notify::Result<notify::Event>| {
         if event.is_ok_and(|event| event.kind.is_modify()) {
-            updates.tell_of_all();
+            on_signal();
         }
     })?;
     watcher.watch(file, RecursiveMode::NonRecursive)?;

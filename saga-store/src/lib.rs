@@ -56,6 +56,8 @@ pub use rows::{
 pub use run_query::{RunPages, RunQuery};
 pub use saga_model::key::RunIdPattern;
 pub use schedules::{ScheduleRow, ScheduleStore, ScheduleWrite};
+#[doc(hidden)]
+pub use updates::RemoteWaiters;
 pub use updates::{Heard, Listener, RunUpdates};
 pub use writes::{
     Append, Claim, Due, InboxKind, InboxPost, LeaseAction, NewEntry, NewRun, QuarantineDecision, QuarantineRequest,

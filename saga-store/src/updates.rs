@@ -1,8 +1,11 @@
 //! Notifications that wake clients who wait for a run. They are hints, and affect only latency.
 
 use super::writes::{Append, InboxKind, Write};
+use crate::Claimed;
 use saga_model::run::RunId;
-use std::sync::Arc;
+use std::collections::BTreeSet;
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::{Duration, SystemTime};
 use tokio::sync::broadcast;
 
 /// The number of notifications buffered per listener. After an overflow, a listener treats every run as changed.
@@ -48,12 +51,15 @@ impl RunUpdates {
 
     /// Returns the runs to announce after committing these writes.
     pub fn among(writes: &[Write]) -> Vec<RunId> {
-        let updated = |write: &Write| match write {
-            Write::Append(append) => wakes_clients(append).then_some(append.run),
-            Write::Post(post) => matches!(post.kind, InboxKind::Aside(_)).then_some(post.run),
-            Write::Create(_) => None,
-        };
-        writes.iter().filter_map(updated).collect()
+        writes.iter().filter_map(updated_run).collect()
+    }
+}
+
+pub(crate) fn updated_run(write: &Write) -> Option<RunId> {
+    match write {
+        Write::Append(append) => wakes_clients(append).then_some(append.run),
+        Write::Post(post) => matches!(post.kind, InboxKind::Aside(_)).then_some(post.run),
+        Write::Create(_) => None,
     }
 }
 
@@ -85,5 +91,57 @@ impl Heard {
     /// Returns whether this run may be affected.
     pub fn concerns(&self, run: RunId) -> bool {
         self.runs().is_none_or(|runs| runs.contains(&run))
+    }
+}
+
+/// Selects the updates that are worth announcing to other processes.
+///
+/// If this process has just started a run and executes it too, its waiter is almost always here. Any other waiter polls
+/// often at first. A worker with only such runs therefore sends no notifications.
+#[derive(Debug, Default)]
+pub struct RemoteWaiters {
+    /// The young runs that this process has claimed, and that another process may therefore have started.
+    claimed: Mutex<BTreeSet<RunId>>,
+}
+
+/// The age up to which a run is young.
+const YOUNG: Duration = Duration::from_millis(100);
+
+/// Returns whether the run is young, according to the timestamp in its ID.
+fn is_young(run: RunId, now: SystemTime) -> bool {
+    let Some((seconds, nanos)) = run.0.get_timestamp().map(|started| started.to_unix()) else { return false };
+    now.duration_since(SystemTime::UNIX_EPOCH + Duration::new(seconds, nanos)).is_ok_and(|age| age < YOUNG)
+}
+
+impl RemoteWaiters {
+    /// Records the result of a claim.
+    pub fn claimed(&self, claimed: &[Claimed], now: SystemTime) {
+        let mut runs = self.claimed.lock().unwrap_or_else(PoisonError::into_inner);
+        // IDs sort by time, so the oldest run is the first.
+        while runs.first().is_some_and(|run| !is_young(*run, now)) {
+            runs.pop_first();
+        }
+        runs.extend(claimed.iter().map(|claimed| claimed.row.run).filter(|run| is_young(*run, now)));
+    }
+
+    /// Returns the updated runs that another process may be waiting for.
+    pub fn among(&self, runs: &[RunId], now: SystemTime) -> Vec<RunId> {
+        let claimed = self.claimed.lock().unwrap_or_else(PoisonError::into_inner);
+        runs.iter().copied().filter(|run| !is_young(*run, now) || claimed.contains(run)).collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn run_is_young_only_just_after_the_time_in_its_id() {
+        let started = SystemTime::UNIX_EPOCH + Duration::from_secs(1_800_000_000);
+        let run = RunId(uuid::Builder::from_unix_timestamp_millis(1_800_000_000_000, &[0; 10]).into_uuid());
+        assert!(is_young(run, started + YOUNG / 2));
+        assert!(!is_young(run, started + YOUNG));
+        assert!(!is_young(run, started - YOUNG / 2), "its machine's clock is ahead");
+        assert!(!is_young(RunId(uuid::Uuid::new_v4()), started));
     }
 }

@@ -187,6 +187,15 @@ pub struct Changes {
     pub reviews: Vec<(ReviewRow, Option<ToTell>)>,
 }
 
+impl Changes {
+    /// Returns the earliest due time of the runs that these changes leave due and unleased at `now`. After the commit,
+    /// idle workers should be woken for them.
+    pub fn earliest_due(&self, now: Timestamp) -> Option<Timestamp> {
+        let free = self.created.iter().chain(&self.changed).filter(|run| run.row.worker.is_none());
+        free.filter_map(|run| run.row.due).filter(|due| *due <= now).min()
+    }
+}
+
 impl WorkingSet {
     /// Adds a run.
     pub fn load(&mut self, run: LoadedRun) {
