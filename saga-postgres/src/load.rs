@@ -127,6 +127,12 @@ pub(crate) fn select(statements: &Statements, load: &Load) -> Result<Select, Fau
             let select = statements.query("SELECT number, hash FROM {schema}.saga_audit_end FOR UPDATE");
             strict(select, |from| Ok((from.number()?, from.text()?)))
         }
+        Load::UsedRegisterPrefixes(prefixes) => {
+            let text = r#"SELECT p.prefix FROM unnest($1::text[]) p (prefix), LATERAL (
+                              SELECT name FROM {schema}.saga_registers WHERE name >= p.prefix COLLATE "C" ORDER BY name LIMIT 1) r
+                          WHERE starts_with(r.name, p.prefix)"#;
+            strict(statements.query(text).bind(column(prefixes, |prefix| escape(prefix))), |from| from.text())
+        }
         Load::SchedulePlan(name) => {
             let select = statements.query("SELECT plan FROM {schema}.saga_schedules WHERE name = $1 FOR UPDATE");
             strict(select.bind(escape(name)), |from| from.next::<String>())

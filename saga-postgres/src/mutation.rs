@@ -76,6 +76,15 @@ fn statement(statements: &Statements, mutation: &Mutation) -> Result<Statement, 
             });
             [name].into_iter().chain(expected).chain(value).fold(swap, |swap, text| swap.bind(escape(text)))
         }
+        Mutation::ChangeRegisters { add, delete } => {
+            let change = sql("
+                WITH added AS (INSERT INTO {schema}.saga_registers SELECT unnest($1::text[]), unnest($2::text[]))
+                DELETE FROM {schema}.saga_registers r USING (SELECT unnest($3::text[]) AS name, unnest($4::text[]) AS value) d
+                WHERE r.name = ANY(ARRAY[d.name]) AND r.value = d.value");
+            [add, delete].into_iter().fold(change, |change, registers| {
+                change.bind(column(registers, |(name, _)| escape(name))).bind(column(registers, |(_, value)| escape(value)))
+            })
+        }
         Mutation::RetireKeys(handovers) => {
             let update = sql("UPDATE {schema}.saga_runs SET key = ($2::text[])[array_position($1, run)] WHERE run = ANY($1::uuid[])");
             update.bind(column(handovers, |handover| handover.ended.0)).bind(column(handovers, |handover| escape(&handover.retired_key)))

@@ -144,6 +144,15 @@ fn select(statements: &Statements, query: &Query, clock: Option<Timestamptz>) ->
             strict(bind_definitions(statements.query(text), definitions), |from| from.number())
         }
         Query::Journal { run, after, limit } => read::journal(statements, *run, *after, *limit),
+        Query::LastEntries(runs) => {
+            let select = sql!(
+                statements,
+                "SELECT r.run, e.*, r.error FROM {{schema}}.saga_runs r, LATERAL (
+                     SELECT {ENTRY} FROM {{schema}}.saga_journal WHERE run = r.run AND sequence = r.length OFFSET 0) e
+                 WHERE r.run = ANY($1)"
+            );
+            lenient(select.bind(ids(runs)), |from| Ok((from.run()?, rows::entry(from)?, from.maybe_text()?)))
+        }
         Query::EntriesOfKind { runs, kind } => {
             let select =
                 sql!(statements, "SELECT run, {ENTRY} FROM {{schema}}.saga_journal WHERE run = ANY($1) AND kind = $2");

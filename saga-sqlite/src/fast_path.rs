@@ -11,7 +11,7 @@ use saga_store::{Append, NewEntry, NewRun, Write, Written, rules};
 /// The fast path of one batch. It holds its statements, to avoid a cache lookup for each write.
 pub(crate) struct FastPath<'c> {
     connection: &'c Connection,
-    prepared: [Option<CachedStatement<'c>>; 4],
+    prepared: [Option<CachedStatement<'c>>; 5],
 }
 
 #[derive(Clone, Copy)]
@@ -20,6 +20,7 @@ enum Sql {
     Continue,
     End,
     AddEntry,
+    TakeItem,
 }
 
 impl<'c> FastPath<'c> {
@@ -42,6 +43,7 @@ impl<'c> FastPath<'c> {
             Sql::Continue => CONTINUE,
             Sql::End => END,
             Sql::AddEntry => write_back::ADD_ENTRY,
+            Sql::TakeItem => write_back::TAKE_ITEM,
         };
         match &mut self.prepared[sql as usize] {
             Some(statement) => statement.execute(values),
@@ -53,13 +55,13 @@ impl<'c> FastPath<'c> {
 const CREATE: &str = "
     INSERT INTO saga_runs (run, tenant, key, saga, version, fingerprint, input_digest, owner, state, step, why, error, past_pivot,
                            length, worker, due, fence, claims, created, updated)
-    VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11, ?12, ?13, ?14, ?15, ?16, 1, 1, ?17, ?17)
+    VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11, ?12, ?13, ?14, ?15, ?16, ?18, ?18, ?17, ?17)
     ON CONFLICT DO NOTHING";
 
-/// Inserts a run that is leased to its creator, unless its ID or its key is taken.
+/// Inserts a run that is due now or leased to its creator, unless its ID or its key is taken.
 fn create(path: &mut FastPath<'_>, new: &NewRun, now: Timestamp) -> Result<Option<Written>, Fault> {
     let NewRun { definition, head, entries, .. } = new;
-    let Some((worker, lease)) = &new.claim else { return Ok(None) };
+    let (worker, due) = new.claim.as_ref().map(|(worker, lease)| (&worker.0, now.plus(*lease))).unzip();
     let (run, at) = (new.run.to_string(), rules::stamp(now, Timestamp(0)));
     let created = path.execute(
         Sql::Create,
@@ -78,9 +80,10 @@ fn create(path: &mut FastPath<'_>, new: &NewRun, now: Timestamp) -> Result<Optio
             head.error,
             head.past_pivot,
             to_i64(entries.len() as u64),
-            worker.0,
-            now.plus(*lease).0,
+            worker,
+            due.unwrap_or(now).0,
             at.0,
+            worker.is_some(),
         ],
     )?;
     if created == 0 {
@@ -129,6 +132,9 @@ fn append_entries(path: &mut FastPath<'_>, append: &Append, now: Timestamp) -> R
         return Ok(None);
     }
     add_entries(path, &run, append.length, entries, at)?;
+    for number in &append.inbox_taken {
+        path.execute(Sql::TakeItem, params![run, to_i64(*number), at.0])?;
+    }
     Ok(Some(Written::Appended { at, told: Vec::new() }))
 }
 

@@ -70,6 +70,12 @@ pub(crate) fn load(connection: &Connection, load: &Load, now: Timestamp) -> Resu
             let last = |row: &Row<'_>| Ok((row.get::<_, i64>(0)?.unsigned_abs(), row.get::<_, String>(1)?));
             statement.query_map([], last)?.collect::<Result<_, _>>()?
         }
+        Load::UsedRegisterPrefixes(prefixes) => {
+            let sql = "SELECT ?1 FROM (SELECT name FROM saga_registers WHERE name >= ?1 ORDER BY name LIMIT 1)
+                       WHERE substr(name, 1, length(?1)) = ?1";
+            let used = |prefix| page(connection, sql, [prefix], ALL, |columns| columns.text());
+            prefixes.iter().map(used).collect::<Result<Vec<_>, _>>()?.concat().into()
+        }
         Load::SchedulePlan(name) => {
             let mut statement = connection.prepare_cached("SELECT plan FROM saga_schedules WHERE name = ?1")?;
             statement.query_map([name], |row| row.get::<_, String>(0))?.collect::<Result<_, _>>()?

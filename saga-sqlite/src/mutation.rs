@@ -56,6 +56,14 @@ pub(crate) fn apply(connection: &Connection, mutation: &Mutation, now: Timestamp
             };
             return Ok(execute(sql, params![name, expected, value])? == 1);
         }
+        Mutation::ChangeRegisters { add, delete } => {
+            for (name, value) in add {
+                execute("INSERT INTO saga_registers VALUES (?1, ?2)", params![name, value])?;
+            }
+            for (name, value) in delete {
+                execute("DELETE FROM saga_registers WHERE name = ?1 AND value = ?2", params![name, value])?;
+            }
+        }
         Mutation::RetireKeys(handovers) => {
             for Handover { ended, retired_key, .. } in handovers {
                 execute("UPDATE saga_runs SET key = ?2 WHERE run = ?1", params![ended.to_string(), retired_key])?;

@@ -79,6 +79,12 @@ pub(crate) fn query(connection: &Connection, query: &Query, now: Timestamp) -> R
         Query::Journals { runs, limit } => {
             runs.iter().map(|run| read::journal(connection, *run, 0, *limit)).collect::<Result<_, _>>()?
         }
+        Query::LastEntries(runs) => {
+            let sql = "SELECT r.run, e.sequence, e.at, e.kind, e.call, e.step, e.body, r.error
+                       FROM saga_runs r JOIN saga_journal e ON e.run = r.run AND e.sequence = r.length WHERE r.run = ?1";
+            let read = |columns: &mut Columns<'_>| Ok((columns.run()?, rows::entry(columns)?, columns.lossy_text()));
+            for_each_run(connection, sql, runs, read)?.into()
+        }
         Query::EntriesOfKind { runs, kind } => {
             let sql = format!("SELECT {ENTRY} FROM saga_journal WHERE run = ?1 AND kind = ?2");
             let mut found = Vec::new();

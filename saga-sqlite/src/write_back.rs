@@ -24,8 +24,7 @@ pub(crate) fn write_back(connection: &Connection, changes: Changes) -> Result<()
         add_item(connection, *run, item)?;
     }
     for (run, number, at) in taken {
-        let sql = "UPDATE saga_inbox SET taken = ?3 WHERE run = ?1 AND number = ?2 AND taken IS NULL";
-        exactly_one(execute(connection, sql, params![run.to_string(), to_i64(number), at.0])?)?;
+        exactly_one(execute(connection, TAKE_ITEM, params![run.to_string(), to_i64(number), at.0])?)?;
     }
     for (review, notice) in &reviews {
         put_review(connection, review, *notice)?;
@@ -88,6 +87,8 @@ fn update(connection: &Connection, run: &LoadedRun) -> Result<(), Fault> {
 
 pub(crate) const ADD_ENTRY: &str =
     "INSERT INTO saga_journal (run, sequence, at, kind, call, step, body) VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7)";
+
+pub(crate) const TAKE_ITEM: &str = "UPDATE saga_inbox SET taken = ?3 WHERE run = ?1 AND number = ?2 AND taken IS NULL";
 
 fn add_item(connection: &Connection, run: RunId, new: &NewItem) -> Result<(), Fault> {
     let NewItem { item, kind, once, taken } = new;

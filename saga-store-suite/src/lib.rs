@@ -10,6 +10,7 @@ mod claims;
 mod creation;
 mod decisions;
 mod due;
+mod extras;
 mod fencing;
 mod format;
 mod inbox;
@@ -155,6 +156,7 @@ pub fn suite() -> Vec<Case> {
         time::cases(),
         lists::cases(),
         batches::cases(),
+        only_if(|fresh| fresh.store.operations().is_some(), extras::cases()),
         only_if(|fresh| fresh.store.schedules().is_some(), schedules::cases()),
         only_if(|fresh| fresh.store.registers().is_some(), for_operators(registers::cases())),
         only_if(|fresh| fresh.store.deduplication().is_some(), for_operators(retention::cases())),

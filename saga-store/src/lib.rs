@@ -11,6 +11,7 @@ mod clock_jumps;
 mod deduplication;
 mod error;
 mod export;
+mod extras;
 mod fairness;
 #[doc(hidden)]
 pub mod group_commit;
@@ -39,6 +40,8 @@ pub use clock_jumps::Pace;
 pub use deduplication::DeduplicationStore;
 pub use error::{Refused, StoreError};
 pub use export::ExportedRun;
+#[doc(hidden)]
+pub use extras::{Delivery, DirectClaim, Extras, RegisterChange};
 pub use fairness::{TenantLimits, in_turn};
 pub use labels::{BadLabelFilter, LabelFilter};
 pub use memory::{MemoryBackend, MemoryStore};
@@ -64,6 +67,7 @@ pub use writes::{
     RelatedWrite, ReviewChange, Write, Written,
 };
 
+use backend::OperationStore;
 use saga_model::decide::State;
 use saga_model::run::{RunId, Timestamp};
 use std::any::Any;
@@ -135,6 +139,12 @@ pub trait Store: Any + Send + Sync {
     /// them. A busy database is retried internally, and never causes an error.
     fn commit(&self, writes: Vec<Write>) -> StoreFuture<'_, Vec<Result<Written, Refused>>>;
 
+    /// Returns the store's support for writes with [`Extras`], if any. They only save commits.
+    #[doc(hidden)]
+    fn operations(&self) -> Option<&dyn OperationStore> {
+        None
+    }
+
     /// Atomically ends a turn of an endless saga with `append` and creates the next turn. Returns the result of the
     /// append.
     ///
@@ -198,6 +208,14 @@ pub trait Store: Any + Send + Sync {
             }
             Ok(ended)
         })
+    }
+
+    /// Returns the last journal entry of each run, with the error message of its summary. A client calls this for the
+    /// runs that [`Store::ended`] returned. A store may leave runs out; they are then read one by one.
+    #[doc(hidden)]
+    fn last_entries(&self, runs: Vec<RunId>) -> StoreFuture<'_, Vec<(RunId, StoredEntry, Option<String>)>> {
+        drop(runs);
+        Box::pin(std::future::ready(Ok(Vec::new())))
     }
 
     /// Returns the IDs of the stored runs that match the pattern, in any order; almost always one or none. This finds

@@ -357,6 +357,14 @@ pub struct PausedRow {
     pub why: String,
 }
 
+impl PausedRow {
+    /// Returns whether the pause applies to runs of this definition.
+    #[doc(hidden)]
+    pub fn covers(&self, definition: &DefinitionRow) -> bool {
+        (&self.saga, self.version) == (&definition.saga, definition.version)
+    }
+}
+
 /// A new batch.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct NewBatch {

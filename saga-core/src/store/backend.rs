@@ -69,6 +69,8 @@
 //! # drop(store);
 //! ```
 
+#[doc(hidden)]
+pub use saga_store::backend::OperationStore;
 pub use saga_store::backend::{
     Assignment, Backend, DueRuns, Handover, Job, JobOutput, Kernel, Load, Mutation, NoticeSchedule, OpenReview,
     Operation, Outcome, Query, Rows, Transaction, execute, fast_path_candidates, run_blocking, select_due, unsupported,

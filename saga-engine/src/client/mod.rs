@@ -25,7 +25,7 @@ use crate::runtime::completion::CompletionWaiters;
 use crate::runtime::leases::HeldLeases;
 use crate::storage::codec;
 use crate::storage::encoding::{Encoding, PayloadCodec};
-use crate::storage::writer::Writer;
+use crate::storage::writer::{Committed, Writer};
 use saga_model::decide::Command;
 use saga_model::journal::{Decision, QUARANTINE_REVIEW, Run};
 use saga_model::payload::Payload;
@@ -207,7 +207,9 @@ impl Client {
     #[doc(hidden)]
     pub async fn post(&self, post: InboxPost) -> Result<u64, ClientError> {
         let run = post.run;
-        match self.writer.write(Write::Post(post)).await?? {
+        let Committed { result, is_delivered } = self.writer.commit(Write::Post(post), None).await?;
+        match result? {
+            Written::Posted { number, .. } if is_delivered => Ok(number),
             Written::Posted { number, .. } => {
                 if let Some(leases) = &self.leases {
                     leases.notify_inbox(run, number);

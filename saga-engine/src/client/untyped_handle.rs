@@ -7,7 +7,7 @@ use super::deduplication::Message;
 use super::error::{ClientError, ClientFuture};
 use super::status::Status;
 use super::step_view::{self, StepView};
-use crate::runtime::completion::Completion;
+use crate::runtime::completion::{Completion, Ending};
 use crate::storage::codec;
 use saga_model::decide::State;
 use saga_model::definition::{Definition, StoredDefinition};
@@ -164,33 +164,48 @@ impl UntypedHandle {
         Box::pin(async move {
             let Client { store, leases, completions, .. } = &self.client;
             let is_local = |run| leases.as_ref().is_some_and(|leases| leases.has(run));
-            let mut run = self.run;
+            // The shared poll is cheaper than reading the row, but cannot follow a saga into its next turn.
+            let (mut run, mut needs_row, mut was_local) = (self.run, self.saga.is_endless(), false);
             loop {
-                let completion = completions.subscribe(run);
-                // A local driver announces the completion. For any other run, poll the store.
-                let completion = if let Some(released) = leases.as_ref().and_then(|leases| leases.released(run)) {
+                let ending = completions.subscribe(run);
+                // A local driver announces the end. For any other run, poll the store.
+                let ending = if let Some(released) = leases.as_ref().and_then(|leases| leases.released(run)) {
+                    was_local = true;
                     tokio::select! {
                         biased;
-                        completion = completion => completion,
-                        () = released => None,
+                        ending = ending => ending,
+                        () = released => continue,
                     }
                 } else {
-                    let row = self.row().await?;
-                    if row.state.is_terminal() {
-                        return self.ended(row).await;
-                    }
-                    if std::mem::replace(&mut run, row.run) != row.run {
-                        continue;
+                    if needs_row {
+                        let row = self.row().await?;
+                        if row.state.is_terminal() {
+                            return self.ended(row).await;
+                        }
+                        if std::mem::replace(&mut run, row.run) != row.run {
+                            continue;
+                        }
+                    } else if !was_local {
+                        completions.check(run);
                     }
                     tokio::select! {
                         biased;
-                        completion = completion => completion,
-                        error = completions.poll_store(&**store, is_local) => return Err(error.into()),
+                        ending = ending => ending,
+                        error = completions.poll_store(store, is_local) => return Err(error.into()),
                     }
                 };
-                if let Some(completion) = completion {
-                    return Ok(completion);
+                match ending {
+                    Some(Ending::Local(completion)) => return Ok(completion),
+                    Some(Ending::Stored(mut entry, error)) => {
+                        let encoding = self.client.encoding();
+                        encoding.restore_entries(run, std::slice::from_mut(&mut entry)).await?;
+                        if let Ok(Entry::Ended { end }) = codec::decode(&entry, encoding) {
+                            return Ok(Completion { end, error });
+                        }
+                    }
+                    None => {}
                 }
+                needs_row = true;
             }
         })
     }

@@ -11,7 +11,7 @@ use saga_store::{Append, LeaseAction, NewEntry, RelatedWrite, ReviewChange};
 const MAX_BUFFERED: usize = 256;
 
 /// Entries that have been applied to the in-memory run but not committed.
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 pub(super) struct JournalBuffer {
     entries: Vec<Entry>,
     encoded: Vec<NewEntry>,

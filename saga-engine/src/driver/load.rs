@@ -13,7 +13,7 @@ use crate::storage::codec::{self, LoadError};
 use crate::telemetry::run_log::log_committed;
 use saga_model::decide::directive::Directive;
 use saga_model::journal::{Broken, Entry, Run};
-use saga_store::{LeaseAction, RunRow, StoredEntry, limits};
+use saga_store::{InboxItem, LeaseAction, RunRow, StoredEntry, limits};
 use std::sync::Arc;
 
 impl RunDriver {
@@ -110,22 +110,29 @@ impl RunDriver {
 
     pub(super) async fn read_inbox(&mut self, shared: &Shared) -> Result<(), LoadError> {
         let last = self.lease.inbox_last();
+        self.add_items(shared, self.lease.take_delivered(self.inbox.seen)).await?;
         while self.inbox.seen < last {
-            let mut page = shared.store.inbox(self.id(), self.inbox.seen, limits::LONGEST_BATCH).await?;
-            for stored in &mut page {
-                shared.encoding.restore_item(self.run.id, stored).await?;
-                let item = codec::decode_item(stored, &shared.encoding)?;
-                if !self.run.inbox_taken.contains(&item.number) {
-                    if item.directive() == Some(Directive::PermitGranted) {
-                        self.note_permit_wakeup(stored.at);
-                    }
-                    self.inbox.push(item, stored.at);
-                }
-                self.inbox.seen = stored.number;
-            }
-            if page.len() < limits::LONGEST_BATCH as usize {
+            let page = shared.store.inbox(self.id(), self.inbox.seen, limits::LONGEST_BATCH).await?;
+            let is_last = page.len() < limits::LONGEST_BATCH as usize;
+            self.add_items(shared, page).await?;
+            if is_last {
                 self.inbox.seen = self.inbox.seen.max(last);
             }
+        }
+        Ok(())
+    }
+
+    async fn add_items(&mut self, shared: &Shared, items: Vec<InboxItem>) -> Result<(), LoadError> {
+        for mut stored in items {
+            shared.encoding.restore_item(self.run.id, &mut stored).await?;
+            let item = codec::decode_item(&stored, &shared.encoding)?;
+            if !self.run.inbox_taken.contains(&item.number) {
+                if item.directive() == Some(Directive::PermitGranted) {
+                    self.note_permit_wakeup(stored.at);
+                }
+                self.inbox.push(item, stored.at);
+            }
+            self.inbox.seen = stored.number;
         }
         Ok(())
     }

@@ -110,6 +110,10 @@ enum Stop {
     Gone,
     /// The run cannot be read or written, or does not match its code.
     Broken(Reason, String),
+    /// New inbox items prevented a commit, but the buffered entries are still valid. Decide again.
+    Redecide,
+    /// The run could not be created together with its key, and the driver is back in its initial state.
+    Restarted,
     /// Memory and store disagree. Reload the journal, and then write these facts.
     Reload(Vec<Entry>),
     Store(StoreError),
@@ -153,7 +157,7 @@ impl RunDriver {
                 stopped => stopped,
             };
             let stop = match result {
-                Ok(()) => continue,
+                Ok(()) | Err(Stop::Redecide | Stop::Restarted) => continue,
                 Err(Stop::Parked) => {
                     self.tickets = None;
                     return Some(self);
@@ -186,6 +190,7 @@ impl RunDriver {
                     Ok(()) => return true,
                     Err(stop) => stop,
                 },
+                Stop::Redecide | Stop::Restarted => return true,
                 Stop::Parked | Stop::Gone | Stop::Reload(_) => return false,
                 Stop::Broken(reason, cause) => {
                     match self.create.take() {
@@ -238,12 +243,17 @@ impl RunDriver {
             WaitFor::End => {
                 match self.registered.alone {
                     Some(_) => Box::pin(self.end_with_key(shared)).await?,
-                    None => self.persist(shared, LeaseAction::Release(Due::Never), true).await?,
+                    None => self.end(shared).await?,
                 }
-                shared.ended(&self.run, self.registered.definition, &self.lease);
                 Err(Stop::Gone)
             }
         }
+    }
+
+    async fn end(&mut self, shared: &Shared) -> Result<(), Stop> {
+        self.persist(shared, LeaseAction::Release(Due::Never), true).await?;
+        shared.ended(&self.run, self.registered.definition, &self.lease);
+        Ok(())
     }
 
     /// Makes one decision and applies it in memory. Returns the event to wait for, if any.

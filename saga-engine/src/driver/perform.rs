@@ -41,8 +41,10 @@ impl RunDriver {
         if let Err(stop) = persisted {
             // The start entries may have been stored despite the error, so remember that nothing was sent. A reload is
             // the exception, because this lease may still send the attempts afterwards.
-            if !matches!(stop, Stop::Reload(_)) {
-                shared.unsent.remember(self.id(), self.lease.fence, due);
+            match stop {
+                Stop::Redecide => self.attempts.due = due,
+                Stop::Reload(_) | Stop::Restarted => {}
+                _ => shared.unsent.remember(self.id(), self.lease.fence, due),
             }
             return Err(stop);
         }
@@ -284,7 +286,7 @@ impl RunDriver {
                 facts.extend(outcome(&self.run, contract, call, phase, failed, started_at, 0.0));
                 Err(Stop::Reload(facts))
             }
-            Ok(written) => self.handle_append_result(shared, written),
+            Ok(written) => self.handle_append_result(shared, written.into()),
             Err(error) if !self.lease.may_act() => Err(Stop::Store(error)),
             Err(error) => {
                 warn!(run = %self.id(), %error, "the store did not acknowledge the commit of a step's transaction: the engine reads the journal to see whether it committed");

@@ -3,11 +3,12 @@
 use super::journal_buffer::{notifies_owner, starts_run};
 use super::{CreateResult, PendingCreate, RunDriver, Stop};
 use crate::runtime::shared::Shared;
+use crate::storage::writer::Committed;
 use crate::telemetry::metrics::count_store_error;
 use crate::telemetry::run_log::log_committed;
-use saga_model::decide::RunSummary;
+use saga_model::decide::{RunSummary, survive_late_item};
 use saga_model::journal::{Entry, Reason};
-use saga_store::{Append, LeaseAction, Refused, StoreError, Write, Written};
+use saga_store::{Append, LeaseAction, Refused, RegisterChange, StoreError, Write, Written};
 use std::time::Duration;
 
 impl RunDriver {
@@ -29,17 +30,19 @@ impl RunDriver {
             let seen = guarded.then_some(self.inbox.seen);
             let append = self.journal.append(&self.run, self.lease.fence, seen, then);
             // Rare paths are boxed, because every run in memory pays for the size of this future.
-            let written = if matches!(self.journal.entries().last(), Some(Entry::BeganAgain { .. })) {
-                self.begin_again(shared, append).await
+            let committed = if matches!(self.journal.entries().last(), Some(Entry::BeganAgain { .. })) {
+                self.begin_again(shared, append).await.map(Committed::from)
             } else if shared.encoding.blobs().is_some() {
-                Box::pin(append_with_blobs(shared, append)).await
+                Box::pin(append_with_blobs(shared, append, self.key_release())).await
             } else {
-                shared.writer.write(Write::Append(append)).await
+                shared.writer.commit(Write::Append(append), self.key_release()).await
             };
-            match written.inspect_err(|_| count_store_error("commit")) {
-                Ok(Err(Refused::InboxMoved { last, .. }))
-                    if Box::pin(self.can_ignore_new_items(shared, last)).await? => {}
-                Ok(result) => return self.handle_append_result(shared, result),
+            match committed.inspect_err(|_| count_store_error("commit")) {
+                Ok(Committed { result: Err(Refused::InboxMoved { last, .. }), .. }) => {
+                    Box::pin(self.take_in_late_items(shared, last)).await?;
+                    continue;
+                }
+                Ok(committed) => return self.handle_append_result(shared, committed),
                 // Nothing was written. Giving up would lose a known outcome, so retry until the lease has expired.
                 Err(error) if !self.lease.may_act() => return Err(Stop::Store(error)),
                 Err(_) => {
@@ -47,30 +50,40 @@ impl RunDriver {
                     delay = (delay * 2).min(Duration::from_secs(1));
                 }
             }
-            let encoded = self.journal.encode_again(&self.run, &shared.encoding);
-            encoded.map_err(|cause| Stop::Broken(Reason::JournalBroken, cause))?;
+            self.encode_again(shared)?;
         }
     }
 
-    /// Returns whether the run has no waits and all new inbox items are signals, so that the buffered decisions still
-    /// hold. Deciding again would take time, and could make a run that finished in time miss its deadline.
-    async fn can_ignore_new_items(&mut self, shared: &Shared, last: u64) -> Result<bool, Stop> {
+    fn encode_again(&mut self, shared: &Shared) -> Result<(), Stop> {
+        let encoded = self.journal.encode_again(&self.run, &shared.encoding);
+        encoded.map_err(|cause| Stop::Broken(Reason::JournalBroken, cause))
+    }
+
+    /// Reads the inbox items that made the store refuse a commit. Returns `Ok` if the commit can simply be repeated.
+    async fn take_in_late_items(&mut self, shared: &Shared, last: u64) -> Result<(), Stop> {
         shared.leases.notify_inbox(self.id(), last);
         let known = self.inbox.items.len();
         self.read_inbox(shared).await?;
+        let mut late = self.inbox.items.iter().zip(&self.inbox.arrived).skip(known);
         let waits = |entry: &Entry| {
             matches!(entry, Entry::WaitStarted { .. } | Entry::WaitStartedUntil { .. } | Entry::WaitElapsed { .. })
         };
         let waits = self.run.open_waits().next().is_some() || self.journal.entries().iter().any(waits);
-        Ok(!waits && self.inbox.items[known..].iter().all(|item| item.signal().is_some()))
+        // Signals mean nothing to a run without waits. Deciding again would take time, and could make a run that
+        // finished in time miss its deadline.
+        if !waits && late.clone().all(|(item, _)| item.signal().is_some()) {
+            return self.encode_again(shared);
+        }
+        if !late.all(|(item, arrived)| survive_late_item(&self.run, self.journal.decisions(), item, *arrived)) {
+            return Err(Stop::Reload(self.journal.facts().to_vec()));
+        }
+        self.journal.wait_reason = None;
+        self.encode_again(shared)?;
+        Err(Stop::Redecide)
     }
 
-    pub(super) fn handle_append_result(
-        &mut self,
-        shared: &Shared,
-        result: Result<Written, Refused>,
-    ) -> Result<(), Stop> {
-        match result {
+    pub(super) fn handle_append_result(&mut self, shared: &Shared, committed: Committed) -> Result<(), Stop> {
+        match committed.result {
             Ok(Written::Appended { at, told: posted }) => {
                 shared.clock.observe(at);
                 self.lease.wrote.notify_one();
@@ -78,7 +91,7 @@ impl RunDriver {
                     shared.leases.notify_inbox(*recipient, *number);
                 }
                 let entries = self.journal.entries();
-                if !posted.is_empty() || entries.iter().any(starts_run) {
+                if !committed.is_delivered && (!posted.is_empty() || entries.iter().any(starts_run)) {
                     shared.due.notify_one();
                 }
                 if entries.iter().any(notifies_owner) || !self.journal.review_changes.is_empty() {
@@ -89,10 +102,6 @@ impl RunDriver {
                 Ok(())
             }
             Ok(_) | Err(Refused::WrongLength { .. }) => Err(Stop::Reload(Vec::new())),
-            Err(Refused::InboxMoved { last, .. }) => {
-                shared.leases.notify_inbox(self.id(), last);
-                Err(Stop::Reload(self.journal.facts().to_vec()))
-            }
             Err(Refused::StaleFence { .. } | Refused::NoSuchRun(_) | Refused::AlreadyEnded { .. }) => {
                 metrics::counter!("saga_leases_lost_total").increment(1);
                 Err(Stop::Gone)
@@ -111,12 +120,18 @@ impl RunDriver {
             let _ = create.answer.send(Err(error));
             return Err(Stop::Gone);
         }
+        let (register, without_key) = self.take_key_attempt();
         // The block keeps the large `NewRun` value out of the future's state.
         let (written, answer) = {
             let PendingCreate { run, answer } = *create;
-            (shared.writer.write(Write::Create(run)), answer)
+            (shared.writer.commit(Write::Create(run), register), answer)
         };
-        let (created, result) = match written.await.inspect_err(|_| count_store_error("commit")) {
+        let written = written.await.inspect_err(|_| count_store_error("commit")).map(|committed| committed.result);
+        if let (Some(without_key), Ok(Err(_))) = (without_key, &written) {
+            self.restart_without_key(*without_key, answer);
+            return Err(Stop::Restarted);
+        }
+        let (created, result) = match written {
             Ok(Ok(Written::Created { at })) => {
                 shared.clock.observe(at);
                 self.lease.confirm();
@@ -137,7 +152,11 @@ impl RunDriver {
     }
 }
 
-async fn append_with_blobs(shared: &Shared, mut append: Append) -> Result<Result<Written, Refused>, StoreError> {
+async fn append_with_blobs(
+    shared: &Shared,
+    mut append: Append,
+    register: Option<RegisterChange>,
+) -> Result<Committed, StoreError> {
     shared.encoding.offload_append(&mut append).await?;
-    shared.writer.write(Write::Append(append)).await
+    shared.writer.commit(Write::Append(append), register).await
 }

@@ -3,12 +3,13 @@
 //! A local driver announces the end of its run. For all other runs, one waiter polls the store on behalf of all
 //! waiters. When that waiter's own run ends, another waiter takes over the polling.
 
-use super::polling::{FIRST_INTERVAL, StorePoller};
+use super::polling::{FIRST_INTERVAL, StorePoller, WakeupPacer};
 use crate::sync::Mutex;
 use saga_model::journal::End;
 use saga_model::run::RunId;
-use saga_store::{Heard, Store, StoreError, is_time_paused};
+use saga_store::{Heard, Store, StoreError, StoredEntry, is_time_paused};
 use std::collections::HashMap;
+use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::{Notify, watch};
 use tokio::time::Instant;
@@ -16,12 +17,24 @@ use tokio::time::Instant;
 /// The poll interval may grow at least to this when tokio's time is paused. Sleeps are then free, but polls are not.
 const MAX_INTERVAL_WHEN_PAUSED: Duration = Duration::from_secs(600);
 
+/// After an update that names no runs, all of them are polled. The next such poll waits this long for each run.
+const PAUSE_PER_RUN: Duration = Duration::from_micros(10);
+
 /// The serialized result of a run.
 #[derive(Debug, Clone)]
 pub struct Completion {
     pub(crate) end: End,
     /// The error message from the run summary.
     pub(crate) error: Option<String>,
+}
+
+/// What is known about a run that has ended.
+#[derive(Debug, Clone)]
+pub(crate) enum Ending {
+    /// A local driver ended it.
+    Local(Completion),
+    /// Its last journal entry, and the error message from its summary.
+    Stored(StoredEntry, Option<String>),
 }
 
 /// The runs whose end a task is waiting for.
@@ -38,11 +51,14 @@ struct Awaited {
     runs: HashMap<RunId, Subscription>,
     /// The number of runs after the last pruning.
     pruned_len: usize,
+    wakeups: WakeupPacer,
+    /// The time of the last poll.
+    polled: Option<Instant>,
 }
 
 #[derive(Debug)]
 struct Subscription {
-    result: watch::Sender<Option<Completion>>,
+    result: watch::Sender<Option<Ending>>,
     interval: Duration,
     next: Instant,
 }
@@ -60,14 +76,22 @@ impl Awaited {
         self.pruned_len = self.runs.len();
     }
 
-    /// Schedules an immediate poll for each run that the updates concern.
+    /// Schedules a poll for each run that the updates concern.
     fn apply_updates(&mut self, updates: &Heard, now: Instant) {
         match updates.runs() {
-            None => self.runs.values_mut().for_each(|subscription| subscription.next = now),
-            Some(runs) => runs
-                .iter()
-                .for_each(|run| self.runs.get_mut(run).into_iter().for_each(|subscription| subscription.next = now)),
+            Some(runs) => runs.iter().for_each(|run| self.poll_at(*run, now)),
+            None => {
+                let pause = PAUSE_PER_RUN.saturating_mul(u32::try_from(self.runs.len()).unwrap_or(u32::MAX));
+                // A timer would round a shorter pause up to a millisecond.
+                let rested = self.polled.filter(|_| pause >= Duration::from_millis(1)).map(|polled| polled + pause);
+                let at = rested.into_iter().chain(self.wakeups.not_before()).fold(now, Instant::max);
+                self.runs.values_mut().for_each(|subscription| subscription.next = subscription.next.min(at));
+            }
         }
+    }
+
+    fn poll_at(&mut self, run: RunId, at: Instant) {
+        self.runs.get_mut(&run).into_iter().for_each(|subscription| subscription.next = at);
     }
 
     /// Returns the runs to poll now, or else the time of the next poll. Runs that are due soon join the batch.
@@ -77,6 +101,7 @@ impl Awaited {
             return Err(next);
         }
         self.prune();
+        self.polled = Some(now);
         let due = self.runs.iter_mut().filter(|(_, subscription)| subscription.next <= now + subscription.interval / 2);
         let reschedule = |(run, subscription): (&RunId, &mut Subscription)| {
             subscription.interval = (subscription.interval * 2).min(max_interval);
@@ -95,7 +120,7 @@ impl CompletionWaiters {
     /// Returns a future for the run's end. The run may already have ended, so check the store after subscribing.
     ///
     /// The future yields `None` if the run has ended but its result has to be read from the store.
-    pub(crate) fn subscribe(&self, run: RunId) -> impl Future<Output = Option<Completion>> + Send + use<> {
+    pub(crate) fn subscribe(&self, run: RunId) -> impl Future<Output = Option<Ending>> + Send + use<> {
         let mut result = self.with(|awaited| {
             // Prune only when the map has doubled, to amortize the cost.
             if awaited.runs.len() >= 1_024.max(2 * awaited.pruned_len) {
@@ -107,10 +132,16 @@ impl CompletionWaiters {
         async move { result.wait_for(Option::is_some).await.ok()?.clone() }
     }
 
+    /// Includes a subscribed run in the next poll, and makes that poll due.
+    pub(crate) fn check(&self, run: RunId) {
+        self.with(|awaited| awaited.poll_at(run, Instant::now()));
+        self.subscribed.notify_one();
+    }
+
     /// Wakes the waiters of a run, with its result if that is known.
-    pub(crate) fn ended(&self, run: RunId, completion: Option<Completion>) {
+    pub(crate) fn ended(&self, run: RunId, ending: Option<Ending>) {
         if let Some(subscription) = self.with(|awaited| awaited.runs.remove(&run)) {
-            subscription.result.send_replace(completion);
+            subscription.result.send_replace(ending);
         }
     }
 
@@ -118,9 +149,13 @@ impl CompletionWaiters {
     /// holds, because their local drivers announce their end.
     ///
     /// Returns only if the store fails.
-    pub(crate) async fn poll_store(&self, store: &dyn Store, is_local: impl Fn(RunId) -> bool) -> StoreError {
+    pub(crate) async fn poll_store(
+        self: &Arc<Self>,
+        store: &Arc<dyn Store>,
+        is_local: impl Fn(RunId) -> bool,
+    ) -> StoreError {
         let mut guard = self.poller.lock().await;
-        let poller = guard.get_or_insert_with(|| StorePoller::new(store));
+        let poller = guard.get_or_insert_with(|| StorePoller::new(&**store));
         loop {
             let floor = if is_time_paused() { MAX_INTERVAL_WHEN_PAUSED } else { Duration::ZERO };
             let max_interval = poller.max_interval().max(floor);
@@ -139,11 +174,24 @@ impl CompletionWaiters {
             if runs.is_empty() {
                 continue;
             }
-            match store.ended(runs).await {
-                Ok(ended) => ended.into_iter().for_each(|run| self.ended(run, None)),
-                Err(error) => return error,
+            // Spawned, because this waiter may leave during the poll, and the others still need its result.
+            if let Ok(Err(error)) = tokio::spawn(self.clone().poll(store.clone(), runs)).await {
+                return error;
             }
         }
+    }
+
+    async fn poll(self: Arc<Self>, store: Arc<dyn Store>, runs: Vec<RunId>) -> Result<(), StoreError> {
+        let ended = store.ended(runs).await?;
+        self.with(|awaited| awaited.wakeups.record(!ended.is_empty()));
+        if ended.is_empty() {
+            return Ok(());
+        }
+        // If this read fails, each waiter reads its own result, and reports its own error.
+        let stored = store.last_entries(ended.clone()).await.unwrap_or_default().into_iter();
+        let mut stored: HashMap<_, _> = stored.map(|(run, entry, error)| (run, Ending::Stored(entry, error))).collect();
+        ended.into_iter().for_each(|run| self.ended(run, stored.remove(&run)));
+        Ok(())
     }
 }
 

@@ -6,7 +6,7 @@
 use crate::sync::Mutex;
 use crate::telemetry::blocked_threads::StepPolls;
 use saga_model::run::{RunId, Timestamp};
-use saga_store::Lease;
+use saga_store::{InboxItem, Lease};
 use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicI64, AtomicU64, Ordering};
@@ -44,7 +44,11 @@ pub(crate) struct HeldLease {
     /// When the store confirmed the lease. The response to an earlier renewal request may omit it although it is valid.
     confirmed_at: Mutex<Option<Instant>>,
     lost: AtomicBool,
+    /// Whether the commit that creates the run also acquires its `alone` key.
+    created_with_key: AtomicBool,
     inbox_last: AtomicU64,
+    /// Inbox items that this worker has committed itself, and so need not read.
+    delivered: Mutex<Vec<InboxItem>>,
     /// The run's concurrency slot.
     slot: Mutex<Option<OwnedSemaphorePermit>>,
     /// Notified when the inbox or the lease changes, or the worker stops. Only the run's driver listens.
@@ -60,6 +64,16 @@ impl HeldLease {
         self.inbox_last.load(Ordering::Acquire)
     }
 
+    /// Takes the delivered items, and returns those that follow the item `after` without a gap.
+    pub(crate) fn take_delivered(&self, after: u64) -> Vec<InboxItem> {
+        let mut items = std::mem::take(&mut *self.delivered.lock());
+        items.retain(|item| item.number > after);
+        items.sort_by_key(|item| item.number);
+        let consecutive = items.iter().zip(after + 1..).take_while(|(item, number)| item.number == *number).count();
+        items.truncate(consecutive);
+        items
+    }
+
     /// Returns whether this worker may still start an effect.
     pub(crate) fn may_act(&self) -> bool {
         !self.lost.load(Ordering::Acquire) && Instant::now() < self.until()
@@ -67,6 +81,10 @@ impl HeldLease {
 
     pub(crate) fn until(&self) -> Instant {
         *self.until.lock()
+    }
+
+    pub(crate) fn set_created_with_key(&self, value: bool) {
+        self.created_with_key.store(value, Ordering::Release);
     }
 
     /// Records that the claim is durable.
@@ -114,7 +132,9 @@ impl HeldLeases {
             until: Mutex::new(requested_at + length),
             confirmed_at: Mutex::default(),
             lost: AtomicBool::new(false),
+            created_with_key: AtomicBool::new(false),
             inbox_last: AtomicU64::new(inbox_last),
+            delivered: Mutex::default(),
             slot: Mutex::default(),
             changed: Notify::new(),
             wrote: Notify::new(),
@@ -127,6 +147,11 @@ impl HeldLeases {
 
     pub(crate) fn has(&self, run: RunId) -> bool {
         self.with(|runs| runs.contains_key(&run))
+    }
+
+    /// Returns whether this worker holds the run, and acquired its `alone` key when it created it.
+    pub(crate) fn was_created_with_key(&self, run: RunId) -> bool {
+        self.with(|runs| runs.get(&run).is_some_and(|lease| lease.created_with_key.load(Ordering::Acquire)))
     }
 
     /// If this worker holds the run, returns a future that completes when its driver is done with the lease.
@@ -181,6 +206,15 @@ impl HeldLeases {
             lease.inbox_last.fetch_max(number, Ordering::AcqRel);
             lease.changed.notify_one();
         }
+    }
+
+    /// Like [`HeldLeases::notify_inbox`], for items whose content is known.
+    pub(crate) fn deliver(&self, run: RunId, items: Vec<InboxItem>) {
+        let Some(last) = items.last().map(|item| item.number) else { return };
+        if let Some(lease) = self.with(|runs| runs.get(&run).cloned()) {
+            lease.delivered.lock().extend(items);
+        }
+        self.notify_inbox(run, last);
     }
 
     /// Returns the leases that the store lists for this worker, but that no driver holds.

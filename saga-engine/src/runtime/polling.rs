@@ -18,6 +18,7 @@ pub(crate) struct StorePoller {
     listener: Option<Listener>,
     interval: Duration,
     created: Instant,
+    wakeups: WakeupPacer,
 }
 
 impl StorePoller {
@@ -27,6 +28,7 @@ impl StorePoller {
             listener: store.news().map(|news| news.listen()),
             interval: FIRST_INTERVAL,
             created: Instant::now(),
+            wakeups: WakeupPacer::default(),
         }
     }
 
@@ -50,7 +52,78 @@ impl StorePoller {
     pub(crate) async fn wait(&mut self, is_relevant: impl Fn(&Heard) -> bool) {
         let interval = self.interval;
         self.interval = (interval * 2).min(self.max_interval());
-        // A timeout and an update both mean that it is time to poll.
-        let _ = tokio::time::timeout(interval, async { while !is_relevant(&self.next_update().await) {} }).await;
+        let wakeups = self.wakeups;
+        let update = wakeups.pace(async { while !is_relevant(&self.next_update().await) {} });
+        // A timeout and an update both mean that it is time to poll. The caller stops waiting once a poll succeeds.
+        if tokio::time::timeout(interval, update).await.is_ok() {
+            self.wakeups.record(false);
+        }
+    }
+}
+
+/// The number of useless wakeups in a row that cause no pause.
+const FREE_MISSES: u32 = 3;
+
+/// The longest pause. A task that others keep waking in vain polls at most 20 times a second.
+const MAX_PAUSE: Duration = Duration::from_millis(50);
+
+/// Delays wakeups while they turn out to be useless, as when another worker claims every run first.
+#[derive(Debug, Clone, Copy, Default)]
+pub(crate) struct WakeupPacer {
+    /// The number of useless wakeups in a row, and the time of the last one.
+    misses: Option<(u32, Instant)>,
+}
+
+impl WakeupPacer {
+    /// Records whether the poll after a wakeup found anything.
+    pub(crate) fn record(&mut self, was_useful: bool) {
+        let recent = self.misses.filter(|(_, last)| last.elapsed() < 2 * MAX_PAUSE).map_or(0, |(count, _)| count);
+        self.misses = (!was_useful).then(|| (recent.saturating_add(1), Instant::now()));
+    }
+
+    /// Returns the earliest time for the next poll, if there is a pause.
+    pub(crate) fn not_before(&self) -> Option<Instant> {
+        let (count, last) = self.misses?;
+        let doublings = count.checked_sub(FREE_MISSES + 1)?;
+        Some(last + Duration::from_millis(2 << doublings.min(8)).min(MAX_PAUSE))
+    }
+
+    /// Waits for `wakeup`, and then for the end of the pause.
+    pub(crate) async fn pace(self, wakeup: impl Future<Output = ()>) {
+        wakeup.await;
+        if let Some(at) = self.not_before().filter(|at| *at > Instant::now()) {
+            tokio::time::sleep_until(at).await;
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    async fn wakeups_in_a_second(pacer: &mut WakeupPacer, are_useful: bool) -> u32 {
+        let (end, mut count) = (Instant::now() + Duration::from_secs(1), 0);
+        while Instant::now() < end {
+            pacer.pace(tokio::time::sleep(Duration::from_millis(1))).await;
+            pacer.record(are_useful);
+            count += 1;
+        }
+        count
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn only_useless_wakeups_are_delayed() {
+        let mut pacer = WakeupPacer::default();
+        assert!(wakeups_in_a_second(&mut pacer, false).await < 30);
+        assert!(wakeups_in_a_second(&mut pacer, true).await > 900);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_quiet_period_ends_the_pauses() {
+        let mut pacer = WakeupPacer::default();
+        wakeups_in_a_second(&mut pacer, false).await;
+        tokio::time::sleep(2 * MAX_PAUSE).await;
+        pacer.record(false);
+        assert_eq!(pacer.not_before(), None);
     }
 }

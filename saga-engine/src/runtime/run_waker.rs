@@ -31,8 +31,9 @@ impl RunWaker {
 
     pub(crate) async fn post(&self, post: InboxPost) -> Result<(), StoreError> {
         // The store refuses the post only if the run has ended, in which case it needs no waking.
-        drop(self.writer.write(Write::Post(post)).await?);
-        self.due.notify_one();
+        if !self.writer.commit(Write::Post(post), None).await?.is_delivered {
+            self.due.notify_one();
+        }
         Ok(())
     }
 }

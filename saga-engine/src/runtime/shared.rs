@@ -1,6 +1,6 @@
 //! The state that all runs of one engine share: the store, the writer, the clock, the leases and the stop signal.
 
-use super::completion::{Completion, CompletionWaiters};
+use super::completion::{Completion, CompletionWaiters, Ending};
 use super::crash_throttle::CrashThrottle;
 use super::key_scans::KeyScans;
 use super::leases::{HeldLease, HeldLeases, StoreClock};
@@ -80,8 +80,11 @@ impl PausedSagas {
     }
 
     pub(crate) fn has(&self, definition: &DefinitionRow) -> bool {
-        let matches = |paused: &PausedRow| (&paused.saga, paused.version) == (&definition.saga, definition.version);
-        self.0.lock().iter().any(matches)
+        self.0.lock().iter().any(|paused| paused.covers(definition))
+    }
+
+    pub(crate) fn rows(&self) -> Vec<PausedRow> {
+        self.0.lock().clone()
     }
 }
 
@@ -126,7 +129,7 @@ impl Shared {
         // Remove the lease first, so that a later waiter reads the store instead of waiting for a past announcement.
         self.leases.remove(run.id, lease);
         let end = run.ended().filter(|_| run.next_turn.is_none());
-        self.completions.ended(run.id, end.map(|end| Completion { end: end.clone(), error }));
+        self.completions.ended(run.id, end.map(|end| Ending::Local(Completion { end: end.clone(), error })));
     }
 
     /// Counts and logs a quarantine, and triggers the notification of the run's owner.

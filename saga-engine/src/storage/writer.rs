@@ -1,8 +1,9 @@
 //! Group commit: batches the writes of all runs, so that they share the store's wait for the disk.
 
+use saga_store::backend::{Operation, Outcome};
 use saga_store::group_commit::{CommitQueue, Committer, Grouping};
-use saga_store::{Refused, Store, StoreError, Write, Written};
-use std::sync::Arc;
+use saga_store::{Delivery, DirectClaim, Extras, Refused, RegisterChange, Store, StoreError, Write, Written};
+use std::sync::{Arc, OnceLock, Weak};
 use std::task::Poll;
 use tokio::runtime::Handle;
 use tokio::sync::oneshot;
@@ -18,7 +19,57 @@ const MAX_YIELDS: usize = 4;
 
 type WriteResult = Result<Result<Written, Refused>, StoreError>;
 
-type Job = (Write, oneshot::Sender<WriteResult>);
+/// The result of a write.
+pub(crate) struct Committed {
+    pub(crate) result: Result<Written, Refused>,
+    /// Whether this worker holds every run that the write started or sent a message to, and has woken their drivers.
+    pub(crate) is_delivered: bool,
+}
+
+impl From<Result<Written, Refused>> for Committed {
+    fn from(result: Result<Written, Refused>) -> Committed {
+        Committed { result, is_delivered: false }
+    }
+}
+
+/// A worker that claims runs in the commits that make them due.
+pub(crate) trait Claimant: Send + Sync {
+    fn claim_with(&self, write: &Write) -> Option<ClaimRequest>;
+}
+
+pub(crate) struct ClaimRequest {
+    pub(crate) claim: DirectClaim,
+    /// Called after the commit, even if the caller of the write no longer waits. Gets nothing if the write failed.
+    pub(crate) receive: Receive,
+}
+
+type Receive = Box<dyn FnOnce(Vec<Delivery>) + Send>;
+
+struct Reply {
+    sender: oneshot::Sender<Result<Committed, StoreError>>,
+    /// The receiver of a direct claim, and the number of runs that the write starts or sends a message to.
+    claim: Option<(Receive, usize)>,
+}
+
+impl Reply {
+    fn send(self, mut result: Result<Result<Outcome, Refused>, StoreError>) {
+        let mut is_delivered = false;
+        if let Some((receive, recipients)) = self.claim {
+            let deliveries = match &mut result {
+                Ok(Ok(Outcome::Delivered(_, deliveries))) => std::mem::take(deliveries),
+                _ => Vec::new(),
+            };
+            is_delivered = deliveries.len() == recipients;
+            receive(deliveries);
+        }
+        let committed =
+            |result: Result<Outcome, _>| Committed { result: result.and_then(Outcome::into_written), is_delivered };
+        // The caller may no longer be waiting.
+        let _ = self.sender.send(result.map(committed));
+    }
+}
+
+type Job = (Operation, Reply);
 
 /// The write path that all runs of a worker or a client share.
 #[derive(Clone)]
@@ -27,21 +78,55 @@ pub(crate) struct Writer {
     queue: Arc<CommitQueue<Job>>,
     /// The runtime that commits run on. The task that submitted a write may be dropped before its commit ends.
     runtime: Handle,
+    claimant: Arc<OnceLock<Weak<dyn Claimant>>>,
 }
 
 impl Writer {
     /// Creates a writer whose commits run on the current runtime.
     pub(crate) fn start(store: Arc<dyn Store>) -> Writer {
-        Writer { store, queue: CommitQueue::new(GROUPING), runtime: Handle::current() }
+        Writer { store, queue: CommitQueue::new(GROUPING), runtime: Handle::current(), claimant: Arc::default() }
+    }
+
+    /// Returns whether the store can commit [`Extras`].
+    pub(crate) fn has_extras(&self) -> bool {
+        self.store.operations().is_some()
+    }
+
+    /// Offers writes to `claimant` until it is dropped. Only the first call has an effect.
+    pub(crate) fn offer_to(&self, claimant: &Arc<dyn Claimant>) {
+        if self.has_extras() {
+            self.claimant.get_or_init(|| Arc::downgrade(claimant));
+        }
     }
 
     /// Enqueues a write immediately. The future completes when the write is durable or refused.
-    pub(crate) fn write(&self, write: Write) -> impl Future<Output = WriteResult> + use<> {
-        let (reply, result) = oneshot::channel();
-        if let Some(committer) = self.queue.push((write, reply), 1) {
+    ///
+    /// Pass a `register` only if [`Writer::has_extras`] returns `true`.
+    pub(crate) fn commit(
+        &self,
+        write: Write,
+        register: Option<RegisterChange>,
+    ) -> impl Future<Output = Result<Committed, StoreError>> + use<> {
+        let recipients = match &write {
+            Write::Create(_) => 0,
+            Write::Append(append) => append.relatives.len(),
+            Write::Post(_) => 1,
+        };
+        let claimant = self.claimant.get().filter(|_| recipients > 0).and_then(Weak::upgrade);
+        let request = claimant.and_then(|claimant| claimant.claim_with(&write));
+        let (direct, claim) = request.map(|request| (request.claim, (request.receive, recipients))).unzip();
+        let operation = Operation::with_extras(write, Extras { claim: direct, register });
+        let (sender, result) = oneshot::channel();
+        if let Some(committer) = self.queue.push((operation, Reply { sender, claim }), 1) {
             self.runtime.spawn(commit_all(Arc::clone(&self.store), committer));
         }
         async { result.await.map_err(|_| StoreError::Unavailable("the engine's writer has stopped".to_owned()))? }
+    }
+
+    /// Like [`Writer::commit`], for a caller that needs only the result.
+    pub(crate) fn write(&self, write: Write) -> impl Future<Output = WriteResult> + use<> {
+        let committed = self.commit(write, None);
+        async { Ok(committed.await?.result) }
     }
 }
 
@@ -49,7 +134,7 @@ impl Writer {
 async fn commit_all(store: Arc<dyn Store>, first: Committer<Job>) {
     let mut next = Some(first);
     while let Some(committer) = next {
-        let (writes, replies): (Vec<Write>, Vec<_>) = committer.group();
+        let (writes, replies): (Vec<Operation>, Vec<Reply>) = committer.group();
         let is_single = writes.len() == 1;
         if !writes.is_empty() {
             commit(&*store, writes, replies).await;
@@ -88,17 +173,23 @@ async fn yield_to_ready_tasks() {
     yielding.await;
 }
 
-async fn commit(store: &dyn Store, writes: Vec<Write>, replies: Vec<oneshot::Sender<WriteResult>>) {
+async fn commit(store: &dyn Store, writes: Vec<Operation>, replies: Vec<Reply>) {
     metrics::counter!("saga_commits_total").increment(1);
     metrics::histogram!("saga_commit_writes").record(writes.len() as f64);
-    let mut results = store.commit(writes).await.map(Vec::into_iter);
+    let results = match store.operations() {
+        Some(store) => store.commit_operations(writes).await,
+        None => {
+            let results = store.commit(writes.into_iter().filter_map(Operation::into_write).collect()).await;
+            results.map(|results| results.into_iter().map(|result| result.map(Outcome::Written)).collect())
+        }
+    };
+    let mut results = results.map(Vec::into_iter);
     if let Err(error) = &results {
         warn!(%error, writes = replies.len(), "a commit failed");
     }
     let missing_result = || StoreError::Unavailable("the commit failed before this write".to_owned());
     for reply in replies {
-        // The caller may no longer be waiting.
-        let _ = reply.send(match &mut results {
+        reply.send(match &mut results {
             Ok(results) => results.next().ok_or_else(missing_result),
             Err(error) => Err(error.clone()),
         });
@@ -130,6 +221,10 @@ mod tests {
         Write::Post(InboxPost { run: RunId::fresh(), kind, body: Vec::new(), by, note: String::new(), once: None })
     }
 
+    fn job() -> Job {
+        (post().into(), Reply { sender: oneshot::channel().0, claim: None })
+    }
+
     async fn write(writer: &Writer) -> Result<Result<Written, Refused>, StoreError> {
         let result = tokio::time::timeout(Duration::from_secs(10), writer.write(post()));
         result.await.expect("the write timed out")
@@ -146,14 +241,14 @@ mod tests {
     #[tokio::test]
     async fn commit_gathers_only_the_writes_of_ready_tasks() {
         let queue = CommitQueue::new(GROUPING);
-        let committer = queue.push((post(), oneshot::channel().0), 1).unwrap();
+        let committer = queue.push(job(), 1).unwrap();
         for is_ready in [true, false, true] {
             let queue = Arc::clone(&queue);
             tokio::spawn(async move {
                 if !is_ready {
                     std::future::pending::<()>().await;
                 }
-                assert!(queue.push((post(), oneshot::channel().0), 1).is_none());
+                assert!(queue.push(job(), 1).is_none());
             });
         }
         gather(&committer).await;

@@ -5,12 +5,14 @@ mod amounts;
 mod claim;
 mod continued;
 mod counters;
+mod direct_claims;
 mod limits;
 pub(crate) mod notify;
 mod open_reviews;
 mod open_runs;
 mod parked;
 mod renew;
+mod resume;
 #[cfg(feature = "schedules")]
 pub(super) mod schedules;
 mod supervision;

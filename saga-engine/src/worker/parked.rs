@@ -29,6 +29,10 @@ impl ParkedRuns {
         ParkedRuns { max_bytes, cache: Mutex::new(Cache { runs: HashMap::new(), bytes: 0 }) }
     }
 
+    pub(super) fn has(&self, run: RunId) -> bool {
+        self.cache.lock().runs.contains_key(&run)
+    }
+
     pub(super) fn take(&self, run: RunId) -> Option<Box<RunDriver>> {
         self.cache.lock().take(run)
     }
@@ -38,8 +42,8 @@ impl ParkedRuns {
         if size > self.max_bytes {
             return;
         }
-        let mut evicted = Vec::new();
         let mut cache = self.cache.lock();
+        let mut evicted = Vec::from_iter(cache.take(run));
         while cache.bytes > self.max_bytes - size
             && let Some(any) = cache.runs.keys().next().copied()
         {

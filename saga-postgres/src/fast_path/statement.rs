@@ -15,6 +15,7 @@ use saga_store::{Append, NewEntry, NewRun};
 use sqlx::postgres::{PgArguments, PgHasArrayType};
 use sqlx::{Encode, PgConnection, Postgres, Type};
 use std::sync::LazyLock;
+use std::time::Duration;
 use uuid::Uuid;
 
 type Query<'q> = sqlx::query::Query<'q, Postgres, PgArguments>;
@@ -26,6 +27,7 @@ const NOW: &str = "coalesce($1, now())";
 const APPEND: &str = "run fence length seen state step why error past_pivot ends entries";
 const NEW_RUN: &str =
     "run tenant key saga version fingerprint input_digest owner state step why error past_pivot entries worker lease";
+const ITEM: &str = "run number";
 const ENTRY: &str = "run sequence kind call step body";
 
 /// The conditions mirror [`saga_store::rules::Standing::append`]. Quarantined runs are left to the kernel, which closes
@@ -43,10 +45,17 @@ const CREATE: &str = "
     INSERT INTO {schema}.saga_runs (run, tenant, key, saga, version, fingerprint, input_digest, owner, state, step, why, error, past_pivot,
                                     length, worker, due, inbox_last, fence, claims, created, updated)
     SELECT run, tenant, key, saga, version, fingerprint, input_digest, owner, state, step, why, error, past_pivot,
-           entries, worker, least({now} + lease, '9999-12-31T23:59:59.999999Z'), 0, 1, 1, {now}, {now}
+           entries, worker, least({now} + lease, '9999-12-31T23:59:59.999999Z'), 0,
+           (worker IS NOT NULL)::integer, (worker IS NOT NULL)::integer, {now}, {now}
     FROM ({rows}) n
     ON CONFLICT DO NOTHING
     RETURNING run, length AS entries";
+
+/// Marks inbox items as consumed. Its `e` has the same role as in [`JOURNAL`].
+const TAKE: &str = "
+    taken AS (
+        UPDATE {schema}.saga_inbox i SET taken = {now} FROM ({rows}) e
+        WHERE i.run = ANY(ARRAY[e.run]) AND i.number = e.number AND i.taken IS NULL AND {accepted}),";
 
 /// Inserts the entries. If a trigger silently suppresses one, the count differs and a division by zero aborts the
 /// statement. Otherwise an incomplete write would be acknowledged.
@@ -56,11 +65,13 @@ const JOURNAL: &str = "
         SELECT e.*, {now} FROM ({rows}) e WHERE {accepted} RETURNING 1)
     SELECT {runs}, {now}, 1 / (cardinality(ARRAY(TABLE written)) = {entries})::integer FROM done";
 
-/// The statements, indexed by the number of appends and the number of new runs: 0, 1 or more.
-static TEXTS: LazyLock<[[String; 3]; 3]> =
-    LazyLock::new(|| std::array::from_fn(|appends| std::array::from_fn(|new| text(appends, new))));
+/// The statements, indexed by the number of appends and the number of new runs (0, 1 or more), and by whether any items
+/// are consumed.
+static TEXTS: LazyLock<[[[String; 2]; 3]; 3]> = LazyLock::new(|| {
+    std::array::from_fn(|appends| std::array::from_fn(|new| [false, true].map(|takes| text(appends, new, takes))))
+});
 
-fn text(appends: usize, new: usize) -> String {
+fn text(appends: usize, new: usize, takes: bool) -> String {
     let mut numbers = 2..;
     let mut with_rows = |part: &str, names: &str, count: usize| {
         // In a select list, arrays are unnested in lockstep. In `FROM`, the server would first materialize each one.
@@ -84,7 +95,8 @@ fn text(appends: usize, new: usize) -> String {
         // `IS TRUE` makes this a hashed subplan. Hash joins are disabled, so a join would be quadratic.
         _ => ("(e.run IN (SELECT run FROM done)) IS TRUE", "array_agg(run)", "sum(entries)"),
     };
-    let journal = with_rows(JOURNAL, ENTRY, 2);
+    let take = if takes { with_rows(TAKE, ITEM, 2) } else { String::new() };
+    let journal = take + &with_rows(JOURNAL, ENTRY, 2);
     let journal = journal.replace("{accepted}", accepted).replace("{runs}", runs).replace("{entries}", entries);
     let text = format!("WITH {done}, {journal}").replace("{now}", NOW);
     // Shorter is faster: sqlx hashes the text on each use.
@@ -124,9 +136,15 @@ pub(super) async fn execute(
         // The length is not validated yet, so the sum could overflow.
         entries.extend((1..).zip(more).map(|(offset, entry)| (run, length.saturating_add(offset), entry)));
     }
-    let query =
-        sqlx::query(statements.get(&TEXTS[appends.len().min(2)][new.len().min(2)])).bind(clock.map(Timestamptz));
-    let query = bind_new_runs(bind_appends(query, appends), new)
+    let taken: Vec<(RunId, u64)> =
+        appends.iter().flat_map(|append| append.inbox_taken.iter().map(|number| (append.run, *number))).collect();
+    let text = &TEXTS[appends.len().min(2)][new.len().min(2)][usize::from(!taken.is_empty())];
+    let query = sqlx::query(statements.get(text)).bind(clock.map(Timestamptz));
+    let mut query = bind_new_runs(bind_appends(query, appends), new);
+    if !taken.is_empty() {
+        query = query.bind(column(&taken, |(run, _)| run.0)).bind(column(&taken, |(_, number)| bigint(*number)));
+    }
+    let query = query
         .bind(column(&entries, |(run, ..)| run.0))
         .bind(column(&entries, |(_, sequence, _)| bigint(*sequence)))
         .bind(column(&entries, |(.., entry)| escape(entry.kind)))
@@ -172,6 +190,6 @@ fn bind_new_runs<'q>(query: Query<'q>, new: &'q [&NewRun]) -> Query<'q> {
         .bind(|new| new.head.past_pivot)
         .bind(|new| bigint(new.entries.len() as u64))
         .bind(|new| new.claim.as_ref().map(|(worker, _)| escape(&worker.0)))
-        .bind(|new| new.claim.as_ref().map(|(_, lease)| interval(*lease)))
+        .bind(|new| interval(new.claim.as_ref().map_or(Duration::ZERO, |(_, lease)| *lease)))
         .0
 }

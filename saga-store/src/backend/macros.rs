@@ -3,6 +3,7 @@
 /// The names that the expansion of `impl_store!` uses.
 pub mod signatures {
     pub use crate::audit::{AuditEntry, AuditFilter, AuditRecord};
+    pub use crate::backend::OperationStore;
     pub use crate::*;
     pub use saga_model::decide::State;
     pub use saga_model::run::{RunId, Timestamp};
@@ -24,6 +25,7 @@ macro_rules! impl_store {
             $crate::impl_store! { @ Store, $store, $kernel,
                 now() -> StoreFuture<'_, Timestamp>;
                 commit(writes: Vec<Write>) -> StoreFuture<'_, Vec<Result<Written, Refused>>>;
+                operations() -> Option<&dyn OperationStore>;
                 begin_again(append: Append, next: NewRun) -> StoreFuture<'_, Result<Written, Refused>>;
                 claim(claim: Claim) -> StoreFuture<'_, Vec<Claimed>>;
                 changed() -> Pin<Box<dyn Future<Output = ()> + Send + '_>>;
@@ -34,6 +36,7 @@ macro_rules! impl_store {
                 inbox(run: RunId, after: u64, limit: u32) -> StoreFuture<'_, Vec<InboxItem>>;
                 run(run: RunId) -> StoreFuture<'_, Option<RunRow>>;
                 ended(runs: Vec<RunId>) -> StoreFuture<'_, Vec<RunId>>;
+                last_entries(runs: Vec<RunId>) -> StoreFuture<'_, Vec<(RunId, StoredEntry, Option<String>)>>;
                 runs_matching(pattern: RunIdPattern) -> StoreFuture<'_, Vec<RunId>>;
                 find(tenant: &str, key: &str) -> StoreFuture<'_, Option<RunRow>>;
                 list(filter: RunFilter, page: Page) -> StoreFuture<'_, Vec<RunRow>>;

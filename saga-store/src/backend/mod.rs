@@ -14,6 +14,8 @@ mod mutation;
 mod query;
 
 pub use claims::{DueRuns, select_due};
+#[doc(hidden)]
+pub use kernel::OperationStore;
 pub use kernel::{Job, JobOutput, Kernel, Operation, Outcome, execute, fast_path_candidates};
 #[doc(hidden)]
 pub use macros::signatures;

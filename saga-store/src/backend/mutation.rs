@@ -23,6 +23,9 @@ pub enum Mutation {
     /// Sets a register if its current value is `expected`; `None` stands for an absent register. Returns whether the
     /// value matched.
     SwapRegister { name: String, expected: Option<String>, value: Option<String> },
+    /// Inserts the registers in `add`, and deletes each register in `delete` that has the given value. Both lists hold
+    /// names and values, and are sorted. Enforce that names are unique, so that concurrent inserts conflict.
+    ChangeRegisters { add: Vec<(String, String)>, delete: Vec<(String, String)> },
 
     /// Gives each ended turn of an endless saga its [retired key](Handover::retired_key).
     RetireKeys(Vec<Handover>),

@@ -48,6 +48,9 @@ pub enum Query {
     Journal { run: RunId, after: u64, limit: u32 },
     /// `Vec<StoredEntry>`: for each run in order, its first `limit` entries.
     Journals { runs: Vec<RunId>, limit: u32 },
+    /// `(RunId, StoredEntry, Option<String>)`: for each of these runs, the entry whose sequence number is the run's
+    /// `length`, and the run's `error`.
+    LastEntries(Vec<RunId>),
     /// `(RunId, StoredEntry)`: the entries of these runs that have this kind.
     EntriesOfKind { runs: Vec<RunId>, kind: &'static str },
     /// [`StoredEntry`](crate::StoredEntry): the entries of kind `uses_blobs` of all open runs. You may omit an entry
@@ -142,6 +145,8 @@ pub enum Load {
     /// `(u64, String)`: the number and hash of the newest audit record, if any. Lock the end of the audit log even if
     /// it is empty, so that the records form one chain.
     AuditEnd,
+    /// `String`: each of these prefixes with which the name of some register starts. Take no locks.
+    UsedRegisterPrefixes(Vec<String>),
     /// `String`: the plan of the schedule with this name. Lock it.
     SchedulePlan(String),
     /// `(UndeliveredRow, bool)`: this message, if [`Query::UndeliveredMessages`] lists it, and whether a relay has

@@ -45,6 +45,12 @@ impl Tables {
             }
             Mutation::SwapRegister { name, value: Some(value), .. } => drop(self.registers.insert(name, value)),
             Mutation::SwapRegister { name, value: None, .. } => drop(self.registers.remove(&name)),
+            Mutation::ChangeRegisters { add, delete } => {
+                self.registers.extend(add);
+                for (name, value) in delete {
+                    self.apply(Mutation::SwapRegister { name, expected: Some(value), value: None }, now);
+                }
+            }
             Mutation::RetireKeys(handovers) => {
                 for Handover { ended, tenant, key, retired_key, .. } in handovers {
                     self.runs.keys.remove(&(tenant.clone(), key));

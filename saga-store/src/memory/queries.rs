@@ -78,6 +78,10 @@ impl Tables {
             }
             Query::Journal { run, after, limit } => self.journal(*run, *after, *limit).into(),
             Query::Journals { runs, limit } => runs.iter().map(|run| self.journal(*run, 0, *limit)).collect(),
+            Query::LastEntries(runs) => {
+                let last = |run: &RunRecord| Some((run.row.run, run.journal.last()?.clone(), run.row.error.clone()));
+                self.records(runs).filter_map(last).collect()
+            }
             Query::EntriesOfKind { runs, kind } => {
                 let entries = self.records(runs).flat_map(|run| run.journal.iter().map(|entry| (run.row.run, entry)));
                 entries.filter(|(_, entry)| entry.kind == *kind).map(|(run, entry)| (run, entry.clone())).collect()
@@ -155,6 +159,11 @@ impl Tables {
         };
         match load {
             Load::Runs(runs) => self.records(runs).map(loaded).collect(),
+            Load::UsedRegisterPrefixes(prefixes) => {
+                let first = |prefix: &String| self.registers.range(prefix.clone()..).next().map(|(name, _)| name);
+                let is_used = |prefix: &&String| first(prefix).is_some_and(|name| name.starts_with(*prefix));
+                prefixes.iter().filter(is_used).cloned().collect()
+            }
             Load::RunsByKey(keys) => {
                 self.records(keys.iter().filter_map(|key| table.keys.get(key))).map(loaded).collect()
             }

@@ -14,7 +14,7 @@ use crate::writes::{
     Append, InboxKind, InboxPost, LeaseAction, NewRun, QuarantineDecision, QuarantineRequest, RelatedWrite,
     ReviewChange, Write, Written,
 };
-use crate::{Refused, limits, rules};
+use crate::{Claimed, Delivery, DirectClaim, Refused, limits, rules};
 use saga_model::journal::Reason;
 use saga_model::run::{RunId, Timestamp};
 use std::collections::{BTreeMap, BTreeSet, HashMap};
@@ -62,7 +62,8 @@ impl Touched {
     /// Adds the rows that an append needs.
     pub fn append(&mut self, append: &Append) {
         self.runs.insert(append.run);
-        if matches!(append.then, LeaseAction::Release(_)) || !append.inbox_taken.is_empty() {
+        let suspends = matches!(append.then, LeaseAction::Release(_)) && !append.head.state.is_terminal();
+        if suspends || !append.inbox_taken.is_empty() {
             self.inboxes.insert(append.run);
         }
         if !append.reviews.is_empty() {
@@ -239,6 +240,45 @@ impl WorkingSet {
     /// Applies one write.
     pub fn write(&mut self, write: Write, now: Timestamp) -> Result<Written, Refused> {
         self.table.write(write, now)
+    }
+
+    /// Applies one write, and then leases the runs of `claim` that are due.
+    pub(crate) fn write_and_claim(
+        &mut self,
+        write: Write,
+        claim: &DirectClaim,
+        now: Timestamp,
+    ) -> Result<(Written, Vec<Delivery>), Refused> {
+        let inbox_last = |run: &RunId| (*run, self.table.runs.get(run).map(|record| record.row.inbox_last));
+        let before: BTreeMap<RunId, Option<u64>> = claim.runs.iter().map(inbox_last).collect();
+        let written = self.write(write, now)?;
+        let deliveries = before.into_iter().filter_map(|(run, before)| self.deliver(run, before, claim, now));
+        Ok((written, deliveries.collect()))
+    }
+
+    /// `inbox_last` is from before the write, and `None` if the run did not exist.
+    fn deliver(
+        &mut self,
+        run: RunId,
+        inbox_last: Option<u64>,
+        claim: &DirectClaim,
+        now: Timestamp,
+    ) -> Option<Delivery> {
+        let record = self.table.runs.get_mut(&run)?;
+        let due = record.row.due?;
+        let takes = claim.may_take(&record.row, now);
+        if takes {
+            (record.row.fence, record.row.claims) = (record.row.fence + 1, record.row.claims.saturating_add(1));
+            self.table.set_lease(run, Some(claim.worker.clone()), Some(now.plus(claim.lease)));
+        }
+        let record = self.table.runs.get(&run).filter(|record| record.row.worker.as_ref() == Some(&claim.worker))?;
+        let is_new = |item: &&Item| item.taken.is_none() && item.stored.number > inbox_last.unwrap_or(0);
+        Some(Delivery {
+            run,
+            claimed: takes.then(|| Claimed { row: record.summary(), at: now, due, lost_by: None }),
+            journal: if inbox_last.is_none() { record.journal.clone() } else { Vec::new() },
+            items: record.inbox.iter().filter(is_new).map(|item| item.stored.clone()).collect(),
+        })
     }
 
     /// Opens, settles or escalates a review: see [`crate::OperatorStore::change_review`]. Load the rows that

@@ -1,5 +1,6 @@
 //! A store wrapper that lets tests delay or fail requests, and change their arguments or results.
 
+use saga_core::store::backend::{Operation, OperationStore, Outcome};
 use saga_core::store::{
     Append, Capability, Claim, ClaimFigures, Claimed, DeduplicationStore, DefinitionRow, Health, InboxItem, Lease,
     NewRun, Notice, OpenRuns, Page, PausedRow, QuarantineRequest, Quarantined, Refused, RegisterStore, ReviewRow,
@@ -14,6 +15,9 @@ use std::time::Duration;
 /// The results of the writes of a commit.
 pub type CommitFuture<'a> = StoreFuture<'a, Vec<Result<Written, Refused>>>;
 
+/// The results of the operations of a commit.
+pub type OutcomesFuture<'a> = StoreFuture<'a, Vec<Result<Outcome, Refused>>>;
+
 /// The hooks of an [`InterceptedStore`]. The defaults change nothing.
 pub trait Interceptor: Send + Sync + 'static {
     /// Runs before each request, with the method's name. An error is returned instead of making the request.
@@ -25,6 +29,20 @@ pub trait Interceptor: Send + Sync + 'static {
     /// Performs a commit.
     fn commit<'a>(&'a self, store: &'a dyn Store, writes: Vec<Write>) -> CommitFuture<'a> {
         store.commit(writes)
+    }
+
+    /// Returns whether the store offers operations. The engine then commits them instead of writes.
+    fn has_operations(&self) -> bool {
+        false
+    }
+
+    /// Performs a commit of operations.
+    fn commit_operations<'a>(
+        &'a self,
+        store: &'a dyn OperationStore,
+        operations: Vec<Operation>,
+    ) -> OutcomesFuture<'a> {
+        store.commit_operations(operations)
     }
 
     /// Returns whether the store offers its registers. A third-party store may have none.
@@ -112,6 +130,7 @@ impl Store for InterceptedStore {
         claim(claim: Claim) -> Vec<Claimed>;
         inbox(run: RunId, after: u64, limit: u32) -> Vec<InboxItem>;
         ended(runs: Vec<RunId>) -> Vec<RunId>;
+        last_entries(runs: Vec<RunId>) -> Vec<(RunId, StoredEntry, Option<String>)>;
         runs_matching(pattern: RunIdPattern) -> Vec<RunId>;
         list(filter: RunFilter, page: Page) -> Vec<RunRow>;
         query_runs(query: RunQuery, page: Page) -> Vec<RunRow>;
@@ -166,6 +185,10 @@ impl Store for InterceptedStore {
         Box::pin(async move { Ok(self.interceptor.run_summary(row.await?)) })
     }
 
+    fn operations(&self) -> Option<&dyn OperationStore> {
+        self.store.operations().filter(|_| self.interceptor.has_operations()).and(Some(self))
+    }
+
     fn changed(&self) -> Pin<Box<dyn Future<Output = ()> + Send + '_>> {
         self.store.changed()
     }
@@ -199,6 +222,13 @@ impl Store for InterceptedStore {
 
     fn shards(&self) -> Vec<&dyn Store> {
         self.store.shards()
+    }
+}
+
+impl OperationStore for InterceptedStore {
+    fn commit_operations(&self, operations: Vec<Operation>) -> OutcomesFuture<'_> {
+        let Some(store) = self.store.operations() else { return Box::pin(async { unavailable() }) };
+        self.intercept("commit", move |_| self.interceptor.commit_operations(store, operations))
     }
 }
 

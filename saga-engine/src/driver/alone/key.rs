@@ -150,6 +150,10 @@ impl Key<'_> {
 
     /// Removes the registers of a run that has ended, and wakes the run that is next.
     pub(super) async fn release(&self, ended: &Applicant) -> Result<(), StoreError> {
+        // The key's registers share a prefix. If there is none, the key is free and no run waits for it.
+        if !self.registers.registers_from(self.name, 1).await?.iter().any(|(name, _)| name.starts_with(self.name)) {
+            return Ok(());
+        }
         let run = ended.member.run;
         let end = |holders: &mut Holders| {
             // Keep a holder that has successors: `remove_ended` hands its key to the next turn.

@@ -6,11 +6,13 @@
 mod holders;
 mod key;
 mod scan;
+mod uncontended;
 
 pub(crate) use self::scan::sweep_keys;
 
 use self::holders::{Hold, Member};
 use self::key::{Acquired, Applicant, Key};
+use self::uncontended::Uncontended;
 use super::{RunDriver, Stop};
 use crate::runtime::run_waker::RunWaker;
 use crate::runtime::shared::Shared;
@@ -35,6 +37,7 @@ pub(super) struct KeyState {
     hold: Option<Hold>,
     /// The run that holds the key, if it is a turn of an endless saga. The next `decide` call consumes this value.
     pub(super) endless_holder: Option<RunId>,
+    uncontended: Uncontended,
 }
 
 impl RunDriver {
@@ -55,6 +58,9 @@ impl RunDriver {
 
     /// Acquires the key, or suspends the run until it is woken or `until` passes.
     pub(super) async fn wait_for_key(&mut self, shared: &Shared, until: Option<Timestamp>) -> Result<(), Stop> {
+        if self.assume_free_key(shared).await {
+            return Ok(());
+        }
         // Store the run first: other runs treat a holder that is not in the store as ended.
         self.persist(shared, LeaseAction::Keep, true).await?;
         let (me, (name, _)) = match self.applicant(shared).await?.zip(self.registered.alone) {
@@ -171,7 +177,19 @@ impl RunDriver {
             let (run, next) = (me.member.run, *next);
             key.update(Some(run), |holders| holders.add_successor(run, next)).await?;
         }
-        self.persist(shared, LeaseAction::Release(Due::Never), true).await?;
+        if self.key_release().is_some() {
+            // The commit frees the key, so the run's waiters need not wait for the next run to be woken.
+            self.end(shared).await?;
+            self.release_key(shared).await;
+        } else {
+            self.persist(shared, LeaseAction::Release(Due::Never), true).await?;
+            self.release_key(shared).await;
+            shared.ended(&self.run, self.registered.definition, &self.lease);
+        }
+        Ok(())
+    }
+
+    async fn release_key(&mut self, shared: &Shared) {
         let released = async {
             let Some(me) = self.applicant(shared).await? else { return Ok(()) };
             let Some(key) = key_of(shared, &me) else { return Ok(()) };
@@ -180,7 +198,6 @@ impl RunDriver {
         if let Err(error) = released.await {
             warn!(run = %self.id(), %error, "could not wake the next run with the same key; that run will poll for the key");
         }
-        Ok(())
     }
 }
 

@@ -9,6 +9,7 @@
 use super::holders::{Hold, Holders, Member};
 use super::key::{Applicant, Key, PREFIX, waiting_member};
 use crate::authoring::{Alone, InputReader};
+use crate::runtime::key_scans::KeyScan;
 use crate::runtime::shared::Shared;
 use crate::storage::codec::{self, LoadError};
 use saga_model::decide::State;
@@ -20,12 +21,16 @@ use saga_store::{RegisterStore, RunFilter, RunPages, RunRow, StoreError, limits}
 use std::future::poll_fn;
 use std::task::Poll;
 use std::time::Duration;
+use tokio::time::Instant;
 
 /// How far each scan overlaps the previous one, because a run gets its timestamp before it is committed.
 const OVERLAP: Duration = Duration::from_secs(2);
 
-/// A scan that looks back at most this far lists runs in every state. A longer scan lists only open runs.
+/// A scan that looks back at most this far may list runs in every state. A longer scan lists only open runs.
 const RECENT: Duration = Duration::from_secs(60);
+
+/// How long a start waits for another scan to end, before it stores its run without the key.
+const MAX_CHECK_WAIT: Duration = Duration::from_millis(50);
 
 /// How many runs are read, and queued, concurrently. Their writes can then share a commit.
 const CONCURRENCY: usize = 32;
@@ -62,12 +67,59 @@ pub(super) async fn queue_older_runs(
         return Ok(());
     }
     let began = shared.store.now().await?;
-    let is_recent = scan.from.is_some_and(|from| began.since(from) <= RECENT);
+    for rows in list_unseen(shared, name, scan, began).await?.chunks(CONCURRENCY) {
+        queue_runs(shared, registers, rows).await?;
+        scan.seen.extend(rows.iter().map(|row| (row.created, row.run)));
+    }
+    if let Some((newest, _)) = scan.seen.last() {
+        advance(scan, began.min(*newest));
+    }
+    scan.began = Some(began);
+    Ok(())
+}
+
+/// Returns whether every open run with a key called `name` is known to be among the holders or in the queue of its key.
+/// If so, a key without registers is free, and no older run wants it. This writes nothing.
+pub(super) async fn are_all_runs_listed(shared: &Shared, name: &'static str) -> Result<bool, StoreError> {
+    let asked = Instant::now();
+    let Ok(mut scans) = tokio::time::timeout(MAX_CHECK_WAIT, shared.key_scans.lock()).await else { return Ok(false) };
+    // The first scan can be long, so it is not done while a caller waits for its start.
+    let Some(scan) = scans.get_mut(name).filter(|scan| scan.began.is_some()) else { return Ok(false) };
+    if scan.all_listed.is_some_and(|checked| checked > asked) {
+        return Ok(true);
+    }
+    let (checked, began) = (Instant::now(), shared.clock.now());
+    if !list_unseen(shared, name, scan, began).await?.is_empty() {
+        return Ok(false);
+    }
+    advance(scan, began);
+    scan.all_listed = Some(checked);
+    Ok(true)
+}
+
+/// Makes the next scan start shortly before `time`.
+fn advance(scan: &mut KeyScan, time: Timestamp) {
+    let from = time.minus(OVERLAP).max(Timestamp(0));
+    while scan.seen.first().is_some_and(|(created, _)| *created < from) {
+        scan.seen.pop_first();
+    }
+    scan.from = Some(from);
+}
+
+/// Returns the open runs that may be missing from the registers of their key, oldest first. Marks the others as seen.
+async fn list_unseen(
+    shared: &Shared,
+    name: &'static str,
+    scan: &mut KeyScan,
+    now: Timestamp,
+) -> Result<Vec<RunRow>, StoreError> {
+    let is_recent = scan.from.is_some_and(|from| now.since(from) <= RECENT);
+    let (only_open, started) = (!is_recent || scan.costs.prefers_open(), Instant::now());
     let mut rows = Vec::new();
     for saga in shared.registry.with_key(name) {
         let mut walk = RunPages::new(RunFilter {
             saga: Some(saga.to_owned()),
-            states: State::ALL.into_iter().filter(|state| !is_recent && !state.is_terminal()).collect(),
+            states: State::ALL.into_iter().filter(|state| only_open && !state.is_terminal()).collect(),
             created_from: scan.from,
             ..RunFilter::default()
         });
@@ -82,18 +134,19 @@ pub(super) async fn queue_older_runs(
             }
         }
     }
+    scan.costs.record(only_open, started.elapsed());
+    // A run that this worker held when it was listed, and no longer holds, has usually just ended.
+    let has_left = |row: &&RunRow| row.worker.as_ref() == Some(&shared.worker) && !shared.leases.has(row.run);
+    let left: Vec<RunId> =
+        rows.iter().filter(has_left).map(|row| row.run).take(limits::LONGEST_BATCH as usize).collect();
+    let is_settled = |row: &mut RunRow| row.state.is_terminal() || shared.leases.was_created_with_key(row.run);
+    scan.seen.extend(rows.extract_if(.., is_settled).map(|row| (row.created, row.run)));
+    if !left.is_empty() {
+        let ended = shared.store.ended(left).await?;
+        scan.seen.extend(rows.extract_if(.., |row| ended.contains(&row.run)).map(|row| (row.created, row.run)));
+    }
     rows.sort_by_key(|row| (row.created, row.run));
-    for rows in rows.chunks(CONCURRENCY) {
-        queue_runs(shared, registers, rows).await?;
-        scan.seen.extend(rows.iter().map(|row| (row.created, row.run)));
-    }
-    if let Some((newest, _)) = scan.seen.last() {
-        let from = began.min(*newest).minus(OVERLAP).max(Timestamp(0));
-        scan.seen.retain(|(created, _)| *created >= from);
-        scan.from = Some(from);
-    }
-    scan.began = Some(began);
-    Ok(())
+    Ok(rows)
 }
 
 async fn queue_runs(shared: &Shared, registers: &dyn RegisterStore, rows: &[RunRow]) -> Result<(), StoreError> {

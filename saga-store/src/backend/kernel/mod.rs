@@ -5,12 +5,13 @@
 mod actions;
 mod jobs;
 mod operations;
+mod register_changes;
 mod retention;
 mod store;
 
 pub(super) use jobs::commit_in_transactions;
 pub use jobs::{Job, JobOutput};
-pub use operations::{Operation, Outcome, execute, fast_path_candidates};
+pub use operations::{Operation, OperationStore, Outcome, execute, fast_path_candidates};
 
 use super::{Backend, Load, Query, Transaction};
 use crate::StoreError;

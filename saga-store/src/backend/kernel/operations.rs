@@ -1,11 +1,12 @@
 //! Operations on runs: load a working set, apply the rules to it, and store the differences.
 
+use super::register_changes::RegisterChanges;
 use super::{Reader, load};
 use crate::backend::{Handover, Load, Mutation, Query, Transaction};
 use crate::working::{Changes, LoadedItem, LoadedRun, ToTell, Touched, WorkingSet};
 use crate::{
-    Append, LeaseAction, NewRun, QuarantineRequest, Refused, ReviewRow, StoredEntry, WorkerRow, Write, Written, limits,
-    rules,
+    Append, Delivery, Due, Extras, LeaseAction, NewRun, QuarantineRequest, Refused, RegisterChange, ReviewRow,
+    StoreFuture, StoredEntry, WorkerRow, Write, Written, limits, rules,
 };
 use saga_model::run::{RunId, Timestamp};
 use std::borrow::Borrow;
@@ -23,6 +24,7 @@ pub struct Operation(pub(super) Kind);
 #[allow(clippy::large_enum_variant, reason = "almost every operation is a write, so a box would only add a cost")]
 pub(super) enum Kind {
     Write(Write),
+    Extended(Box<(Write, Extras)>),
     /// Ends a turn of an endless saga and starts the next one.
     NextTurn(Box<(Append, NewRun)>),
     Quarantine(QuarantineRequest, Duration),
@@ -36,15 +38,24 @@ pub(super) enum Kind {
 pub enum Outcome {
     /// The result of a write.
     Written(Written),
+    /// The result of a write with [`Extras`].
+    #[doc(hidden)]
+    Delivered(Written, Vec<Delivery>),
     /// The operation has no further result.
     Done,
+}
+
+/// A store that commits [`Operation`]s.
+pub trait OperationStore: Send + Sync {
+    /// Like [`Store::commit`](crate::Store::commit), for writes that may have [`Extras`].
+    fn commit_operations(&self, operations: Vec<Operation>) -> StoreFuture<'_, Vec<Result<Outcome, Refused>>>;
 }
 
 impl Outcome {
     /// Returns the result of an operation that was made from a [`Write`], and an error for any other operation.
     pub fn into_written(self) -> Result<Written, Refused> {
         match self {
-            Outcome::Written(written) => Ok(written),
+            Outcome::Written(written) | Outcome::Delivered(written, _) => Ok(written),
             Outcome::Done => Err(Refused::Rejected("the storage backend returned no result for a write".to_owned())),
         }
     }
@@ -57,29 +68,56 @@ impl From<Write> for Operation {
 }
 
 impl Operation {
+    /// Creates a write with extras.
+    #[doc(hidden)]
+    pub fn with_extras(write: Write, extras: Extras) -> Operation {
+        match extras {
+            Extras { claim: None, register: None } => write.into(),
+            extras => Operation(Kind::Extended(Box::new((write, extras)))),
+        }
+    }
+
+    fn register_change(&self) -> Option<&RegisterChange> {
+        let Kind::Extended(extended) = &self.0 else { return None };
+        extended.1.register.as_ref()
+    }
+
     /// Returns the write, if the operation is one.
     pub fn as_write(&self) -> Option<&Write> {
         match &self.0 {
             Kind::Write(write) => Some(write),
+            Kind::Extended(extended) => Some(&extended.0),
             _ => None,
         }
     }
 
+    /// Returns the write, if the operation is one without extras.
+    #[doc(hidden)]
+    pub fn into_write(self) -> Option<Write> {
+        let Kind::Write(write) = self.0 else { return None };
+        Some(write)
+    }
+
     /// Returns the write if a backend may try it as one conditional statement, without loading its run.
     ///
-    /// - A [`Write::Create`] inserts the run as leased, with `fence` and `claims` at 1, unless its ID or key exists.
+    /// - A [`Write::Create`] inserts the run, unless its ID or key exists. With a claim, the run is leased, and `fence`
+    ///   and `claims` are 1. Without one, the run is due now, and both are 0.
     /// - A [`Write::Append`] sets the run's summary, `length` and `updated`, and resets `claims`. A terminal state also
     ///   clears `worker` and `due`. The run must be open, leased and not quarantined. Its fence and length must match
-    ///   the append, its inbox must have no item above `inbox_seen`, and `updated` must not be in the future.
+    ///   the append, its inbox must have no item above `inbox_seen`, and `updated` must not be in the future. It
+    ///   also marks the items in `inbox_taken` as consumed.
     ///
     /// Both also insert their entries. If the condition fails, write nothing and pass the operation to [`execute`].
     pub fn fast_path(&self) -> Option<&Write> {
         let is_simple = |write: &&Write| match write {
-            Write::Create(new) => new.claim.is_some() && !new.head.state.is_terminal() && !new.entries.is_empty(),
+            Write::Create(new) => {
+                (new.claim.is_some() || new.then == LeaseAction::Release(Due::Now))
+                    && !new.head.state.is_terminal()
+                    && !new.entries.is_empty()
+            }
             Write::Append(append) => {
                 append.reviews.is_empty()
                     && append.relatives.is_empty()
-                    && append.inbox_taken.is_empty()
                     && !append.entries.is_empty()
                     && !is_rewind(write)
                     // The due time of a released run depends on its inbox.
@@ -87,7 +125,8 @@ impl Operation {
             }
             Write::Post(_) => false,
         };
-        self.as_write().filter(is_simple).filter(|write| limits::check(write).is_ok())
+        let Kind::Write(write) = &self.0 else { return None };
+        Some(write).filter(is_simple).filter(|write| limits::check(write).is_ok())
     }
 
     /// Returns the write if applying it needs only a working set. Otherwise returns the operation unchanged.
@@ -102,6 +141,10 @@ impl Operation {
     fn touch(&self, touched: &mut Touched) {
         match &self.0 {
             Kind::Write(write) => touched.add(write),
+            Kind::Extended(extended) => {
+                touched.add(&extended.0);
+                touched.runs.extend(extended.1.claim.iter().flat_map(|claim| &claim.runs));
+            }
             Kind::NextTurn(turns) => {
                 touched.append(&turns.0);
                 touched.runs.insert(turns.1.run);
@@ -150,11 +193,14 @@ pub async fn execute<T: Transaction>(
     let mut touched = Touched::default();
     operations.iter().for_each(|operation| operation.borrow().touch(&mut touched));
     let (mut set, now) = load_set(tx, touched).await?;
+    let changes: Vec<_> = operations.iter().filter_map(|operation| operation.borrow().register_change()).collect();
+    let mut registers = RegisterChanges::load(tx, &changes).await?;
     let (mut results, mut turns) = (Vec::with_capacity(operations.len()), NextTurns::default());
     let mut workers: HashMap<Duration, Vec<WorkerRow>> = HashMap::new();
     for operation in operations {
         results.push(match &operation.borrow().0 {
             Kind::Write(write) => set.write(write.clone(), now).map(Outcome::Written),
+            Kind::Extended(extended) => write_with_extras(&mut set, &mut registers, &extended.0, &extended.1, now),
             Kind::NextTurn(both) => turns.add(&mut set, &both.0, &both.1, now).map(Outcome::Written),
             Kind::Quarantine(request, retry_in) => set.quarantine(request, *retry_in, now).map(|()| Outcome::Done),
             Kind::Orphan(run, grace) => {
@@ -167,7 +213,24 @@ pub async fn execute<T: Transaction>(
     }
     store_set(tx, set).await?;
     turns.store(tx).await?;
+    registers.store(tx).await?;
     Ok(results)
+}
+
+fn write_with_extras(
+    set: &mut WorkingSet,
+    registers: &mut RegisterChanges,
+    write: &Write,
+    Extras { claim, register }: &Extras,
+    now: Timestamp,
+) -> Result<Outcome, Refused> {
+    register.iter().try_for_each(|change| registers.check(change))?;
+    let (written, deliveries) = match claim {
+        Some(claim) => set.write_and_claim(write.clone(), claim, now)?,
+        None => (set.write(write.clone(), now)?, Vec::new()),
+    };
+    register.iter().for_each(|change| registers.apply(change, &written));
+    Ok(Outcome::Delivered(written, deliveries))
 }
 
 /// Quarantines a run if it still has no worker. Since the sweep chose it, one may have enrolled, or another sweep won.

@@ -2,10 +2,11 @@
 
 use super::actions::Action;
 use super::jobs::{Job, Work};
-use super::operations::{Kind, Operation, Outcome};
+use super::operations::{Kind, Operation, OperationStore, Outcome};
 use super::{Kernel, Reader, retention};
 use crate::audit::{AuditEntry, AuditFilter, AuditRecord};
 use crate::backend::{Backend, Mutation, OpenReview, Query};
+use crate::updates::updated_run;
 use crate::{
     Append, BatchRow, Capability, Change, Changed, Claim, ClaimFigures, Claimed, DeduplicationStore, DefinitionRow,
     DescriptionRow, Health, InboxItem, Lease, ListedReview, MessageAction, NewRun, Notice, OpenRuns,
@@ -97,14 +98,13 @@ impl<B: Backend> Store for Kernel<B> {
     }
 
     fn commit(&self, writes: Vec<Write>) -> StoreFuture<'_, Vec<Result<Written, Refused>>> {
-        if writes.is_empty() {
-            return Box::pin(ready(Ok(Vec::new())));
-        }
-        let updated = RunUpdates::among(&writes);
-        then(self.backend.commit(writes.into_iter().map(Operation::from).collect()), move |results| {
-            self.backend.publish(&updated);
+        then(self.commit_operations(writes.into_iter().map(Operation::from).collect()), |results| {
             Ok(results.into_iter().map(|result| result.and_then(Outcome::into_written)).collect())
         })
+    }
+
+    fn operations(&self) -> Option<&dyn OperationStore> {
+        Some(self)
     }
 
     fn begin_again(&self, append: Append, next: NewRun) -> StoreFuture<'_, Result<Written, Refused>> {
@@ -152,6 +152,10 @@ impl<B: Backend> Store for Kernel<B> {
 
     fn ended(&self, runs: Vec<RunId>) -> StoreFuture<'_, Vec<RunId>> {
         self.all(Query::EndedRuns(runs))
+    }
+
+    fn last_entries(&self, runs: Vec<RunId>) -> StoreFuture<'_, Vec<(RunId, StoredEntry, Option<String>)>> {
+        self.all(Query::LastEntries(runs))
     }
 
     fn runs_matching(&self, pattern: RunIdPattern) -> StoreFuture<'_, Vec<RunId>> {
@@ -296,6 +300,19 @@ impl<B: Backend> Store for Kernel<B> {
 
     fn health(&self) -> StoreFuture<'_, Health> {
         then(self.all(Query::Health), only)
+    }
+}
+
+impl<B: Backend> OperationStore for Kernel<B> {
+    fn commit_operations(&self, operations: Vec<Operation>) -> StoreFuture<'_, Vec<Result<Outcome, Refused>>> {
+        if operations.is_empty() {
+            return Box::pin(ready(Ok(Vec::new())));
+        }
+        let updated: Vec<RunId> = operations.iter().filter_map(Operation::as_write).filter_map(updated_run).collect();
+        then(self.backend.commit(operations), move |results| {
+            self.backend.publish(&updated);
+            Ok(results)
+        })
     }
 }
 

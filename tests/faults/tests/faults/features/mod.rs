@@ -4,5 +4,6 @@ mod children;
 mod labels;
 mod races;
 mod requests;
+mod round_trips;
 mod schedules;
 mod turns;

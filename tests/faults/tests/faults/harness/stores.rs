@@ -114,6 +114,10 @@ impl TestStore {
         (self.opener)()
     }
 
+    pub(crate) fn is_in_memory(&self) -> bool {
+        self.name.starts_with("on memory")
+    }
+
     pub(crate) fn client(&self) -> Client {
         Client::new(self.open())
     }

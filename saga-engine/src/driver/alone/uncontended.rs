@@ -1,0 +1,86 @@
+//! Acquires and releases a free key without commits of its own.
+//!
+//! A run that is started on this worker assumes that its key is free, and adds the key's register in the commit that
+//! creates it. If the key has a holder or a queue, the store refuses that commit, and the run starts over as usual.
+
+use super::holders::Hold;
+use super::{KeyState, scan};
+use crate::driver::attempts::Attempts;
+use crate::driver::body_driver::BodyDriver;
+use crate::driver::journal_buffer::JournalBuffer;
+use crate::driver::{CreateResult, PendingCreate, RunDriver};
+use crate::runtime::shared::Shared;
+use saga_model::journal::Run;
+use saga_store::{NewRun, RegisterChange, StoreError};
+use tokio::sync::oneshot;
+
+/// A driver's state before it assumed that its key is free.
+pub(in crate::driver) struct Checkpoint {
+    new: NewRun,
+    run: Run,
+    journal: JournalBuffer,
+}
+
+/// How far a run has come with a key that it assumed to be free.
+#[derive(Default)]
+pub(super) enum Uncontended {
+    #[default]
+    Untried,
+    /// The run's creation has to add the register with this name.
+    Assumed(String, Box<Checkpoint>),
+    /// The run's creation has added the register with this name, unless the run was not created.
+    Added(String),
+    Failed,
+}
+
+impl RunDriver {
+    /// Lets a run that is not stored yet proceed as the holder of its key. Returns whether it does.
+    pub(super) async fn assume_free_key(&mut self, shared: &Shared) -> bool {
+        let (Uncontended::Untried, Some(create), Some(alone)) =
+            (&self.key.uncontended, &self.create, self.registered.alone)
+        else {
+            return false;
+        };
+        // An endless saga hands its key to its next turn.
+        if !shared.writer.has_extras() || self.registered.definition.is_endless() {
+            return false;
+        }
+        let Some(name) = scan::key_name(alone, &self.run.tenant, self.id(), &self.run.inputs) else { return false };
+        let checkpoint = Checkpoint { new: create.run.clone(), run: self.run.clone(), journal: self.journal.clone() };
+        // After an error, the usual path reports it.
+        if !scan::are_all_runs_listed(shared, alone.0).await.unwrap_or(false) {
+            return false;
+        }
+        self.lease.set_created_with_key(true);
+        (self.key.hold, self.key.uncontended) = (Some(Hold::Active), Uncontended::Assumed(name, Box::new(checkpoint)));
+        true
+    }
+
+    /// Returns the register that the run's creation has to add, and the state to return to if the store refuses that.
+    pub(in crate::driver) fn take_key_attempt(&mut self) -> (Option<RegisterChange>, Option<Box<Checkpoint>>) {
+        let Uncontended::Assumed(name, checkpoint) = std::mem::replace(&mut self.key.uncontended, Uncontended::Failed)
+        else {
+            return (None, None);
+        };
+        self.key.uncontended = Uncontended::Added(name.clone());
+        (Some(RegisterChange::Add { name, value: self.id().to_string() }), Some(checkpoint))
+    }
+
+    /// Discards all decisions since the checkpoint. None of them was stored, so no attempt was sent.
+    pub(in crate::driver) fn restart_without_key(
+        &mut self,
+        Checkpoint { new, run, journal }: Checkpoint,
+        answer: oneshot::Sender<Result<CreateResult, StoreError>>,
+    ) {
+        self.lease.set_created_with_key(false);
+        (self.run, self.journal, self.create) = (run, journal, Some(Box::new(PendingCreate { run: new, answer })));
+        (self.body, self.attempts, self.tickets) = (BodyDriver::default(), Attempts::default(), None);
+        self.key = KeyState { uncontended: Uncontended::Failed, ..KeyState::default() };
+    }
+
+    /// Returns the register that the next append deletes, if that append ends a run that was created with its key.
+    pub(in crate::driver) fn key_release(&self) -> Option<RegisterChange> {
+        let Uncontended::Added(name) = &self.key.uncontended else { return None };
+        self.run.ended().map(|_| RegisterChange::Delete { name: name.clone(), value: self.id().to_string() })
+    }
+}

@@ -1,0 +1,163 @@
+//! Loads claimed runs, and spawns their drivers.
+
+use super::{Worker, drive_run};
+use crate::driver::RunDriver;
+use crate::runtime::leases::{HeldLease, LeaseGuard};
+use crate::storage::codec::LoadError;
+use crate::telemetry::metrics::count_store_error;
+use saga_model::decide::CRASH_LIMIT;
+use saga_model::journal::Reason;
+use saga_store::{Claimed, RunRow, StoredEntry};
+use std::pin::Pin;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::sync::OwnedSemaphorePermit;
+use tokio::time::Instant;
+
+/// How long a claimed run waits for its previous driver to park, before it reads its journal instead.
+const PARKING_TIME: Duration = Duration::from_millis(20);
+
+/// A claimed run, with the resources to resume it.
+pub(super) struct ClaimedRun {
+    row: RunRow,
+    lease: Arc<HeldLease>,
+    guard: LeaseGuard,
+    slot: Option<OwnedSemaphorePermit>,
+    /// The parked driver, if it is still cached.
+    cached: Option<Box<RunDriver>>,
+    /// Completes when the run's previous driver has parked, if that driver was still active at the claim.
+    parking: Option<Pin<Box<dyn Future<Output = ()> + Send>>>,
+    /// The first entries of the journal, if they are known.
+    prefix: Vec<StoredEntry>,
+}
+
+impl ClaimedRun {
+    /// Registers the lease. `slot` is a slot that was reserved for the run.
+    pub(super) fn of(
+        Worker { shared, parked }: &Worker,
+        claimed: Claimed,
+        requested_at: Instant,
+        slot: Option<OwnedSemaphorePermit>,
+    ) -> ClaimedRun {
+        shared.claims.record(&claimed);
+        shared.clock.observe(claimed.at);
+        let row = claimed.row;
+        // A run can be claimed before its driver has seen the result of its release.
+        let parking = shared.leases.released(row.run).filter(|_| !shared.random.is_simulated());
+        let parking = parking.map(|parking| Box::pin(parking) as _);
+        let lease = shared.leases.add(row.run, row.fence, row.inbox_last, requested_at, shared.settings.lease);
+        lease.confirm();
+        let guard = shared.leases.guard(row.run, &lease);
+        let slot = slot.or_else(|| shared.slots.slot());
+        let cached = parked.take(row.run).filter(|cached| cached.is_prefix_of(&row));
+        ClaimedRun { row, lease, guard, slot, cached, parking, prefix: Vec::new() }
+    }
+
+    pub(super) fn with_prefix(self, prefix: Vec<StoredEntry>) -> ClaimedRun {
+        ClaimedRun { prefix, ..self }
+    }
+}
+
+/// The maximum number of journals in one batched read. `PREFIX_LEN` limits the entries per journal.
+const READ_BATCH: usize = 64;
+const PREFIX_LEN: u32 = 64;
+
+/// Returns whether the run's previous worker was lost before the run made progress.
+fn is_stuck(row: &RunRow) -> bool {
+    // Creating a run counts as its first claim. If only the creating worker was lost, and the run had reached its
+    // first step, the run made progress and is not stuck.
+    let was_with_creator = row.fence == 2 && row.length > 1;
+    row.claims > 1 && !was_with_creator
+}
+
+/// Resumes the runs of a claim. Their journals are read in batches, because there are many after a restart.
+pub(super) async fn resume_claimed(worker: Worker, mut claimed_runs: Vec<ClaimedRun>) {
+    let shared = &worker.shared;
+    let spawn = |run| drop(tokio::spawn(load_and_drive(worker.clone(), run)));
+    let mut stuck: Vec<ClaimedRun> = claimed_runs.extract_if(.., |run| is_stuck(&run.row)).collect();
+    claimed_runs.extract_if(.., |run| run.cached.is_some() || run.parking.is_some()).for_each(spawn);
+    while !claimed_runs.is_empty() {
+        let mut next: Vec<ClaimedRun> = claimed_runs.drain(..claimed_runs.len().min(READ_BATCH)).collect();
+        if next.len() > 1 {
+            let journals = shared.store.journals(next.iter().map(|run| run.row.run).collect(), PREFIX_LEN);
+            // If the batch is slow or fails, each driver reads its own journal.
+            let journals = tokio::time::timeout(shared.settings.renew, journals).await;
+            for (run, journal) in next.iter_mut().zip(journals.into_iter().flatten().flatten()) {
+                run.prefix = journal;
+            }
+        }
+        next.into_iter().for_each(spawn);
+    }
+    // One of these runs may be crashing its workers. Start them one at a time in random order, so that a healthy run
+    // makes progress whenever it starts before the culprit.
+    stuck.sort_by_cached_key(|run| (run.row.claims, uuid::Uuid::new_v4()));
+    for run in stuck {
+        let lease = run.lease.clone();
+        let task = tokio::spawn(load_and_drive(worker.clone(), run));
+        tokio::select! {
+            () = lease.wrote.notified() => {}
+            _ = task => {}
+            () = tokio::time::sleep(shared.settings.renew) => {}
+        }
+    }
+}
+
+pub(super) async fn load_and_drive(worker: Worker, run: ClaimedRun) {
+    let shared = &worker.shared;
+    let is_limited = shared.settings.tenants.of(&run.row.tenant).is_some();
+    let key = run.row.key.clone();
+    // Boxed, so that the state of loading is freed while the run executes.
+    if let Some((driver, guard)) = Box::pin(load(&worker, run)).await {
+        drive_run(&worker, driver, key).await;
+        drop(guard);
+    }
+    if is_limited {
+        // The tenant may have capacity for another run.
+        shared.due.notify_one();
+    }
+}
+
+/// Acquires a slot and loads the run. Returns `None` if the run was quarantined or could not be read.
+async fn load(Worker { shared, parked }: &Worker, run: ClaimedRun) -> Option<(Box<RunDriver>, LeaseGuard)> {
+    let ClaimedRun { row, lease, guard, slot, mut cached, parking, prefix } = run;
+    if let Some(parking) = parking.filter(|_| cached.is_none())
+        && tokio::time::timeout(PARKING_TIME, parking).await.is_ok()
+    {
+        cached = parked.take(row.run).filter(|cached| cached.is_prefix_of(&row));
+    }
+    let slot = match slot {
+        Some(slot) => Some(slot),
+        // Other runs took the free slots first. Keep the lease and wait for the next one.
+        None => shared.slots.next_slot().await,
+    };
+    slot.into_iter().for_each(|slot| lease.hold_slot(slot));
+    let loaded = match (shared.registry.get(&row.definition).cloned(), cached) {
+        (None, _) => {
+            let cause = format!("this worker has not registered {} v{}", row.definition.saga, row.definition.version);
+            Err((Reason::DefinitionMissing, cause))
+        }
+        _ if row.claims > CRASH_LIMIT => {
+            let cause = format!("claimed {} times without any progress: the worker was lost each time", row.claims);
+            Err((Reason::CrashLoop, cause))
+        }
+        (Some(registered), cached) => {
+            let loaded = match cached {
+                Some(cached) => cached.reclaim(shared, &row, lease).await,
+                None => RunDriver::load(shared, registered, &row, lease, prefix).await.map(Box::new),
+            };
+            if let Err(LoadError::Store(error)) = &loaded {
+                count_store_error("read");
+                warn!(run = %row.run, %error, "could not read the run; releasing its lease");
+                return None;
+            }
+            loaded.map_err(|error| (Reason::JournalBroken, error.to_string()))
+        }
+    };
+    match loaded {
+        Ok(driver) => Some((driver, guard)),
+        Err((reason, cause)) => {
+            shared.quarantine(row.run, Some(row.fence), reason, cause).await;
+            None
+        }
+    }
+}

@@ -1,0 +1,312 @@
+//! The requests that common sagas need. These tests count requests, and turn off the fallbacks that would hide a fault.
+
+use crate::harness::{TestStore, Worker, row, until, until_ended, until_state, with_one_worker};
+use crate::steps::*;
+use saga_core::store::backend::{Operation, OperationStore};
+use saga_core::store::{RegisterStore, Store, StoreError, StoreFuture, Write};
+use saga_core::time::seconds;
+use saga_core::{
+    Client, EngineBuilder, Limit, RunOutcome, RunsOn, Saga, Signal, Start, StepCx, StepError, all, child, saga, signal,
+    step,
+};
+use saga_faults::intercept::{CommitFuture, Interceptor, OutcomesFuture};
+use serde::{Deserialize, Serialize};
+use std::sync::atomic::{AtomicBool, AtomicU32, Ordering::SeqCst};
+use std::sync::{Arc, Mutex, OnceLock};
+
+#[derive(Debug, Clone, Serialize, Deserialize, Signal)]
+pub struct Approve;
+
+#[saga(version = 1, owner = "cashiers")]
+pub async fn part(cx: &mut Saga, item: String) -> Result<(), Failed> {
+    book(cx, &item).await?;
+    Ok(())
+}
+
+#[saga(version = 1, owner = "support")]
+pub async fn whole(cx: &mut Saga, parts: u32) -> Result<(), StepError<Failed>> {
+    all!(cx, number in 0..parts => { child(cx, part(number.to_string())).await }).await?;
+    Ok(())
+}
+
+#[saga(version = 1, owner = "support")]
+pub async fn approved(cx: &mut Saga) -> Result<bool, Failed> {
+    book(cx, "before").await?;
+    let approval = signal::<Approve>(cx).within(seconds(600)).await;
+    book(cx, "after").await?;
+    Ok(approval.is_some())
+}
+
+#[saga(version = 1, owner = "support", alone(account))]
+pub async fn exclusive(cx: &mut Saga, account: u32) -> Result<(), Failed> {
+    book(cx, &account.to_string()).await?;
+    Ok(())
+}
+
+const LARGE: Limit = Limit::named("large").at_once(1_000).rate(100_000, seconds(1));
+
+#[step(read_only, idempotent, limit = LARGE)]
+pub async fn look_up(_cx: &StepCx<FakeRemote>) -> Result<(), RemoteError> {
+    Ok(())
+}
+
+#[saga(version = 1, owner = "support")]
+pub async fn lookups(cx: &mut Saga, count: u32) -> Result<(), Failed> {
+    for _ in 0..count {
+        look_up(cx).await?;
+    }
+    Ok(())
+}
+
+fn sagas(builder: EngineBuilder<FakeRemote>) -> EngineBuilder<FakeRemote> {
+    builder.saga::<part>().saga::<whole>().saga::<approved>().saga::<exclusive>().saga::<lookups>()
+}
+
+/// Records a worker's requests. Claims fail unless `allows_claims` is set.
+#[derive(Default)]
+struct Requests {
+    names: Mutex<Vec<&'static str>>,
+    allows_claims: AtomicBool,
+    /// The number of the commit whose response is lost, counted from 1.
+    loses: AtomicU32,
+}
+
+impl Requests {
+    fn count(&self, name: &str) -> usize {
+        self.names.lock().unwrap().iter().filter(|seen| **seen == name).count()
+    }
+}
+
+impl Interceptor for Requests {
+    fn request<'a>(&'a self, name: &'static str) -> StoreFuture<'a, ()> {
+        self.names.lock().unwrap().push(name);
+        let is_allowed = name != "claim" || self.allows_claims.load(SeqCst);
+        Box::pin(async move { is_allowed.then_some(()).ok_or(StoreError::Unavailable("no claims".to_owned())) })
+    }
+
+    fn has_operations(&self) -> bool {
+        true
+    }
+
+    fn commit_operations<'a>(
+        &'a self,
+        store: &'a dyn OperationStore,
+        operations: Vec<Operation>,
+    ) -> OutcomesFuture<'a> {
+        let is_lost = self.count("commit") == self.loses.load(SeqCst) as usize;
+        Box::pin(async move {
+            let results = store.commit_operations(operations).await?;
+            if is_lost { Err(StoreError::Unavailable("the response was lost".to_owned())) } else { Ok(results) }
+        })
+    }
+
+    fn swap<'a>(
+        &'a self,
+        registers: &'a dyn RegisterStore,
+        name: &str,
+        expected: Option<String>,
+        value: Option<String>,
+    ) -> StoreFuture<'a, bool> {
+        self.names.lock().unwrap().push("swap");
+        registers.swap_register(name, expected, value)
+    }
+}
+
+async fn recorded_worker(store: &TestStore, remote: &FakeRemote) -> (Worker, Arc<Requests>) {
+    let requests = Arc::new(Requests::default());
+    (store.clone().intercepted_by(&requests).worker(remote, sagas).await, requests)
+}
+
+async fn complete<S: RunsOn<FakeRemote>>(worker: &Worker, start: Start<S>) {
+    let outcome = worker.engine().start(start).await.unwrap().outcome().await.unwrap();
+    assert!(matches!(outcome, RunOutcome::Completed(_)));
+}
+
+#[test]
+fn a_parent_and_its_child_need_no_claim_and_no_read() {
+    with_one_worker(|store, remote| async move {
+        let ((worker, requests), client) = (recorded_worker(&store, &remote).await, store.client());
+        let run = worker.engine().start(whole(1)).await.unwrap().run();
+        assert_eq!(until_ended(&client, run).await, "completed");
+        let child = client.inspect(run).await.unwrap().steps().find_map(|(_, step)| step.child).unwrap().run;
+        assert_eq!(until_ended(&client, child).await, "completed");
+        assert_eq!(["commit", "journal", "inbox"].map(|name| requests.count(name)), [6, 0, 0]);
+    });
+}
+
+#[test]
+fn reports_of_many_children_never_reload_their_parent() {
+    with_one_worker(|store, remote| async move {
+        let (worker, requests) = recorded_worker(&store, &remote).await;
+        let run = worker.engine().start(whole(50)).await.unwrap().run();
+        assert_eq!(until_ended(&store.client(), run).await, "completed");
+        assert_eq!(requests.count("journal"), 0);
+    });
+}
+
+#[test]
+fn children_beyond_the_free_slots_are_left_to_claims() {
+    with_one_worker(|mut store, remote| async move {
+        store.settings.concurrency = 4;
+        let ((worker, requests), client) = (recorded_worker(&store, &remote).await, store.client());
+        let run = worker.engine().start(whole(9)).await.unwrap().run();
+        until_state(&client, run, "waiting").await;
+        let parent = client.inspect(run).await.unwrap();
+        let mut unclaimed = 0;
+        for child in parent.steps().filter_map(|(_, step)| step.child) {
+            unclaimed += u32::from(row(&client, child.run).await.fence == 0);
+        }
+        assert_eq!(unclaimed, 5);
+        requests.allows_claims.store(true, SeqCst);
+        assert_eq!(until_ended(&client, run).await, "completed");
+    });
+}
+
+#[test]
+fn a_signal_to_a_run_in_memory_needs_no_claim_and_no_read() {
+    with_one_worker(|store, remote| async move {
+        let ((worker, requests), client) = (recorded_worker(&store, &remote).await, store.client());
+        let run = worker.engine().start(approved()).await.unwrap();
+        until_state(&client, run.run(), "waiting").await;
+        run.send(Approve).await.unwrap();
+        assert_eq!(until_ended(&client, run.run()).await, "completed");
+        assert_eq!(["commit", "journal", "inbox"].map(|name| requests.count(name)), [5, 0, 0]);
+    });
+}
+
+#[test]
+fn a_family_ends_with_each_effect_once_whichever_response_is_lost() {
+    with_one_worker(|store, _| async move {
+        for lost in 2..=6 {
+            let remote = FakeRemote::default();
+            let ((worker, requests), client) = (recorded_worker(&store, &remote).await, store.client());
+            requests.allows_claims.store(true, SeqCst);
+            requests.loses.store(lost, SeqCst);
+            let run = worker.engine().start(whole(1)).await.unwrap().run();
+            assert_eq!(until_ended(&client, run).await, "completed", "commit {lost}");
+            let child = client.inspect(run).await.unwrap().steps().find_map(|(_, step)| step.child).unwrap().run;
+            assert_eq!(until_ended(&client, child).await, "completed", "commit {lost}");
+            assert_eq!(remote.standing("book"), 1, "commit {lost}");
+            worker.stop(seconds(5)).await;
+        }
+    });
+}
+
+/// Sends a signal just before the commit that starts the wait for it.
+#[derive(Default)]
+struct LateSignal {
+    client: OnceLock<Client>,
+    is_sent: AtomicBool,
+    reloads: AtomicU32,
+}
+
+impl Interceptor for LateSignal {
+    fn request<'a>(&'a self, name: &'static str) -> StoreFuture<'a, ()> {
+        self.reloads.fetch_add(u32::from(name == "journal"), SeqCst);
+        Box::pin(async { Ok(()) })
+    }
+
+    fn commit<'a>(&'a self, store: &'a dyn Store, writes: Vec<Write>) -> CommitFuture<'a> {
+        Box::pin(async move {
+            if let [Write::Append(append)] = &writes[..]
+                && append.entries.iter().any(|entry| entry.kind == "wait_started")
+                && !self.is_sent.swap(true, SeqCst)
+            {
+                self.client.get().unwrap().run::<approved>(append.run).await.unwrap().send(Approve).await.unwrap();
+            }
+            store.commit(writes).await
+        })
+    }
+}
+
+#[test]
+fn a_signal_that_arrives_as_its_wait_starts_is_received_without_a_reload() {
+    with_one_worker(|store, remote| async move {
+        let (late, client) = (Arc::new(LateSignal::default()), store.client());
+        late.client.set(client.clone()).unwrap();
+        let worker = store.clone().intercepted_by(&late).worker(&remote, sagas).await;
+        let run = worker.engine().start(approved()).await.unwrap().run();
+        let outcome = client.run::<approved>(run).await.unwrap().outcome().await.unwrap();
+        assert!(matches!(outcome, RunOutcome::Completed(true)), "{outcome:?}");
+        assert_eq!((late.is_sent.load(SeqCst), late.reloads.load(SeqCst)), (true, 0));
+    });
+}
+
+#[test]
+fn a_start_or_a_signal_in_another_process_wakes_an_idle_worker() {
+    with_one_worker(|mut store, remote| async move {
+        if store.is_in_memory() {
+            return;
+        }
+        store.settings.poll = seconds(3_600);
+        let (_worker, client) = (store.worker(&remote, sagas).await, store.client());
+        // The first run could be found by the worker's first claim.
+        for _ in 0..3 {
+            let run = client.start(approved()).await.unwrap();
+            until_state(&client, run.run(), "waiting").await;
+            run.send(Approve).await.unwrap();
+            assert!(matches!(run.outcome().await.unwrap(), RunOutcome::Completed(true)));
+        }
+    });
+}
+
+#[test]
+fn a_short_run_that_another_process_started_is_announced_to_it() {
+    with_one_worker(|store, remote| async move {
+        let (_worker, handle) = (store.worker(&remote, sagas).await, store.open());
+        let client = Client::new(handle.clone());
+        // Repeated, so that some runs are fast enough to count as young, and the listener is connected.
+        for _ in 0..10 {
+            let mut updates = handle.news().unwrap().listen();
+            let run = client.start(lookups(0)).await.unwrap().run();
+            while !updates.next().await.concerns(run) {}
+        }
+    });
+}
+
+#[test]
+fn a_free_key_needs_no_commit_of_its_own() {
+    with_one_worker(|store, remote| async move {
+        let (worker, requests) = recorded_worker(&store, &remote).await;
+        // A worker's first run scans for older runs.
+        complete(&worker, exclusive(1)).await;
+        requests.names.lock().unwrap().clear();
+        for account in [1, 1, 2] {
+            complete(&worker, exclusive(account)).await;
+        }
+        assert_eq!(["commit", "swap"].map(|name| requests.count(name)), [6, 0]);
+        assert_eq!(store.open().registers().unwrap().registers_from("alone", 9).await.unwrap(), []);
+    });
+}
+
+#[test]
+fn a_local_start_does_not_overtake_an_older_run_that_no_worker_has_claimed() {
+    with_one_worker(|store, remote| async move {
+        let ((worker, requests), client) = (recorded_worker(&store, &remote).await, store.client());
+        complete(&worker, exclusive(1)).await;
+        let older = client.start(exclusive(1)).await.unwrap().run();
+        // The first start finds the older run with its scan, and the second finds it in the key's queue.
+        for _ in 0..2 {
+            let newer = worker.engine().start(exclusive(1)).await.unwrap().run();
+            let why = until_state(&client, newer, "waiting").await.why.unwrap();
+            assert!(why.contains(&older.to_string()), "{why}");
+        }
+        assert_eq!(remote.standing("book"), 1);
+        requests.allows_claims.store(true, SeqCst);
+        until("all runs", async || (remote.standing("book") == 4).then_some(())).await;
+    });
+}
+
+#[test]
+fn a_large_limit_needs_few_writes_and_is_free_again_when_idle() {
+    with_one_worker(|store, remote| async move {
+        let (worker, requests) = recorded_worker(&store, &remote).await;
+        complete(&worker, lookups(200)).await;
+        // Without spare permits, each attempt needs two commits and at least one swap.
+        let [commits, swaps] = ["commit", "swap"].map(|name| requests.count(name));
+        assert!(commits < 300 && swaps < 150, "{commits} commits, {swaps} swaps");
+        let handle = store.open();
+        let ledger = async || handle.registers().unwrap().registers_from("limit", 1).await.unwrap();
+        until("an empty ledger", async || ledger().await.is_empty().then_some(())).await;
+    });
+}
