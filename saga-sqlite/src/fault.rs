@@ -3,7 +3,7 @@
 //! A lock conflict is retried until a timeout, and is never reported as a refused write.
 
 use crate::options::LockTimeouts;
-use rusqlite::{Error, ErrorCode};
+use rusqlite::{Connection, Error, ErrorCode};
 use saga_store::{Refused, StoreError};
 use std::time::{Duration, Instant};
 
@@ -115,6 +115,26 @@ pub(crate) fn retry_while_busy<T>(
             other => return other.map_err(store_error),
         }
     }
+}
+
+const QUICK_RETRY_INTERVAL: Duration = Duration::from_micros(100);
+const QUICK_RETRIES_FOR: Duration = Duration::from_millis(50);
+
+/// Begins a transaction and takes the write lock.
+///
+/// SQLite's own busy handler sleeps for 1 ms at first, and soon for 25 ms and more. Another process usually holds the
+/// lock for a single commit, so short retries come first.
+pub(crate) fn begin_write(connection: &Connection, timeouts: &LockTimeouts) -> Result<(), StoreError> {
+    let try_begin = || connection.prepare_cached("BEGIN IMMEDIATE")?.execute([]).map(drop);
+    connection.busy_timeout(Duration::ZERO).map_err(store_error)?;
+    let until = Instant::now() + QUICK_RETRIES_FOR.min(timeouts.busy);
+    let mut begun = try_begin();
+    while begun.as_ref().is_err_and(is_busy) && Instant::now() < until {
+        std::thread::sleep(QUICK_RETRY_INTERVAL);
+        begun = try_begin();
+    }
+    connection.busy_timeout(timeouts.busy).map_err(store_error)?;
+    begun.or_else(|_| retry_while_busy(timeouts, try_begin))
 }
 
 /// Returns a random factor from 0.5 to 1.5, so that two processes do not retry in lockstep.

@@ -2,7 +2,7 @@
 
 use crate::backend::Tx;
 use crate::database::Database;
-use crate::fault::{Fault, retry_while_busy};
+use crate::fault::{Fault, begin_write};
 use crate::writer::Savepoints;
 use rusqlite::Connection;
 use rusqlite::hooks::{AuthAction, AuthContext, Authorization, TransactionOperation};
@@ -42,7 +42,7 @@ impl StepConnections {
             return Err(StoreError::NotAStore(message.to_owned()));
         }
         let connection = self.database.connect_for_writing()?;
-        retry_while_busy(&self.database.timeouts, || connection.execute_batch("BEGIN IMMEDIATE"))?;
+        begin_write(&connection, &self.database.timeouts)?;
         Ok(connection)
     }
 }

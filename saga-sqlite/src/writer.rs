@@ -3,7 +3,7 @@
 //! A failed job leaves no changes and does not affect the others in its batch. Results are sent only after the commit.
 
 use crate::database::Database;
-use crate::fault::{Fault, is_busy, retry_while_busy, store_error};
+use crate::fault::{Fault, begin_write, retry_while_busy, store_error};
 use crate::options::{Location, LockTimeouts};
 use crate::wal::Wal;
 use rusqlite::Connection;
@@ -11,14 +11,10 @@ use saga_store::StoreError;
 use saga_store::group_commit::{CommitQueue, Committer, Grouping};
 use std::sync::Arc;
 use std::sync::mpsc::{Receiver, Sender, channel};
-use std::time::{Duration, Instant};
 use tokio::sync::oneshot;
 
 /// SQLite has one writer.
 const GROUPING: Grouping = Grouping { largest: 128, second_from: None };
-
-const QUICK_RETRY_INTERVAL: Duration = Duration::from_micros(100);
-const QUICK_RETRIES_FOR: Duration = Duration::from_millis(50);
 
 /// The order of a job within its batch.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -169,7 +165,7 @@ fn commit_jobs(
 ) -> Result<(), StoreError> {
     let mut savepoints = Savepoints::Off;
     loop {
-        begin(connection, timeouts)?;
+        begin_write(connection, timeouts)?;
         match run_jobs(connection, batch, failures, savepoints) {
             Err(Fault::PartialWrite) if savepoints == Savepoints::Off => {
                 connection.execute_batch("ROLLBACK").map_err(store_error)?;
@@ -183,23 +179,6 @@ fn commit_jobs(
             }
         }
     }
-}
-
-/// Begins a transaction and takes the write lock.
-///
-/// SQLite's own busy handler sleeps for 1 ms at first, and soon for 25 ms and more. Another process usually holds the
-/// lock for a single commit, so short retries come first.
-fn begin(connection: &Connection, timeouts: &LockTimeouts) -> Result<(), StoreError> {
-    let try_begin = || connection.prepare_cached("BEGIN IMMEDIATE")?.execute([]).map(drop);
-    connection.busy_timeout(Duration::ZERO).map_err(store_error)?;
-    let until = Instant::now() + QUICK_RETRIES_FOR.min(timeouts.busy);
-    let mut begun = try_begin();
-    while begun.as_ref().is_err_and(is_busy) && Instant::now() < until {
-        std::thread::sleep(QUICK_RETRY_INTERVAL);
-        begun = try_begin();
-    }
-    connection.busy_timeout(timeouts.busy).map_err(store_error)?;
-    begun.or_else(|_| retry_while_busy(timeouts, try_begin))
 }
 
 fn run_jobs(
