@@ -23,6 +23,13 @@ const MAX_EXPIRIES: usize = 32;
 /// while there are spare permits.
 pub(crate) const SPARES_KEPT: Duration = Duration::from_millis(100);
 
+/// The number of attempts in quick succession after which a queue asks for spare permits. A process that makes a few
+/// calls and exits must not leave a reserve behind.
+const BUSY_AFTER: u32 = 8;
+
+/// A rate with a longer period has no spare permits, because those of a dead worker count for one more period.
+const LONGEST_PERIOD_WITH_SPARES: Duration = Duration::from_secs(10);
+
 /// How much of a limit a worker uses, and how much more it requests.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Usage {
@@ -75,7 +82,18 @@ struct State {
     spares: u32,
     /// When the last successful exchange began. The store may have reclaimed spare permits that are much older.
     confirmed: Option<Instant>,
-    last_joined: Option<Instant>,
+    /// The time of the last attempt, and the number of attempts since the last pause of [`SPARES_KEPT`].
+    streak: Option<(Instant, u32)>,
+}
+
+impl State {
+    fn streak(&self, now: Instant) -> u32 {
+        self.streak.filter(|(last, _)| now < *last + SPARES_KEPT).map_or(0, |(_, count)| count)
+    }
+
+    fn are_spares_valid(&self, now: Instant) -> bool {
+        self.confirmed.is_some_and(|confirmed| now < confirmed + 3 * SPARES_KEPT)
+    }
 }
 
 /// One attempt's place in the queue, and later its permit. Dropping the ticket gives up either.
@@ -112,8 +130,9 @@ impl Queue {
         let (mut state, lane) = (self.state.lock(), usize::from(!is_undo));
         let position = (since, state.next);
         state.next += 1;
-        let now = *state.last_joined.insert(Instant::now());
-        if state.spares > 0 && state.confirmed.is_some_and(|confirmed| now < confirmed + 3 * SPARES_KEPT) {
+        let now = Instant::now();
+        state.streak = Some((now, state.streak(now).saturating_add(1)));
+        if state.spares > 0 && state.are_spares_valid(now) {
             state.spares -= 1;
             state.under_way += 1;
             state.unsent += 1;
@@ -126,6 +145,9 @@ impl Queue {
 
     /// Returns the most spare permits that a worker holds. A small limit has none.
     fn max_spares(&self) -> u32 {
+        if self.limit.rate.is_some_and(|(_, period)| period > LONGEST_PERIOD_WITH_SPARES) {
+            return 0;
+        }
         u32::try_from(self.burst() / 16).unwrap_or(u32::MAX).min(128)
     }
 
@@ -147,9 +169,8 @@ impl Queue {
 
     pub(crate) fn snapshot(&self) -> Snapshot {
         let (mut state, now) = (self.state.lock(), Instant::now());
-        let is_busy = state.last_joined.is_some_and(|joined| now < joined + SPARES_KEPT);
-        let is_stale = state.confirmed.is_none_or(|confirmed| now >= confirmed + 3 * SPARES_KEPT);
-        if !is_busy || is_stale {
+        let is_busy = state.streak(now) >= BUSY_AFTER;
+        if !is_busy || !state.are_spares_valid(now) {
             state.spares = 0;
         }
         let needs_spares = is_busy && state.spares <= self.max_spares() / 2;
@@ -281,5 +302,45 @@ impl ParkedTickets {
 
     pub(crate) fn clear(&self) {
         self.0.lock().clear();
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::runtime::leases::HeldLeases;
+
+    fn join(queue: &Arc<Queue>) -> Ticket {
+        let lease = HeldLeases::default().add(RunId::fresh(), 1, 0, Instant::now(), Duration::from_secs(9));
+        queue.join(false, Timestamp(0), lease)
+    }
+
+    /// Returns a queue after `attempts` attempts and an exchange that granted all the spare permits that it wanted.
+    fn after(limit: Limit, attempts: u32) -> Arc<Queue> {
+        let queue = Queue::new(limit);
+        (0..attempts).for_each(|_| drop(join(&queue)));
+        let snapshot = queue.snapshot();
+        queue.admit(0, snapshot.wanted_spares, &snapshot);
+        queue
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn only_a_busy_queue_of_a_large_limit_with_a_short_period_reserves_permits() {
+        let (bank, second) = (Limit::named("bank"), Duration::from_secs(1));
+        let reserved = |limit, attempts| after(limit, attempts).snapshot().usage.under_way;
+        assert_eq!(reserved(bank.rate(1_000, second), BUSY_AFTER), 62);
+        assert_eq!(reserved(bank.rate(1_000, second), BUSY_AFTER - 1), 0);
+        assert_eq!(reserved(bank.rate(1_000, second * 86_400), BUSY_AFTER), 0);
+        assert_eq!(reserved(bank.at_once(15), BUSY_AFTER), 0);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_spare_permit_is_used_only_while_its_exchange_is_recent() {
+        let queue = after(Limit::named("bank").at_once(1_000), BUSY_AFTER);
+        let ticket = join(&queue);
+        assert!(ticket.is_granted());
+        assert_eq!(queue.snapshot().usage.under_way, 62, "the store already counts the attempt");
+        tokio::time::advance(3 * SPARES_KEPT).await;
+        assert!(!join(&queue).is_granted());
     }
 }

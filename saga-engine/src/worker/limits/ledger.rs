@@ -178,6 +178,15 @@ mod tests {
     }
 
     #[test]
+    fn spare_permits_count_against_the_limit_and_leave_half_of_it() {
+        let (limit, mut ledger) = (Limit::named("bank").at_once(32), Ledger::default());
+        assert_eq!(ledger.grant(&limit, "a", usage(0, 0, 14), NOW), 14);
+        assert_eq!([2, 1].map(|wanted| ledger.reserve(&limit, "a", wanted, NOW)), [2, 0]);
+        assert_eq!(ledger.grant(&limit, "b", usage(0, 0, 99), NOW), 16);
+        assert!(!ledger.has_plenty(&limit, 0));
+    }
+
+    #[test]
     fn an_undo_of_another_worker_goes_first() {
         let mut ledger = Ledger::default();
         ledger.grant(&ONE, "c", usage(0, 0, 1), NOW);
