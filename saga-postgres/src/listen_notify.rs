@@ -165,7 +165,7 @@ impl Task {
         self.pause = RECONNECT_DELAY.0;
         while !self.wakeups.is_closed() {
             match self.listen(primary).await {
-                Ok(mut listener) => match self.serve(primary, &mut listener).await {
+                Ok((mut listener, process)) => match self.serve(primary, &mut listener, process).await {
                     Ok(()) => break,
                     Err(fault) => {
                         tracing::debug!(error = %fault.into_store_error(), "lost the connection that listens for notifications")
@@ -182,7 +182,8 @@ impl Task {
         Ok(())
     }
 
-    async fn listen(&self, primary: &Arc<Primary>) -> Result<PgListener, Fault> {
+    /// Returns a listener, and the ID of its server process.
+    async fn listen(&self, primary: &Arc<Primary>) -> Result<(PgListener, u32), Fault> {
         let (session, chosen) = (self.session.clone(), Arc::clone(primary));
         let pool = PgPoolOptions::new()
             .max_connections(1)
@@ -196,11 +197,13 @@ impl Task {
         let pool = pool.connect_with(self.session.options(&primary.renew_options().await?)).await?;
         let mut listener = PgListener::connect_with(&pool).await?;
         listener.eager_reconnect(false);
+        let process = sqlx::query_scalar::<_, i32>("SELECT pg_backend_pid()").fetch_one(&mut listener);
+        let process = primary.with_timeout(process).await?.unsigned_abs();
         primary.with_timeout(listener.listen_all([DUE, UPDATES])).await?;
         // Notifications may have been missed while there was no listener.
         self.due_signal.send_replace(());
         self.updates.tell_of_all();
-        Ok(listener)
+        Ok((listener, process))
     }
 
     fn receive(&self, notification: &PgNotification) {
@@ -216,9 +219,7 @@ impl Task {
     }
 
     /// Sends and receives notifications until the connection fails or the store is dropped.
-    async fn serve(&mut self, primary: &Primary, listener: &mut PgListener) -> Result<(), Fault> {
-        let own_process = sqlx::query_scalar::<_, i32>("SELECT pg_backend_pid()").fetch_one(&mut *listener);
-        let own_process = primary.with_timeout(own_process).await?.unsigned_abs();
+    async fn serve(&mut self, primary: &Primary, listener: &mut PgListener, own_process: u32) -> Result<(), Fault> {
         let mut next_send = Instant::now();
         loop {
             let mut notification = None;

@@ -120,8 +120,6 @@ async fn client_is_notified_of_a_run_that_ended_elsewhere() {
         query_number(&cluster.url(), &format!("{LISTENING} AND query LIKE 'LISTEN%' AND state = 'idle'")).await == 2
     );
     let run = Client::new(Arc::new(store)).start(order()).await.unwrap();
-    // Updates of a run that has just started are not announced.
-    tokio::time::sleep(Duration::from_millis(100)).await;
     run.send(Go).await.unwrap();
     let named = async { while listener.next().await.runs() != Some(&[run.run()]) {} };
     tokio::time::timeout(Duration::from_secs(60), named).await.unwrap();
