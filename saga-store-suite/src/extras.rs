@@ -19,19 +19,22 @@ super::cases! {
     "a suspended run is leased in the commit of its signal", claims_recipient =>
         ["posted 1; claimed with fence 2, 0 entries, items [1]", "posted 2; held, 0 entries, items [2]", "posted 3",
          "waiting length 2 fence 2 leased due later claims 1 inbox 3 signals 3"];
-    "a write claims no run that is paused, limited, quarantined or ended", unclaimable =>
-        ["posted 1", "posted 1", "posted 1", "already completed", "3 claimable"];
+    "a write claims no run that is paused, limited, quarantined, ended or beyond its capacity", unclaimable =>
+        ["posted 1", "posted 1", "posted 1", "already completed", "posted 2", "3 claimable"];
     "a register is added only with a new run, and only if no name starts with its name", adds_register =>
-        ["created", "rejected", "existing a", "rejected", "no run", "k=a q 1=waiter"];
+        ["created", "rejected", "existing a", "rejected", "no run", "~k=a ~q 1=waiter"];
     "only one of several concurrent writes adds a register", concurrent_registers => ["1 created, 1 runs"];
     "a register is deleted only with an accepted write, and only if it has the value", deletes_register =>
-        ["wrong length 7, found 1", "k=a", "appended", "k=a", "appended", ""];
+        ["wrong length 7, found 1", "~k=a", "appended", "~k=a", "appended", ""];
     "`last_entries` returns each run's last entry and its error", last_entries => ["3 last Some(\"no\")", "2 {} None"];
 }
 
+/// Sorts after the names that other cases use.
+const PREFIX: &str = "~";
+
 fn claim(bench: &Bench, worker: &str, run: RunId) -> DirectClaim {
     let (worker, lease) = (worker_id(worker), bench.ticks(LEASE));
-    DirectClaim { worker, lease, runs: vec![run], limits: TenantLimits::none(), paused: Vec::new() }
+    DirectClaim { worker, lease, runs: vec![run], capacity: 1, limits: TenantLimits::none(), paused: Vec::new() }
 }
 
 fn describe(Delivery { claimed, journal, items, .. }: &Delivery) -> String {
@@ -86,6 +89,7 @@ async fn unclaimable(bench: &Bench) -> Lines {
         DirectClaim { limits: TenantLimits::each(9), ..claim(bench, "w1", limited) },
         claim(bench, "w1", quarantined),
         claim(bench, "w1", ended),
+        DirectClaim { capacity: 0, ..claim(bench, "w1", paused) },
     ] {
         lines.push(claiming(bench, Write::Post(signal(claim.runs[0])), claim).await?);
     }
@@ -100,36 +104,46 @@ async fn add(bench: &Bench, new: NewRun, name: &str) -> Result<String> {
 
 async fn registers(bench: &Bench) -> Result<String> {
     let Some(registers) = bench.store.registers() else { return Ok(String::new()) };
-    Ok(join(registers.registers_from("", 9).await?.iter().map(|(name, value)| format!("{name}={value}")), " "))
+    Ok(join(registers.registers_from(PREFIX, 9).await?.iter().map(|(name, value)| format!("{name}={value}")), " "))
+}
+
+/// Deletes the case's registers, for tests that reuse one database and do not clear them.
+async fn clean_up(bench: &Bench, lines: Vec<String>) -> Lines {
+    let Some(registers) = bench.store.registers() else { return Ok(lines) };
+    for (name, value) in registers.registers_from(PREFIX, 9).await? {
+        registers.swap_register(&name, Some(value), None).await?;
+    }
+    Ok(lines)
 }
 
 async fn adds_register(bench: &Bench) -> Lines {
     if let Some(registers) = bench.store.registers() {
-        registers.swap_register("q 1", None, Some("waiter".to_owned())).await?;
+        registers.swap_register("~q 1", None, Some("waiter".to_owned())).await?;
     }
     let refused = new_run("b");
-    Ok(vec![
-        add(bench, new_run("a"), "k").await?,
-        add(bench, refused.clone(), "k").await?,
-        add(bench, new_run("a"), "l").await?,
-        add(bench, refused.clone(), "q").await?,
+    let lines = vec![
+        add(bench, new_run("a"), "~k").await?,
+        add(bench, refused.clone(), "~k").await?,
+        add(bench, new_run("a"), "~l").await?,
+        add(bench, refused.clone(), "~q").await?,
         bench.summary(refused.run).await?,
         registers(bench).await?,
-    ])
+    ];
+    clean_up(bench, lines).await
 }
 
 async fn concurrent_registers(bench: &Bench) -> Lines {
-    let start = |bench: Bench, number: u32| async move { add(&bench, new_run(&number.to_string()), "k").await };
+    let start = |bench: Bench, number: u32| async move { add(&bench, new_run(&number.to_string()), "~k").await };
     let created = bench.concurrently(8, start).await?.into_iter().filter(|result| result == "created").count();
-    Ok(vec![format!("{created} created, {}", bench.run_count().await?)])
+    clean_up(bench, vec![format!("{created} created, {}", bench.run_count().await?)]).await
 }
 
 async fn deletes_register(bench: &Bench) -> Lines {
     let (new, mut lines) = (bench.new_leased("a", "w1", LEASE), Vec::new());
     let run = new.run;
-    add(bench, new, "k").await?;
+    add(bench, new, "~k").await?;
     for (length, value) in [(7, "a"), (1, "b"), (2, "a")] {
-        let register = Some(RegisterChange::Delete { name: "k".to_owned(), value: value.to_owned() });
+        let register = Some(RegisterChange::Delete { name: "~k".to_owned(), value: value.to_owned() });
         lines.push(commit(bench, Write::Append(append(run, length)), Extras { claim: None, register }).await?);
         lines.push(registers(bench).await?);
     }

@@ -30,8 +30,10 @@ pub struct DirectClaim {
     pub worker: WorkerId,
     /// The duration of each lease.
     pub lease: Duration,
-    /// The runs to lease. The worker must have their definitions.
+    /// The runs to lease, unless the worker already holds them. The worker must have their definitions.
     pub runs: Vec<RunId>,
+    /// The most new leases.
+    pub capacity: usize,
     /// The runs of a limited tenant are left to ordinary claims, which count the tenant's leases.
     pub limits: TenantLimits,
     /// The saga versions whose runs must not be claimed.

@@ -164,8 +164,9 @@ impl UntypedHandle {
         Box::pin(async move {
             let Client { store, leases, completions, .. } = &self.client;
             let is_local = |run| leases.as_ref().is_some_and(|leases| leases.has(run));
-            // The shared poll is cheaper than reading the row, but cannot follow a saga into its next turn.
-            let (mut run, mut needs_row, mut was_local) = (self.run, self.saga.is_endless(), false);
+            // The shared poll is cheaper than reading the row, but needs a runtime and cannot follow a saga's turns.
+            let mut needs_row = self.saga.is_endless() || tokio::runtime::Handle::try_current().is_err();
+            let (mut run, mut was_local) = (self.run, false);
             loop {
                 let ending = completions.subscribe(run);
                 // A local driver announces the end. For any other run, poll the store.
@@ -185,12 +186,11 @@ impl UntypedHandle {
                         if std::mem::replace(&mut run, row.run) != row.run {
                             continue;
                         }
-                    } else if !was_local {
-                        completions.check(run);
                     }
                     tokio::select! {
                         biased;
                         ending = ending => ending,
+                        () = completions.check(run), if !needs_row && !was_local => None,
                         error = completions.poll_store(store, is_local) => return Err(error.into()),
                     }
                 };

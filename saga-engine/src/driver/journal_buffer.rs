@@ -21,6 +21,8 @@ pub(super) struct JournalBuffer {
     pub(super) review_changes: Vec<ReviewChange>,
     /// A reason for waiting that the journal does not record, such as a limit or an exclusive key.
     pub(super) wait_reason: Option<String>,
+    /// How often late inbox items have made the store refuse these entries.
+    pub(super) refusals: u32,
     /// The number of leading entries that are facts: events that have already happened, such as outcomes. If the commit
     /// is refused, they are written again.
     facts: usize,

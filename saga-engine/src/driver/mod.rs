@@ -223,6 +223,7 @@ impl RunDriver {
         }
         // A guarded commit asserts that its decisions took every item read so far into account. New items must
         // therefore stay unread while decisions are buffered, so that the store refuses the commit with `InboxMoved`.
+        // `take_in_late_items` then checks whether the decisions still hold.
         if self.lease.inbox_last() > self.inbox.seen && self.create.is_none() && self.journal.decisions().is_empty() {
             Box::pin(self.read_inbox(shared)).await?;
         }
@@ -243,17 +244,12 @@ impl RunDriver {
             WaitFor::End => {
                 match self.registered.alone {
                     Some(_) => Box::pin(self.end_with_key(shared)).await?,
-                    None => self.end(shared).await?,
+                    None => self.persist(shared, LeaseAction::Release(Due::Never), true).await?,
                 }
+                shared.ended(&self.run, self.registered.definition, &self.lease);
                 Err(Stop::Gone)
             }
         }
-    }
-
-    async fn end(&mut self, shared: &Shared) -> Result<(), Stop> {
-        self.persist(shared, LeaseAction::Release(Due::Never), true).await?;
-        shared.ended(&self.run, self.registered.definition, &self.lease);
-        Ok(())
     }
 
     /// Makes one decision and applies it in memory. Returns the event to wait for, if any.

@@ -11,6 +11,9 @@ use saga_model::journal::{Entry, Reason};
 use saga_store::{Append, LeaseAction, Refused, RegisterChange, StoreError, Write, Written};
 use std::time::Duration;
 
+/// How often late inbox items may make a run decide again before it reloads.
+const MAX_REFUSALS: u32 = 2;
+
 impl RunDriver {
     /// Commits all buffered entries. If `guarded`, the store refuses the commit when the inbox has unseen items.
     pub(super) async fn persist(&mut self, shared: &Shared, then: LeaseAction, guarded: bool) -> Result<(), Stop> {
@@ -74,7 +77,13 @@ impl RunDriver {
         if !waits && late.clone().all(|(item, _)| item.signal().is_some()) {
             return self.encode_again(shared);
         }
-        if !late.all(|(item, arrived)| survive_late_item(&self.run, self.journal.decisions(), item, *arrived)) {
+        // Under a stream of items, outcomes would never become durable, and attempts would not be polled. A reload
+        // stores the outcomes regardless of the inbox.
+        self.journal.refusals += 1;
+        let is_urgent = !self.journal.facts().is_empty() || self.attempts.has_any();
+        if (is_urgent && self.journal.refusals > MAX_REFUSALS)
+            || !late.all(|(item, arrived)| survive_late_item(&self.run, self.journal.decisions(), item, *arrived))
+        {
             return Err(Stop::Reload(self.journal.facts().to_vec()));
         }
         self.journal.wait_reason = None;
@@ -120,15 +129,15 @@ impl RunDriver {
             let _ = create.answer.send(Err(error));
             return Err(Stop::Gone);
         }
-        let (register, without_key) = self.take_key_attempt();
+        let (register, checkpoint) = self.take_key_attempt().unzip();
         // The block keeps the large `NewRun` value out of the future's state.
         let (written, answer) = {
             let PendingCreate { run, answer } = *create;
             (shared.writer.commit(Write::Create(run), register), answer)
         };
         let written = written.await.inspect_err(|_| count_store_error("commit")).map(|committed| committed.result);
-        if let (Some(without_key), Ok(Err(_))) = (without_key, &written) {
-            self.restart_without_key(*without_key, answer);
+        if let (Some(checkpoint), Ok(Err(_))) = (checkpoint, &written) {
+            self.restart_without_key(*checkpoint, answer);
             return Err(Stop::Restarted);
         }
         let (created, result) = match written {

@@ -20,6 +20,8 @@ const MAX_INTERVAL_WHEN_PAUSED: Duration = Duration::from_secs(600);
 /// After an update that names no runs, all of them are polled. The next such poll waits this long for each run.
 const PAUSE_PER_RUN: Duration = Duration::from_micros(10);
 
+const CHECK_TIMEOUT: Duration = Duration::from_millis(100);
+
 /// The serialized result of a run.
 #[derive(Debug, Clone)]
 pub struct Completion {
@@ -61,12 +63,14 @@ struct Subscription {
     result: watch::Sender<Option<Ending>>,
     interval: Duration,
     next: Instant,
+    /// Whether a requested [check](CompletionWaiters::check) has no answer yet.
+    awaits_check: bool,
 }
 
 impl Subscription {
     fn new() -> Subscription {
         let next = Instant::now() + FIRST_INTERVAL;
-        Subscription { result: watch::Sender::default(), interval: FIRST_INTERVAL, next }
+        Subscription { result: watch::Sender::default(), interval: FIRST_INTERVAL, next, awaits_check: false }
     }
 }
 
@@ -132,10 +136,18 @@ impl CompletionWaiters {
         async move { result.wait_for(Option::is_some).await.ok()?.clone() }
     }
 
-    /// Includes a subscribed run in the next poll, and makes that poll due.
-    pub(crate) fn check(&self, run: RunId) {
-        self.with(|awaited| awaited.poll_at(run, Instant::now()));
+    /// Has a subscribed run polled at once. Returns only if that does not succeed in time, because the store fails or
+    /// the polling waiter's future is no longer polled.
+    pub(crate) async fn check(&self, run: RunId) {
+        self.with(|awaited| {
+            awaited.poll_at(run, Instant::now());
+            awaited.runs.entry(run).and_modify(|subscription| subscription.awaits_check = true);
+        });
         self.subscribed.notify_one();
+        tokio::time::sleep(CHECK_TIMEOUT).await;
+        if !self.with(|awaited| awaited.runs.get(&run).is_some_and(|subscription| subscription.awaits_check)) {
+            std::future::pending().await
+        }
     }
 
     /// Wakes the waiters of a run, with its result if that is known.
@@ -175,15 +187,22 @@ impl CompletionWaiters {
                 continue;
             }
             // Spawned, because this waiter may leave during the poll, and the others still need its result.
-            if let Ok(Err(error)) = tokio::spawn(self.clone().poll(store.clone(), runs)).await {
-                return error;
+            match tokio::spawn(self.clone().poll(store.clone(), runs)).await {
+                Ok(Ok(())) => {}
+                Ok(Err(error)) => return error,
+                Err(failure) => return StoreError::Unavailable(format!("the store's poll failed: {failure}")),
             }
         }
     }
 
     async fn poll(self: Arc<Self>, store: Arc<dyn Store>, runs: Vec<RunId>) -> Result<(), StoreError> {
-        let ended = store.ended(runs).await?;
-        self.with(|awaited| awaited.wakeups.record(!ended.is_empty()));
+        let ended = store.ended(runs.clone()).await?;
+        self.with(|awaited| {
+            awaited.wakeups.record(!ended.is_empty());
+            for run in runs {
+                awaited.runs.entry(run).and_modify(|subscription| subscription.awaits_check = false);
+            }
+        });
         if ended.is_empty() {
             return Ok(());
         }

@@ -18,7 +18,7 @@ pub(crate) struct KeyScan {
     /// The runs created since `from` that are already queued, with their creation times.
     pub(crate) seen: BTreeSet<(Timestamp, RunId)>,
     /// When the last check began that found every open run among the holders or in the queue of its key.
-    pub(crate) all_listed: Option<Instant>,
+    pub(crate) all_registered: Option<Instant>,
     pub(crate) costs: ListingCosts,
 }
 

@@ -110,6 +110,8 @@ pub(crate) struct HeldLeases {
     /// Notified when a lease is added.
     pub(crate) taken: Notify,
     pub(crate) polls: Arc<StepPolls>,
+    /// Each clone stands for a write in flight that may add leases.
+    pending_claims: Arc<()>,
 }
 
 impl HeldLeases {
@@ -187,6 +189,20 @@ impl HeldLeases {
 
     pub(crate) fn count(&self) -> usize {
         self.with(|runs| runs.len())
+    }
+
+    /// Announces a write that may add leases. Drop the result once they are added.
+    pub(crate) fn expect_claim(&self) -> Arc<()> {
+        self.pending_claims.clone()
+    }
+
+    /// Returns whether there are no leases, and no write in flight can add one.
+    pub(crate) fn is_drained(&self) -> bool {
+        Arc::strong_count(&self.pending_claims) == 1 && self.count() == 0
+    }
+
+    pub(crate) fn has_slot(&self, run: RunId, matches: impl FnOnce(&OwnedSemaphorePermit) -> bool) -> bool {
+        self.with(|runs| runs.get(&run).is_some_and(|lease| lease.slot.lock().as_ref().is_some_and(matches)))
     }
 
     /// Wakes all drivers, so that they notice a stop or a lost lease.

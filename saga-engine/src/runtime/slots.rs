@@ -65,6 +65,11 @@ impl Slots {
         if small.is_ok() { free.min(self.small_claim) } else { free }
     }
 
+    /// Returns whether a claimed run can use this slot once it is free.
+    pub(crate) fn is_for_claims(&self, slot: &OwnedSemaphorePermit) -> bool {
+        Arc::ptr_eq(slot.semaphore(), &self.for_all)
+    }
+
     pub(crate) fn is_full(&self) -> bool {
         self.available_for_claims() == 0
     }

@@ -178,10 +178,7 @@ async fn commit(store: &dyn Store, writes: Vec<Operation>, replies: Vec<Reply>) 
     metrics::histogram!("saga_commit_writes").record(writes.len() as f64);
     let results = match store.operations() {
         Some(store) => store.commit_operations(writes).await,
-        None => {
-            let results = store.commit(writes.into_iter().filter_map(Operation::into_write).collect()).await;
-            results.map(|results| results.into_iter().map(|result| result.map(Outcome::Written)).collect())
-        }
+        None => commit_writes(store, writes).await,
     };
     let mut results = results.map(Vec::into_iter);
     if let Err(error) = &results {
@@ -194,6 +191,16 @@ async fn commit(store: &dyn Store, writes: Vec<Operation>, replies: Vec<Reply>) 
             Err(error) => Err(error.clone()),
         });
     }
+}
+
+/// Commits to a store that has no operations.
+async fn commit_writes(
+    store: &dyn Store,
+    operations: Vec<Operation>,
+) -> Result<Vec<Result<Outcome, Refused>>, StoreError> {
+    let writes: Option<Vec<Write>> = operations.into_iter().map(Operation::into_write).collect();
+    let writes = writes.ok_or_else(|| StoreError::Unavailable("the store no longer supports operations".to_owned()))?;
+    Ok(store.commit(writes).await?.into_iter().map(|result| result.map(Outcome::Written)).collect())
 }
 
 #[cfg(test)]

@@ -1,7 +1,7 @@
 //! Claims runs in the commit that makes them due: new children, and runs in this worker's memory that get a message.
 //!
 //! This saves the claim's commit, and the reads of the journal and the inbox. It is only an optimization: the claim
-//! loop finds every run that is left out.
+//! loop finds every run that is left out. If a commit's response is lost, the renewal loop releases its leases.
 
 use super::Worker;
 use super::resume::{ClaimedRun, load_and_drive};
@@ -14,45 +14,61 @@ use tokio::time::Instant;
 impl Claimant for Worker {
     fn claim_with(&self, write: &Write) -> Option<ClaimRequest> {
         let shared = &self.shared;
+        // Taken before the check, so that a stop either is seen here or waits for the claim.
+        let pending = shared.leases.expect_claim();
         if shared.is_stopping() || !shared.can_renew() {
             return None;
         }
-        // A run that gives up its lease in this write passes its slot on.
-        let mut inherits_slot = matches!(write, Write::Append(append) if append.then != LeaseAction::Keep);
-        let mut slots = Vec::new();
-        let mut has_room =
-            || std::mem::take(&mut inherits_slot) || shared.slots.slot().map(|slot| slots.push(slot)).is_some();
-        // A run that this worker holds has a slot, but may release its lease before the write is applied.
-        let is_resident = |run, has_room: &mut dyn FnMut() -> bool| {
-            (shared.leases.has(run) || (self.parked.has(run) && has_room())).then_some(run)
-        };
-        let runs: Vec<RunId> = match write {
-            Write::Create(_) => Vec::new(),
-            Write::Post(post) => is_resident(post.run, &mut has_room).into_iter().collect(),
-            Write::Append(append) => {
-                let wanted = |related: &RelatedWrite| match related {
-                    RelatedWrite::Begin(new) => {
-                        (shared.registry.get(&new.definition).is_some() && has_room()).then_some(new.run)
-                    }
-                    RelatedWrite::Tell(post) => is_resident(post.run, &mut has_room),
-                };
-                append.relatives.iter().filter_map(wanted).collect()
-            }
-        };
+        let mut runs = self.recipients_in_memory(write);
         if runs.is_empty() {
             return None;
         }
+        let inherited = usize::from(self.inherits_slot(write));
+        let slots: Vec<_> = std::iter::from_fn(|| shared.slots.slot()).take(runs.len() - inherited).collect();
+        let capacity = slots.len() + inherited;
+        if capacity == 0 {
+            runs.retain(|run| shared.leases.has(*run));
+        }
         let (worker, lease, limits) = (shared.worker.clone(), shared.settings.lease, shared.settings.tenants.clone());
-        let claim = DirectClaim { worker, lease, runs, limits, paused: shared.paused.rows() };
+        let claim = DirectClaim { worker, lease, runs, capacity, limits, paused: shared.paused.rows() };
         let (worker, requested_at) = (self.clone(), Instant::now());
-        Some(ClaimRequest {
-            claim,
-            receive: Box::new(move |deliveries| worker.receive(deliveries, slots, requested_at)),
-        })
+        let receive = Box::new(move |deliveries| {
+            worker.receive(deliveries, slots, requested_at);
+            drop(pending);
+        });
+        (!claim.runs.is_empty()).then_some(ClaimRequest { claim, receive })
     }
 }
 
 impl Worker {
+    /// Returns the runs that the write starts or sends a message to, if this worker can resume them without a read.
+    fn recipients_in_memory(&self, write: &Write) -> Vec<RunId> {
+        let resident = |run| (self.shared.leases.has(run) || self.parked.has(run)).then_some(run);
+        let recipient = |related: &RelatedWrite| match related {
+            RelatedWrite::Begin(new) => self.shared.registry.get(&new.definition).map(|_| new.run),
+            RelatedWrite::Tell(post) => resident(post.run),
+        };
+        match write {
+            Write::Create(_) => Vec::new(),
+            Write::Append(append) => append.relatives.iter().filter_map(recipient).collect(),
+            Write::Post(post) => resident(post.run).into_iter().collect(),
+        }
+    }
+
+    /// Returns whether one claimed run can have the slot of a run that releases its lease.
+    ///
+    /// A full worker leaves each slot that becomes free to the claim loop, so that older due runs do not starve.
+    fn inherits_slot(&self, write: &Write) -> bool {
+        let releasing = match write {
+            Write::Append(append) if append.then != LeaseAction::Keep => append.run,
+            // The recipient needs a new lease only if it releases its current one first.
+            Write::Post(post) => post.run,
+            _ => return false,
+        };
+        let slots = &self.shared.slots;
+        !slots.is_full() && self.shared.leases.has_slot(releasing, |slot| slots.is_for_claims(slot))
+    }
+
     fn receive(&self, deliveries: Vec<Delivery>, mut slots: Vec<OwnedSemaphorePermit>, requested_at: Instant) {
         let leases = &self.shared.leases;
         for Delivery { run, claimed, journal, items } in deliveries {
@@ -62,7 +78,8 @@ impl Worker {
                 tokio::spawn(load_and_drive(self.clone(), claimed.with_prefix(journal)));
             }
         }
-        if !std::mem::take(&mut slots).is_empty() {
+        if !slots.is_empty() {
+            drop(slots);
             leases.freed.notify_one();
         }
     }

@@ -99,7 +99,7 @@ async fn with_lease_timeout<T>(shared: &Shared, request: StoreFuture<'_, T>) -> 
 
 /// Waits until the worker holds no leases. Returns `false` if `until` passes first.
 pub(super) async fn drained(shared: &Shared, until: Instant) -> bool {
-    while shared.leases.count() > 0 {
+    while !shared.leases.is_drained() {
         if Instant::now() >= until {
             return false;
         }

@@ -252,33 +252,29 @@ impl WorkingSet {
         let inbox_last = |run: &RunId| (*run, self.table.runs.get(run).map(|record| record.row.inbox_last));
         let before: BTreeMap<RunId, Option<u64>> = claim.runs.iter().map(inbox_last).collect();
         let written = self.write(write, now)?;
-        let deliveries = before.into_iter().filter_map(|(run, before)| self.deliver(run, before, claim, now));
-        Ok((written, deliveries.collect()))
+        let (mut deliveries, mut taken) = (Vec::new(), 0);
+        for (run, inbox_last) in before {
+            let due = (taken < claim.capacity).then(|| self.lease(run, claim, now)).flatten();
+            taken += usize::from(due.is_some());
+            let record = self.table.runs.get(&run).filter(|record| record.row.worker.as_ref() == Some(&claim.worker));
+            let is_new = |item: &&Item| item.taken.is_none() && item.stored.number > inbox_last.unwrap_or(0);
+            deliveries.extend(record.map(|record| Delivery {
+                run,
+                claimed: due.map(|due| Claimed { row: record.summary(), at: now, due, lost_by: None }),
+                journal: if inbox_last.is_none() { record.journal.clone() } else { Vec::new() },
+                items: record.inbox.iter().filter(is_new).map(|item| item.stored.clone()).collect(),
+            }));
+        }
+        Ok((written, deliveries))
     }
 
-    /// `inbox_last` is from before the write, and `None` if the run did not exist.
-    fn deliver(
-        &mut self,
-        run: RunId,
-        inbox_last: Option<u64>,
-        claim: &DirectClaim,
-        now: Timestamp,
-    ) -> Option<Delivery> {
-        let record = self.table.runs.get_mut(&run)?;
-        let due = record.row.due?;
-        let takes = claim.may_take(&record.row, now);
-        if takes {
-            (record.row.fence, record.row.claims) = (record.row.fence + 1, record.row.claims.saturating_add(1));
-            self.table.set_lease(run, Some(claim.worker.clone()), Some(now.plus(claim.lease)));
-        }
-        let record = self.table.runs.get(&run).filter(|record| record.row.worker.as_ref() == Some(&claim.worker))?;
-        let is_new = |item: &&Item| item.taken.is_none() && item.stored.number > inbox_last.unwrap_or(0);
-        Some(Delivery {
-            run,
-            claimed: takes.then(|| Claimed { row: record.summary(), at: now, due, lost_by: None }),
-            journal: if inbox_last.is_none() { record.journal.clone() } else { Vec::new() },
-            items: record.inbox.iter().filter(is_new).map(|item| item.stored.clone()).collect(),
-        })
+    /// Leases a run if the claim may take it. Returns the time at which the run became due.
+    fn lease(&mut self, run: RunId, claim: &DirectClaim, now: Timestamp) -> Option<Timestamp> {
+        let row = &mut self.table.runs.get_mut(&run).filter(|record| claim.may_take(&record.row, now))?.row;
+        let due = row.due;
+        (row.fence, row.claims) = (row.fence + 1, row.claims.saturating_add(1));
+        self.table.set_lease(run, Some(claim.worker.clone()), Some(now.plus(claim.lease)));
+        due
     }
 
     /// Opens, settles or escalates a review: see [`crate::OperatorStore::change_review`]. Load the rows that

@@ -177,19 +177,7 @@ impl RunDriver {
             let (run, next) = (me.member.run, *next);
             key.update(Some(run), |holders| holders.add_successor(run, next)).await?;
         }
-        if self.key_release().is_some() {
-            // The commit frees the key, so the run's waiters need not wait for the next run to be woken.
-            self.end(shared).await?;
-            self.release_key(shared).await;
-        } else {
-            self.persist(shared, LeaseAction::Release(Due::Never), true).await?;
-            self.release_key(shared).await;
-            shared.ended(&self.run, self.registered.definition, &self.lease);
-        }
-        Ok(())
-    }
-
-    async fn release_key(&mut self, shared: &Shared) {
+        self.persist(shared, LeaseAction::Release(Due::Never), true).await?;
         let released = async {
             let Some(me) = self.applicant(shared).await? else { return Ok(()) };
             let Some(key) = key_of(shared, &me) else { return Ok(()) };
@@ -198,6 +186,7 @@ impl RunDriver {
         if let Err(error) = released.await {
             warn!(run = %self.id(), %error, "could not wake the next run with the same key; that run will poll for the key");
         }
+        Ok(())
     }
 }
 

@@ -1,6 +1,6 @@
 //! Finds the runs that need a key but have not asked for it, and the registers that no run needs any more.
 //!
-//! Starting a run writes no register, because any client, transaction or other run may start one. To keep the queue in
+//! Most starts write no register, because any client, transaction or other run may start a run. To keep the queue in
 //! order, a worker therefore queues every older open run before it lets a run take its key for the first time.
 //!
 //! A worker's first scan reads all open runs of the sagas with that key name, including runs that started before a
@@ -25,6 +25,8 @@ use tokio::time::Instant;
 
 /// How far each scan overlaps the previous one, because a run gets its timestamp before it is committed.
 const OVERLAP: Duration = Duration::from_secs(2);
+
+const WINDOW_STEP: Duration = Duration::from_millis(250);
 
 /// A scan that looks back at most this far may list runs in every state. A longer scan lists only open runs.
 const RECENT: Duration = Duration::from_secs(60);
@@ -80,20 +82,23 @@ pub(super) async fn queue_older_runs(
 
 /// Returns whether every open run with a key called `name` is known to be among the holders or in the queue of its key.
 /// If so, a key without registers is free, and no older run wants it. This writes nothing.
-pub(super) async fn are_all_runs_listed(shared: &Shared, name: &'static str) -> Result<bool, StoreError> {
+pub(super) async fn are_all_runs_registered(shared: &Shared, name: &'static str) -> Result<bool, StoreError> {
     let asked = Instant::now();
     let Ok(mut scans) = tokio::time::timeout(MAX_CHECK_WAIT, shared.key_scans.lock()).await else { return Ok(false) };
     // The first scan can be long, so it is not done while a caller waits for its start.
     let Some(scan) = scans.get_mut(name).filter(|scan| scan.began.is_some()) else { return Ok(false) };
-    if scan.all_listed.is_some_and(|checked| checked > asked) {
+    if scan.all_registered.is_some_and(|checked| checked > asked) {
         return Ok(true);
     }
-    let (checked, began) = (Instant::now(), shared.clock.now());
-    if !list_unseen(shared, name, scan, began).await?.is_empty() {
+    let (checked, estimate) = (Instant::now(), shared.clock.now());
+    // The window moves only now and then, because that needs the store's own time.
+    let is_current = scan.from.is_some_and(|from| (OVERLAP / 2..OVERLAP + WINDOW_STEP).contains(&estimate.since(from)));
+    let began = if is_current { None } else { Some(shared.store.now().await?) };
+    if !list_unseen(shared, name, scan, estimate).await?.is_empty() {
         return Ok(false);
     }
-    advance(scan, began);
-    scan.all_listed = Some(checked);
+    began.into_iter().for_each(|began| advance(scan, began));
+    scan.all_registered = Some(checked);
     Ok(true)
 }
 

@@ -30,7 +30,8 @@ pub(super) enum Uncontended {
     Assumed(String, Box<Checkpoint>),
     /// The run's creation has added the register with this name, unless the run was not created.
     Added(String),
-    Failed,
+    /// The run gets its key the usual way, if it needs one.
+    No,
 }
 
 impl RunDriver {
@@ -48,7 +49,7 @@ impl RunDriver {
         let Some(name) = scan::key_name(alone, &self.run.tenant, self.id(), &self.run.inputs) else { return false };
         let checkpoint = Checkpoint { new: create.run.clone(), run: self.run.clone(), journal: self.journal.clone() };
         // After an error, the usual path reports it.
-        if !scan::are_all_runs_listed(shared, alone.0).await.unwrap_or(false) {
+        if !scan::are_all_runs_registered(shared, alone.0).await.unwrap_or(false) {
             return false;
         }
         self.lease.set_created_with_key(true);
@@ -57,13 +58,13 @@ impl RunDriver {
     }
 
     /// Returns the register that the run's creation has to add, and the state to return to if the store refuses that.
-    pub(in crate::driver) fn take_key_attempt(&mut self) -> (Option<RegisterChange>, Option<Box<Checkpoint>>) {
-        let Uncontended::Assumed(name, checkpoint) = std::mem::replace(&mut self.key.uncontended, Uncontended::Failed)
+    pub(in crate::driver) fn take_key_attempt(&mut self) -> Option<(RegisterChange, Box<Checkpoint>)> {
+        let Uncontended::Assumed(name, checkpoint) = std::mem::replace(&mut self.key.uncontended, Uncontended::No)
         else {
-            return (None, None);
+            return None;
         };
         self.key.uncontended = Uncontended::Added(name.clone());
-        (Some(RegisterChange::Add { name, value: self.id().to_string() }), Some(checkpoint))
+        Some((RegisterChange::Add { name, value: self.id().to_string() }, checkpoint))
     }
 
     /// Discards all decisions since the checkpoint. None of them was stored, so no attempt was sent.
@@ -75,7 +76,7 @@ impl RunDriver {
         self.lease.set_created_with_key(false);
         (self.run, self.journal, self.create) = (run, journal, Some(Box::new(PendingCreate { run: new, answer })));
         (self.body, self.attempts, self.tickets) = (BodyDriver::default(), Attempts::default(), None);
-        self.key = KeyState { uncontended: Uncontended::Failed, ..KeyState::default() };
+        self.key = KeyState { uncontended: Uncontended::No, ..KeyState::default() };
     }
 
     /// Returns the register that the next append deletes, if that append ends a run that was created with its key.

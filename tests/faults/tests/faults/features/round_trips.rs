@@ -1,6 +1,6 @@
 //! The requests that common sagas need. These tests count requests, and turn off the fallbacks that would hide a fault.
 
-use crate::harness::{TestStore, Worker, row, until, until_ended, until_state, with_one_worker};
+use crate::harness::{TestStore, Worker, row, until, until_ended, until_sent, until_state, with_one_worker};
 use crate::steps::*;
 use saga_core::store::backend::{Operation, OperationStore};
 use saga_core::store::{RegisterStore, Store, StoreError, StoreFuture, Write};
@@ -37,9 +37,26 @@ pub async fn approved(cx: &mut Saga) -> Result<bool, Failed> {
     Ok(approval.is_some())
 }
 
+#[derive(Debug, Clone, Serialize, Deserialize, Signal)]
+pub struct Confirm;
+
+#[saga(version = 1, owner = "support")]
+pub async fn approved_twice(cx: &mut Saga) -> Result<(), Failed> {
+    book(cx, "before").await?;
+    let _ = signal::<Approve>(cx).within(seconds(600)).await;
+    let _ = signal::<Confirm>(cx).within(seconds(600)).await;
+    Ok(())
+}
+
 #[saga(version = 1, owner = "support", alone(account))]
 pub async fn exclusive(cx: &mut Saga, account: u32) -> Result<(), Failed> {
     book(cx, &account.to_string()).await?;
+    Ok(())
+}
+
+#[saga(version = 1, owner = "support")]
+pub async fn shipment(cx: &mut Saga) -> Result<(), Failed> {
+    ship(cx, "parcel").await?;
     Ok(())
 }
 
@@ -59,7 +76,8 @@ pub async fn lookups(cx: &mut Saga, count: u32) -> Result<(), Failed> {
 }
 
 fn sagas(builder: EngineBuilder<FakeRemote>) -> EngineBuilder<FakeRemote> {
-    builder.saga::<part>().saga::<whole>().saga::<approved>().saga::<exclusive>().saga::<lookups>()
+    let builder = builder.saga::<approved_twice>();
+    builder.saga::<shipment>().saga::<part>().saga::<whole>().saga::<approved>().saga::<exclusive>().saga::<lookups>()
 }
 
 /// Records a worker's requests. Claims fail unless `allows_claims` is set.
@@ -163,6 +181,28 @@ fn children_beyond_the_free_slots_are_left_to_claims() {
 }
 
 #[test]
+fn a_child_is_not_leased_to_a_worker_whose_only_free_slots_are_reserved_for_starts() {
+    with_one_worker(|mut store, remote| async move {
+        store.settings.concurrency = 8;
+        let ((worker, _), client) = (recorded_worker(&store, &remote).await, store.client());
+        remote.always("ship", Act::Hang);
+        // The first start takes the reserved slot. The others then fill the seven shared ones.
+        remote.script("book", &[Act::Hold]);
+        let first = worker.engine().start(part("first".to_owned())).await.unwrap().run();
+        for _ in 0..7 {
+            worker.engine().start(shipment()).await.unwrap();
+        }
+        until_sent(&remote, "book", 1).await;
+        remote.release("book");
+        until_ended(&client, first).await;
+        let run = worker.engine().start(whole(1)).await.unwrap().run();
+        until_state(&client, run, "waiting").await;
+        let child = client.inspect(run).await.unwrap().steps().find_map(|(_, step)| step.child).unwrap().run;
+        assert_eq!(row(&client, child).await.worker, None);
+    });
+}
+
+#[test]
 fn a_signal_to_a_run_in_memory_needs_no_claim_and_no_read() {
     with_one_worker(|store, remote| async move {
         let ((worker, requests), client) = (recorded_worker(&store, &remote).await, store.client());
@@ -232,6 +272,35 @@ fn a_signal_that_arrives_as_its_wait_starts_is_received_without_a_reload() {
     });
 }
 
+/// Sends a signal that nobody waits for before each commit of a step's outcome.
+#[derive(Default)]
+struct Flood(OnceLock<Client>);
+
+impl Interceptor for Flood {
+    fn commit<'a>(&'a self, store: &'a dyn Store, writes: Vec<Write>) -> CommitFuture<'a> {
+        Box::pin(async move {
+            if let [Write::Append(append)] = &writes[..]
+                && append.entries.iter().any(|entry| entry.kind == "step_done")
+            {
+                let run = self.0.get().unwrap().run::<approved_twice>(append.run).await.unwrap();
+                run.send(Confirm).await.unwrap();
+            }
+            store.commit(writes).await
+        })
+    }
+}
+
+#[test]
+fn a_stream_of_signals_does_not_keep_an_outcome_from_being_stored() {
+    with_one_worker(|store, remote| async move {
+        let (flood, client) = (Arc::new(Flood::default()), store.client());
+        flood.0.set(client.clone()).unwrap();
+        let worker = store.clone().intercepted_by(&flood).worker(&remote, sagas).await;
+        let run = worker.engine().start(approved_twice()).await.unwrap().run();
+        until_state(&client, run, "waiting").await;
+    });
+}
+
 #[test]
 fn a_start_or_a_signal_in_another_process_wakes_an_idle_worker() {
     with_one_worker(|mut store, remote| async move {
@@ -261,6 +330,18 @@ fn a_short_run_that_another_process_started_is_announced_to_it() {
             let run = client.start(lookups(0)).await.unwrap().run();
             while !updates.next().await.concerns(run) {}
         }
+    });
+}
+
+#[test]
+fn the_outcome_of_an_ended_run_does_not_depend_on_another_waiter_being_polled() {
+    with_one_worker(|store, remote| async move {
+        let (_worker, client) = (store.worker(&remote, sagas).await, store.client());
+        let (open, ended) = (client.start(approved()).await.unwrap(), client.start(lookups(0)).await.unwrap());
+        until_ended(&client, ended.run()).await;
+        let mut neglected = std::pin::pin!(open.outcome());
+        assert!(tokio::time::timeout(seconds(1) / 5, &mut neglected).await.is_err());
+        assert!(matches!(ended.outcome().await.unwrap(), RunOutcome::Completed(())));
     });
 }
 
