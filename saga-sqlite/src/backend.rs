@@ -4,6 +4,7 @@ use crate::fast_path::FastPath;
 use crate::fault::{Fault, split_refusal};
 use crate::options::Location;
 use crate::readers::Readers;
+use crate::takeover::Takeover;
 use crate::updates::SharedUpdates;
 use crate::writer::{Priority, Savepoints, Writer, atomically};
 use crate::{claim, load, mutation, orphans, query, wal, write_back};
@@ -25,6 +26,7 @@ pub(crate) struct SqliteBackend {
     pub(crate) readers: Readers,
     pub(crate) clock: Arc<dyn Clock>,
     pub(crate) jumps: Arc<Pace>,
+    pub(crate) takeover: Arc<Takeover>,
     pub(crate) updates: Arc<SharedUpdates>,
 }
 
@@ -85,7 +87,11 @@ impl Backend for SqliteBackend {
     }
 
     fn apply(&self, mutation: Mutation) -> StoreFuture<'_, bool> {
-        self.write(Priority::Normal, move |connection, now| mutation::apply(connection, &mutation, now))
+        let takeover = Arc::clone(&self.takeover);
+        self.write(Priority::Normal, move |connection, now| {
+            let applied = mutation::apply(connection, &mutation, now)?;
+            takeover.after(connection, &mutation).map(|()| applied)
+        })
     }
 
     fn transact(&self, job: Job) -> StoreFuture<'_, Result<JobOutput, Refused>> {
@@ -95,9 +101,11 @@ impl Backend for SqliteBackend {
     }
 
     fn claim(&self, claim: Claim) -> StoreFuture<'_, Vec<Claimed>> {
-        let (jumps, steady) = (Arc::clone(&self.jumps), self.clock.steady());
+        let (jumps, steady, takeover) = (Arc::clone(&self.jumps), self.clock.steady(), Arc::clone(&self.takeover));
         self.write(Priority::Normal, move |connection, now| {
-            claim::claim(connection, &claim, now, jumps.judged(now, steady, claim.lease))
+            let lease_time = jumps.judged(now, steady, claim.lease);
+            takeover.expire_dead_workers(connection, lease_time)?;
+            claim::claim(connection, &claim, now, lease_time)
         })
     }
 

@@ -23,6 +23,11 @@ pub(crate) fn ensure_local(path: &Path) -> Result<(), StoreError> {
     check(magic_number(folder).and_then(network_name), is_new)
 }
 
+/// Returns whether the file is known to be on a network file system.
+pub(crate) fn is_on_network(path: &Path) -> bool {
+    magic_number(path.parent().unwrap_or(path)).and_then(network_name).is_some()
+}
+
 fn network_name(magic_number: u32) -> Option<&'static str> {
     NETWORK_FILE_SYSTEMS.iter().find(|(number, _)| *number == magic_number).map(|(_, name)| *name)
 }

@@ -14,6 +14,7 @@
 //!   open where they do not work.
 //! - One connection writes, on its own thread. Writes that arrive during a commit are batched into the next one.
 //! - Several processes on one machine can use the same file. If another process has locked it, the store waits.
+//! - Each worker locks a file next to the database, so that others can take over its runs as soon as its process ends.
 //! - The tables and views are public. [`SCHEMA`] documents them, with queries for investigating an incident.
 
 mod backend;
@@ -42,9 +43,11 @@ mod readers;
 mod rows;
 mod schema;
 mod store;
+mod takeover;
 mod transaction;
 mod updates;
 mod wal;
+mod worker_lock;
 mod write_back;
 mod writer;
 

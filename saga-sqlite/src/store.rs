@@ -5,6 +5,7 @@ use crate::connection::{Purpose, connect, with_path};
 use crate::database::Database;
 use crate::options::{Location, SqliteOptions, absolute_path};
 use crate::readers::Readers;
+use crate::takeover::Takeover;
 use crate::transaction::{SqliteTransaction, StepConnections};
 use crate::updates::SharedUpdates;
 use crate::writer::Writer;
@@ -88,7 +89,8 @@ impl SqliteOptions {
         let writer = Writer::start(connection, database.clone())?;
         let readers = Readers::new(database.clone(), readers, &writer);
         let updates = Arc::new(SharedUpdates::new(&location));
-        let backend = SqliteBackend { location, writer, readers, clock, jumps: Arc::default(), updates };
+        let takeover = Arc::new(Takeover::new(&location));
+        let backend = SqliteBackend { location, writer, readers, clock, jumps: Arc::default(), takeover, updates };
         Ok(SqliteStore { kernel: Kernel::new(backend), steps: StepConnections::new(database) })
     }
 }

@@ -14,5 +14,6 @@ mod outbox;
 mod processes;
 mod replaced_file;
 mod schema_doc;
+mod takeover;
 mod transactional;
 mod unreadable_rows;

@@ -27,7 +27,7 @@ const MIN_LEAVE_TIME: Duration = Duration::from_secs(2);
 /// A running engine: a worker that runs sagas, and a [`Client`] in the same process.
 ///
 /// Call [`Engine::stop`] before dropping it. Otherwise, other workers can take over its runs only when the leases
-/// expire.
+/// expire or, on SQLite, when the process ends.
 pub struct Engine<P = ()> {
     pub(crate) worker: Worker,
     client: Client,

@@ -10,7 +10,7 @@ pub struct Settings {
     /// A human-readable name for the worker. A unique ID is appended at each start. Defaults to `worker`.
     pub name: String,
     /// How long the worker keeps a run without renewing its lease. After a crash, another worker takes over its runs
-    /// within this time plus one `poll`. Defaults to 15 seconds.
+    /// within this time plus one `poll`. On SQLite, most runs wait only for the `poll`. Defaults to 15 seconds.
     pub lease: Duration,
     /// How often the worker renews its leases. Must be at most half of `lease`. Defaults to 2 seconds.
     pub renew: Duration,

@@ -12,6 +12,7 @@ mod kernel;
 mod macros;
 mod mutation;
 mod query;
+mod takeover;
 
 pub use claims::{DueRuns, select_due};
 pub use kernel::{Job, JobOutput, Kernel, Operation, Outcome, execute, fast_path_candidates};
@@ -19,6 +20,7 @@ pub use kernel::{Job, JobOutput, Kernel, Operation, Outcome, execute, fast_path_
 pub use macros::signatures;
 pub use mutation::{Assignment, Handover, Mutation, NoticeSchedule};
 pub use query::{Load, OpenReview, Query, Rows};
+pub use takeover::OpenAttempts;
 
 use crate::working::Changes;
 use crate::{Claim, Claimed, Lease, Refused, RunUpdates, StoreError, StoreFuture, WorkerId};

@@ -154,7 +154,7 @@ async fn run_table(table: &Table, server: Option<String>) {
     let cases = cases(table, server.is_some() && std::env::var_os("SAGA_SHORT_TESTS").is_some());
     assert!(!cases.is_empty());
     let (count, queue) = (cases.len(), Arc::new(Mutex::new(cases.into_iter())));
-    // A case spends most of its time waiting for a lease to expire, so run six at once. More would overload the
+    // Many cases spend most of their time waiting for a lease to expire, so run six at once. More would overload the
     // machine, and the leases of live workers would expire too.
     let lanes: JoinSet<_> = (0..6).map(|lane| run_lane(lane, queue.clone(), server.clone())).collect();
     let failures = lanes.join_all().await.concat();
