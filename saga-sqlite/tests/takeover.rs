@@ -5,7 +5,9 @@
 
 use crate::common::{TestStore, accepted, child_process, child_store_path, definition, new_run};
 use saga_core::store::{Claim, Claimed, ManualClock, NewRun, Store, WorkerId, Write};
-use saga_core::{Client, Engine, Found, Handle, PlainFailure, RunOutcome, Saga, Settings, StepCx, saga, step};
+use saga_core::{
+    CancelAnswer, Client, Engine, Found, Handle, PlainFailure, RunOutcome, Saga, Settings, StepCx, saga, step,
+};
 use saga_faults::kills::{WorkerProcess, ended};
 use saga_faults::wait_until;
 use saga_sqlite::{SqliteOptions, SqliteStore};
@@ -25,9 +27,13 @@ async fn request(sent: &str) -> Result<(), PlainFailure> {
     Ok(())
 }
 
-#[step(irreversible, idempotent(key), timeout = "1h")]
+#[step(compensable(undo = revert), idempotent, timeout = "1h")]
 pub async fn repeatable(_cx: &StepCx, sent: &str) -> Result<(), PlainFailure> {
     request(sent).await
+}
+
+pub async fn revert(_cx: &StepCx, _sent: &str, _output: Option<&()>) -> Result<(), PlainFailure> {
+    Ok(())
 }
 
 #[step(irreversible, not_idempotent, verifiable(check = find, settle = "0s"), timeout = "1h")]
@@ -120,7 +126,7 @@ async fn a_restarted_process_resumes_the_runs_of_a_killed_one() {
     drop(killed);
     let restarted = engine(&db.path).await;
     assert_eq!(ended(&run).await, RunOutcome::Completed(()));
-    let journal = db.store.journal(run.id(), 0, 100).await.unwrap();
+    let journal = db.store.journal(run.run(), 0, 100).await.unwrap();
     assert_eq!(journal.iter().filter(|entry| entry.kind == "attempt_lost").count(), 1);
     assert!(restarted.stop(Duration::ZERO).await);
     assert_eq!(lock_files(&db), [] as [PathBuf; 0]);
@@ -134,11 +140,10 @@ async fn a_running_worker_takes_over_from_a_killed_one() {
     // This worker reaches the database through a symbolic link in another folder.
     let elsewhere = tempfile::tempdir().unwrap();
     std::os::unix::fs::symlink(&db.path, elsewhere.path().join("link.db")).unwrap();
-    let running = engine(&elsewhere.path().join("link.db")).await;
-    // A run that ends shows that the worker has already probed once.
-    let sent = db.folder.path().join("sent").to_str().unwrap().to_owned();
-    ended(&running.start(pay(sent, true)).await.unwrap()).await;
-    assert_eq!(db.store.run(run.id()).await.unwrap().unwrap().fence, 1);
+    let _running = engine(&elsewhere.path().join("link.db")).await;
+    // Give it time for a few polls, which must leave the run alone.
+    tokio::time::sleep(Settings::default().poll * 3).await;
+    assert_eq!(db.store.run(run.run()).await.unwrap().unwrap().fence, 1);
     drop(killed);
     assert_eq!(ended(&run).await, RunOutcome::Completed(()));
 }
@@ -148,7 +153,7 @@ async fn a_paused_process_keeps_its_lease_until_it_is_killed() {
     let db = TestStore::open();
     let paused = start_worker(&db.path);
     let run = in_flight(&db, "sent", true).await;
-    let before = db.store.run(run.id()).await.unwrap().unwrap();
+    let before = db.store.run(run.run()).await.unwrap().unwrap();
     // Hold the write lock until the process has stopped. Otherwise it could stop inside a transaction.
     let (sql, process) = (db.sql(), paused.0.id().to_string());
     sql.execute_batch("BEGIN IMMEDIATE").unwrap();
@@ -171,15 +176,15 @@ async fn a_request_that_a_check_or_an_undo_could_overtake_waits_for_the_lease() 
     let checked = in_flight(&db, "checked", false).await;
     let cancelled = in_flight(&db, "cancelled", true).await;
     drop(killed);
-    drop(cancelled.cancel("anna", "a mistake").await.unwrap());
+    assert_eq!(cancelled.cancel("anna", "a mistake").await.unwrap(), CancelAnswer::Accepted);
     let ids = |claimed: Vec<Claimed>| claimed.into_iter().map(|claimed| claimed.row.run).collect::<Vec<_>>();
-    assert_eq!(ids(first_claim(SqliteOptions::file(&db.path)).await), [repeated.id()]);
+    assert_eq!(ids(first_claim(SqliteOptions::file(&db.path)).await), [repeated.run()]);
 
     let clock = ManualClock::at(db.store.now().await.unwrap().plus(HOUR));
-    let (store, row) = (SqliteOptions::file(&db.path).clock(clock).open().unwrap(), db.store.run(checked.id()).await);
+    let (store, row) = (SqliteOptions::file(&db.path).clock(clock).open().unwrap(), db.store.run(checked.run()).await);
     let claim = Claim::new(WorkerId::fresh("test"), HOUR, 10, vec![row.unwrap().unwrap().definition]);
     let late = ids(store.claim(claim).await.unwrap());
-    assert!(late.contains(&checked.id()) && late.contains(&cancelled.id()), "{late:?}");
+    assert!(late.contains(&checked.run()) && late.contains(&cancelled.run()), "{late:?}");
 }
 
 #[tokio::test]
