@@ -4,6 +4,7 @@ use crate::fast_path::FastPath;
 use crate::fault::{Fault, split_refusal};
 use crate::options::Location;
 use crate::readers::Readers;
+use crate::takeover::Takeover;
 use crate::updates::SharedUpdates;
 use crate::writer::{Priority, Savepoints, Writer, atomically};
 use crate::{claim, load, mutation, orphans, query, wal, write_back};
@@ -26,6 +27,7 @@ pub(crate) struct SqliteBackend {
     pub(crate) readers: Readers,
     pub(crate) clock: Arc<dyn Clock>,
     pub(crate) jumps: Arc<Pace>,
+    pub(crate) takeover: Arc<Takeover>,
     pub(crate) updates: Arc<SharedUpdates>,
 }
 
@@ -104,10 +106,11 @@ impl Backend for SqliteBackend {
     }
 
     fn apply(&self, mutation: Mutation) -> StoreFuture<'_, bool> {
-        let frees_runs = matches!(mutation, Mutation::ReleaseWorker(_));
+        let takeover = Arc::clone(&self.takeover);
         self.write_and_notify(move |tx, _| {
-            tx.made_due = frees_runs;
-            mutation::apply(tx.connection, &mutation, tx.now)
+            tx.made_due = matches!(mutation, Mutation::ReleaseWorker(_));
+            let applied = mutation::apply(tx.connection, &mutation, tx.now)?;
+            takeover.after(tx.connection, &mutation).map(|()| applied)
         })
     }
 
@@ -118,9 +121,11 @@ impl Backend for SqliteBackend {
     }
 
     fn claim(&self, claim: Claim) -> StoreFuture<'_, Vec<Claimed>> {
-        let (jumps, steady) = (Arc::clone(&self.jumps), self.clock.steady());
+        let (jumps, steady, takeover) = (Arc::clone(&self.jumps), self.clock.steady(), Arc::clone(&self.takeover));
         let claimed = self.write(Priority::Normal, move |connection, now| {
-            claim::claim(connection, &claim, now, jumps.judged(now, steady, claim.lease))
+            let lease_time = jumps.judged(now, steady, claim.lease);
+            takeover.expire_dead_workers(connection, lease_time)?;
+            claim::claim(connection, &claim, now, lease_time)
         });
         Box::pin(async move { claimed.await.inspect(|claimed| self.updates.claimed(claimed)) })
     }
