@@ -102,7 +102,9 @@ async fn only_claimable_runs_are_announced() {
     wait_for_state(&run, State::Waiting).await;
     run_sql(&cluster.url(), "NOTIFY typed_sagas, 'so far'").await;
     assert_eq!(listener.recv().await.unwrap().payload(), "so far");
-    run.send(Go).await.unwrap();
+    // The worker would claim the run together with its own signal.
+    let client = Client::new(worker.store().clone());
+    client.run::<order>(run.run()).await.unwrap().send(Go).await.unwrap();
     assert_eq!(listener.recv().await.unwrap().payload(), "\"saga\"");
     wait_for_state(&run, State::Completed).await;
     run_sql(&cluster.url(), "NOTIFY typed_sagas, 'since then'").await;

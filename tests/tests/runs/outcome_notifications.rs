@@ -29,9 +29,9 @@ async fn a_waiting_client_is_notified_before_its_next_poll() {
 async fn a_sqlite_connection_is_notified_when_another_ends_a_run() {
     let folder = tempfile::tempdir().unwrap();
     let open = || Arc::new(typed_sagas::SqliteStore::open(folder.path().join("runs.db")).unwrap());
-    let (engine, other) = (Engine::builder(open(), ()).saga::<nap>().start().await.unwrap(), open());
+    let (_engine, other) = (Engine::builder(open(), ()).saga::<nap>().start().await.unwrap(), open());
     let mut listener = other.news().unwrap().listen();
-    let run = engine.start(nap(1)).await.unwrap().run();
+    let run = Client::new(other.clone()).start(nap(1)).await.unwrap().run();
     assert!(tokio::time::timeout(minutes(1), listener.next()).await.unwrap().concerns(run));
     assert_eq!(other.ended(vec![run]).await.unwrap(), [run]);
 }

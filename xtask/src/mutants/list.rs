@@ -297,7 +297,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
         saga: "timed_payout",
         breaks: "a worker that claims its own run again records an attempt that it has sent as unsent",
         file: "saga-engine/src/driver/perform.rs",
-        right: "if !matches!(stop, Stop::Reload(_)) {",
-        wrong: "if MUTANT || !matches!(stop, Stop::Reload(_)) {",
+        right: "Stop::Reload(_) | Stop::Restarted => {}",
+        wrong: "Stop::Reload(_) | Stop::Restarted if !MUTANT => {}",
     },
 ];
