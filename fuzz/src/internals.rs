@@ -52,6 +52,7 @@ pub(crate) fn ask(
         body,
         inbox,
         arrived: &[],
+        reports: &decide::ChildReports::among(inbox),
         now,
         under_way,
         fresh,

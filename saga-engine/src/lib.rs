@@ -29,6 +29,7 @@ pub mod runtime;
 pub mod storage;
 mod sync;
 pub mod telemetry;
+mod wakeups;
 mod worker;
 
 pub use client::Client;

@@ -81,12 +81,14 @@ impl<S: SagaType> Replay<'_, S> {
         let mut body = Body::of::<S>(run.id, run.inputs.clone());
         body.set_history(&run);
         loop {
-            let requests = match body.poll() {
+            body.poll();
+            body.catch_up(&run);
+            let requests = match &body.state {
                 BodyState::Pending(requests) => requests,
-                BodyState::Stuck(reason) | BodyState::Incompatible(reason) => return Err(reason),
+                BodyState::Stuck(reason) | BodyState::Incompatible(reason) => return Err(reason.clone()),
                 BodyState::Returned(..) | BodyState::Unknown => break,
             };
-            match recorded_answer(&run, &requests) {
+            match recorded_answer(&run, requests) {
                 Some(Next::Answer(call, answer)) => body.answer(call, answer),
                 Some(Next::Diverged(reason)) => return Err(reason),
                 _ => {

@@ -17,6 +17,7 @@
 //! | [`run`], [`key`] | run IDs, call numbers, timestamps and idempotency keys |
 //! | [`period`] | the dates and times that people type |
 //! | [`participant`] | the deduplication outcomes for services that sagas call |
+//! | [`sorted`], [`sparse`] | a compact set and map, for the calls that are open at once |
 //! | `schedule` | cron expressions and schedule policies (feature `schedules`) |
 //! | `legacy` | the encodings that stored data and released types impose, each in one place |
 
@@ -36,3 +37,5 @@ pub mod run;
 #[cfg(feature = "schedules")]
 pub mod schedule;
 pub mod shape;
+pub mod sorted;
+pub mod sparse;

@@ -8,7 +8,7 @@ use saga_model::journaled::Journaled;
 use saga_model::run::CallNumber;
 use std::marker::PhantomData;
 use std::pin::Pin;
-use std::task::{Context, Poll};
+use std::task::{Context, Poll, Waker};
 
 /// A call of the step `S`. It does nothing until it is awaited.
 #[must_use = "a step that is not awaited does not run: add `.await`"]
@@ -28,16 +28,18 @@ enum CallState {
 
 impl CallState {
     /// Submits the request to the run's driver on the first poll, and returns the driver's answer once it is available.
-    fn advance(&mut self, saga: &Saga, step: &'static str) -> Option<(CallNumber, Answer)> {
+    fn advance(&mut self, saga: &Saga, step: &'static str, waker: &Waker) -> Option<(CallNumber, Answer)> {
         match std::mem::replace(self, CallState::Finished) {
             CallState::Ready(inputs) => match inputs.finish() {
-                Ok(inputs) => *self = CallState::Submitted(saga.exchange.ask(RequestKind::Step { name: step, inputs })),
+                Ok(inputs) => {
+                    *self = CallState::Submitted(saga.exchange.ask(RequestKind::Step { name: step, inputs }, waker))
+                }
                 Err(source) => {
                     let call = saga.exchange.next_call();
                     saga.exchange.fail(BodyFault::Inputs { call, step, source });
                 }
             },
-            CallState::Submitted(call) => match saga.exchange.take_answer(call) {
+            CallState::Submitted(call) => match saga.exchange.take_answer(call, waker) {
                 Some(answer) => return Some((call, answer)),
                 None => *self = CallState::Submitted(call),
             },
@@ -82,9 +84,9 @@ pub(super) fn step_result<T: Journaled, E: Journaled>(
 impl<S: Step> Future for Call<'_, S> {
     type Output = Result<Done<S>, StepError<S::Error>>;
 
-    fn poll(mut self: Pin<&mut Self>, _: &mut Context<'_>) -> Poll<Self::Output> {
+    fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Self::Output> {
         let Call { saga, state, .. } = &mut *self;
-        if let Some((call, answer)) = state.advance(saga, S::CONTRACT.name) {
+        if let Some((call, answer)) = state.advance(saga, S::CONTRACT.name, context.waker()) {
             match step_result(call, answer) {
                 Ok(result) => return Poll::Ready(result.map(|output| recorded(saga.exchange.run(), call, output))),
                 Err(fault) => saga.exchange.fail(fault),

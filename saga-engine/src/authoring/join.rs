@@ -4,10 +4,11 @@
 //! order, source order is the same in the first execution and in a replay.
 
 use super::saga_type::BodyFuture;
+use crate::wakeups::Wakeups;
 use saga_model::exchange::Saga;
 use std::fmt;
 use std::pin::Pin;
-use std::task::{Context, Poll};
+use std::task::{Context, Poll, Waker};
 
 /// Runs two to eight branches concurrently, and returns their outputs as a tuple.
 ///
@@ -98,7 +99,7 @@ macro_rules! all {
 /// One branch. Used by generated code.
 pub struct Branch<'a, T, E> {
     in_flight: Option<BodyFuture<'a, T, E>>,
-    pub(super) ended: Option<Result<T, E>>,
+    ended: Option<Result<T, E>>,
 }
 
 // Only the boxed future is pinned.
@@ -117,7 +118,7 @@ impl<'a, T, E> Branch<'a, T, E> {
     }
 
     /// Polls the branch, and returns whether it has finished.
-    pub(super) fn drive(&mut self, context: &mut Context<'_>) -> bool {
+    fn drive(&mut self, context: &mut Context<'_>) -> bool {
         if let Some(future) = &mut self.in_flight
             && let Poll::Ready(ended) = future.as_mut().poll(context)
         {
@@ -193,20 +194,64 @@ branches!(A a, B b, C c, D d, F f, G g, H h, I i);
 #[derive(Debug)]
 pub struct All<'a, T, E> {
     branches: Vec<Branch<'a, T, E>>,
-    /// The number of branches that have started.
-    started: usize,
-    limit: usize,
+    /// The waker of each branch that has started.
+    wakers: Vec<Waker>,
+    wakeups: Wakeups,
+    in_flight: usize,
+    has_failed: bool,
+    pub(super) limit: usize,
 }
 
 impl<'a, T, E> All<'a, T, E> {
     /// Creates an empty set that runs at most `limit` branches at a time. Used by generated code.
     pub fn at_most(limit: usize) -> Self {
-        All { branches: Vec::new(), started: 0, limit: limit.max(1) }
+        let (branches, wakers, wakeups) = Default::default();
+        All { branches, wakers, wakeups, in_flight: 0, has_failed: false, limit: limit.max(1) }
     }
 
     /// Adds a branch. Used by generated code.
     pub fn add(&mut self, future: impl Future<Output = Result<T, E>> + Send + 'a) {
         self.branches.push(Branch::new(future));
+    }
+
+    /// Polls the woken branches in source order, and then starts further ones. Returns the number of the first branch
+    /// for whose result `wins` holds, or `None` once all started branches have finished without one.
+    pub(super) fn drive(&mut self, context: &mut Context<'_>, wins: fn(&Result<T, E>) -> bool) -> Poll<Option<usize>> {
+        self.wakeups.register(context.waker());
+        let mut first = 0;
+        while let Some(number) = self.wakeups.take_from(first).or_else(|| self.start_next()) {
+            first = number + 1;
+            let branch = &mut self.branches[number];
+            if branch.ended.is_none() && branch.drive(&mut Context::from_waker(&self.wakers[number])) {
+                self.in_flight -= 1;
+                self.has_failed |= branch.failed();
+                if branch.ended.as_ref().is_some_and(wins) {
+                    return Poll::Ready(Some(number));
+                }
+            }
+        }
+        if self.in_flight == 0 { Poll::Ready(None) } else { Poll::Pending }
+    }
+
+    /// Starts the next branch if one may start, and returns its number.
+    fn start_next(&mut self) -> Option<usize> {
+        let number = self.wakers.len();
+        if self.in_flight == self.limit || self.has_failed || number == self.branches.len() {
+            return None;
+        }
+        self.wakers.push(self.wakeups.waker(number));
+        self.in_flight += 1;
+        Some(number)
+    }
+
+    /// Drops all branches, and returns the result of this one.
+    pub(super) fn take_result(&mut self, number: usize) -> Option<Result<T, E>> {
+        std::mem::take(&mut self.branches).swap_remove(number).ended
+    }
+
+    /// Drops all branches, and returns their outputs or the first error.
+    pub(super) fn take_outputs(&mut self) -> Result<Vec<T>, E> {
+        self.branches.drain(..).filter_map(|branch| branch.ended).collect()
     }
 }
 
@@ -214,23 +259,7 @@ impl<T, E> Future for All<'_, T, E> {
     type Output = Result<Vec<T>, E>;
 
     fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Self::Output> {
-        let all = &mut *self;
-        let (mut in_flight, mut failed) = (0, false);
-        for branch in &mut all.branches[..all.started] {
-            in_flight += usize::from(!branch.drive(context));
-            failed |= branch.failed();
-        }
-        while in_flight < all.limit && !failed && all.started < all.branches.len() {
-            let branch = &mut all.branches[all.started];
-            in_flight += usize::from(!branch.drive(context));
-            failed |= branch.failed();
-            all.started += 1;
-        }
-        if in_flight > 0 {
-            return Poll::Pending;
-        }
-        let ended = all.branches.drain(..).filter_map(|branch| branch.ended);
-        Poll::Ready(ended.collect())
+        self.drive(context, |_| false).map(|_| self.take_outputs())
     }
 }
 
@@ -247,5 +276,36 @@ impl<T> Given<T> {
     /// Used by generated code.
     pub fn take(self) -> (Saga, T) {
         (self.0, self.1)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use saga_model::exchange::{Answer, Exchange, RequestKind};
+    use saga_model::run::{CallNumber, RunId};
+    use std::sync::Mutex;
+
+    #[test]
+    fn an_answer_polls_only_its_own_branch() {
+        let (exchange, polled) = (Exchange::new(RunId::fresh()), Mutex::new(Vec::new()));
+        let mut all = All::<u32, ()>::at_most(50);
+        for number in 0..52 {
+            let (exchange, polled, mut asked) = (&exchange, &polled, None);
+            all.add(std::future::poll_fn(move |context| {
+                polled.lock().unwrap().push(number);
+                let call = *asked.get_or_insert_with(|| exchange.ask(RequestKind::Now, context.waker()));
+                exchange.take_answer(call, context.waker()).map_or(Poll::Pending, |_| Poll::Ready(Ok(number)))
+            }));
+        }
+        let mut answer = |calls: &[u32]| {
+            calls.iter().for_each(|call| exchange.answer(CallNumber(*call), Answer::Nothing));
+            assert!(Pin::new(&mut all).poll(&mut Context::from_waker(Waker::noop())).is_pending());
+            std::mem::take(&mut *polled.lock().unwrap())
+        };
+        assert_eq!(answer(&[]), Vec::from_iter(0..50));
+        assert_eq!(answer(&[17]), [17, 50], "the next branch starts in the same poll");
+        assert_eq!(answer(&[30, 4]), [4, 30, 51], "branches are polled in source order");
+        assert_eq!(answer(&[]), [0; 0]);
     }
 }

@@ -2,14 +2,13 @@
 //!
 //! The driver gives a body the results of its calls one at a time, in journal order, so a replay picks the same winner.
 
-use super::join::Branch;
+use super::join::All;
 use super::waits::{Wait, ask, nothing};
 use saga_model::exchange::{RequestKind, Saga, Scope};
 use saga_model::run::CallNumber;
 use std::future::poll_fn;
 use std::marker::PhantomData;
 use std::sync::Arc;
-use std::task::Poll;
 
 /// Runs two to eight branches concurrently, and returns the result of the first to finish, whether `Ok` or `Err`.
 ///
@@ -86,7 +85,7 @@ macro_rules! first {
 #[derive(Debug)]
 pub struct Race<'a, T, E> {
     saga: Saga,
-    branches: Vec<Branch<'a, T, E>>,
+    branches: All<'a, T, E>,
     /// The calls of each branch.
     scopes: Vec<Arc<Scope>>,
 }
@@ -94,7 +93,7 @@ pub struct Race<'a, T, E> {
 impl<'a, T: Send + 'a, E: Send + 'a> Race<'a, T, E> {
     /// Creates a race without branches.
     pub fn new(saga: &mut Saga) -> Self {
-        Race { saga: saga.branch(), branches: Vec::new(), scopes: Vec::new() }
+        Race { saga: saga.branch(), branches: All::at_most(usize::MAX), scopes: Vec::new() }
     }
 
     /// Returns the handle for the next branch to be added.
@@ -111,7 +110,7 @@ impl<'a, T: Send + 'a, E: Send + 'a> Race<'a, T, E> {
 
     /// Adds a branch.
     pub fn add(&mut self, future: impl Future<Output = Result<T, E>> + Send + 'a) {
-        self.branches.push(Branch::new(future));
+        self.branches.add(future);
     }
 
     /// Returns the result of the first branch to finish. Never completes if there are no branches.
@@ -133,7 +132,7 @@ impl<'a, T: Send + 'a, E: Send + 'a> Race<'a, T, E> {
     pub fn all(mut self, limit: usize) -> Wait<'a, Result<Vec<T>, E>> {
         Box::pin(async move {
             self.run_until(limit.max(1), Result::is_err).await.transpose()?;
-            self.branches.into_iter().filter_map(|branch| branch.ended).collect()
+            self.branches.take_outputs()
         })
     }
 
@@ -153,21 +152,9 @@ impl<'a, T: Send + 'a, E: Send + 'a> Race<'a, T, E> {
     /// Polls at most `limit` branches at a time. Returns the first result for which `wins` holds, after undoing the
     /// other branches, or `None` if all finish without one.
     async fn run_until(&mut self, limit: usize, wins: fn(&Result<T, E>) -> bool) -> Option<Result<T, E>> {
-        let winner = poll_fn(|context| {
-            let mut in_flight = 0;
-            for (number, branch) in self.branches.iter_mut().enumerate() {
-                if in_flight == limit {
-                    break;
-                }
-                in_flight += usize::from(!branch.drive(context));
-                if branch.ended.as_ref().is_some_and(wins) {
-                    return Poll::Ready(Some(number));
-                }
-            }
-            if in_flight == 0 { Poll::Ready(None) } else { Poll::Pending }
-        })
-        .await?;
-        let result = std::mem::take(&mut self.branches).swap_remove(winner).ended;
+        self.branches.limit = limit;
+        let winner = poll_fn(|context| self.branches.drive(context, wins)).await?;
+        let result = self.branches.take_result(winner);
         self.scopes.swap_remove(winner);
         self.withdraw().await;
         result

@@ -32,11 +32,11 @@ pub(super) fn ask<'a, T: Send + 'a>(
 ) -> Wait<'a, T> {
     let mut kind = Some(kind);
     let mut asked = None;
-    Box::pin(poll_fn(move |_| {
+    Box::pin(poll_fn(move |context| {
         match (kind.take(), asked) {
-            (Some(kind), _) => asked = Some(saga.exchange.ask(kind)),
+            (Some(kind), _) => asked = Some(saga.exchange.ask(kind, context.waker())),
             (None, Some(call)) => {
-                if let Some(answer) = saga.exchange.take_answer(call) {
+                if let Some(answer) = saga.exchange.take_answer(call, context.waker()) {
                     match read(call, answer) {
                         Ok(value) => return Poll::Ready(value),
                         Err(fault) => saga.exchange.fail(fault),

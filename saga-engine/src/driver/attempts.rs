@@ -6,12 +6,15 @@ use crate::authoring::{CancelFlag, StoreFailure};
 use crate::runtime::leases::HeldLease;
 use crate::telemetry::blocked_threads::StepPolls;
 use crate::telemetry::spans::AttemptSpans;
+use crate::wakeups::Wakeups;
 use saga_model::contract::StepContract;
 use saga_model::decide::{AttemptStart, CRASH_LIMIT};
 use saga_model::journal::Phase;
 use saga_model::run::{CallNumber, RunId, Timestamp};
+use saga_model::sorted::Sorted;
+use saga_model::sparse::SparseMap;
 use std::sync::Arc;
-use std::task::Poll;
+use std::task::{Context, Poll, Waker};
 use std::time::Duration;
 
 /// The most outcomes recorded at once. They must fit into one append, including the first append after a reload.
@@ -20,10 +23,17 @@ const MAX_OUTCOMES: usize = 128;
 #[derive(Default)]
 pub(super) struct Attempts {
     /// Attempts whose start entry is in the journal buffer. They are all sent after the next commit.
-    pub(super) due: Vec<AttemptStart>,
-    in_flight: Vec<InFlight>,
-    /// A reusable buffer for [`Attempts::busy`].
-    busy: Vec<CallNumber>,
+    due: Vec<AttemptStart>,
+    /// The attempts in flight, numbered in the order of their starts. Each has a waker if `wakeups` is set.
+    in_flight: SparseMap<usize, (InFlight, Option<Waker>)>,
+    /// The number of the latest attempt.
+    latest: usize,
+    /// Set while attempts overlap. A lone attempt uses the waker of the run's task.
+    wakeups: Option<Wakeups>,
+    /// The number of transactional attempts in flight.
+    transactions: usize,
+    /// See [`Attempts::busy`].
+    busy: Sorted<CallNumber>,
 }
 
 pub(super) struct AttemptInfo {
@@ -47,52 +57,80 @@ impl Attempts {
         !self.due.is_empty() || !self.in_flight.is_empty()
     }
 
+    pub(super) fn has_due(&self) -> bool {
+        !self.due.is_empty()
+    }
+
     pub(super) fn is_due(&self, call: CallNumber) -> bool {
         self.due.iter().any(|start| start.call == call)
     }
 
     pub(super) fn is_in_flight(&self, call: CallNumber) -> bool {
-        self.in_flight.iter().any(|attempt| attempt.info.call == call)
+        self.busy.contains(call) && !self.is_due(call)
     }
 
     pub(super) fn has_transaction(&self) -> bool {
-        self.in_flight.iter().any(|attempt| attempt.info.contract.is_transactional())
+        self.transactions > 0
     }
 
     /// Returns the sorted calls that have an attempt due or in flight.
-    pub(super) fn busy(&mut self) -> &[CallNumber] {
-        self.busy.clear();
-        let in_flight = self.in_flight.iter().map(|attempt| attempt.info.call);
-        self.busy.extend(self.due.iter().map(|start| start.call).chain(in_flight));
-        self.busy.sort_unstable();
-        &self.busy
+    pub(super) fn busy(&self) -> &[CallNumber] {
+        self.busy.as_slice()
+    }
+
+    pub(super) fn add_due(&mut self, start: AttemptStart) {
+        self.busy.set(start.call, true);
+        self.due.push(start);
+    }
+
+    /// Removes and returns the due attempts.
+    pub(super) fn take_due(&mut self) -> Vec<AttemptStart> {
+        let due = std::mem::take(&mut self.due);
+        due.iter().rev().for_each(|start| self.busy.set(start.call, false));
+        due
     }
 
     pub(super) fn add_in_flight(&mut self, attempt: InFlight) {
-        // Most runs have only one attempt at a time.
-        if self.in_flight.is_empty() {
-            self.in_flight.reserve_exact(1);
+        if !self.in_flight.is_empty() {
+            let wakeups = self.wakeups.get_or_insert_with(|| {
+                // The lone attempt must be polled again, to give it a waker of its own.
+                let wakeups = Wakeups::default();
+                wakeups.mark(self.latest);
+                wakeups
+            });
+            wakeups.mark(self.latest + 1);
         }
-        self.in_flight.push(attempt);
+        self.latest += 1;
+        self.busy.set(attempt.info.call, true);
+        self.transactions += usize::from(attempt.info.contract.is_transactional());
+        self.in_flight.insert(self.latest, (attempt, None));
+    }
+
+    fn in_flight(&self) -> impl Iterator<Item = &InFlight> {
+        self.in_flight.values().map(|(attempt, _)| attempt)
     }
 
     /// Signals cancellation to steps and checks, but not to undos.
     pub(super) fn signal_cancel(&self) {
-        let forward = self.in_flight.iter().filter(|attempt| attempt.info.phase != Phase::Undo);
+        let forward = self.in_flight().filter(|attempt| attempt.info.phase != Phase::Undo);
         forward.for_each(|attempt| attempt.cancelled.set());
     }
 
-    /// Signals cancellation to the step attempts of the `lost` calls. Removes and returns those not sent yet.
+    /// Signals cancellation to the step attempts of the sorted `lost` calls. Removes and returns those not sent yet.
     pub(super) fn withdraw(&mut self, lost: &[CallNumber]) -> Vec<AttemptStart> {
-        let is_lost = |call: CallNumber, phase: Phase| phase == Phase::Forward && lost.contains(&call);
-        let in_flight = self.in_flight.iter().filter(|attempt| is_lost(attempt.info.call, attempt.info.phase));
+        let is_lost = |call: CallNumber, phase: Phase| phase == Phase::Forward && lost.binary_search(&call).is_ok();
+        let in_flight = self.in_flight().filter(|attempt| is_lost(attempt.info.call, attempt.info.phase));
         in_flight.for_each(|attempt| attempt.cancelled.set());
-        self.due.extract_if(.., |start| is_lost(start.call, start.phase)).collect()
+        let unsent: Vec<_> = self.due.extract_if(.., |start| is_lost(start.call, start.phase)).collect();
+        unsent.iter().for_each(|start| self.busy.set(start.call, false));
+        unsent
     }
 
     /// Drops all in-flight attempts.
     pub(super) fn interrupt(&mut self) -> Vec<AttemptInfo> {
-        self.in_flight.drain(..).map(|attempt| attempt.info).collect()
+        let Attempts { due, in_flight, .. } = std::mem::take(self);
+        due.into_iter().for_each(|start| self.add_due(start));
+        in_flight.into_values().map(|(attempt, _)| attempt.info).collect()
     }
 
     /// Waits until an attempt ends. Returns up to [`MAX_OUTCOMES`] ended attempts, in the order of their starts.
@@ -111,22 +149,55 @@ impl Attempts {
             if !lease.may_act() {
                 return Poll::Ready(None);
             }
-            let mut ended = Vec::new();
-            let mut index = 0;
-            while index < self.in_flight.len() && ended.len() < MAX_OUTCOMES {
-                let InFlight { info, future, .. } = &mut self.in_flight[index];
-                if only_transactions && !info.contract.is_transactional() {
-                    index += 1;
-                    continue;
-                }
-                match polls.track(run, info.contract.name, || future.as_mut().poll(context)) {
-                    Poll::Ready(result) => ended.push((self.in_flight.remove(index).info, result)),
-                    Poll::Pending => index += 1,
-                }
-            }
+            let ended = self.poll_woken(context.waker(), polls, run, only_transactions);
             if ended.is_empty() { Poll::Pending } else { Poll::Ready(Some(ended)) }
         })
         .await
+    }
+
+    fn poll_woken(
+        &mut self,
+        task: &Waker,
+        polls: &StepPolls,
+        run: RunId,
+        only_transactions: bool,
+    ) -> Vec<(AttemptInfo, AttemptEnd)> {
+        self.wakeups.iter().for_each(|wakeups| wakeups.register(task));
+        let (mut ended, mut first) = (Vec::new(), 0);
+        while ended.len() < MAX_OUTCOMES
+            && let Some(number) = self.take_woken(first)
+        {
+            first = number + 1;
+            let Some((InFlight { info, future, .. }, own)) = self.in_flight.get_mut(number) else { continue };
+            if only_transactions && !info.contract.is_transactional() {
+                self.wakeups.iter().for_each(|wakeups| wakeups.mark(number));
+                continue;
+            }
+            let waker = self.wakeups.as_ref().map_or(task, |wakeups| own.get_or_insert_with(|| wakeups.waker(number)));
+            let poll = || future.as_mut().poll(&mut Context::from_waker(waker));
+            if let Poll::Ready(result) = polls.track(run, info.contract.name, poll) {
+                ended.extend(self.remove(number).map(|info| (info, result)));
+            }
+        }
+        ended
+    }
+
+    /// Returns the lowest number of an attempt that is due for a poll, starting at `first`.
+    fn take_woken(&self, first: usize) -> Option<usize> {
+        match &self.wakeups {
+            Some(wakeups) => wakeups.take_from(first),
+            None => (first <= self.latest).then_some(self.latest),
+        }
+    }
+
+    fn remove(&mut self, number: usize) -> Option<AttemptInfo> {
+        let (InFlight { info, .. }, _) = self.in_flight.remove(number)?;
+        self.busy.set(info.call, false);
+        self.transactions -= usize::from(info.contract.is_transactional());
+        if self.in_flight.is_empty() {
+            self.wakeups = None;
+        }
+        Some(info)
     }
 }
 
@@ -154,5 +225,61 @@ impl StoreFailures {
             0 => Duration::ZERO,
             count => (Duration::from_millis(50) * 2_u32.pow(count.min(8))).min(Self::MAX_BACKOFF),
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use saga_model::decide::Outcome;
+    use std::sync::atomic::{AtomicUsize, Ordering};
+    use tokio::sync::oneshot;
+
+    static CONTRACT: StepContract = StepContract::read("ci-ab 003 0000 pay  shop");
+
+    /// Adds an attempt that counts its polls, and ends when the returned sender is dropped.
+    fn begin(attempts: &mut Attempts, call: u32, polls: &Arc<AtomicUsize>) -> oneshot::Sender<()> {
+        let (call, phase, polls, (end, mut ended)) =
+            (CallNumber(call), Phase::Forward, polls.clone(), oneshot::channel());
+        let future = Box::pin(std::future::poll_fn(move |context| {
+            polls.fetch_add(1, Ordering::Relaxed);
+            std::pin::Pin::new(&mut ended).poll(context).map(|_| Ok(Outcome::Interrupted.into()))
+        }));
+        let spans = AttemptSpans::new("pay", AttemptStart { call, phase, attempt: 1 }, "key");
+        let (started_at, failures) = (Timestamp(0), StoreFailures::default());
+        let info = AttemptInfo { call, phase, contract: &CONTRACT, started_at, failures, spans };
+        attempts.add_in_flight(InFlight { info, cancelled: Arc::default(), future });
+        end
+    }
+
+    fn ended(attempts: &mut Attempts, only_transactions: bool) -> Vec<u32> {
+        let ended = attempts.poll_woken(Waker::noop(), &StepPolls::default(), RunId::fresh(), only_transactions);
+        ended.iter().map(|(info, _)| info.call.0).collect()
+    }
+
+    #[test]
+    fn only_woken_attempts_are_polled() {
+        let (mut attempts, polls) = (Attempts::default(), Arc::default());
+        let mut ends = vec![begin(&mut attempts, 0, &polls)];
+        assert!(ended(&mut attempts, false).is_empty(), "the first attempt is polled while it is alone");
+        ends.extend((1..100).map(|call| begin(&mut attempts, call, &polls)));
+        assert!(ended(&mut attempts, false).is_empty());
+        while ends.pop().is_some() {
+            polls.store(0, Ordering::Relaxed);
+            assert_eq!(ended(&mut attempts, false), [ends.len() as u32]);
+            assert_eq!((polls.load(Ordering::Relaxed), attempts.busy().len()), (1, ends.len()));
+        }
+    }
+
+    #[test]
+    fn woken_attempts_that_have_to_wait_end_later_in_the_order_of_their_starts() {
+        let (mut attempts, polls) = (Attempts::default(), Arc::default());
+        let ends: Vec<_> = (0..200).map(|call| begin(&mut attempts, call, &polls)).collect();
+        assert!(ended(&mut attempts, false).is_empty());
+        ends.into_iter().rev().for_each(drop);
+        assert!(ended(&mut attempts, true).is_empty(), "none is transactional");
+        assert_eq!(ended(&mut attempts, false), Vec::from_iter(0..MAX_OUTCOMES as u32));
+        assert_eq!(ended(&mut attempts, false), Vec::from_iter(MAX_OUTCOMES as u32..200));
+        assert!(!attempts.has_any());
     }
 }

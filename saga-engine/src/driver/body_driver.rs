@@ -4,21 +4,31 @@ use crate::runtime::body::{Body, NO_ERROR};
 use crate::storage::encoding::Encoding;
 use saga_model::decide::BodyState;
 use saga_model::exchange::{Answer, cut};
+use saga_model::journal::Run;
 use saga_model::payload::Payload;
 use saga_model::run::CallNumber;
 
+#[derive(Default)]
 pub(super) struct BodyDriver {
     body: Option<Body>,
-    pub(super) state: BodyState,
-}
-
-impl Default for BodyDriver {
-    fn default() -> BodyDriver {
-        BodyDriver { body: None, state: BodyState::Unknown }
-    }
 }
 
 impl BodyDriver {
+    pub(super) fn state(&self) -> &BodyState {
+        self.body.as_ref().map_or(&BodyState::Unknown, |body| &body.state)
+    }
+
+    pub(super) fn catch_up(&mut self, run: &Run) {
+        if let Some(body) = &mut self.body {
+            body.catch_up(run);
+        }
+    }
+
+    /// Marks the body as stuck, because its request cannot be journaled.
+    pub(super) fn set_stuck(&mut self, create: impl FnOnce() -> Body, problem: String) {
+        self.body.get_or_insert_with(create).state = BodyState::Stuck(problem);
+    }
+
     pub(super) fn answer(&mut self, call: CallNumber, answer: Answer) {
         if let Some(body) = &mut self.body {
             body.answer(call, answer);
@@ -27,11 +37,12 @@ impl BodyDriver {
 
     /// Polls the body until it submits a request, returns or gets stuck. `create` builds the body on first use.
     pub(super) fn poll(&mut self, create: impl FnOnce() -> Body, encoding: &Encoding) {
-        self.state = self.body.get_or_insert_with(create).poll();
-        match &mut self.state {
+        let body = self.body.get_or_insert_with(create);
+        body.poll();
+        match &mut body.state {
             BodyState::Returned(Ok(payload), _) => {
                 if let Err(error) = encoding.encode("the value", payload) {
-                    self.state = BodyState::Stuck(format!("what the body returned: {error}"));
+                    body.state = BodyState::Stuck(format!("what the body returned: {error}"));
                 }
             }
             BodyState::Returned(Err((payload, message)), _) => {

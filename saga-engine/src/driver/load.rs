@@ -102,8 +102,7 @@ impl RunDriver {
         }
         driver.derive_non_blocking_reviews();
         driver.inbox = inbox;
-        let taken = &driver.run.inbox_taken;
-        driver.inbox.retain(|item| !taken.contains(&item.number));
+        driver.inbox.remove_taken(&driver.run);
         driver.read_inbox(shared).await?;
         Ok(driver)
     }
@@ -115,7 +114,7 @@ impl RunDriver {
             for stored in &mut page {
                 shared.encoding.restore_item(self.run.id, stored).await?;
                 let item = codec::decode_item(stored, &shared.encoding)?;
-                if !self.run.inbox_taken.contains(&item.number) {
+                if !self.run.has_taken(item.number) {
                     if item.directive() == Some(Directive::PermitGranted) {
                         self.note_permit_wakeup(stored.at);
                     }
@@ -144,7 +143,7 @@ impl RunDriver {
         self.journal = JournalBuffer::after(self.run.length);
         self.derive_non_blocking_reviews();
         self.body = BodyDriver::default();
-        self.attempts.due.clear();
+        self.attempts.take_due();
         self.inbox = Inbox::default();
         self.read_inbox(shared).await?;
         for fact in facts {

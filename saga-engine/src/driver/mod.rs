@@ -40,10 +40,9 @@ use crate::storage::{family, metadata};
 use crate::telemetry::metrics::count_reviews;
 use crate::telemetry::{spans, terminal, trace};
 use saga_model::decide::{
-    Blocker, BodyState, JOURNAL_LIMIT, JOURNAL_NOTICE, JOURNAL_WARNING, Next, Permits, Situation, child_effects, next,
-    to_perform,
+    Blocker, JOURNAL_LIMIT, JOURNAL_NOTICE, JOURNAL_WARNING, Next, Permits, Situation, child_effects, next, to_perform,
 };
-use saga_model::journal::{CallState, Entry, Reason, Run};
+use saga_model::journal::{Entry, Reason, Run};
 use saga_model::run::{CallNumber, RunId, Timestamp};
 use saga_store::{Due, LeaseAction, NewRun, Refused, ReviewChange, RunRow, StoreError};
 use std::sync::Arc;
@@ -134,7 +133,7 @@ impl RunDriver {
     /// Estimates the driver's memory use in bytes, including a fixed overhead for the body and small entries.
     pub(crate) fn size(&self) -> usize {
         const OVERHEAD: usize = 4_096;
-        self.run.calls.iter().map(CallState::size).fold(OVERHEAD + self.run.inputs.bytes().len(), usize::saturating_add)
+        OVERHEAD + self.run.size()
     }
 
     pub(super) fn id(&self) -> RunId {
@@ -227,7 +226,7 @@ impl RunDriver {
         let Some(wait_for) = self.decide_and_apply(shared)? else { return Ok(()) };
         match wait_for {
             WaitFor::Create => self.persist(shared, LeaseAction::Keep, false).await,
-            WaitFor::Until(_) | WaitFor::Permit(_) if !self.attempts.due.is_empty() => self.begin(shared).await,
+            WaitFor::Until(_) | WaitFor::Permit(_) if self.attempts.has_due() => self.begin(shared).await,
             WaitFor::Until(until) | WaitFor::Permit(until) if self.attempts.has_any() => {
                 self.persist_and_wait(shared, until).await
             }
@@ -274,7 +273,7 @@ impl RunDriver {
                     }
                     if let Some(start) = start {
                         if !is_queued {
-                            self.attempts.due.push(start);
+                            self.attempts.add_due(start);
                         }
                         if let Some(valued) = is_first.then(|| self.amount_entry(start.call)).flatten() {
                             self.write(shared, valued)?;
@@ -322,7 +321,8 @@ impl RunDriver {
     }
 
     fn decide(&mut self, shared: &Shared) -> Next {
-        self.inbox.skip_unreadable(self.run.id, &self.body.state);
+        self.body.catch_up(&self.run);
+        self.inbox.skip_unreadable(self.run.id, self.body.state());
         let granted = self.granted(shared);
         // A simulation that skips limits has no queues.
         let limited = if shared.limits.is_empty() { &[] } else { self.registered.limited.as_slice() };
@@ -331,9 +331,10 @@ impl RunDriver {
             permits: Permits { limited, granted: &granted, lacks_key: self.lacks_key(), endless_holder },
             run: &self.run,
             definition: self.registered.definition,
-            body: &self.body.state,
+            body: self.body.state(),
             inbox: &self.inbox.items,
             arrived: &self.inbox.arrived,
+            reports: &self.inbox.reports,
             now: shared.clock.now(),
             under_way: self.attempts.busy(),
             fresh: shared.random.uuid(),
@@ -354,7 +355,7 @@ impl RunDriver {
             *run = shared.random.run_id(*run);
         }
         if let Some(problem) = self.journaling_error(shared, &mut entry) {
-            self.body.state = BodyState::Stuck(problem);
+            self.body.set_stuck(|| self.registered.body(&self.run), problem);
             return Ok(false);
         }
         if let Some(note) = shared.encoding.blobs().and_then(|_| metadata::blobs_in(&self.run, &mut entry)) {
@@ -382,9 +383,7 @@ impl RunDriver {
             // Replay the body: it may no longer be stuck, or the run was rewound.
             self.body = BodyDriver::default();
         }
-        if let Some(number) = entry.inbox_item() {
-            self.inbox.retain(|item| item.number != number);
-        }
+        self.inbox.consume(&entry);
         self.journal.add(entry, encoded, related);
         Ok(true)
     }

@@ -29,7 +29,7 @@ type Uncommitted = (AttemptInfo, Outcome, Commit);
 impl RunDriver {
     /// Commits the start entries of the due attempts, and then sends the attempts.
     pub(super) async fn begin(&mut self, shared: &Shared) -> Result<(), Stop> {
-        let due = std::mem::take(&mut self.attempts.due);
+        let due = self.attempts.take_due();
         // A new inbox item need not delay an undo or a check. Let unseen items fail the commit (`guarded`) only if they
         // could change a decision.
         let is_independent = |entry: &Entry| match entry {
@@ -76,7 +76,7 @@ impl RunDriver {
             let Some(state) = self.run.step(call).filter(|state| state.attempts(phase).started == attempt) else {
                 continue;
             };
-            let is_running = self.run.running().any(|running| running == (call, phase));
+            let is_running = state.running() == Some(phase);
             let Some(step) = self.registered.steps.get(&state.step).filter(|_| is_running) else { continue };
             let contract = &shared.registry.retries.apply(step.contract());
             let report = FailureReport::internal(Class::Transient, "not_sent", reason);

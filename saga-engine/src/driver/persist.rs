@@ -56,13 +56,14 @@ impl RunDriver {
     /// hold. Deciding again would take time, and could make a run that finished in time miss its deadline.
     async fn can_ignore_new_items(&mut self, shared: &Shared, last: u64) -> Result<bool, Stop> {
         shared.leases.notify_inbox(self.id(), last);
-        let known = self.inbox.items.len();
+        let (known, reports) = (self.inbox.items.len(), self.inbox.reports.count());
         self.read_inbox(shared).await?;
         let waits = |entry: &Entry| {
             matches!(entry, Entry::WaitStarted { .. } | Entry::WaitStartedUntil { .. } | Entry::WaitElapsed { .. })
         };
         let waits = self.run.open_waits().next().is_some() || self.journal.entries().iter().any(waits);
-        Ok(!waits && self.inbox.items[known..].iter().all(|item| item.signal().is_some()))
+        let only_signals = self.inbox.items[known..].iter().all(|item| item.signal().is_some());
+        Ok(!waits && only_signals && self.inbox.reports.count() == reports)
     }
 
     pub(super) fn handle_append_result(

@@ -1,9 +1,9 @@
-//! The type-erased future of a saga's body. It is polled only by its driver, with a no-op waker.
+//! The type-erased future of a saga's body. Only its driver polls it, after each answer.
 
 use crate::authoring::{Begun, SagaType};
-use saga_model::decide::BodyState;
+use saga_model::decide::{BodyState, PendingRequests};
 use saga_model::exchange::{
-    Answer, BodyFault, DecodeError, Exchange, Request, RequestKind, RunHistory, Saga, catch_panic, cut, display_safely,
+    Answer, BodyFault, DecodeError, Exchange, RunHistory, Saga, catch_panic, cut, display_safely,
 };
 use saga_model::journal::Run;
 use saga_model::journaled::Journaled;
@@ -12,7 +12,6 @@ use saga_model::run::{CallNumber, RunId};
 use std::fmt::Display;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::pin::Pin;
-use std::sync::Arc;
 use std::task::{Context, Poll, Waker};
 
 type Returned = Result<Result<Payload, (Payload, String)>, PayloadFailure>;
@@ -41,7 +40,8 @@ fn serialize_error<E: Journaled + Display>(error: &E) -> (Payload, String) {
 pub struct Body {
     future: Option<Pin<Box<dyn Future<Output = Returned> + Send>>>,
     exchange: Exchange,
-    unanswered: Arc<[Request]>,
+    /// The result of the last poll, without the requests that were answered since.
+    pub state: BodyState,
 }
 
 impl Body {
@@ -57,7 +57,7 @@ impl Body {
             };
             returned.map_err(PayloadFailure::Value)
         });
-        Body { future: Some(future), exchange, unanswered: Arc::default() }
+        Body { future: Some(future), exchange, state: BodyState::Unknown }
     }
 
     /// Sets the run's version, and the calls that a rewind has withdrawn. Call it before the first poll.
@@ -77,15 +77,30 @@ impl Body {
 
     /// Answers one request. The body sees the answer at its next poll.
     pub fn answer(&mut self, call: CallNumber, answer: Answer) {
-        let answered = self.unanswered.iter().find(|request| request.call == call);
-        let lost = answered.map_or(&[][..], withdrawn_by);
-        let is_open = |request: &&Request| request.call != call && lost.binary_search(&request.call).is_err();
-        self.unanswered = self.unanswered.iter().filter(is_open).cloned().collect();
+        if let BodyState::Pending(unanswered) = &mut self.state {
+            unanswered.remove(call);
+        }
         self.exchange.answer(call, answer);
     }
 
     /// Polls until the body submits a request, returns or gets stuck. Catches panics in the user's code.
-    pub fn poll(&mut self) -> BodyState {
+    pub fn poll(&mut self) -> &BodyState {
+        let unanswered = match std::mem::replace(&mut self.state, BodyState::Unknown) {
+            BodyState::Pending(unanswered) => unanswered,
+            _ => PendingRequests::default(),
+        };
+        self.state = self.advance(unanswered);
+        &self.state
+    }
+
+    /// Prepares the search for recorded answers: see [`PendingRequests::catch_up`].
+    pub fn catch_up(&mut self, run: &Run) {
+        if let BodyState::Pending(unanswered) = &mut self.state {
+            unanswered.catch_up(run);
+        }
+    }
+
+    fn advance(&mut self, mut unanswered: PendingRequests) -> BodyState {
         let Some(future) = &mut self.future else { return BodyState::Stuck(BodyFault::NotJournaled.to_string()) };
         let polled = catch_unwind(AssertUnwindSafe(|| future.as_mut().poll(&mut Context::from_waker(Waker::noop()))));
         let fault = match polled {
@@ -94,20 +109,9 @@ impl Body {
             Ok(Poll::Ready(Err(PayloadFailure::Value(error)))) => {
                 return BodyState::Stuck(format!("what the body returned: {error}"));
             }
-            Ok(Poll::Pending) => match self.exchange.take_requests() {
-                Ok(requests) => {
-                    if requests.iter().any(|request| !withdrawn_by(request).is_empty()) {
-                        self.unanswered = merge_requests(&self.unanswered, &requests);
-                    } else if self.unanswered.is_empty() {
-                        self.unanswered = requests.into();
-                    } else if !requests.is_empty() {
-                        self.unanswered = self.unanswered.iter().cloned().chain(requests).collect();
-                    }
-                    if !self.unanswered.is_empty() {
-                        return BodyState::Pending(self.unanswered.clone());
-                    }
-                    BodyFault::NotJournaled
-                }
+            Ok(Poll::Pending) => match self.exchange.take_requests(|request| unanswered.push(request)) {
+                Ok(()) if unanswered.is_empty() => BodyFault::NotJournaled,
+                Ok(()) => return BodyState::Pending(unanswered),
                 Err(fault) => fault,
             },
             Err(panic) => BodyFault::Panicked(panic_message(panic.as_ref())),
@@ -117,24 +121,6 @@ impl Body {
             _ => BodyState::Stuck(fault.to_string()),
         }
     }
-}
-
-/// Returns the sorted calls that a request ends and undoes, such as those of the branches that lost a race.
-fn withdrawn_by(request: &Request) -> &[CallNumber] {
-    match &request.kind {
-        RequestKind::Withdraw { calls } => calls,
-        _ => &[],
-    }
-}
-
-/// Concatenates the requests. A request that a new request withdraws is replaced by a placeholder.
-fn merge_requests(earlier: &[Request], new: &[Request]) -> Arc<[Request]> {
-    let has_lost = |call: CallNumber| new.iter().any(|request| withdrawn_by(request).binary_search(&call).is_ok());
-    let kept = |request: &Request| match has_lost(request.call) {
-        true => Request { call: request.call, kind: RequestKind::Withdrawn },
-        false => request.clone(),
-    };
-    earlier.iter().chain(new).map(kept).collect()
 }
 
 impl Drop for Body {

@@ -30,10 +30,9 @@ pub(super) fn unwind(at: &Situation<'_>, call: CallNumber, step: &StepState, chi
         return None;
     }
     // Consume the reports of completed children in call order, so that they are undone in reverse order.
-    let mut earlier = at.run.open_steps().filter(|(other, _)| *other < call && step.status == StepStatus::Open);
-    if let Some(next) =
-        earlier.find_map(|(other, step)| consume_report(at, other, step)).or_else(|| consume_report(at, call, step))
-    {
+    let earlier = open_with_report(at).next().filter(|other| *other < call && step.status == StepStatus::Open);
+    let (first, first_step) = earlier.and_then(|other| Some((other, at.run.step(other)?))).unwrap_or((call, step));
+    if let Some(next) = consume_report(at, first, first_step) {
         return Some(next);
     }
     let open = step.status == StepStatus::Open;
@@ -53,12 +52,14 @@ fn consume_report(at: &Situation<'_>, call: CallNumber, step: &StepState) -> Opt
     let gone = step.child.is_none_or(|child| child.gone);
     let open = step.status == StepStatus::Open;
     let is_new = |report: &ChildReport| !gone && (open || !matches!(report, ChildReport::Completed { .. }));
-    at.inbox.iter().find_map(|item| match &item.command {
-        Command::ChildReported { call: of, report } if *of == call && is_new(report) => {
-            Some(Next::Write(vec![Entry::ChildReported { call, item: item.number, report: report.clone() }]))
-        }
-        _ => None,
-    })
+    let (item, report) = at.reports.of(call).find(|(_, report)| is_new(report))?;
+    Some(Next::Write(vec![Entry::ChildReported { call, item, report: report.clone() }]))
+}
+
+/// Returns the open calls whose child has a report that can be consumed, in call order.
+pub(super) fn open_with_report(at: &Situation<'_>) -> impl Iterator<Item = CallNumber> {
+    let is_awaited = |step: &StepState| step.status == StepStatus::Open && step.child.is_some_and(|child| !child.gone);
+    at.reports.calls().filter(move |call| at.run.step(*call).is_some_and(is_awaited))
 }
 
 /// Returns the writes to other runs that must be committed with `entry`, which was just folded into `run`.

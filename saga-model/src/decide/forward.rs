@@ -53,7 +53,7 @@ pub(super) fn next(at: &Situation<'_>) -> Next {
         return Next::Diverged(format!("the journal has call {next}, but the body returns before making that call"));
     }
     let mut branches = Branches::default();
-    for (call, step) in at.run.open_steps().filter(|(call, step)| step.running().is_none() && !at.run.has_lost(*call)) {
+    for (call, step) in steps_to_decide(at) {
         match at.contract(step) {
             Ok(contract) => branches.add(open_step(at, call, step, contract)),
             Err(diverged) => return diverged,
@@ -104,6 +104,18 @@ pub(super) fn next(at: &Situation<'_>) -> Next {
             at.review(None, Reason::ForwardExhausted, FailureReport::internal(Class::Unknown, "body_stuck", reason))
         }
     }
+}
+
+/// Returns the open steps that can affect the decision, in call order. That omits the steps that are withdrawn or have
+/// an attempt in flight. Of the children that the run waits for, it needs only the first that has reported, and the
+/// first of each saga: the others would be decided in the same way, and come later.
+pub(super) fn steps_to_decide<'a>(at: &Situation<'a>) -> impl Iterator<Item = (CallNumber, &'a StepState)> {
+    let run = at.run;
+    let reported = super::children::open_with_report(at).find(|call| !run.has_lost(*call));
+    let mut calls: Vec<CallNumber> = run.idle_steps().chain(run.first_awaited_children()).chain(reported).collect();
+    calls.sort_unstable();
+    calls.dedup();
+    calls.into_iter().filter_map(move |call| Some((call, run.step(call)?)))
 }
 
 /// Decides the next action for an undo that the body or a rewind requested, with the same logic as an unwind.

@@ -20,9 +20,11 @@ mod inbox;
 mod key_expiry;
 mod outcome;
 mod pauses;
+mod pending;
 mod permits;
 mod preview;
 mod races;
+mod reports;
 mod requests;
 mod retries;
 pub mod rewind;
@@ -43,19 +45,20 @@ pub use command::{ChildEffect, Command, Item};
 pub use inbox::left;
 pub use key_expiry::is_key_expired;
 pub use outcome::{Outcome, outcome};
+pub use pending::PendingRequests;
 pub use permits::{Blocker, LimitedCall, Permits};
 pub use preview::{Plan, Planned, preview};
+pub use reports::ChildReports;
 pub use requests::{check_open_call, recorded_answer};
 pub use retries::RetryDefaults;
 pub use summary::{RunSummary, State};
 
 use crate::contract::{Class, StepContract};
 use crate::definition::Definition;
-use crate::exchange::{Answer, FailureReport, Request, cut};
+use crate::exchange::{Answer, FailureReport, cut};
 use crate::journal::{Cause, Entry, Phase, Reason, Run, RunPhase, StepState};
 use crate::payload::Payload;
 use crate::run::{CallNumber, Timestamp};
-use std::sync::Arc;
 use uuid::Uuid;
 
 /// A crash-loop review opens when this many consecutive attempts of one call are lost with their worker.
@@ -80,11 +83,14 @@ pub struct Situation<'a> {
     /// The result of the last poll of the body.
     #[doc(hidden)]
     pub body: &'a BodyState,
-    /// The unconsumed inbox items, oldest first.
+    /// The unconsumed inbox items, oldest first. The reports of children need not be among them.
     pub inbox: &'a [Item],
     /// The arrival time of each item in `inbox`.
     #[doc(hidden)]
     pub arrived: &'a [Timestamp],
+    /// The unconsumed reports of children.
+    #[doc(hidden)]
+    pub reports: &'a ChildReports,
     /// The current time by the store's clock.
     pub now: Timestamp,
     /// The calls with an attempt in flight on this worker, sorted. Any other unfinished attempt counts as lost.
@@ -102,12 +108,12 @@ pub struct Situation<'a> {
 }
 
 /// The state of a saga's body after a poll.
-#[derive(Debug, Clone, PartialEq)]
+#[derive(Debug, Clone)]
 pub enum BodyState {
     /// The body was not built yet, or not polled since the last answer.
     Unknown,
     /// The body waits for answers to these requests. Concurrent branches can have one each.
-    Pending(Arc<[Request]>),
+    Pending(PendingRequests),
     /// The body returned. The second value is the number that its next call would have had.
     Returned(Result<Payload, (Payload, String)>, CallNumber),
     /// The body panicked, or requested something that cannot be journaled.
@@ -154,7 +160,7 @@ fn next_with_key(at: &Situation<'_>) -> Next {
     if run.ended().is_some() {
         return Next::Ended;
     }
-    if let Some((call, phase)) = run.running().find(|(call, _)| at.under_way.binary_search(call).is_err()) {
+    if let Some((call, phase)) = at.lost_attempt() {
         return Next::Write(vec![Entry::AttemptLost { call, phase }]);
     }
     // Cancels and decisions are consumed only when no attempt is in flight. No new attempt starts while they wait.
@@ -212,6 +218,15 @@ pub fn to_perform(entry: &Entry) -> Option<AttemptStart> {
 }
 
 impl Situation<'_> {
+    /// Returns the first unfinished attempt that is not in flight on this worker.
+    fn lost_attempt(&self) -> Option<(CallNumber, Phase)> {
+        // Every attempt in flight is unfinished, so equal counts mean that none is lost.
+        if self.under_way.len() == self.run.running_count() {
+            return None;
+        }
+        self.run.running().find(|(call, _)| self.under_way.binary_search(call).is_err())
+    }
+
     /// Returns the worker's name, or `None` in the usual case that the same worker made the previous attempt.
     fn worker_if_changed(&self) -> Option<String> {
         (self.run.worker.as_deref() != Some(self.worker)).then(|| self.worker.to_owned())

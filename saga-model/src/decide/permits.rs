@@ -3,7 +3,7 @@
 //! An attempt of a step with a `limit` starts only with a permit, and waiting for one blocks only its own branch.
 //! In a saga with `alone`, no call and no attempt starts unless the run holds its key.
 
-use super::{BodyState, Next, Situation, requests};
+use super::{BodyState, Next, Situation};
 use crate::contract::Class;
 use crate::exchange::{FailureReport, Request, RequestKind};
 use crate::journal::{Entry, Phase, Reason, RunPhase};
@@ -62,8 +62,7 @@ pub(super) fn wait(at: &Situation<'_>, mut blocked: Vec<LimitedCall>, until: Opt
     if let BodyState::Pending(pending) = at.body
         && !at.permits.limited.is_empty()
     {
-        let new = pending.iter().filter(|request| requests::is_new(at, request));
-        blocked.extend(new.filter_map(|request| at.permits.missing_for(request)));
+        blocked.extend(pending.not_journaled(at.run).filter_map(|request| at.permits.missing_for(request)));
     }
     if blocked.is_empty() { Next::Suspend { until } } else { self::blocked(at, Blocker::Limits(blocked), until) }
 }

@@ -4,7 +4,6 @@
 //! starts no further attempt. Waits end in timestamp order, however late a worker processes them.
 
 use super::{BodyState, Next, Situation, requests, waits};
-use crate::exchange::{Request, RequestKind};
 use crate::journal::{Entry, WaitState};
 use crate::run::{CallNumber, Timestamp};
 
@@ -12,12 +11,8 @@ use crate::run::{CallNumber, Timestamp};
 pub(super) fn before_steps(at: &Situation<'_>) -> Option<Next> {
     match at.body {
         BodyState::Unknown => Some(Next::Poll),
-        BodyState::Pending(pending) => requests::recorded_answer(at.run, pending).or_else(|| {
-            let is_decided = |request: &Request| {
-                matches!(request.kind, RequestKind::Withdraw { .. }) && requests::is_new(at, request)
-            };
-            pending.iter().any(is_decided).then(|| requests::start_new(at, pending)).flatten()
-        }),
+        BodyState::Pending(pending) => requests::recorded_answer(at.run, pending)
+            .or_else(|| pending.has_new_withdrawal(at.run).then(|| requests::start_new(at, pending)).flatten()),
         _ => None,
     }
 }

@@ -1,6 +1,6 @@
 //! Serves the body's requests: replays an answer from the journal, or starts a new call.
 
-use super::{JOURNAL_LIMIT, Next, Situation};
+use super::{JOURNAL_LIMIT, Next, PendingRequests, Situation};
 use crate::contract::Class;
 use crate::exchange::{Answer, FailureReport, Limit, Request, RequestKind};
 use crate::journal::{By, CallState, Entry, Reason, Run, StepStatus, ValueKind, WaitKind, WaitName};
@@ -9,11 +9,8 @@ use crate::run::{CallNumber, RunId};
 
 /// Returns the next answer from the journal. Answers follow the order in which the calls got their results, so that a
 /// replay issues its requests in the original order.
-pub fn recorded_answer(run: &Run, requests: &[Request]) -> Option<Next> {
-    let wanted = requests.iter().filter(|request| !matches!(request.kind, RequestKind::Withdrawn));
-    let known = wanted.filter_map(|request| Some((request, run.calls.get(request.call.0 as usize)?)));
-    let settled = known.filter_map(|(request, known)| Some((known.settled()?, request, known)));
-    settled.min_by_key(|(settled, ..)| *settled).map(|(_, request, known)| answer(request, known))
+pub fn recorded_answer(run: &Run, requests: &PendingRequests) -> Option<Next> {
+    requests.first_recorded(run).map(|(request, known)| answer(request, known))
 }
 
 /// Checks that a request matches `known`, the journal's call with the same number, which has no result yet.
@@ -34,14 +31,10 @@ pub fn check_open_call(request: &Request, known: &CallState) -> Result<(), Strin
 
 /// Starts the first request that is not in the journal, unless all new requests are waiting for permits. Call numbers
 /// must not have gaps. If the first request lacks a permit but a later one can start, the first is journaled as queued.
-pub(super) fn start_new(at: &Situation<'_>, requests: &[Request]) -> Option<Next> {
-    let mut new = requests.iter().filter(|request| is_new(at, request));
+pub(super) fn start_new(at: &Situation<'_>, requests: &PendingRequests) -> Option<Next> {
+    let mut new = requests.not_journaled(at.run);
     let first = new.clone().next()?;
     new.any(|request| at.permits.missing_for(request).is_none()).then(|| start_call(at, first))
-}
-
-pub(super) fn is_new(at: &Situation<'_>, request: &Request) -> bool {
-    request.call.0 as usize >= at.run.calls.len()
 }
 
 /// Returns the report for a review if the journal has reached [`JOURNAL_LIMIT`].

@@ -212,7 +212,7 @@ impl RunSummary {
 
 /// Returns the child that an unwind is waiting for.
 fn recalled(run: &Run) -> Option<ChildState> {
-    run.unsettled_steps().rev().filter_map(|(_, step)| step.child).find(|child| child.recalled && !child.gone)
+    run.recalled_children().max_by_key(|(call, step)| (step.completed(), *call))?.1.child
 }
 
 pub(super) fn describe_cause(cause: &Cause) -> String {

@@ -43,7 +43,7 @@ fn received(at: &Situation<'_>, call: CallNumber, wait: &WaitState, name: &str, 
         // Only the body can deserialize the signal.
         BodyState::Unknown => return Some(Next::Poll),
         BodyState::Pending(requests) => {
-            match requests.iter().find(|request| request.call == call).map(|asked| &asked.kind) {
+            match requests.get(call).map(|asked| &asked.kind) {
                 Some(RequestKind::Signal { matching, reads, .. }) => {
                     let is_match = |payload: &Payload| {
                         reads.0(payload).is_ok_and(|value| matching.is_none() || *matching == value)

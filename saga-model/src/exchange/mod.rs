@@ -15,11 +15,12 @@ pub use inputs::{DecodeError, EncodeError, WrittenInputs};
 
 use crate::payload::{Payload, PayloadError};
 use crate::run::{CallNumber, RunId, Timestamp};
-use std::collections::BTreeMap;
+use crate::sparse::SparseMap;
 use std::fmt;
 use std::ops::Range;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
+use std::task::Waker;
 use std::time::Duration;
 
 /// The context of a saga's body. Pass it as the first argument to every step, wait and child in the body.
@@ -198,7 +199,9 @@ struct State {
     next: u32,
     history: Option<Box<RunHistory>>,
     requests: Vec<Request>,
-    answers: BTreeMap<CallNumber, Answer>,
+    /// The waker of each unanswered call, so that a fork polls only the branch that an answer is for.
+    waiting: SparseMap<CallNumber, Waker>,
+    answers: SparseMap<CallNumber, Answer>,
     fault: Option<Box<BodyFault>>,
     /// The calls of the parts and branches that have failed, and whose error the body has handled.
     failed: Vec<CallNumber>,
@@ -293,8 +296,8 @@ impl Exchange {
         action(&mut self.state.lock().unwrap_or_else(PoisonError::into_inner))
     }
 
-    /// Queues a request, and returns the call number assigned to it.
-    pub fn ask(&self, kind: RequestKind) -> CallNumber {
+    /// Queues a request, and returns the call number assigned to it. Its answer wakes `waker`.
+    pub fn ask(&self, kind: RequestKind, waker: &Waker) -> CallNumber {
         self.with_state(|state| {
             let call = CallNumber(state.next);
             state.next += 1;
@@ -304,6 +307,7 @@ impl Exchange {
                 state.requests.reserve_exact(1);
             }
             state.requests.push(Request { call, kind });
+            state.waiting.insert(call, waker.clone());
             for scope in std::iter::successors(self.scope.as_deref(), |scope| scope.outer.as_deref()) {
                 scope.calls.lock().unwrap_or_else(PoisonError::into_inner).push(call);
             }
@@ -329,9 +333,14 @@ impl Exchange {
         self.with_state(|state| CallNumber(state.next))
     }
 
-    /// Removes and returns the answer to a call, if it has arrived.
-    pub fn take_answer(&self, call: CallNumber) -> Option<Answer> {
-        self.with_state(|state| state.answers.remove(&call))
+    /// Removes and returns the answer to a call. If it has not arrived, it will wake `waker`.
+    pub fn take_answer(&self, call: CallNumber, waker: &Waker) -> Option<Answer> {
+        self.with_state(|state| {
+            if let Some(waiting) = state.waiting.get_mut(call) {
+                waiting.clone_from(waker);
+            }
+            state.answers.remove(call)
+        })
     }
 
     /// Records that the body cannot continue. Only the first fault is kept.
@@ -343,14 +352,19 @@ impl Exchange {
 
     /// Stores the answer to a call until the body is polled.
     pub fn answer(&self, call: CallNumber, answer: Answer) {
-        self.with_state(|state| state.answers.insert(call, answer));
+        let waiting = self.with_state(|state| {
+            state.answers.insert(call, answer);
+            state.waiting.remove(call)
+        });
+        waiting.into_iter().for_each(Waker::wake);
     }
 
-    /// Removes and returns the queued requests in order, or the body's fault if it has one.
-    pub fn take_requests(&self) -> Result<Vec<Request>, BodyFault> {
-        self.with_state(|state| match state.fault.take() {
-            Some(fault) => Err(*fault),
-            None => Ok(std::mem::take(&mut state.requests)),
+    /// Passes the queued requests to `take` in order, or returns the body's fault if it has one.
+    pub fn take_requests(&self, take: impl FnMut(Request)) -> Result<(), BodyFault> {
+        self.with_state(|state| {
+            state.fault.take().map_or(Ok(()), |fault| Err(*fault))?;
+            state.requests.drain(..).for_each(take);
+            Ok(())
         })
     }
 }

@@ -4,10 +4,11 @@ use super::amount::Amount;
 use super::entry::Entry;
 use super::entry_fields::{By, End, Look, PauseCause, Phase, WaitKind};
 use super::error::Broken;
+use super::index::Index;
 use super::long_failures::KEY_FORGOTTEN;
 use super::review::{Action, Review};
 use super::state::{
-    Attempts, CallState, ChildState, Index, RetryCause, RulesVersion, Run, RunPhase, StepState, StepStatus, ValueKind,
+    Attempts, CallState, ChildState, RetryCause, RulesVersion, Run, RunPhase, StepState, StepStatus, ValueKind,
     ValueState,
 };
 use crate::contract::Class;
@@ -60,7 +61,11 @@ impl Run {
     /// the run unchanged.
     pub fn apply(&mut self, entry: &Entry, at: Timestamp) -> Result<(), Broken> {
         let sequence = self.length + 1;
+        let size_of_call = |run: &Run| Some(run.calls.get(entry.call()?.0 as usize)?.size());
+        let size_before = size_of_call(self).unwrap_or(0);
         self.fold(entry, at).map_err(|why| Broken::Foreign { sequence, kind: entry.kind(), why })?;
+        self.index.size += size_of_call(self).unwrap_or(0).saturating_sub(size_before);
+        self.index.last_taken = self.index.last_taken.max(self.inbox_taken.last().copied().unwrap_or(0));
         let affected = match entry {
             Entry::ReviewSettled { review, .. } => {
                 self.reviews.iter().find(|known| known.number == *review).and_then(|known| known.call)

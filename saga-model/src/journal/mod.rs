@@ -13,6 +13,7 @@ mod entry;
 mod entry_fields;
 mod error;
 mod fold;
+mod index;
 mod inherited;
 mod label;
 pub(crate) mod long_failures;

@@ -2,6 +2,7 @@
 
 use super::amount::Amount;
 use super::entry_fields::{By, Cause, End, Look, Parent, PauseCause, Phase, WaitKind};
+use super::index::Index;
 use super::label::LabelValue;
 use super::review::Review;
 use super::trace::TraceContext;
@@ -94,59 +95,6 @@ pub struct Run {
     pub(super) index: Index,
 }
 
-/// Indexes of the calls that decisions need, so that the cost of a step does not grow with the length of the run.
-#[derive(Debug, Clone, PartialEq, Eq, Default)]
-pub(super) struct Index {
-    pub(super) open: Sorted<CallNumber>,
-    /// Steps that an unwind may still have to handle, in order of completion.
-    pub(super) unsettled: Sorted<(u64, CallNumber)>,
-    /// Steps with an attempt that has no recorded end.
-    pub(super) running: Sorted<CallNumber>,
-    /// Irreversible steps with a confirmed or possible effect.
-    pub(super) pivots: Sorted<CallNumber>,
-    pub(super) waits: Sorted<CallNumber>,
-    /// The calls that wait for undos outside an unwind: calls of `undo`, and the calls that withdraw other calls.
-    pub(super) undos: Sorted<CallNumber>,
-    /// The calls that were withdrawn: see [`Run::has_lost`].
-    pub(super) lost: Sorted<CallNumber>,
-    /// Whether a call has started while another one was open.
-    pub(super) has_branched: bool,
-}
-
-/// A small sorted set. A vector suffices, because most changes are near the end.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) struct Sorted<T>(Vec<T>);
-
-impl<T> Default for Sorted<T> {
-    fn default() -> Self {
-        Sorted(Vec::new())
-    }
-}
-
-impl<T: Ord + Copy> Sorted<T> {
-    pub(super) fn iter(&self) -> impl Iterator<Item = T> {
-        self.0.iter().copied()
-    }
-
-    pub(super) fn contains(&self, item: T) -> bool {
-        self.0.binary_search(&item).is_ok()
-    }
-
-    pub(super) fn set(&mut self, item: T, present: bool) {
-        match self.0.binary_search(&item) {
-            Ok(position) if !present => drop(self.0.remove(position)),
-            Err(position) if present => {
-                // Most of these sets hold one item at a time, so do not over-allocate.
-                if self.0.is_empty() {
-                    self.0.reserve_exact(1);
-                }
-                self.0.insert(position, item);
-            }
-            _ => {}
-        }
-    }
-}
-
 /// The phase of a run.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum RunPhase {
@@ -171,8 +119,7 @@ pub enum CallState {
 
 impl CallState {
     /// Returns the approximate size in memory, in bytes.
-    #[doc(hidden)]
-    pub fn size(&self) -> usize {
+    pub(crate) fn size(&self) -> usize {
         const OVERHEAD: usize = 256;
         let values = match self {
             CallState::Step(step) => step.inputs.bytes().len() + step.output().map_or(0, |output| output.bytes().len()),
@@ -502,66 +449,6 @@ impl Run {
             CallState::Step(step) => Some((CallNumber(u32::try_from(number).unwrap_or(u32::MAX)), &**step)),
             _ => None,
         })
-    }
-
-    /// Returns the steps whose outcome is not known, in call order. Only concurrent branches have more than one.
-    pub fn open_steps(&self) -> impl DoubleEndedIterator<Item = (CallNumber, &StepState)> {
-        self.index.open.0.iter().filter_map(|call| Some((*call, self.step(*call)?)))
-    }
-
-    /// Returns the steps that an unwind may still have to handle, in order of completion, followed by the open steps.
-    pub fn unsettled_steps(&self) -> impl DoubleEndedIterator<Item = (CallNumber, &StepState)> {
-        self.index.unsettled.0.iter().filter_map(|(_, call)| Some((*call, self.step(*call)?)))
-    }
-
-    /// Returns the attempts that have no recorded end, in call order.
-    pub fn running(&self) -> impl Iterator<Item = (CallNumber, Phase)> {
-        self.index.running.0.iter().filter_map(|call| Some((*call, self.step(*call)?.running()?)))
-    }
-
-    /// Returns whether any attempt has no recorded end.
-    pub fn is_attempting(&self) -> bool {
-        !self.index.running.0.is_empty()
-    }
-
-    /// Returns the waits that have not ended, in call order.
-    pub fn open_waits(&self) -> impl Iterator<Item = (CallNumber, &WaitState)> {
-        self.index.waits.0.iter().filter_map(|call| match self.calls.get(call.0 as usize) {
-            Some(CallState::Wait(wait)) => Some((*call, &**wait)),
-            _ => None,
-        })
-    }
-
-    /// Returns whether an irreversible effect exists or may exist. Such a run cannot unwind.
-    pub fn past_pivot(&self) -> bool {
-        !self.index.pivots.0.is_empty()
-    }
-
-    pub(crate) fn has_branched(&self) -> bool {
-        self.index.has_branched
-    }
-
-    /// Like [`Run::past_pivot`], but ignores `call`.
-    pub fn past_pivot_besides(&self, call: CallNumber) -> bool {
-        self.index.pivots.0.iter().any(|pivot| *pivot != call)
-    }
-
-    pub(super) fn reindex(&mut self, call: CallNumber) {
-        let index = &mut self.index;
-        match self.calls.get(call.0 as usize) {
-            Some(CallState::Step(step)) => {
-                index.open.set(call, step.status == StepStatus::Open);
-                if step.settled.is_some() {
-                    index.unsettled.set((u64::MAX, call), false);
-                }
-                index.unsettled.set((step.completed(), call), step.is_unsettled());
-                index.running.set(call, step.running().is_some());
-                index.pivots.set(call, step.pivot && (step.may_have_an_effect() || step.forward.running));
-            }
-            Some(CallState::Wait(wait)) => index.waits.set(call, wait.ended.is_none()),
-            Some(CallState::Value(value)) => index.undos.set(call, value.settled().is_none()),
-            None => {}
-        }
     }
 
     /// Returns the open blocking review, if any.

@@ -40,8 +40,8 @@ impl Run {
             self.index.lost.set(lost, true);
             if self.index.waits.contains(lost) {
                 self.end_wait(lost, None)?;
-                self.reindex(lost);
             }
+            self.reindex(lost);
         }
         let waits = ValueState::new(ValueKind::Withdrawal, Payload::from_bytes(*b"null"), None);
         self.push_call(CallState::Value(Box::new(waits)));

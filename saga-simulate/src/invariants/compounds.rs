@@ -39,7 +39,7 @@ fn take_failed_calls(context: &Context, run: &Run) -> Vec<CallNumber> {
     let mut body = build(run.id, run.inputs.clone());
     body.set_history(run);
     while let BodyState::Pending(requests) = body.poll()
-        && let Some(Next::Answer(call, answer)) = recorded_answer(run, &requests)
+        && let Some(Next::Answer(call, answer)) = recorded_answer(run, requests)
     {
         body.answer(call, answer);
     }

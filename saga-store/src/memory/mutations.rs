@@ -17,7 +17,7 @@ impl Tables {
             self.runs.runs.entry(run).and_modify(|record| record.inbox.push(Item { stored: item, kind, once, taken }));
         }
         for (run, number, at) in taken {
-            self.inbox(run).filter(|item| item.stored.number == number).for_each(|item| item.taken = Some(at));
+            self.runs.runs.entry(run).and_modify(|record| record.inbox.consume(number, at));
         }
         reviews.into_iter().for_each(|(review, notice)| self.runs.put_review(review, notice));
     }
@@ -54,7 +54,7 @@ impl Tables {
             }
             Mutation::HandOverInboxes(handovers) => handovers.into_iter().for_each(|turns| self.hand_over(turns)),
             Mutation::ClearDeduplicationIds { run, numbers } => {
-                self.inbox(run).filter(|item| numbers.contains(&item.stored.number)).for_each(|item| item.once = None);
+                self.runs.runs.entry(run).and_modify(|record| record.inbox.clear_deduplication_ids(&numbers));
             }
             Mutation::DeleteRuns(runs) => {
                 runs.into_iter().for_each(|(run, heir)| self.delete(run, heir));
@@ -95,13 +95,12 @@ impl Tables {
         true
     }
 
-    fn inbox(&mut self, run: RunId) -> impl Iterator<Item = &mut Item> {
-        self.runs.runs.get_mut(&run).into_iter().flat_map(|record| &mut record.inbox)
-    }
-
     fn hand_over(&mut self, Handover { ended, next, tenant, key, .. }: Handover) {
         let [Some(from), Some(to)] = self.runs.runs.get_disjoint_mut([&ended, &next]) else { return };
-        to.inbox.extend(from.inbox.extract_if(.., |item| item.taken.is_none() && item.kind.signal().is_some()));
+        for item in std::mem::take(&mut from.inbox) {
+            let moves = item.taken.is_none() && item.kind.signal().is_some();
+            if moves { to.inbox.push(item) } else { from.inbox.push(item) }
+        }
         let ids = from.inbox.iter().filter_map(|item| item.once.clone());
         self.runs.remembered.extend(ids.map(|id| ((tenant.clone(), key.clone(), id), ended)));
     }

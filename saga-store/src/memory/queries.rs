@@ -87,8 +87,7 @@ impl Tables {
                 open.flat_map(|record| &record.journal).filter(|entry| entry.kind == "uses_blobs").cloned().collect()
             }
             Query::Inbox { run, after, limit } => {
-                let items = self.records([run]).flat_map(|record| &record.inbox);
-                let unconsumed = items.filter(|item| item.taken.is_none() && item.stored.number > *after);
+                let unconsumed = self.records([run]).flat_map(|record| record.inbox.unconsumed_after(*after));
                 unconsumed.take(*limit as usize).map(|item| item.stored.clone()).collect()
             }
             Query::DeduplicatedItem { run, id } => {

@@ -8,6 +8,7 @@ use crate::writes::NewEntry;
 use saga_model::journal::Reason;
 use saga_model::run::{RunId, Timestamp};
 use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::ops::Bound;
 
 #[derive(Debug, Clone, Default)]
 pub(crate) struct RunTable {
@@ -33,7 +34,7 @@ pub(crate) struct RunRecord {
     pub(crate) row: RunRow,
     pub(crate) input_digest: String,
     pub(crate) journal: Vec<StoredEntry>,
-    pub(crate) inbox: Vec<Item>,
+    pub(crate) inbox: Items,
     /// The inbox number of the accepted cancel.
     pub(crate) cancel: Option<u64>,
     pub(crate) quarantine: Option<Reason>,
@@ -51,9 +52,63 @@ pub(crate) struct Item {
     pub(crate) taken: Option<Timestamp>,
 }
 
+/// A run's inbox items in the order of their insertion, with an index of the unconsumed ones.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Items {
+    all: Vec<Item>,
+    /// The position in `all` of each unconsumed item, by its number.
+    unconsumed: BTreeMap<u64, usize>,
+}
+
+impl Items {
+    pub(crate) fn iter(&self) -> impl Iterator<Item = &Item> {
+        self.all.iter()
+    }
+
+    pub(crate) fn push(&mut self, item: Item) {
+        if item.taken.is_none() {
+            self.unconsumed.insert(item.stored.number, self.all.len());
+        }
+        self.all.push(item);
+    }
+
+    /// Returns the unconsumed items with a number above `after`, in the order of their numbers.
+    pub(crate) fn unconsumed_after(&self, after: u64) -> impl Iterator<Item = &Item> {
+        self.unconsumed.range((Bound::Excluded(after), Bound::Unbounded)).map(|(_, position)| &self.all[*position])
+    }
+
+    /// Marks an item as consumed, unless it already is.
+    pub(crate) fn consume(&mut self, number: u64, at: Timestamp) {
+        if let Some(position) = self.unconsumed.remove(&number) {
+            self.all[position].taken = Some(at);
+        }
+    }
+
+    pub(crate) fn clear_deduplication_ids(&mut self, numbers: &[u64]) {
+        self.all.iter_mut().filter(|item| numbers.contains(&item.stored.number)).for_each(|item| item.once = None);
+    }
+}
+
+impl IntoIterator for Items {
+    type Item = Item;
+    type IntoIter = std::vec::IntoIter<Item>;
+
+    fn into_iter(self) -> Self::IntoIter {
+        self.all.into_iter()
+    }
+}
+
 impl RunRecord {
     pub(super) fn new(LoadedRun { row, input_digest, cancel, aside: quarantine }: LoadedRun) -> RunRecord {
-        RunRecord { row, input_digest, journal: Vec::new(), inbox: Vec::new(), cancel, quarantine, journal_end: 0 }
+        RunRecord {
+            row,
+            input_digest,
+            journal: Vec::new(),
+            inbox: Items::default(),
+            cancel,
+            quarantine,
+            journal_end: 0,
+        }
     }
 
     pub(super) fn standing(&self) -> Standing {
@@ -61,7 +116,7 @@ impl RunRecord {
     }
 
     pub(crate) fn summary(&self) -> RunRow {
-        let unconsumed = self.inbox.iter().filter(|item| item.kind.signal().is_some() && item.taken.is_none()).count();
+        let unconsumed = self.inbox.unconsumed_after(0).filter(|item| item.kind.signal().is_some()).count();
         RunRow { unconsumed_signals: unconsumed as u64, cancel_requested: self.cancel.is_some(), ..self.row.clone() }
     }
 

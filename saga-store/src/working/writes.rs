@@ -101,14 +101,9 @@ impl RunTable {
         record.row.claims = 0;
         let progress = rules::is_progress(&append);
         record.push(append.entries, at);
-        for item in &mut record.inbox {
-            if item.taken.is_none() && append.inbox_taken.contains(&item.stored.number) {
-                item.taken = Some(at);
-            }
-        }
-        let wanted = record.inbox.iter().any(|item| {
-            item.taken.is_none() && rules::wants(item.kind.is_message(), item.stored.number, append.inbox_seen)
-        });
+        append.inbox_taken.iter().for_each(|number| record.inbox.consume(*number, at));
+        let wants = |item: &Item| rules::wants(item.kind.is_message(), item.stored.number, append.inbox_seen);
+        let wanted = append.then != LeaseAction::Keep && record.inbox.unconsumed_after(0).any(wants);
         let ownership = rules::ownership(append.head.state, append.then, now, wanted);
         record.set_summary(append.head);
         let saga = record.row.definition.saga.clone();

@@ -74,7 +74,6 @@ pub(super) struct Driver<'a> {
 struct Turn {
     run: Run,
     body: Body,
-    state: BodyState,
     /// The attempts that are journaled but not sent. As in the engine, they are sent when nothing else can be decided.
     due: Vec<AttemptStart>,
     /// The index in `Record::lines` of each step's line.
@@ -113,22 +112,24 @@ impl<'a> Driver<'a> {
         let body = (self.build)(run.id, inputs);
         body.set_history(&run);
         let (due, lines, received) = Default::default();
-        let mut turn = Turn { run, body, state: BodyState::Unknown, due, lines, received, next_inputs: None };
+        let mut turn = Turn { run, body, due, lines, received, next_inputs: None };
         self.deliver(&mut turn)?;
         for _ in 0..MAX_DECISIONS {
             match self.decide(&turn) {
                 Next::Write(entries) => entries.iter().try_for_each(|entry| self.write(&mut turn, entry))?,
-                Next::Poll => turn.state = turn.body.poll(),
+                Next::Poll => {
+                    turn.body.poll();
+                }
                 Next::Answer(call, answer) => {
                     turn.body.answer(call, answer);
-                    turn.state = turn.body.poll();
+                    turn.body.poll();
                 }
                 Next::Suspend { .. } if turn.run.open_review().is_some() => return Ok((turn.run, None)),
                 Next::Suspend { until } | Next::Blocked { until, .. } => self.wait(&mut turn, until)?,
                 Next::Diverged(reason) => return Err(reason),
                 Next::Ended => return Ok((turn.run, turn.next_inputs)),
             }
-            if let BodyState::Stuck(reason) = &turn.state {
+            if let BodyState::Stuck(reason) = &turn.body.state {
                 return Err(reason.clone());
             }
         }
@@ -142,9 +143,10 @@ impl<'a> Driver<'a> {
         decide::next(&Situation {
             run: &turn.run,
             definition: self.definition,
-            body: &turn.state,
+            body: &turn.body.state,
             inbox: &self.inbox,
             arrived: &self.arrived,
+            reports: &decide::ChildReports::among(&self.inbox),
             now: self.now,
             under_way: &under_way,
             fresh: Uuid::from_u128(self.last_id + 1),

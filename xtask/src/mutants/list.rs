@@ -128,8 +128,8 @@ pub(super) const MUTANTS: &[Mutant] = &[
         saga: "undone",
         breaks: "an attempt whose worker was lost counts as still in flight",
         file: "saga-model/src/decide/mod.rs",
-        right: "run.running().find(|(call, _)| at.under_way.binary_search(call).is_err()) {",
-        wrong: "run.running().find(|(call, _)| at.under_way.binary_search(call).is_err() && !MUTANT) {",
+        right: "self.run.running().find(|(call, _)| self.under_way.binary_search(call).is_err())",
+        wrong: "self.run.running().find(|(call, _)| self.under_way.binary_search(call).is_err() && !MUTANT)",
     },
     Mutant {
         name: "not_found_is_not_there",
@@ -207,9 +207,9 @@ pub(super) const MUTANTS: &[Mutant] = &[
         name: "answers_in_the_order_of_asking",
         saga: "pair",
         breaks: "a replay answers branches in a different order from the first execution",
-        file: "saga-model/src/decide/requests.rs",
-        right: "settled.min_by_key(|(settled, ..)| *settled)",
-        wrong: "settled.min_by_key(|(settled, request, _)| if MUTANT { u64::from(request.call.0) } else { *settled })",
+        file: "saga-model/src/decide/pending.rs",
+        right: "results.min_by_key(|(settled, call)| (*settled, *call))",
+        wrong: "results.min_by_key(|(settled, call)| (if MUTANT { 0 } else { *settled }, *call))",
     },
     Mutant {
         name: "child_not_recalled",

@@ -68,7 +68,7 @@ impl Body {
             let mut requests: Vec<Request> = stage.iter().filter_map(|branch| branch.pending.clone()).collect();
             if !requests.is_empty() {
                 requests.sort_by_key(|request| request.call);
-                return BodyState::Pending(requests.into());
+                return BodyState::Pending(requests.into_iter().collect());
             }
             if self.failed {
                 return BodyState::Returned(Err((returned(), "a step failed".to_owned())), CallNumber(self.next_call));

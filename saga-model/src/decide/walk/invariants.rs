@@ -1,6 +1,6 @@
 //! Invariants of every decision, for any journal. Walks and the fuzzer call [`ask`] instead of `next`.
 
-use super::super::{Next, Situation, next};
+use super::super::{Next, Situation, children, forward, next};
 use crate::contract::{Idempotency, Needs, Reversibility, StepContract};
 use crate::decide::RunSummary;
 use crate::journal::{Action, CallState, End, Entry, Phase, RetryCause, Run, RunPhase, StepState, StepStatus};
@@ -11,6 +11,7 @@ pub fn ask(at: &Situation<'_>) -> Next {
     let decided = next(at);
     assert_eq!(decided, next(at), "the decision is not deterministic");
     let run = at.run;
+    check_omitted_steps(at);
     match &decided {
         Next::Write(entries) => check_write(at, entries),
         Next::Poll | Next::Answer(..) => {
@@ -25,6 +26,30 @@ pub fn ask(at: &Situation<'_>) -> Next {
     }
     assert_eq!(run.ended().is_some(), decided == Next::Ended, "an ended run must stay ended");
     decided
+}
+
+/// Asserts that deciding every open step would give the same result as deciding those that the indexes select.
+fn check_omitted_steps(at: &Situation<'_>) {
+    let selected: Vec<_> = forward::steps_to_decide(at).collect();
+    assert!(selected.is_sorted_by_key(|(call, _)| *call));
+    let is_wanted = |call: CallNumber, step: &StepState| {
+        step.status == StepStatus::Open && step.running().is_none() && !at.run.has_lost(call)
+    };
+    assert!(selected.iter().all(|(call, step)| is_wanted(*call, step)));
+    let is_omitted = |call: CallNumber| selected.iter().all(|(other, _)| *other != call);
+    for (call, step) in at.run.steps().filter(|(call, step)| is_wanted(*call, step) && is_omitted(*call)) {
+        assert!(step.child.is_some(), "step {call} is never decided");
+        let earlier = || selected.iter().filter(|(other, state)| *other < call && state.child.is_some());
+        assert!(earlier().any(|(_, other)| other.step == step.step), "the contract of child {call} is not checked");
+        let mut earlier = earlier().map(|(other, state)| children::forward(at, *other, state));
+        match children::forward(at, call, step) {
+            Next::Write(entries) => {
+                assert!(matches!(entries[..], [Entry::ChildReported { .. }]), "{entries:?} is never written");
+                assert!(earlier.any(|next| matches!(next, Next::Write(_))), "the report of {call} is overlooked");
+            }
+            waits => assert!(earlier.any(|next| next == waits || matches!(next, Next::Write(_)))),
+        }
+    }
 }
 
 /// Asserts that each entry is allowed at its position, and that the fold accepts it.
@@ -155,6 +180,13 @@ pub fn consistent(run: &Run) {
     let mut unsettled: Vec<_> = run.steps().filter(|(_, step)| step.is_unsettled()).collect();
     unsettled.sort_by_key(|(_, step)| step.settled.unwrap_or(u64::MAX));
     assert!(run.unsettled_steps().map(|(call, _)| call).eq(unsettled.into_iter().map(|(call, _)| call)));
+    let is_recalled = |step: &StepState| step.child.is_some_and(|child| child.recalled && !child.gone);
+    let recalled = run.steps().filter(|(_, step)| is_recalled(step) && step.is_unsettled()).map(|(call, _)| call);
+    assert!(run.recalled_children().map(|(call, _)| call).eq(recalled));
+    let mut settled = (0..).zip(&run.calls).filter(|(_, call)| call.settled().is_some());
+    assert!(settled.all(|(call, _)| run.settled_calls().contains(&CallNumber(call))));
+    assert!(run.inbox_taken.iter().all(|item| run.has_taken(*item)));
+    assert_eq!(run.size(), run.inputs.bytes().len() + run.calls.iter().map(CallState::size).sum::<usize>());
     let pivot = |(_, step): (CallNumber, &StepState)| step.pivot && step.may_have_an_effect();
     assert!(run.past_pivot() || !run.steps().any(pivot), "an irreversible effect is overlooked");
     let summary = RunSummary::of(run);

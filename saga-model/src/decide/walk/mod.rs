@@ -179,6 +179,7 @@ impl Walk {
             body: &self.body_state,
             inbox: &self.inbox,
             arrived: &[],
+            reports: &ChildReports::among(&self.inbox),
             now: self.now,
             under_way: &calls,
             fresh: children::run_of(CallNumber(self.run.calls.len() as u32)),

@@ -1,0 +1,53 @@
+//! The unconsumed reports of a run's children. They are kept apart from other inbox items, because there can be many.
+
+use super::command::{Command, Item};
+use crate::journal::ChildReport;
+use crate::run::CallNumber;
+use std::collections::BTreeMap;
+
+/// The unconsumed reports of a run's children, by call and inbox number.
+#[derive(Debug, Clone, Default)]
+pub struct ChildReports(BTreeMap<(CallNumber, u64), ChildReport>);
+
+impl ChildReports {
+    /// Copies the reports among `items`.
+    pub fn among(items: &[Item]) -> ChildReports {
+        let mut reports = ChildReports::default();
+        for item in items {
+            if let Command::ChildReported { call, report } = &item.command {
+                reports.insert(*call, item.number, report.clone());
+            }
+        }
+        reports
+    }
+
+    /// Returns the number of reports.
+    pub fn count(&self) -> usize {
+        self.0.len()
+    }
+
+    /// Adds the report that arrived as inbox item `number`.
+    pub fn insert(&mut self, call: CallNumber, number: u64, report: ChildReport) {
+        self.0.insert((call, number), report);
+    }
+
+    /// Removes a report that was consumed.
+    pub fn remove(&mut self, call: CallNumber, number: u64) {
+        self.0.remove(&(call, number));
+    }
+
+    /// Removes the reports whose inbox number `keep` rejects.
+    pub fn retain(&mut self, keep: impl Fn(u64) -> bool) {
+        self.0.retain(|(_, number), _| keep(*number));
+    }
+
+    /// Returns the call of each report, in call order.
+    pub(super) fn calls(&self) -> impl Iterator<Item = CallNumber> {
+        self.0.keys().map(|(call, _)| *call)
+    }
+
+    /// Returns the reports of one child with their inbox numbers, oldest first.
+    pub(super) fn of(&self, call: CallNumber) -> impl Iterator<Item = (u64, &ChildReport)> {
+        self.0.range((call, 0)..=(call, u64::MAX)).map(|((_, number), report)| (*number, report))
+    }
+}
