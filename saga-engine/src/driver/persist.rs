@@ -6,7 +6,7 @@ use crate::runtime::shared::Shared;
 use crate::storage::writer::Committed;
 use crate::telemetry::metrics::count_store_error;
 use crate::telemetry::run_log::log_committed;
-use saga_model::decide::{RunSummary, survive_late_item};
+use saga_model::decide::{LateItem, RunSummary, survive_late_item};
 use saga_model::journal::{Entry, Reason};
 use saga_store::{Append, LeaseAction, Refused, RegisterChange, StoreError, Write, Written};
 use std::time::Duration;
@@ -65,25 +65,27 @@ impl RunDriver {
     /// Reads the inbox items that made the store refuse a commit. Returns `Ok` if the commit can simply be repeated.
     async fn take_in_late_items(&mut self, shared: &Shared, last: u64) -> Result<(), Stop> {
         shared.leases.notify_inbox(self.id(), last);
-        let known = self.inbox.items.len();
+        let (known, reports) = (self.inbox.items.len(), self.inbox.reports.count());
         self.read_inbox(shared).await?;
-        let mut late = self.inbox.items.iter().zip(&self.inbox.arrived).skip(known);
+        let only_signals = self.inbox.items[known..].iter().all(|item| item.signal().is_some());
+        let has_reports = self.inbox.reports.count() > reports;
         let waits = |entry: &Entry| {
             matches!(entry, Entry::WaitStarted { .. } | Entry::WaitStartedUntil { .. } | Entry::WaitElapsed { .. })
         };
         let waits = self.run.open_waits().next().is_some() || self.journal.entries().iter().any(waits);
         // Signals mean nothing to a run without waits. Deciding again would take time, and could make a run that
         // finished in time miss its deadline.
-        if !waits && late.clone().all(|(item, _)| item.signal().is_some()) {
+        if !waits && only_signals && !has_reports {
             return self.encode_again(shared);
         }
         // Under a stream of items, outcomes would never become durable, and attempts would not be polled. A reload
         // stores the outcomes regardless of the inbox.
         self.journal.refusals += 1;
         let is_urgent = !self.journal.facts().is_empty() || self.attempts.has_any();
-        if (is_urgent && self.journal.refusals > MAX_REFUSALS)
-            || !late.all(|(item, arrived)| survive_late_item(&self.run, self.journal.decisions(), item, *arrived))
-        {
+        let signals = self.inbox.arrived[known..].iter().map(|arrived| (LateItem::Signal, *arrived));
+        let mut late = signals.chain(has_reports.then(|| (LateItem::Report, shared.clock.now())));
+        let survives = |(item, arrived)| survive_late_item(&self.run, self.journal.decisions(), item, arrived);
+        if (is_urgent && self.journal.refusals > MAX_REFUSALS) || !only_signals || !late.all(survives) {
             return Err(Stop::Reload(self.journal.facts().to_vec()));
         }
         self.journal.wait_reason = None;

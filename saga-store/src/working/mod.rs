@@ -257,12 +257,11 @@ impl WorkingSet {
             let due = (taken < claim.capacity).then(|| self.lease(run, claim, now)).flatten();
             taken += usize::from(due.is_some());
             let record = self.table.runs.get(&run).filter(|record| record.row.worker.as_ref() == Some(&claim.worker));
-            let is_new = |item: &&Item| item.taken.is_none() && item.stored.number > inbox_last.unwrap_or(0);
             deliveries.extend(record.map(|record| Delivery {
                 run,
                 claimed: due.map(|due| Claimed { row: record.summary(), at: now, due, lost_by: None }),
                 journal: if inbox_last.is_none() { record.journal.clone() } else { Vec::new() },
-                items: record.inbox.iter().filter(is_new).map(|item| item.stored.clone()).collect(),
+                items: record.inbox.unconsumed_after(inbox_last.unwrap_or(0)).map(|item| item.stored.clone()).collect(),
             }));
         }
         Ok((written, deliveries))
