@@ -4,7 +4,7 @@ use crate::harness::{TestStore, Worker, row, until, until_ended, until_sent, unt
 use crate::steps::*;
 use saga_core::store::backend::{Operation, OperationStore};
 use saga_core::store::{RegisterStore, Store, StoreError, StoreFuture, Write};
-use saga_core::time::seconds;
+use saga_core::time::{millis, seconds};
 use saga_core::{
     Client, EngineBuilder, Limit, RunOutcome, RunsOn, Saga, Signal, Start, StepCx, StepError, all, child, saga, signal,
     step,
@@ -30,9 +30,9 @@ pub async fn whole(cx: &mut Saga, parts: u32) -> Result<(), StepError<Failed>> {
 }
 
 #[saga(version = 1, owner = "support")]
-pub async fn approved(cx: &mut Saga) -> Result<bool, Failed> {
+pub async fn approved(cx: &mut Saga, timeout_ms: u32) -> Result<bool, Failed> {
     book(cx, "before").await?;
-    let approval = signal::<Approve>(cx).within(seconds(600)).await;
+    let approval = signal::<Approve>(cx).within(millis(timeout_ms)).await;
     book(cx, "after").await?;
     Ok(approval.is_some())
 }
@@ -206,7 +206,7 @@ fn a_child_is_not_leased_to_a_worker_whose_only_free_slots_are_reserved_for_star
 fn a_signal_to_a_run_in_memory_needs_no_claim_and_no_read() {
     with_one_worker(|store, remote| async move {
         let ((worker, requests), client) = (recorded_worker(&store, &remote).await, store.client());
-        let run = worker.engine().start(approved()).await.unwrap();
+        let run = worker.engine().start(approved(600_000)).await.unwrap();
         until_state(&client, run.run(), "waiting").await;
         run.send(Approve).await.unwrap();
         assert_eq!(until_ended(&client, run.run()).await, "completed");
@@ -252,6 +252,7 @@ impl Interceptor for LateSignal {
                 && append.entries.iter().any(|entry| entry.kind == "wait_started")
                 && !self.is_sent.swap(true, SeqCst)
             {
+                tokio::time::sleep(millis(40)).await;
                 self.client.get().unwrap().run::<approved>(append.run).await.unwrap().send(Approve).await.unwrap();
             }
             store.commit(writes).await
@@ -265,10 +266,21 @@ fn a_signal_that_arrives_as_its_wait_starts_is_received_without_a_reload() {
         let (late, client) = (Arc::new(LateSignal::default()), store.client());
         late.client.set(client.clone()).unwrap();
         let worker = store.clone().intercepted_by(&late).worker(&remote, sagas).await;
-        let run = worker.engine().start(approved()).await.unwrap().run();
+        let run = worker.engine().start(approved(600_000)).await.unwrap().run();
         let outcome = client.run::<approved>(run).await.unwrap().outcome().await.unwrap();
         assert!(matches!(outcome, RunOutcome::Completed(true)), "{outcome:?}");
         assert_eq!((late.is_sent.load(SeqCst), late.reloads.load(SeqCst)), (true, 0));
+    });
+}
+
+#[test]
+fn a_wait_does_not_time_out_if_its_signal_was_stored_before_it() {
+    with_one_worker(|store, remote| async move {
+        let (late, client) = (Arc::new(LateSignal::default()), store.client());
+        late.client.set(client.clone()).unwrap();
+        let worker = store.clone().intercepted_by(&late).worker(&remote, sagas).await;
+        let outcome = worker.engine().start(approved(20)).await.unwrap().outcome().await.unwrap();
+        assert!(matches!(outcome, RunOutcome::Completed(true)), "{outcome:?}");
     });
 }
 
@@ -311,7 +323,7 @@ fn a_start_or_a_signal_in_another_process_wakes_an_idle_worker() {
         let (_worker, client) = (store.worker(&remote, sagas).await, store.client());
         // The first run could be found by the worker's first claim.
         for _ in 0..3 {
-            let run = client.start(approved()).await.unwrap();
+            let run = client.start(approved(600_000)).await.unwrap();
             until_state(&client, run.run(), "waiting").await;
             run.send(Approve).await.unwrap();
             assert!(matches!(run.outcome().await.unwrap(), RunOutcome::Completed(true)));
@@ -337,7 +349,7 @@ fn a_short_run_that_another_process_started_is_announced_to_it() {
 fn the_outcome_of_an_ended_run_does_not_depend_on_another_waiter_being_polled() {
     with_one_worker(|store, remote| async move {
         let (_worker, client) = (store.worker(&remote, sagas).await, store.client());
-        let (open, ended) = (client.start(approved()).await.unwrap(), client.start(lookups(0)).await.unwrap());
+        let (open, ended) = (client.start(approved(600_000)).await.unwrap(), client.start(lookups(0)).await.unwrap());
         until_ended(&client, ended.run()).await;
         let mut neglected = std::pin::pin!(open.outcome());
         assert!(tokio::time::timeout(seconds(1) / 5, &mut neglected).await.is_err());
