@@ -48,7 +48,7 @@ pub(crate) fn connect(
 fn open(location: &Location, purpose: Purpose, timeouts: &LockTimeouts) -> Result<Connection, StoreError> {
     let create = if purpose.creates_file() { OpenFlags::SQLITE_OPEN_CREATE } else { OpenFlags::empty() };
     let flags = OpenFlags::SQLITE_OPEN_READ_WRITE | OpenFlags::SQLITE_OPEN_NO_MUTEX | create;
-    let connection = match location {
+    let mut connection = match location {
         Location::File(path) => {
             check_path(path, purpose)?;
             Connection::open_with_flags(path, flags).map_err(store_error)?
@@ -67,6 +67,7 @@ fn open(location: &Location, purpose: Purpose, timeouts: &LockTimeouts) -> Resul
     }
     configure(&connection, location, purpose, timeouts)?;
     verify(&connection, location, timeouts)?;
+    crate::instrument::apply(&mut connection).map_err(store_error)?;
     Ok(connection)
 }
 

@@ -29,6 +29,7 @@ mod fault;
 mod file_system;
 mod filter;
 mod import;
+mod instrument;
 mod load;
 mod mutation;
 mod operator_reads;
@@ -49,6 +50,8 @@ mod write_back;
 mod writer;
 
 pub use backup::{backup, restore};
+#[doc(hidden)]
+pub use instrument::instrument_connections;
 pub use options::SqliteOptions;
 pub use participant::Participant;
 pub use rusqlite;
