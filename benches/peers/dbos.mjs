@@ -1,45 +1,114 @@
-// The benchmark's saga as a DBOS workflow, in a closed loop with a fixed number of concurrent workflows.
-//
-// Prints `ready` after the warm-up, and finally the number of completed workflows and the elapsed seconds.
-// The parent process measures the CPU time, because it must include the database's.
+// The shapes as DBOS workflows: `node dbos.mjs worker|client URL`.
 
-import { DBOS } from '@dbos-inc/dbos-sdk';
+import { DBOS, DBOSClient } from '@dbos-inc/dbos-sdk';
+import { serve, slowStep, step } from './load.mjs';
 
-const [url, ...numbers] = process.argv.slice(2);
-const [atOnce, warmUp, length] = numbers.map(Number);
+const [role, systemDatabaseUrl] = process.argv.slice(2);
 
 // A larger pool is no faster, even with 128 concurrent workflows.
-DBOS.setConfig({
-  name: 'benches',
-  systemDatabaseUrl: url,
-  systemDatabasePoolSize: 20,
-  logLevel: 'error',
-  runAdminServer: false,
+const systemDatabasePoolSize = 20;
+
+// Queues and the results of queued workflows are polled, by default every second. A short interval is best for a single
+// workflow. With many, the polls would compete with the work.
+const pollingInterval = (atOnce) => Number(process.env.POLL ?? (atOnce === 1 ? 2 : 50));
+let pollingIntervalMs;
+
+// The shapes that need a queue. The queue has the name of its shape.
+const QUEUES = {
+  client: {},
+  alone: { partitionConcurrency: 1 },
+  limit: { globalConcurrency: 1000, rateLimit: { limitPerPeriod: 100_000, periodSec: 1 } },
+};
+
+const workflow = (name, body) => DBOS.registerWorkflow(body, { name });
+const runStep = (body) => DBOS.runStep(body, { name: 'step' });
+const approval = () => DBOS.recv('approval', 3600);
+
+const threeSteps = workflow('threeSteps', async (number) => {
+  for (let steps = 0; steps < 3; steps += 1) await runStep(step);
+  return number;
 });
 
-// A step's output: 62 characters, which are 64 bytes as JSON.
-const payload = () => 'x'.repeat(62);
+const withSignal = workflow('withSignal', async () => {
+  await runStep(step);
+  const number = await approval();
+  await runStep(step);
+  await runStep(step);
+  return number;
+});
 
-const threeSteps = DBOS.registerWorkflow(
-  async (input) => {
-    for (const name of ['reserve', 'record', 'publish']) await DBOS.runStep(async () => payload(), { name });
-  },
-  { name: 'threeSteps' },
-);
+const oneStep = workflow('oneStep', async (number) => {
+  await runStep(step);
+  return number;
+});
 
-async function loop(seconds) {
-  const began = performance.now();
-  const until = began + seconds * 1000;
-  let done = 0;
-  const worker = async () => {
-    for (; performance.now() < until; done += 1) await threeSteps(payload());
-  };
-  await Promise.all(Array.from({ length: atOnce }, worker));
-  return `${done} ${(performance.now() - began) / 1000}`;
+const withChild = workflow('withChild', async (number) => {
+  await runStep(step);
+  const result = await oneStep(number);
+  await runStep(step);
+  return result;
+});
+
+// Limits belong to queues, and only workflows can be queued. The limited step is therefore a child.
+const withLimit = workflow('withLimit', async (number) => {
+  await runStep(step);
+  const child = await DBOS.startWorkflow(oneStep, { queueName: 'limit' })(number);
+  const result = await child.getResult({ pollingIntervalMs });
+  await runStep(step);
+  return result;
+});
+
+const oneSlowStep = workflow('oneSlowStep', async (number) => {
+  await runStep(slowStep);
+  return number;
+});
+
+const realistic = workflow('realistic', async () => {
+  await runStep(slowStep);
+  const number = await oneSlowStep(await approval());
+  await runStep(slowStep);
+  return number;
+});
+
+const signalled = (target) => async (number, input) => {
+  const handle = await DBOS.startWorkflow(target)(number, input);
+  await DBOS.send(handle.workflowID, number, 'approval');
+  return handle.getResult();
+};
+
+async function alone(number, input) {
+  const options = { queueName: 'alone', enqueueOptions: { queuePartitionKey: String(number) } };
+  const handle = await DBOS.startWorkflow(threeSteps, options)(number, input);
+  return handle.getResult({ pollingIntervalMs });
 }
 
-await DBOS.launch();
-await loop(warmUp);
-console.log('ready');
-console.log(await loop(length));
-process.exit(0);
+// Restarts DBOS with only the queue that the shape needs, so that other shapes do not pay for its polling.
+async function relaunch(shape, atOnce) {
+  pollingIntervalMs = pollingInterval(atOnce);
+  await DBOS.shutdown();
+  DBOS.setConfig({
+    name: 'benches',
+    systemDatabaseUrl,
+    systemDatabasePoolSize,
+    logLevel: 'error',
+    runAdminServer: false,
+    listenQueues: [shape],
+  });
+  await DBOS.launch();
+  if (shape in QUEUES) {
+    const minPollingIntervalMs = Number(process.env.QPOLL ?? pollingIntervalMs);
+    await DBOS.registerQueue(shape, { ...QUEUES[shape], minPollingIntervalMs, onConflict: 'always_update' });
+  }
+}
+
+if (role === 'client') {
+  const dbos = await DBOSClient.create({ systemDatabaseUrl, systemDatabasePoolSize });
+  const client = async (number, input) => {
+    const handle = await dbos.enqueue({ queueName: 'client', workflowName: 'threeSteps' }, number, input);
+    return handle.getResult({ pollingIntervalMs });
+  };
+  await serve({ client }, (_, atOnce) => (pollingIntervalMs = pollingInterval(atOnce)));
+} else {
+  const shapes = { plain: threeSteps, child: withChild, limit: withLimit, alone };
+  await serve({ ...shapes, signal: signalled(withSignal), realistic: signalled(realistic) }, relaunch);
+}

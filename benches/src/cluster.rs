@@ -1,9 +1,11 @@
 //! The cost of a synchronous standby, and the gain from a second shard. All servers run on this machine.
 
-use crate::closed_loop;
-use crate::comparison::{Comparison, SETTINGS, alternate};
-use crate::report::table;
-use crate::{Options, Result, sagas};
+use crate::harness::closed_loop;
+use crate::harness::comparison::{Comparison, alternate};
+use crate::harness::database::SETTINGS;
+use crate::harness::report::table;
+use crate::workload::sagas;
+use crate::{Options, Result};
 use saga_cluster::{Cluster, url_of};
 use saga_core::shards::ShardTable;
 use saga_postgres::{PgOptions, PgStore};
@@ -13,14 +15,15 @@ const CONCURRENCY: usize = 128;
 const TENANTS: [&str; 2] = ["acme", "globex"];
 
 pub(crate) async fn measure(options: &Options) -> Result<bool> {
+    let selected = options.only.select(["shards", "standby"], |name| [name.to_string()])?;
     let mut figures = Vec::new();
     let (first, second) = (Cluster::with(&SETTINGS)?, Cluster::with(&SETTINGS)?);
-    if options.wants("shards") {
+    if selected.contains(&"shards") {
         let pair =
             async |round| alternate(round, sharded(options, &[&first]), sharded(options, &[&first, &second])).await;
         figures.push(("two shards vs. one", CONCURRENCY, Comparison::measure("shards", options.rounds, pair).await?));
     }
-    if options.wants("standby") {
+    if selected.contains(&"standby") {
         let standby = second.standby()?;
         second.wait_for(&standby)?;
         let replicated = PgOptions::url(&url_of([second.port(), standby.port()])).replicated();
@@ -37,19 +40,9 @@ pub(crate) async fn measure(options: &Options) -> Result<bool> {
             ));
         }
     }
-    let rows: Vec<Vec<String>> =
-        figures.iter().map(|(name, at_once, compared)| compared.row(name, *at_once, String::new())).collect();
-    let header = [
-        "",
-        "concurrency",
-        "one server",
-        "sagas/s",
-        "ratio",
-        "goal",
-        "CPU s per 1000",
-        "pages per saga",
-        "syncs per saga",
-    ];
+    let rows: Vec<Vec<String>> = figures.iter().map(|(name, at_once, compared)| compared.row(name, *at_once)).collect();
+    let header =
+        ["", "concurrency", "one server", "sagas/s", "ratio", "CPU s per 1000", "pages per saga", "syncs per saga"];
     println!("{}", table(&header, &rows));
     if let Some(file) = &options.json {
         std::fs::write(file, serde_json::to_string_pretty(&figures)?)?;

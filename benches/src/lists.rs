@@ -1,6 +1,6 @@
 //! The latency of operators' queries on a store with many runs. Each should take less than a second.
 
-use crate::report::{Spread, table};
+use crate::harness::report::{Spread, table};
 use crate::{Options, Result};
 use saga_cluster::Cluster;
 use saga_core::RunId;
@@ -15,22 +15,23 @@ use saga_postgres::PgStore;
 use saga_sqlite::SqliteStore;
 use std::time::{Duration, Instant};
 
-const GOAL: Duration = Duration::from_secs(1);
+const THRESHOLD: Duration = Duration::from_secs(1);
 
 /// The size of each run's input, which a list must not load.
 const PAYLOAD: usize = 1_024;
 
 pub(crate) async fn measure(options: &Options) -> Result<bool> {
+    let selected = options.only.select(["sqlite", "postgres"], |name| [name.to_string()])?;
     let folder = tempfile::tempdir()?;
-    let mut goals_met = true;
-    if options.wants("sqlite") {
-        goals_met &= measure_store("SQLite", &SqliteStore::open(folder.path().join("sagas.db"))?, options).await?;
+    let mut all_met = true;
+    if selected.contains(&"sqlite") {
+        all_met &= measure_store("SQLite", &SqliteStore::open(folder.path().join("sagas.db"))?, options).await?;
     }
-    if options.wants("postgres") {
+    if selected.contains(&"postgres") {
         let cluster = Cluster::start()?;
-        goals_met &= measure_store("PostgreSQL", &PgStore::open(&cluster.url()).await?, options).await?;
+        all_met &= measure_store("PostgreSQL", &PgStore::open(&cluster.url()).await?, options).await?;
     }
-    Ok(goals_met)
+    Ok(all_met)
 }
 
 async fn measure_store(name: &str, store: &dyn OperatorStore, options: &Options) -> Result<bool> {
@@ -48,10 +49,10 @@ async fn measure_store(name: &str, store: &dyn OperatorStore, options: &Options)
         ("one review reason", RunFilter { reason: Some(Reason::UndoFailed), ..all() }, page),
     ];
     let mut rows = Vec::new();
-    let mut goals_met = true;
+    let mut all_met = true;
     let mut add_row = |query: String, times: Vec<f64>| {
         let spread = Spread::of(times);
-        goals_met &= spread.median < GOAL.as_secs_f64() * 1_000.0;
+        all_met &= spread.median < THRESHOLD.as_secs_f64() * 1_000.0;
         rows.push(vec![query, spread.to_string()]);
     };
     for (query, filter, page) in lists {
@@ -75,8 +76,8 @@ async fn measure_store(name: &str, store: &dyn OperatorStore, options: &Options)
         review_times.push(started.elapsed().as_secs_f64() * 1_000.0);
     }
     add_row("open reviews and store health".to_owned(), review_times);
-    println!("{name}, {} runs\n{}", options.runs, table(&["query", "ms (goal: below 1000)"], &rows));
-    Ok(goals_met)
+    println!("{name}, {} runs\n{}", options.runs, table(&["query", "ms (threshold: below 1000)"], &rows));
+    Ok(all_met)
 }
 
 /// Inserts runs directly, without a worker. `is_open` selects the waiting ones; the others are completed.

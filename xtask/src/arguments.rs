@@ -47,10 +47,11 @@ usage: cargo xtask <task>
       --sagas N          sagas per large crate (default 100)
       --only KIND        measure only `reference`, `plain`, `steps` or `sagas`; may be repeated
       --assert           exit with status 1 if a goal is missed
-  bench speed [..]       measure sagas per second against the bare databases; with --peers, also against DBOS and Restate
+  bench speed [..]       measure throughput, latency and commits for each shape of saga; with --peers, also other engines
   bench scale [..]       measure long sagas, many runs and workers, memory use, and a restart with thousands of open runs
   bench cluster [..]     measure the cost of a synchronous standby, and two shards against one
-  bench lists [..]       measure lists, filters and counts on a large store; `bench lists --help` lists the options of all four";
+  bench lists [..]       measure lists, filters and counts on a large store
+  bench profile [..]     run a fixed number of sagas for a profiler; `bench profile --help` lists the options of all five";
 
 /// A task and its options.
 #[derive(Debug, PartialEq, Eq)]
@@ -184,10 +185,12 @@ fn parse_metamorphic(mut parser: Parser) -> Result<Task, lexopt::Error> {
 fn parse_bench(mut parser: Parser) -> Result<Task, lexopt::Error> {
     match parser.next()? {
         Some(Arg::Value(name)) if name == "compile" => {}
-        Some(Arg::Value(name)) if ["speed", "scale", "cluster", "lists"].iter().any(|known| name == *known) => {
+        Some(Arg::Value(name))
+            if ["speed", "scale", "cluster", "lists", "profile"].iter().any(|known| name == *known) =>
+        {
             return Ok(Task::Bench(std::iter::once(name).chain(parser.raw_args()?).collect()));
         }
-        _ => return Err("expected a benchmark: `compile`, `speed`, `scale`, `cluster` or `lists`".into()),
+        _ => return Err("expected a benchmark: `compile`, `speed`, `scale`, `cluster`, `lists` or `profile`".into()),
     }
     let mut options = Options::default();
     let mut only = Vec::new();

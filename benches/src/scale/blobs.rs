@@ -1,9 +1,10 @@
 //! Memory growth while a large blob passes from one step to the next, through the store's blob table.
 
+use super::Figures;
 use super::memory::resident;
-use super::{Database, Figures, Goal};
 use crate::Result;
-use crate::report::Spread;
+use crate::harness::database::Database;
+use crate::harness::report::{Spread, Threshold};
 use saga_core::blobs::{Blob, BlobError, Blobs};
 use saga_core::{Engine, RunOutcome, Saga, StepCx, StepError, saga, step};
 use saga_postgres::PgStore;
@@ -48,7 +49,7 @@ async fn transfer(cx: &mut Saga, megabytes: u32) -> Result<usize, StepError<Blob
 }
 
 pub(super) async fn measure(database: &Database) -> Result<Figures> {
-    let (address, peak) = (database.address(), Peak::default());
+    let (address, peak) = (database.address()?, Peak::default());
     let blobs = match address.starts_with("postgres") {
         true => Blobs::new(PgStore::open(&address).await?),
         false => Blobs::new(SqliteStore::open(&address)?),
@@ -65,7 +66,7 @@ pub(super) async fn measure(database: &Database) -> Result<Figures> {
         figures.push((
             format!("megabytes of memory for a blob of {megabytes} MB"),
             Spread::of(vec![growth]),
-            Goal::AtMost(64.0),
+            Threshold::AtMost(64.0),
         ));
     }
     Ok(figures)

@@ -1,8 +1,11 @@
 //! Throughput on a store with many finished runs, relative to an empty store.
 
-use super::{Database, Figures, Goal};
-use crate::report::Spread;
-use crate::{Options, Result, closed_loop, lists, sagas};
+use super::Figures;
+use crate::harness::closed_loop;
+use crate::harness::database::Database;
+use crate::harness::report::{Spread, Threshold};
+use crate::workload::sagas;
+use crate::{Options, Result, lists};
 
 const CONCURRENCY: usize = 16;
 
@@ -22,5 +25,5 @@ pub(super) async fn measure(options: &Options, database: &Database) -> Result<Fi
         ratios.push(rates[1] / rates[0]);
     }
     let what = format!("sagas/s with {} finished runs vs. none", options.runs);
-    Ok(vec![(what, Spread::of(ratios), Goal::AtLeast(0.9))])
+    Ok(vec![(what, Spread::of(ratios), Threshold::AtLeast(0.9))])
 }

@@ -1,8 +1,11 @@
 //! The cost of a step in a saga of 300 steps, relative to a saga of three.
 
-use super::{Database, Figures, Goal};
-use crate::report::Spread;
-use crate::{Options, Result, closed_loop, sagas};
+use super::Figures;
+use crate::harness::closed_loop;
+use crate::harness::database::Database;
+use crate::harness::report::{Spread, Threshold};
+use crate::workload::sagas;
+use crate::{Options, Result};
 
 const CONCURRENCY: usize = 16;
 
@@ -19,5 +22,5 @@ pub(super) async fn measure(options: &Options, database: &Database) -> Result<Fi
         }
         ratios.push(costs[1] / costs[0]);
     }
-    Ok(vec![("time per step with 300 steps vs. 3".to_owned(), Spread::of(ratios), Goal::AtMost(1.0))])
+    Ok(vec![("time per step with 300 steps vs. 3".to_owned(), Spread::of(ratios), Threshold::AtMost(1.0))])
 }

@@ -3,22 +3,25 @@
 //! The measurement runs in a fresh process. Otherwise the runs would reuse memory that earlier measurements freed, and
 //! the result would be too low.
 
-use super::{Database, Figures, Goal, database};
-use crate::report::Spread;
-use crate::{Options, Result, sagas};
+use super::Figures;
+use crate::harness::database::{self, Database};
+use crate::harness::report::{Spread, Threshold};
+use crate::workload::sagas;
+use crate::{Options, Result};
 use std::process::Command;
 
 /// The number of runs per figure.
 const RUNS: u32 = 10_000;
 
 pub(super) fn measure(database: &Database) -> Result<Figures> {
-    let process = Command::new(std::env::current_exe()?).args(["memory", "--store", &database.address()]).output()?;
+    let process = Command::new(std::env::current_exe()?).args(["memory", "--store", &database.address()?]).output()?;
     let bytes: Vec<f64> =
         String::from_utf8(process.stdout)?.split_whitespace().map(str::parse).collect::<Result<_, _>>()?;
     let [per_waiting_run, per_active_run] = bytes[..] else {
         return Err(String::from_utf8_lossy(&process.stderr).into());
     };
-    let figure = |what: &str, bytes: f64, limit: f64| (what.to_owned(), Spread::of(vec![bytes]), Goal::AtMost(limit));
+    let figure =
+        |what: &str, bytes: f64, limit: f64| (what.to_owned(), Spread::of(vec![bytes]), Threshold::AtMost(limit));
     Ok(vec![
         figure("bytes of memory per waiting run", per_waiting_run, 64.0),
         figure("bytes of memory per run with a step in flight", per_active_run, 4_096.0),

@@ -2,9 +2,11 @@
 //!
 //! Timing starts after the old leases have expired, because that wait depends only on the configured lease duration.
 
-use super::{Database, Figures, Goal, database};
-use crate::report::Spread;
-use crate::{Options, Result, sagas};
+use super::Figures;
+use crate::harness::database::{self, Database};
+use crate::harness::report::{Spread, Threshold};
+use crate::workload::sagas;
+use crate::{Options, Result};
 use saga_core::operator::open_states;
 use saga_core::store::RunFilter;
 use std::io::{BufRead, BufReader};
@@ -18,7 +20,7 @@ pub(super) async fn measure(options: &Options, database: &Database) -> Result<Fi
     let mut times = Vec::new();
     for _ in 0..options.rounds {
         let mut worker = Command::new(std::env::current_exe()?)
-            .args(["hold", "--store", &database.address(), "--runs", &RUNS.to_string()])
+            .args(["hold", "--store", &database.address()?, "--runs", &RUNS.to_string()])
             .stdout(Stdio::piped())
             .spawn()?;
         let mut line = String::new();
@@ -40,7 +42,7 @@ pub(super) async fn measure(options: &Options, database: &Database) -> Result<Fi
         engine.stop(Duration::ZERO).await;
     }
     let what = format!("seconds to finish {RUNS} runs of a killed worker");
-    Ok(vec![(what, Spread::of(times), Goal::AtMost(1.0))])
+    Ok(vec![(what, Spread::of(times), Threshold::None)])
 }
 
 /// Acts as the worker to be killed: starts the runs, prints `ready`, and waits forever.

@@ -1,9 +1,10 @@
 //! An endless saga over 100,000 turns: the time and memory of its late turns, relative to its early ones.
 
+use super::Figures;
 use super::memory::resident;
-use super::{Database, Figures, Goal};
 use crate::Result;
-use crate::report::Spread;
+use crate::harness::database::Database;
+use crate::harness::report::{Spread, Threshold};
 use saga_core::{Engine, PlainFailure, Saga, StepCx, again, saga, step};
 use std::time::Instant;
 use tokio::sync::mpsc::{UnboundedSender, unbounded_channel};
@@ -42,8 +43,8 @@ pub(super) async fn measure(database: &Database) -> Result<Figures> {
         (
             "time per turn in the last quarter of 100,000 vs. the first".to_owned(),
             Spread::of(ratios),
-            Goal::AtMost(1.25),
+            Threshold::AtMost(1.25),
         ),
-        ("bytes of memory per turn in the second half".to_owned(), Spread::of(vec![growth]), Goal::AtMost(16.0)),
+        ("bytes of memory per turn in the second half".to_owned(), Spread::of(vec![growth]), Threshold::AtMost(16.0)),
     ])
 }

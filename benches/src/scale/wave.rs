@@ -2,9 +2,12 @@
 //!
 //! The sleeping runs are inserted directly, as copies of one real run.
 
-use super::{Database, Figures, Goal};
-use crate::report::Spread;
-use crate::{Options, Result, closed_loop, lists, sagas};
+use super::Figures;
+use crate::harness::closed_loop;
+use crate::harness::database::Database;
+use crate::harness::report::{Spread, Threshold};
+use crate::workload::sagas;
+use crate::{Options, Result, lists};
 use saga_core::decide::RunSummary;
 use saga_core::store::{Due, LeaseAction, NewEntry, NewRun, OperatorStore, RunRow, StoredEntry};
 use saga_core::{Engine, RunId};
@@ -38,8 +41,8 @@ pub(super) async fn measure(options: &Options, database: &Database) -> Result<Fi
     }
     let when = format!("while {wakes} of {} runs wake up vs. none", options.runs);
     Ok(vec![
-        (format!("p99 of new sagas {when}"), Spread::of(latencies), Goal::AtMost(2.0)),
-        (format!("sagas/s {when}"), Spread::of(rates), Goal::AtLeast(1.0)),
+        (format!("p99 of new sagas {when}"), Spread::of(latencies), Threshold::AtMost(2.0)),
+        (format!("sagas/s {when}"), Spread::of(rates), Threshold::AtLeast(1.0)),
     ])
 }
 
@@ -115,7 +118,7 @@ struct Foreground {
 /// Runs new sagas in a closed loop, while `keep_going` returns true.
 async fn run_foreground(
     engine: &Arc<Engine>,
-    keep_going: impl Fn() -> bool + Copy + Send + 'static,
+    keep_going: impl Fn() -> bool + Send + Sync + 'static,
 ) -> Result<Foreground> {
     let (engine, all) = (engine.clone(), Arc::new(Mutex::new(Vec::new())));
     let latencies = all.clone();
@@ -129,7 +132,8 @@ async fn run_foreground(
         }
     };
     let started = Instant::now();
-    let rate = closed_loop::run_while(CONCURRENCY, keep_going, Arc::new(operation)).await?.rate;
+    let timings = closed_loop::run_while(CONCURRENCY, move |_| keep_going(), Arc::new(operation)).await?;
+    let rate = timings.latencies.len() as f64 / timings.seconds;
     let length = started.elapsed().as_secs_f64();
     let mut latencies = all.lock().unwrap_or_else(PoisonError::into_inner);
     latencies.sort_by(f64::total_cmp);

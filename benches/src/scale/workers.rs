@@ -1,8 +1,11 @@
 //! The throughput of three workers on one store, relative to one worker on the same CPUs.
 
-use super::{Database, Figures, Goal};
-use crate::report::Spread;
-use crate::{Options, Result, closed_loop, sagas};
+use super::Figures;
+use crate::harness::closed_loop;
+use crate::harness::database::Database;
+use crate::harness::report::{Spread, Threshold};
+use crate::workload::sagas;
+use crate::{Options, Result};
 
 const CONCURRENCY: usize = 48;
 
@@ -24,5 +27,5 @@ pub(super) async fn measure(options: &Options, database: &Database) -> Result<Fi
         }
         ratios.push(rates[1] / rates[0]);
     }
-    Ok(vec![("sagas/s with three workers vs. one".to_owned(), Spread::of(ratios), Goal::AtLeast(0.95))])
+    Ok(vec![("sagas/s with three workers vs. one".to_owned(), Spread::of(ratios), Threshold::AtLeast(0.95))])
 }

@@ -1,16 +1,17 @@
-//! The sagas that the benchmarks run. The main one has a compensable step, a verifiable step and a pivot, each with 64
-//! bytes of output.
+//! The plain saga, and the sagas of `bench scale`. The plain one has a compensable step, a verifiable step and a pivot,
+//! each with 64 bytes of output.
 
 #![allow(unreachable_pub, reason = "the sagas are written as they would be in a library")]
 
 use crate::Result;
-use crate::closed_loop::{self, Measurement};
+use crate::harness::closed_loop::{self, Measurement};
 use saga_core::store::Store;
 use saga_core::{
     Done, Engine, Failure, Found, RunOutcome, RunsOn, Saga, Settings, Signal, Start, StepCx, StepError, saga, signal,
     sleep, step,
 };
 use serde::{Deserialize, Serialize};
+use std::fmt::Debug;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 use std::time::Duration;
@@ -151,23 +152,24 @@ pub(crate) async fn measure(store: Arc<dyn Store>, at_once: usize, length: Durat
 
 /// Runs one three-step saga to completion.
 pub(crate) async fn saga(engine: Arc<Engine>) -> Result<()> {
-    expect_completed(engine.start(three_steps(payload())).await?.outcome().await?)
+    expect_completed(engine.start(three_steps(payload())).await?.outcome().await?, ())
 }
 
 /// Runs one three-step saga of a tenant to completion.
 pub(crate) async fn saga_for_tenant(engine: Arc<Engine>, tenant: &str) -> Result<()> {
-    expect_completed(engine.start(three_steps(payload())).tenant(tenant).await?.outcome().await?)
+    expect_completed(engine.start(three_steps(payload())).tenant(tenant).await?.outcome().await?, ())
 }
 
 /// Runs one saga with `count` steps to completion.
 pub(crate) async fn steps(engine: Arc<Engine>, count: u32) -> Result<()> {
-    expect_completed(engine.start(many_steps(count)).await?.outcome().await?)
+    expect_completed(engine.start(many_steps(count)).await?.outcome().await?, ())
 }
 
-fn expect_completed(outcome: RunOutcome<(), StepError<Never>>) -> Result<()> {
+/// Fails unless a run has completed with the expected output.
+pub(super) fn expect_completed<T: PartialEq + Debug, E: Debug>(outcome: RunOutcome<T, E>, expected: T) -> Result<()> {
     match outcome {
-        RunOutcome::Completed(()) => Ok(()),
-        other => Err(format!("a saga ended as {other:?}").into()),
+        RunOutcome::Completed(output) if output == expected => Ok(()),
+        other => Err(format!("expected a run to complete with {expected:?}, but it ended as {other:?}").into()),
     }
 }
 

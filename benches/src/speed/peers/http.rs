@@ -18,8 +18,16 @@ impl Client {
         Client { port, idle: Mutex::default() }
     }
 
-    /// Posts a JSON body. Returns an error unless the response has a 2xx status.
-    pub(super) async fn post(&self, path: &str, body: &str) -> Result<()> {
+    pub(super) async fn get(&self, path: &str) -> Result<String> {
+        self.request("GET", path, "").await
+    }
+
+    pub(super) async fn post(&self, path: &str, json: &str) -> Result<String> {
+        self.request("POST", path, json).await
+    }
+
+    /// Returns the body of the response, or an error unless its status is 2xx.
+    async fn request(&self, method: &str, path: &str, body: &str) -> Result<String> {
         let idle = self.idle.lock().unwrap_or_else(PoisonError::into_inner).pop();
         let mut connection = match idle {
             Some(connection) => connection,
@@ -30,7 +38,7 @@ impl Client {
             }
         };
         let request = format!(
-            "POST {path} HTTP/1.1\r\nhost: 127.0.0.1\r\ncontent-type: application/json\r\n\
+            "{method} {path} HTTP/1.1\r\nhost: 127.0.0.1\r\ncontent-type: application/json\r\n\
              content-length: {}\r\n\r\n{body}",
             body.len()
         );
@@ -41,7 +49,7 @@ impl Client {
         }
         // A connection is reused only after its response has been read completely.
         self.idle.lock().unwrap_or_else(PoisonError::into_inner).push(connection);
-        Ok(())
+        Ok(response)
     }
 }
 

@@ -1,4 +1,4 @@
-//! Child processes that cannot outlive this process, and free ports for them.
+//! Servers that cannot outlive this process, and free ports for them.
 
 use crate::Result;
 use std::io::{BufRead as _, BufReader};
@@ -14,6 +14,9 @@ read -r word
 kill -KILL "$process" 2>/dev/null
 wait "$process""#;
 
+const NO_TELEMETRY: [(&str, &str); 3] =
+    [("DO_NOT_TRACK", "1"), ("RESTATE_DISABLE_TELEMETRY", "true"), ("TEMPORAL_VERSION_CHECK_DISABLED", "true")];
+
 /// A process under a supervising shell. Both exit when this value is dropped, or when this process is killed.
 #[derive(Debug)]
 pub(super) struct Supervised {
@@ -23,11 +26,11 @@ pub(super) struct Supervised {
 }
 
 impl Supervised {
-    /// Starts a program in `folder`, with its telemetry disabled.
+    /// Starts a program in `folder`, with its telemetry disabled. Its stderr is that of this process.
     pub(super) fn new(program: &Path, arguments: &[&str], folder: &Path) -> Result<Supervised> {
         let mut shell = Command::new("/bin/sh");
         shell.args(["-c", SUPERVISOR, "sh"]).arg(program).args(arguments).current_dir(folder);
-        shell.env("DO_NOT_TRACK", "1").env("RESTATE_DISABLE_TELEMETRY", "true");
+        shell.envs(NO_TELEMETRY);
         let mut shell = shell.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn()?;
         let stdin = shell.stdin.take();
         let output = BufReader::new(shell.stdout.take().ok_or("the child has no stdout")?);

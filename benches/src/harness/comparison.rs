@@ -1,12 +1,9 @@
 //! Paired measurements of the library and a baseline, repeated over several rounds.
 
+use super::closed_loop::Measurement;
+use super::report::Spread;
 use crate::Result;
-use crate::closed_loop::Measurement;
-use crate::report::Spread;
 use serde::Serialize;
-
-/// PostgreSQL settings that are large enough to avoid checkpoints during a measurement.
-pub(crate) const SETTINGS: [&str; 3] = ["shared_buffers=512MB", "max_wal_size=4GB", "max_connections=200"];
 
 /// The library's figures and those of a baseline. The `bound` fields describe the baseline.
 #[derive(Debug, Serialize)]
@@ -17,7 +14,7 @@ pub(crate) struct Comparison {
     pub(crate) ratio: Spread,
     /// CPU seconds per 1,000 sagas, including databases, servers and services.
     bound_processor: Spread,
-    pub(crate) processor: Spread,
+    processor: Spread,
     /// Disk activity per saga.
     bound_pages: Spread,
     pages: Spread,
@@ -54,19 +51,30 @@ impl Comparison {
     }
 
     /// Formats the comparison as a table row.
-    pub(crate) fn row(&self, name: &str, at_once: usize, goal: String) -> Vec<String> {
+    pub(crate) fn row(&self, name: &str, at_once: usize) -> Vec<String> {
         vec![
             name.to_owned(),
             at_once.to_string(),
             self.bound.to_string(),
             self.ours.to_string(),
             self.ratio.to_string(),
-            goal,
             format!("{:.3} / {:.3}", self.processor.median, self.bound_processor.median),
             format!("{:.2} / {:.2}", self.pages.median, self.bound_pages.median),
             format!("{:.2} / {:.2}", self.syncs.median, self.bound_syncs.median),
         ]
     }
+}
+
+/// Returns the items in a different order for each round. Odd rounds are reversed, and the first item changes every
+/// second round, so that no item always follows the same one.
+pub(crate) fn in_order_of<T: Copy>(round: usize, items: &[T]) -> Vec<T> {
+    let mut items = items.to_vec();
+    let first = (round / 2).checked_rem(items.len()).unwrap_or(0);
+    items.rotate_left(first);
+    if !round.is_multiple_of(2) {
+        items.reverse();
+    }
+    items
 }
 
 /// Runs both measurements, and alternates their order from round to round.

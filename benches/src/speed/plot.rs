@@ -1,6 +1,6 @@
 //! An SVG bar chart of ratios, with their ranges.
 
-use crate::report::Spread;
+use crate::harness::report::Spread;
 use std::fmt::Write as _;
 
 /// One bar of the chart.

@@ -1,0 +1,58 @@
+// A Temporal worker or client: `node temporal.mjs worker|client HOST:PORT`.
+
+import { Client, Connection } from '@temporalio/client';
+import { randomUUID } from 'node:crypto';
+import { fileURLToPath } from 'node:url';
+import { serve, slowStep, step } from './load.mjs';
+
+const [role, address] = process.argv.slice(2);
+const taskQueue = 'benches';
+
+// Returns a function that runs one workflow, and signals it if `signal` is set.
+const shape = (client, type, { signal = false, eager = true } = {}) => async (number, input) => {
+  const handle = await client.workflow.start(type, {
+    taskQueue,
+    workflowId: randomUUID(),
+    args: [number, input],
+    requestEagerStart: eager,
+    // With 2,000 workflows on one database, tasks would exceed the default of 10 seconds and be repeated.
+    workflowTaskTimeout: '2m',
+  });
+  if (signal) await handle.signal('approval', number);
+  return handle.result();
+};
+
+if (role === 'client') {
+  const client = new Client({ connection: await Connection.connect({ address }) });
+  // An eager start needs a worker in the same process.
+  await serve({ client: shape(client, 'threeSteps', { eager: false }) });
+} else {
+  const { DefaultLogger, NativeConnection, Runtime, Worker } = await import('@temporalio/worker');
+  Runtime.install({ logger: new DefaultLogger('ERROR'), telemetryOptions: { logging: { filter: 'ERROR', forward: {} } } });
+  const connection = await NativeConnection.connect({ address });
+  const worker = await Worker.create({
+    connection,
+    taskQueue,
+    workflowsPath: fileURLToPath(new URL('temporal-workflows.mjs', import.meta.url)),
+    activities: { step, slowStep },
+    // Room for 2,000 workflows and their children, so that none is evicted and replayed.
+    maxCachedWorkflows: 4000,
+    maxConcurrentWorkflowTaskExecutions: Number(process.env.SLOTS ?? 200),
+    maxConcurrentLocalActivityExecutions: 200,
+    maxConcurrentWorkflowTaskPolls: Number(process.env.POLLERS ?? 16),
+    stickyQueueScheduleToStartTimeout: '2m',
+    // The limit of the shape `limit`.
+    maxConcurrentActivityTaskExecutions: 1000,
+    maxTaskQueueActivitiesPerSecond: 100_000,
+  });
+  // A client that shares the worker's connection can start workflows eagerly.
+  const client = new Client({ connection });
+  const shapes = {
+    plain: shape(client, 'threeSteps'),
+    signal: shape(client, 'withSignal', { signal: true }),
+    child: shape(client, 'withChild'),
+    limit: shape(client, 'withLimit'),
+    realistic: shape(client, 'realistic', { signal: true }),
+  };
+  await worker.runUntil(() => serve(shapes));
+}

@@ -1,0 +1,11 @@
+//! The parts that all benchmarks share: temporary databases, load generators, probes and statistics.
+
+pub(crate) mod closed_loop;
+pub(crate) mod comparison;
+mod cpu;
+pub(crate) mod database;
+mod disk;
+pub(crate) mod driver;
+pub(crate) mod report;
+pub(crate) mod selection;
+pub(crate) mod sqlite_counts;

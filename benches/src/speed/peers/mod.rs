@@ -1,0 +1,146 @@
+//! Comparisons with other engines ("peers") on the same shapes. Their programs are in `benches/peers`.
+//!
+//! In each round, this library and each peer start on an empty database, run their shapes, and stop. Only one of them
+//! runs at a time, so none pays for another's background work.
+
+mod http;
+mod install;
+mod peer;
+mod process;
+mod restate;
+mod temporal;
+
+use super::shapes::{self, Summary, ratio};
+use crate::harness::closed_loop::{Amount, Measurement};
+use crate::harness::comparison::in_order_of;
+use crate::harness::database::{Database, StoreKind};
+use crate::harness::report::{Report, Spread, table};
+use crate::workload::deployment;
+use crate::workload::shapes::Shape;
+use crate::{Options, Result};
+use peer::{Peer, Running};
+use serde::Serialize;
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+pub(super) type Case = (Peer, shapes::Case);
+
+/// A peer, or `None` for this library.
+type Contender = Option<Peer>;
+
+pub(super) fn cases() -> impl Iterator<Item = Case> {
+    let all = shapes::cases().flat_map(|case| Peer::ALL.map(|peer| (peer, case)));
+    all.filter(|(peer, case)| peer.has(case.store, case.shape))
+}
+
+/// Installs the peers of these cases, and no others.
+pub(super) fn install(cases: &[Case]) -> Result<()> {
+    let peers: BTreeSet<Peer> = cases.iter().map(|(peer, _)| *peer).collect();
+    peers.into_iter().try_for_each(Peer::install)
+}
+
+#[derive(Debug, Serialize)]
+struct Figure {
+    #[serde(flatten)]
+    case: shapes::Case,
+    peer: Contender,
+    #[serde(flatten)]
+    summary: Summary,
+    /// This library's throughput as a multiple of the peer's, computed per round.
+    ratio: Option<Spread>,
+}
+
+pub(super) async fn measure(options: &Options, cases: &[Case]) -> Result<Report> {
+    let mut measured: BTreeMap<(shapes::Case, Contender), Vec<Measurement>> = BTreeMap::new();
+    for store in StoreKind::DURABLE {
+        let mut plan: BTreeMap<Contender, BTreeSet<shapes::Case>> = BTreeMap::new();
+        for &(peer, case) in cases.iter().filter(|(_, case)| case.store == store) {
+            plan.entry(Some(peer)).or_default().insert(case);
+            plan.entry(None).or_default().insert(case);
+        }
+        let plan: Vec<_> = plan.iter().collect();
+        for round in 0..options.rounds {
+            for (&contender, cases) in in_order_of(round, &plan) {
+                let mut session = Session::start(contender, store).await?;
+                for case in order(round, cases) {
+                    let name = format!("{} {}", name(contender), case.cells().join(" "));
+                    let measurement = session.measure(case, options.length).await;
+                    let measurement = measurement.map_err(|error| format!("{name}: {error}"))?;
+                    eprintln!("{name}: {:.0} sagas/s", measurement.rate);
+                    measured.entry((case, contender)).or_default().push(measurement);
+                }
+            }
+        }
+    }
+    let figure = |(&(case, peer), rounds): (&(shapes::Case, Contender), &Vec<Measurement>)| {
+        let ratio = peer.and(measured.get(&(case, None))).map(|ours| ratio(ours, rounds));
+        Figure { case, peer, summary: Summary::of(rounds), ratio }
+    };
+    let figures: Vec<Figure> = measured.iter().map(figure).collect();
+    Ok(Report { text: format_table(&figures), figures: serde_json::to_value(figures)?, passed: true })
+}
+
+/// Varies the order of the cases. The realistic shape stays last, because it can leave a backlog of background work.
+fn order(round: usize, cases: &BTreeSet<shapes::Case>) -> Vec<shapes::Case> {
+    let mut cases = in_order_of(round, &cases.iter().copied().collect::<Vec<_>>());
+    cases.sort_by_key(|case| case.shape == Shape::Realistic);
+    cases
+}
+
+fn name(contender: Contender) -> String {
+    contender.map_or_else(|| "ours".to_owned(), |peer| peer.to_string())
+}
+
+fn format_table(figures: &[Figure]) -> String {
+    let header = [
+        "store",
+        "concurrent",
+        "shape",
+        "engine",
+        "sagas/s",
+        "ours / peer",
+        "p50 / p99 ms",
+        "CPU ms per saga",
+        "syncs per saga",
+    ];
+    let row = |Figure { case, peer, summary, ratio }: &Figure| {
+        let cells = vec![
+            name(*peer),
+            summary.rate.to_string(),
+            ratio.map(|ratio| ratio.to_string()).unwrap_or_default(),
+            summary.latency.to_string(),
+            format!("{:.2}", summary.processor.median),
+            format!("{:.2}", summary.syncs.median),
+        ];
+        [case.cells(), cells].concat()
+    };
+    table(&header, &figures.iter().map(row).collect::<Vec<_>>())
+}
+
+/// One contender during one round.
+enum Session {
+    Ours(Database),
+    Peer(Running),
+}
+
+impl Session {
+    async fn start(contender: Contender, store: StoreKind) -> Result<Session> {
+        Ok(match contender {
+            None => Session::Ours(Database::new(store)?),
+            Some(peer) => Session::Peer(peer.start(store).await?),
+        })
+    }
+
+    async fn measure(&mut self, case: shapes::Case, length: Duration) -> Result<Measurement> {
+        let shapes::Case { shape, at_once, .. } = case;
+        match self {
+            Session::Ours(database) => deployment::measure(database, shape, at_once, length).await,
+            Session::Peer(peer) => {
+                peer.prepare(shape, at_once).await?;
+                let (tasks, amount) = deployment::warm_up_load(at_once, length);
+                peer.run(shape, tasks, amount).await?;
+                Measurement::of(peer.run(shape, at_once, Amount::lasting(length))).await
+            }
+        }
+    }
+}
