@@ -1,12 +1,23 @@
 // A Temporal worker or client: `node temporal.mjs worker|client HOST:PORT`.
 
-import { Client, Connection } from '@temporalio/client';
+import { Client, Connection, isGrpcDeadlineError } from '@temporalio/client';
 import { randomUUID } from 'node:crypto';
 import { fileURLToPath } from 'node:url';
 import { serve, slowStep, step } from './load.mjs';
 
 const [role, address] = process.argv.slice(2);
 const taskQueue = 'benches';
+
+// An overloaded server lets a long poll time out. That says nothing about the workflow, so ask again.
+async function result(handle) {
+  for (;;) {
+    try {
+      return await handle.result();
+    } catch (error) {
+      if (!isGrpcDeadlineError(error)) throw error;
+    }
+  }
+}
 
 // Returns a function that runs one workflow, and signals it if `signal` is set.
 const shape = (client, type, { signal = false, eager = true } = {}) => async (number, input) => {
@@ -19,7 +30,7 @@ const shape = (client, type, { signal = false, eager = true } = {}) => async (nu
     workflowTaskTimeout: '2m',
   });
   if (signal) await handle.signal('approval', number);
-  return handle.result();
+  return result(handle);
 };
 
 if (role === 'client') {
