@@ -10,7 +10,7 @@ const systemDatabasePoolSize = 20;
 
 // Queues and the results of queued workflows are polled, by default every second. A short interval is best for a single
 // workflow. With many, the polls would compete with the work.
-const pollingInterval = (atOnce) => Number(process.env.POLL ?? (atOnce === 1 ? 2 : 50));
+const pollingInterval = (atOnce) => (atOnce === 1 ? 2 : 50);
 let pollingIntervalMs;
 
 // The shapes that need a queue. The queue has the name of its shape.
@@ -96,7 +96,7 @@ async function relaunch(shape, atOnce) {
   });
   await DBOS.launch();
   if (shape in QUEUES) {
-    const minPollingIntervalMs = Number(process.env.QPOLL ?? pollingIntervalMs);
+    const minPollingIntervalMs = Math.min(pollingIntervalMs, 10);
     await DBOS.registerQueue(shape, { ...QUEUES[shape], minPollingIntervalMs, onConflict: 'always_update' });
   }
 }

@@ -39,7 +39,9 @@ if (role === 'client') {
   await serve({ client: shape(client, 'threeSteps', { eager: false }) });
 } else {
   const { DefaultLogger, NativeConnection, Runtime, Worker } = await import('@temporalio/worker');
-  Runtime.install({ logger: new DefaultLogger('ERROR'), telemetryOptions: { logging: { filter: 'ERROR', forward: {} } } });
+  // Send all logs to stderr, because stdout carries the results.
+  const logging = { filter: { core: 'ERROR', other: 'ERROR' }, forward: {} };
+  Runtime.install({ logger: new DefaultLogger('ERROR'), telemetryOptions: { logging } });
   const connection = await NativeConnection.connect({ address });
   const worker = await Worker.create({
     connection,
@@ -48,9 +50,9 @@ if (role === 'client') {
     activities: { step, slowStep },
     // Room for 2,000 workflows and their children, so that none is evicted and replayed.
     maxCachedWorkflows: 4000,
-    maxConcurrentWorkflowTaskExecutions: Number(process.env.SLOTS ?? 200),
+    maxConcurrentWorkflowTaskExecutions: 200,
     maxConcurrentLocalActivityExecutions: 200,
-    maxConcurrentWorkflowTaskPolls: Number(process.env.POLLERS ?? 16),
+    maxConcurrentWorkflowTaskPolls: 16,
     stickyQueueScheduleToStartTimeout: '2m',
     // The limit of the shape `limit`.
     maxConcurrentActivityTaskExecutions: 1000,

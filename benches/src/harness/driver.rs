@@ -3,7 +3,8 @@
 //! The protocol is one line of JSON at a time. The program prints `"ready"`, answers each [`Request`] on its stdin with
 //! [`Timings`], and exits when its stdin closes. It therefore cannot outlive this process.
 //!
-//! A peer's program runs many shapes. Before each, it receives `{"prepare":"plain","at_once":64}`, and answers `"ready"`.
+//! A peer's program runs many shapes. Before each, it receives `{"prepare":"plain","at_once":64}`, and answers
+//! `"ready"`.
 
 use super::closed_loop::{Amount, Timings};
 use crate::Result;

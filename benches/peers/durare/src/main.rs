@@ -18,8 +18,10 @@ use workflows::{QUEUE, RESULT_POLL, TOPIC, payload, queued_result};
 
 type Result<T> = std::result::Result<T, Box<dyn std::error::Error + Send + Sync>>;
 
-fn tune(name: &str, default: u64) -> u64 {
-    std::env::var(name).ok().and_then(|value| value.parse().ok()).unwrap_or(default)
+/// Returns the milliseconds between polls of the queue and of each result. The defaults are 1,000 and 100.
+/// A short interval is best for a single workflow. With many, the polls would compete with the work.
+fn polling_intervals(at_once: usize) -> [u64; 2] {
+    if at_once == 1 { [2, 2] } else { [10, 25] }
 }
 
 /// The time that a query may wait for a connection or a lock. The defaults are too short for 2,000 workflows.
@@ -63,11 +65,12 @@ async fn main() -> Result<()> {
     for line in std::io::stdin().lines() {
         match serde_json::from_str(&line?)? {
             Message::Prepare { prepare: shape, at_once } => {
-                let poll = tune("POLL", if at_once == 1 { 2 } else { 25 });
-                RESULT_POLL.store(poll, Ordering::Relaxed);
+                let [queue_poll, result_poll] = polling_intervals(at_once);
+                RESULT_POLL.store(result_poll, Ordering::Relaxed);
                 if let Role::Worker(previous) = &*current {
                     previous.shutdown(Duration::from_secs(10)).await?;
-                    current = Arc::new(Role::Worker(Box::new(launch(provider.clone(), shape, Duration::from_millis(tune("QPOLL", poll))).await?)));
+                    let engine = launch(provider.clone(), shape, Duration::from_millis(queue_poll)).await?;
+                    current = Arc::new(Role::Worker(Box::new(engine)));
                 }
                 println!("\"ready\"");
             }
@@ -80,20 +83,21 @@ async fn main() -> Result<()> {
 async fn connect(address: &str) -> Result<Arc<dyn StateProvider>> {
     if address.starts_with("postgres") {
         // The check before each use of a connection would double the round trips.
-        let pool = PgPoolOptions::new().max_connections(tune("POOL", 24) as u32).acquire_timeout(WAIT_LIMIT).test_before_acquire(tune("TEST", 0) == 1);
+        let pool = PgPoolOptions::new().max_connections(24).acquire_timeout(WAIT_LIMIT).test_before_acquire(false);
         return Ok(Arc::new(PostgresProvider::from_pool_with_schema(pool.connect(address).await?, "dbos")?));
     }
-    // These are the settings of `SqliteProvider::connect`, except that its `NORMAL` does not sync each commit.
+    // `SqliteProvider::connect` would use `synchronous = NORMAL`, which does not sync each commit.
     let file = SqliteConnectOptions::new().filename(address).create_if_missing(true).foreign_keys(true);
     let file = file.journal_mode(SqliteJournalMode::Wal).synchronous(SqliteSynchronous::Full).busy_timeout(WAIT_LIMIT);
-    let pool = SqlitePoolOptions::new().max_connections(tune("POOL", 5) as u32).acquire_timeout(WAIT_LIMIT).test_before_acquire(tune("TEST", 0) == 1);
+    let pool = SqlitePoolOptions::new().max_connections(5).acquire_timeout(WAIT_LIMIT).test_before_acquire(false);
     Ok(Arc::new(SqliteProvider::from_pool(pool.connect_with(file).await?)))
 }
 
 /// Starts an engine. It has a queue only if the shape needs one, so that other shapes do not pay for the polling.
 async fn launch(provider: Arc<dyn StateProvider>, shape: Shape, poll: Duration) -> Result<DurableEngine> {
     let mut engine = DurableEngine::new(provider).await?;
-    let queue = WorkflowQueue::new(QUEUE).base_polling_interval(poll);
+    // Without the maximum, lock conflicts would make the dispatcher back off for up to two minutes.
+    let queue = WorkflowQueue::new(QUEUE).base_polling_interval(poll).max_polling_interval(poll);
     let rate = RateLimiter { limit: 100_000, period: Duration::from_secs(1) };
     match shape {
         Shape::Client => engine.register_queue(queue),
