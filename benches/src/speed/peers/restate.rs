@@ -54,7 +54,6 @@ fn server() -> Result<PathBuf> {
 
 /// Returns the server's settings. By default, it syncs its log before it acknowledges a write.
 fn settings(ingress: u16, admin: u16, node: u16) -> String {
-    let partitions = std::env::var("PARTS").unwrap_or("24".into());
     format!(
         r#"
         listen-mode = "tcp"
@@ -64,7 +63,8 @@ fn settings(ingress: u16, admin: u16, node: u16) -> String {
         admin.bind-port = {admin}
         # The server checks GitHub for a newer version, and no setting disables that. Offline, `octocrab` logs errors.
         log-filter = "error,octocrab=off"
-        default-num-partitions = {partitions}
+        # On a small machine, one partition shares more syncs and uses less CPU time than the default of 24.
+        default-num-partitions = 1
         # Room for 2,000 sagas and their children.
         worker.invoker.concurrent-invocations-limit = 8000
         "#
