@@ -11,7 +11,7 @@ import {
 
 // Local activities are Temporal's fastest steps. Their results are stored together when the workflow task ends, so a
 // crash can repeat all steps since the last wait.
-const { step, slowStep } = proxyLocalActivities({ startToCloseTimeout: '10m' });
+const { step } = proxyLocalActivities({ startToCloseTimeout: '10m' });
 
 // The limits of a task queue apply only to ordinary activities.
 const limited = proxyActivities({ startToCloseTimeout: '10m' });
@@ -55,17 +55,5 @@ export async function withLimit(number) {
   await step();
   await limited.step();
   await step();
-  return number;
-}
-
-export async function oneSlowStep(number) {
-  await slowStep();
-  return number;
-}
-
-export async function realistic() {
-  await slowStep();
-  const number = await executeChild(oneSlowStep, { args: [await approval()], workflowTaskTimeout: '2m' });
-  await slowStep();
   return number;
 }

@@ -3,7 +3,7 @@
 import { Client, Connection, isGrpcDeadlineError } from '@temporalio/client';
 import { randomUUID } from 'node:crypto';
 import { fileURLToPath } from 'node:url';
-import { serve, slowStep, step } from './load.mjs';
+import { serve, step } from './load.mjs';
 
 const [role, address] = process.argv.slice(2);
 const taskQueue = 'benches';
@@ -26,8 +26,6 @@ const shape = (client, type, { signal = false, eager = true } = {}) => async (nu
     workflowId: randomUUID(),
     args: [number, input],
     requestEagerStart: eager,
-    // With 2,000 workflows on one database, tasks would exceed the default of 10 seconds and be repeated.
-    workflowTaskTimeout: '2m',
   });
   if (signal) await handle.signal('approval', number);
   return result(handle);
@@ -47,13 +45,12 @@ if (role === 'client') {
     connection,
     taskQueue,
     workflowsPath: fileURLToPath(new URL('temporal-workflows.mjs', import.meta.url)),
-    activities: { step, slowStep },
-    // Room for 2,000 workflows and their children, so that none is evicted and replayed.
-    maxCachedWorkflows: 4000,
+    activities: { step },
+    // Room for all workflows and their children, so that none waits for a slot, or is evicted and replayed.
+    maxCachedWorkflows: 1000,
     maxConcurrentWorkflowTaskExecutions: 200,
     maxConcurrentLocalActivityExecutions: 200,
     maxConcurrentWorkflowTaskPolls: 16,
-    stickyQueueScheduleToStartTimeout: '2m',
     // The limit of the shape `limit`.
     maxConcurrentActivityTaskExecutions: 1000,
     maxTaskQueueActivitiesPerSecond: 100_000,
@@ -65,7 +62,6 @@ if (role === 'client') {
     signal: shape(client, 'withSignal', { signal: true }),
     child: shape(client, 'withChild'),
     limit: shape(client, 'withLimit'),
-    realistic: shape(client, 'realistic', { signal: true }),
   };
   await worker.runUntil(() => serve(shapes));
 }

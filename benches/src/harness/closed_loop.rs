@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 use tokio::task::JoinSet;
 
 /// The time that the last sagas of a timed load get to end. A saga that takes longer is considered stuck.
-const DRAIN_TIMEOUT: Duration = Duration::from_secs(600);
+const DRAIN_TIMEOUT: Duration = Duration::from_secs(300);
 
 /// How many sagas to run.
 #[derive(Debug, Clone, Copy, Serialize, Deserialize)]

@@ -5,7 +5,7 @@
 use restate_sdk::prelude::*;
 use std::error::Error;
 use std::time::Duration;
-use tokio::net::TcpListener;
+use tokio::net::TcpSocket;
 
 /// A handler's input: a number, and 64 bytes of data.
 type Input = Json<(u64, String)>;
@@ -115,7 +115,11 @@ impl Realistic {
 
 #[tokio::main]
 async fn main() -> Result<(), Box<dyn Error>> {
-    let listener = TcpListener::bind("127.0.0.1:0").await?;
+    let socket = TcpSocket::new_v4()?;
+    // Connections inherit this. The SDK does not set it, and Nagle's algorithm could delay a step by 40 ms.
+    socket.set_nodelay(true)?;
+    socket.bind("127.0.0.1:0".parse()?)?;
+    let listener = socket.listen(1_024)?;
     println!("{}", listener.local_addr()?.port());
     let endpoint = Endpoint::builder().bind(Stateless).bind(Alone).bind(Signal).bind(Realistic).build();
     HttpServer::new(endpoint).serve(listener).await;

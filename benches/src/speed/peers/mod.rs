@@ -50,8 +50,47 @@ struct Figure {
     ratio: Option<Spread>,
 }
 
+/// The results so far.
+#[derive(Default)]
+struct Results {
+    measured: BTreeMap<(shapes::Case, Contender), Vec<Measurement>>,
+    /// The error of each case that a peer has failed. Such a case has no figures, and is not tried again.
+    failed: BTreeMap<(shapes::Case, Contender), String>,
+}
+
+impl Results {
+    /// Measures one round of one contender. An overloaded peer can fail, which must not lose the other figures.
+    async fn add_round(&mut self, contender: Contender, cases: Vec<shapes::Case>, length: Duration) -> Result<()> {
+        let mut running = None;
+        for case in cases {
+            if self.failed.contains_key(&(case, contender)) {
+                continue;
+            }
+            let session = match &mut running {
+                Some(session) => session,
+                None => running.insert(Session::start(contender, case.store).await?),
+            };
+            let name = format!("{} {}", name(contender), case.cells().join(" "));
+            match session.measure(case, length).await {
+                Ok(measurement) => {
+                    eprintln!("{name}: {:.0} sagas/s", measurement.rate);
+                    self.measured.entry((case, contender)).or_default().push(measurement);
+                }
+                Err(error) if contender.is_none() => return Err(format!("{name}: {error}").into()),
+                Err(error) => {
+                    eprintln!("{name} failed: {error}");
+                    self.measured.remove(&(case, contender));
+                    self.failed.insert((case, contender), format!("{name} failed: {error}\n"));
+                    running = None;
+                }
+            }
+        }
+        Ok(())
+    }
+}
+
 pub(super) async fn measure(options: &Options, cases: &[Case]) -> Result<Report> {
-    let mut measured: BTreeMap<(shapes::Case, Contender), Vec<Measurement>> = BTreeMap::new();
+    let mut results = Results::default();
     for store in StoreKind::DURABLE {
         let mut plan: BTreeMap<Contender, BTreeSet<shapes::Case>> = BTreeMap::new();
         for &(peer, case) in cases.iter().filter(|(_, case)| case.store == store) {
@@ -61,23 +100,19 @@ pub(super) async fn measure(options: &Options, cases: &[Case]) -> Result<Report>
         let plan: Vec<_> = plan.iter().collect();
         for round in 0..options.rounds {
             for (&contender, cases) in in_order_of(round, &plan) {
-                let mut session = Session::start(contender, store).await?;
-                for case in order(round, cases) {
-                    let name = format!("{} {}", name(contender), case.cells().join(" "));
-                    let measurement = session.measure(case, options.length).await;
-                    let measurement = measurement.map_err(|error| format!("{name}: {error}"))?;
-                    eprintln!("{name}: {:.0} sagas/s", measurement.rate);
-                    measured.entry((case, contender)).or_default().push(measurement);
-                }
+                results.add_round(contender, order(round, cases), options.length).await?;
             }
         }
     }
+    let Results { measured, failed } = results;
     let figure = |(&(case, peer), rounds): (&(shapes::Case, Contender), &Vec<Measurement>)| {
         let ratio = peer.and(measured.get(&(case, None))).map(|ours| ratio(ours, rounds));
         Figure { case, peer, summary: Summary::of(rounds), ratio }
     };
     let figures: Vec<Figure> = measured.iter().map(figure).collect();
-    Ok(Report { text: format_table(&figures), figures: serde_json::to_value(figures)?, passed: true })
+    let mut text = format_table(&figures);
+    text.extend(failed.values().map(String::as_str));
+    Ok(Report { text, figures: serde_json::to_value(figures)?, passed: failed.is_empty() })
 }
 
 /// Varies the order of the cases. The realistic shape stays last, because it can leave a backlog of background work.

@@ -41,8 +41,9 @@ impl Peer {
             Peer::Durare => true,
             // Restate's flow control is opt-in, and limits invocations instead of steps.
             Peer::Restate => store == StoreKind::Sqlite && shape != Shape::Limit,
-            // A workflow ID rejects a second run. It does not queue it.
-            Peer::Temporal => store == StoreKind::Sqlite && shape != Shape::Alone,
+            // A workflow ID rejects a second run. It does not queue it. The development server has one shard, whose
+            // writes time out and are repeated under overload, so 2,000 runs would measure only that.
+            Peer::Temporal => store == StoreKind::Sqlite && !matches!(shape, Shape::Alone | Shape::Realistic),
         }
     }
 

@@ -10,12 +10,10 @@ use tokio::net::TcpStream;
 const STARTUP_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// The settings that differ from the defaults, except for addresses.
-const SETTINGS: [[&str; 2]; 5] = [
+const SETTINGS: [[&str; 2]; 4] = [
     // The same as our SQLite store. The default, a rollback journal, needs several syncs per commit.
     ["--sqlite-pragma", "journal_mode=WAL"],
     ["--sqlite-pragma", "synchronous=FULL"],
-    // The limit on concurrent long polls must have room for 2,000 clients that wait for their results.
-    ["--dynamic-config-value", "frontend.namespaceCount=10000"],
     // With one worker, more partitions only forward tasks to each other.
     ["--dynamic-config-value", "matching.numTaskqueueReadPartitions=1"],
     ["--dynamic-config-value", "matching.numTaskqueueWritePartitions=1"],
