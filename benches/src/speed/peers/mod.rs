@@ -54,12 +54,12 @@ struct Figure {
 #[derive(Default)]
 struct Results {
     measured: BTreeMap<(shapes::Case, Contender), Vec<Measurement>>,
-    /// The error of each case that a peer has failed. Such a case has no figures, and is not tried again.
+    /// The error of each case that has failed. Such a case has no figures, and is not tried again.
     failed: BTreeMap<(shapes::Case, Contender), String>,
 }
 
 impl Results {
-    /// Measures one round of one contender. An overloaded peer can fail, which must not lose the other figures.
+    /// Measures one round of one contender. An overloaded engine can fail, which must not lose the other figures.
     async fn add_round(&mut self, contender: Contender, cases: Vec<shapes::Case>, length: Duration) -> Result<()> {
         let mut running = None;
         for case in cases {
@@ -76,7 +76,6 @@ impl Results {
                     eprintln!("{name}: {:.0} sagas/s", measurement.rate);
                     self.measured.entry((case, contender)).or_default().push(measurement);
                 }
-                Err(error) if contender.is_none() => return Err(format!("{name}: {error}").into()),
                 Err(error) => {
                     eprintln!("{name} failed: {error}");
                     self.measured.remove(&(case, contender));
