@@ -6,8 +6,9 @@ mod conversions;
 use jiff::SignedDuration;
 use jiff::civil::{DateTime, datetime};
 use serde::{Deserialize, Serialize, Serializer};
+use std::collections::HashMap;
 use std::fmt;
-use std::hash::{Hash, Hasher};
+use std::hash::{BuildHasherDefault, Hash, Hasher};
 use std::str::FromStr;
 use std::time::{Duration, SystemTime};
 use uuid::Uuid;
@@ -22,6 +23,28 @@ impl Hash for RunId {
     fn hash<H: Hasher>(&self, hasher: &mut H) {
         let (high, low) = self.0.as_u64_pair();
         hasher.write_u64(high ^ low);
+    }
+}
+
+/// A map with run IDs as keys. IDs are generated, never chosen by a caller, so they need no keyed hash function.
+pub type RunMap<V> = HashMap<RunId, V, BuildHasherDefault<RunIdHasher>>;
+
+/// The hasher of a [`RunMap`]. It spreads the bits, because the IDs of a simulation are sequential.
+#[derive(Debug, Default)]
+pub struct RunIdHasher(u64);
+
+impl Hasher for RunIdHasher {
+    fn write(&mut self, bytes: &[u8]) {
+        bytes.iter().for_each(|byte| self.write_u64(u64::from(*byte)));
+    }
+
+    fn write_u64(&mut self, value: u64) {
+        let product = u128::from(self.0 ^ value) * 0x9e37_79b9_7f4a_7c15;
+        self.0 = product as u64 ^ (product >> 64) as u64;
+    }
+
+    fn finish(&self) -> u64 {
+        self.0
     }
 }
 

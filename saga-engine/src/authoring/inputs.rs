@@ -116,8 +116,10 @@ impl<'a> InputReader<'a> {
     /// Parses the inputs of a call. `evidence` has the outputs of the calls that they refer to.
     pub fn new(run: RunId, payload: &'a Payload, evidence: &'a [(CallNumber, Payload)]) -> Result<Self, DecodeError> {
         let text = payload.plain().map_err(|source| DecodeError::Input { name: "the inputs", source })?;
-        let Members(members) =
-            serde_json::from_slice(text).map_err(|error| DecodeError::NotAnObject(unreadable(&error)))?;
+        let Members(members) = match text {
+            b"{}" => Members(Vec::new()),
+            _ => serde_json::from_slice(text).map_err(|error| DecodeError::NotAnObject(unreadable(&error)))?,
+        };
         Ok(InputReader { run, members, evidence, shapes: None })
     }
 

@@ -14,7 +14,6 @@ use saga_model::run::{CallNumber, RunId};
 use saga_model::shape::JsonShape;
 use std::collections::BTreeMap;
 use std::fmt;
-use std::marker::PhantomData;
 use std::panic::Location;
 use std::pin::Pin;
 use std::sync::Arc;
@@ -126,10 +125,10 @@ where
     S: Step<Lookup: FindsEnvironment<S::Env, P>>,
     P: Send + Sync + 'static,
 {
-    Arc::new(Typed::<S, P>(environment, PhantomData))
+    Arc::new(Typed::<S, P>(Arc::new(Projection(environment, S::Lookup::find))))
 }
 
-struct Typed<S, P>(Arc<P>, PhantomData<fn() -> S>);
+struct Typed<S: Step, P>(Arc<Projection<P, S::Env>>);
 
 /// The engine's environment, and the projection to the part that a step needs.
 pub(super) struct Projection<P, E>(pub(super) Arc<P>, pub(super) fn(&P) -> &E);
@@ -163,8 +162,7 @@ impl<S: Step<Lookup: FindsEnvironment<S::Env, P>>, P: Send + Sync + 'static> Any
     }
 
     fn attempt(&self, phase: Phase, cx: AttemptCx, input: AttemptInput) -> AttemptFuture {
-        let cx = StepCx::new(Arc::new(Projection(self.0.clone(), S::Lookup::find)), cx)
-            .for_lookup(phase == Phase::Check || self.contract().is_read_only());
+        let cx = StepCx::new(self.0.clone(), cx).for_lookup(phase == Phase::Check || self.contract().is_read_only());
         Box::pin(async move {
             let inputs = InputReader::new(cx.run(), &input.inputs, &input.evidence)?;
             let made = input.made.as_ref().filter(|_| phase == Phase::Undo).map(Payload::read::<S::Output>);

@@ -176,6 +176,8 @@ impl Attempts {
             let waker = self.wakeups.as_ref().map_or(task, |wakeups| own.get_or_insert_with(|| wakeups.waker(number)));
             let poll = || future.as_mut().poll(&mut Context::from_waker(waker));
             if let Poll::Ready(result) = polls.track(run, info.contract.name, poll) {
+                // Most runs have one attempt at a time, and room for several results would be a large allocation.
+                ended.reserve_exact(usize::from(ended.is_empty()));
                 ended.extend(self.remove(number).map(|info| (info, result)));
             }
         }

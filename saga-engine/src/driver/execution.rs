@@ -15,6 +15,7 @@ use std::fmt::Write as _;
 use std::sync::Arc;
 use tokio::time::Instant;
 use tracing::Instrument;
+use uuid::Uuid;
 
 /// Runs an attempt until it returns, times out or panics. Dropping the future interrupts the attempt.
 pub(crate) fn perform(
@@ -80,8 +81,10 @@ fn attribute_to_blob_store(outcome: &mut Outcome, blobs: &BlobAccess) {
 /// Returns the idempotency key of a call. It depends only on the run, the call and the step. An undo has its own key.
 pub fn key_of(run: RunId, call: CallNumber, step: &str, phase: Phase) -> String {
     let mut key = String::with_capacity(64 + step.len());
+    key.push_str(run.0.as_hyphenated().encode_lower(&mut Uuid::encode_buffer()));
     // Writing to a `String` cannot fail.
-    let _ = write!(key, "{run}:{call}:{step}");
+    let _ = write!(key, ":{}:", call.0);
+    key.push_str(step);
     // A check must use the same key as the effect.
     if phase == Phase::Undo {
         key.extend([":", phase.name()]);

@@ -39,14 +39,14 @@ impl JournalBuffer {
         JournalBuffer { entries: vec![first], encoded, ..JournalBuffer::default() }
     }
 
-    pub(super) fn add(&mut self, entry: Entry, encoded: NewEntry, related: impl IntoIterator<Item = RelatedWrite>) {
+    pub(super) fn add(&mut self, entry: Entry, encoded: NewEntry, mut related: Vec<RelatedWrite>) {
         // Most commits have an outcome and the next intent.
         let missing = 2_usize.saturating_sub(self.entries.len());
         self.entries.reserve_exact(missing);
         self.encoded.reserve_exact(missing);
         self.entries.push(entry);
         self.encoded.push(encoded);
-        self.related.extend(related);
+        self.related.append(&mut related);
     }
 
     pub(super) fn entries(&self) -> &[Entry] {

@@ -364,11 +364,12 @@ impl RunDriver {
         let waits_with_reviews = self.waits_with_reviews();
         self.run.apply(&entry, shared.clock.now()).map_err(|error| broken(error.to_string()))?;
         let encoded = codec::encode(&mut entry, Some(&self.run), &shared.encoding).map_err(broken)?;
-        let effects = child_effects(&self.run, &entry).into_iter();
         let labels = |child: &_| shared.registry.get(child)?.labels;
         let (definition, tenant) = (self.registered.definition, &self.run.tenant);
-        let to_write = |effect| family::related_write(definition, tenant, effect, labels, &shared.encoding);
-        let related: Vec<_> = effects.map(to_write).collect::<Result<_, _>>().map_err(broken)?;
+        let mut related = Vec::new();
+        for effect in child_effects(&self.run, &entry) {
+            related.push(family::related_write(definition, tenant, effect, labels, &shared.encoding).map_err(broken)?);
+        }
         self.log_entry(&entry);
         if self.may_have_signal_reviews() || matches!(entry, Entry::EffectReported { .. }) {
             let changes = self.review_changes(&entry, &waits_with_reviews);

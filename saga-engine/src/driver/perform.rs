@@ -112,7 +112,8 @@ impl RunDriver {
         let spans = AttemptSpans::new(name, start, &sent);
         let cx = AttemptCx {
             run: self.id(),
-            tenant: self.run.tenant.as_str().into(),
+            // The default is shared, so that runs without a tenant do not allocate.
+            tenant: if self.run.tenant.is_empty() { Arc::default() } else { self.run.tenant.as_str().into() },
             call,
             key: own,
             effect_key: sent,

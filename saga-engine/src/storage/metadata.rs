@@ -36,8 +36,10 @@ pub(crate) fn blobs_in(run: &Run, entry: &mut Entry) -> Option<Entry> {
 }
 
 fn foreign_blobs<'a>(run: &Run, values: impl IntoIterator<Item = &'a Payload>) -> Option<Entry> {
-    let owners = values.into_iter().flat_map(|value| Blob::owners_in(value.bytes()));
-    let new: BTreeSet<_> = owners.filter(|owner| *owner != run.id && !run.uses_blobs_of(*owner)).collect();
+    let mut new = BTreeSet::new();
+    for value in values {
+        new.extend(Blob::owners_in(value.bytes()).filter(|owner| *owner != run.id && !run.uses_blobs_of(*owner)));
+    }
     (!new.is_empty()).then(|| Entry::UsesBlobs { owners: new.into_iter().collect() })
 }
 

@@ -4,7 +4,6 @@
 
 use crate::sync::Mutex;
 use saga_model::run::RunId;
-use std::collections::BTreeMap;
 use std::sync::{Arc, Weak};
 use std::time::{Duration, Instant};
 
@@ -18,11 +17,13 @@ pub(crate) struct StepPolls(Mutex<Running>);
 #[derive(Debug, Default)]
 struct Running {
     next: u64,
-    polls: BTreeMap<u64, Poll>,
+    /// At most one per thread of the runtime.
+    polls: Vec<Poll>,
 }
 
 #[derive(Debug)]
 struct Poll {
+    number: u64,
     run: RunId,
     step: &'static str,
     since: Instant,
@@ -35,22 +36,22 @@ impl StepPolls {
         let number = {
             let Running { next, polls } = &mut *self.0.lock();
             *next += 1;
-            polls.insert(*next, Poll { run, step, since: Instant::now(), is_reported: false });
+            polls.push(Poll { number: *next, run, step, since: Instant::now(), is_reported: false });
             *next
         };
         let result = call();
-        self.0.lock().polls.remove(&number);
+        self.0.lock().polls.retain(|poll| poll.number != number);
         result
     }
 
     /// Returns a status message if one of the run's steps is blocking its thread.
     pub(crate) fn blocked_by(&self, run: RunId) -> Option<String> {
-        self.0.lock().polls.values().find(|poll| poll.run == run && poll.since.elapsed() >= BLOCKED).map(message)
+        self.0.lock().polls.iter().find(|poll| poll.run == run && poll.since.elapsed() >= BLOCKED).map(message)
     }
 
     fn warn_of_blocked(&self) {
         let mut running = self.0.lock();
-        for poll in running.polls.values_mut().filter(|poll| !poll.is_reported && poll.since.elapsed() >= BLOCKED) {
+        for poll in running.polls.iter_mut().filter(|poll| !poll.is_reported && poll.since.elapsed() >= BLOCKED) {
             poll.is_reported = true;
             metrics::counter!("saga_threads_blocked_total", "step" => poll.step).increment(1);
             warn!(run = %poll.run, step = poll.step, "{}", message(poll));

@@ -111,10 +111,13 @@ pub(super) fn next(at: &Situation<'_>) -> Next {
 /// first of each saga: the others would be decided in the same way, and come later.
 pub(super) fn steps_to_decide<'a>(at: &Situation<'a>) -> impl Iterator<Item = (CallNumber, &'a StepState)> {
     let run = at.run;
-    let reported = super::children::open_with_report(at).find(|call| !run.has_lost(*call));
-    let mut calls: Vec<CallNumber> = run.idle_steps().chain(run.first_awaited_children()).chain(reported).collect();
-    calls.sort_unstable();
-    calls.dedup();
+    let mut calls = run.idle_steps().to_vec();
+    if run.first_awaited_children().next().is_some() {
+        calls.extend(run.first_awaited_children());
+        calls.extend(super::children::open_with_report(at).find(|call| !run.has_lost(*call)));
+        calls.sort_unstable();
+        calls.dedup();
+    }
     calls.into_iter().filter_map(move |call| Some((call, run.step(call)?)))
 }
 

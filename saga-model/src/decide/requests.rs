@@ -33,8 +33,9 @@ pub fn check_open_call(request: &Request, known: &CallState) -> Result<(), Strin
 /// must not have gaps. If the first request lacks a permit but a later one can start, the first is journaled as queued.
 pub(super) fn start_new(at: &Situation<'_>, requests: &PendingRequests) -> Option<Next> {
     let mut new = requests.not_journaled(at.run);
-    let first = new.clone().next()?;
-    new.any(|request| at.permits.missing_for(request).is_none()).then(|| start_call(at, first))
+    let first = new.next()?;
+    let can_start = |request| at.permits.missing_for(request).is_none();
+    (can_start(first) || new.any(can_start)).then(|| start_call(at, first))
 }
 
 /// Returns the report for a review if the journal has reached [`JOURNAL_LIMIT`].

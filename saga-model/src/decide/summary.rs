@@ -203,10 +203,17 @@ impl RunSummary {
         if let Some((report, _)) = last {
             self.error = Some(report.message.clone());
         }
-        // Every commit builds this text, so allocate it once at its final size.
-        let number = attempts.started.max(1).to_string();
-        let (colon, message) = last.map_or(("", ""), |(report, _)| (": ", &report.message));
-        self.why = Some([activity, " ", &step.step, " (attempt ", &number, ")", colon, message].concat());
+        // Every commit builds this text, so allocate it once, and format only the numbers of retries.
+        let mut why = String::with_capacity(activity.len() + step.step.len() + " (attempt 10)".len() + 1);
+        why.extend([activity, " ", &step.step]);
+        match attempts.started {
+            0 | 1 => why.push_str(" (attempt 1)"),
+            number => why.push_str(&format!(" (attempt {number})")),
+        }
+        if let Some((report, _)) = last {
+            why.extend([": ", &report.message]);
+        }
+        self.why = Some(why);
     }
 }
 

@@ -46,8 +46,8 @@ impl Run {
     }
 
     /// Returns the open steps that are not withdrawn, and wait neither for an attempt nor for a child's report.
-    pub(crate) fn idle_steps(&self) -> impl Iterator<Item = CallNumber> {
-        self.index.idle.iter()
+    pub(crate) fn idle_steps(&self) -> &[CallNumber] {
+        self.index.idle.as_slice()
     }
 
     /// Returns, for each saga, the first child that is not withdrawn and whose first report the run waits for.

@@ -13,6 +13,7 @@ mod entry;
 mod entry_fields;
 mod error;
 mod fold;
+pub(crate) mod frequent;
 mod index;
 mod inherited;
 mod label;

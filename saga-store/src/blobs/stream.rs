@@ -37,7 +37,9 @@ impl Blob {
     pub fn owners_in(json: &[u8]) -> impl Iterator<Item = RunId> {
         const AFTER_OWNER: &str = "\",\"sha256\":\"";
         let text = std::str::from_utf8(json).unwrap_or_default();
-        text.match_indices(AFTER_OWNER).filter_map(|(at, _)| {
+        // Few values have a blob, and `contains` is much faster than the search for positions.
+        let matches = text.contains(AFTER_OWNER).then(|| text.match_indices(AFTER_OWNER));
+        matches.into_iter().flatten().filter_map(|(at, _)| {
             let (before, owner) = text[..at].rsplit_once('"')?;
             before.ends_with("\"run\":").then(|| owner.parse().ok())?
         })

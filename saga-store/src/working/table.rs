@@ -6,13 +6,13 @@ use crate::rows::{InboxItem, ReviewRow, RunRow, StoredEntry, WorkerId};
 use crate::rules::Standing;
 use crate::writes::NewEntry;
 use saga_model::journal::Reason;
-use saga_model::run::{RunId, Timestamp};
+use saga_model::run::{RunId, RunMap, Timestamp};
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::ops::Bound;
 
 #[derive(Debug, Clone, Default)]
 pub(crate) struct RunTable {
-    pub(crate) runs: HashMap<RunId, RunRecord>,
+    pub(crate) runs: RunMap<RunRecord>,
     /// Indexed by tenant and key.
     pub(crate) keys: HashMap<(String, String), RunId>,
     /// The runs that have a due time. Claims scan only this index.
@@ -129,9 +129,10 @@ impl RunRecord {
 }
 
 impl RunTable {
-    pub(super) fn insert(&mut self, record: RunRecord) {
-        let RunRow { run, created, due, .. } = record.row;
-        let worker = record.row.worker.clone();
+    pub(super) fn insert(&mut self, mut record: RunRecord) {
+        let RunRow { run, created, .. } = record.row;
+        // `set_lease` puts both back, and indexes the due time.
+        let (worker, due) = (record.row.worker.take(), record.row.due.take());
         self.keys.insert((record.row.tenant.clone(), record.row.key.clone()), run);
         self.created.insert((created, run));
         self.ids.insert(run);

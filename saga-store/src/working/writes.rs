@@ -106,7 +106,7 @@ impl RunTable {
         let wanted = append.then != LeaseAction::Keep && record.inbox.unconsumed_after(0).any(wants);
         let ownership = rules::ownership(append.head.state, append.then, now, wanted);
         record.set_summary(append.head);
-        let saga = record.row.definition.saga.clone();
+        let saga = if append.reviews.is_empty() { String::new() } else { record.row.definition.saga.clone() };
         let repaired = progress && record.row.quarantined.take().is_some();
         if repaired {
             record.quarantine = None;
