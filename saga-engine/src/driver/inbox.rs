@@ -14,6 +14,8 @@ pub(super) struct Inbox {
     /// The arrival time of each item.
     pub(super) arrived: Vec<Timestamp>,
     pub(super) reports: ChildReports,
+    /// For each signal that the body has waited for, the highest item number up to which all can be deserialized.
+    readable: Vec<(&'static str, u64)>,
     /// The highest item number read from the store.
     pub(super) seen: u64,
 }
@@ -33,7 +35,12 @@ impl Inbox {
     pub(super) fn consume(&mut self, entry: &Entry) {
         match (entry, entry.inbox_item()) {
             (Entry::ChildReported { call, .. }, Some(number)) => self.reports.remove(*call, number),
-            (_, Some(number)) => self.retain(|item| item.number != number),
+            (_, Some(number)) => {
+                if let Some(position) = self.items.iter().position(|item| item.number == number) {
+                    self.items.remove(position);
+                    self.arrived.remove(position);
+                }
+            }
             (_, None) => {}
         }
     }
@@ -54,7 +61,19 @@ impl Inbox {
         self.items.iter().any(|item| matches!(item.command, Command::Cancel { .. }))
     }
 
-    /// Drops the signals that the body waits for but cannot deserialize.
+    /// Records that all signals with this name are about to be checked. Returns the item number of the previous check.
+    fn mark_readable(&mut self, name: &'static str) -> u64 {
+        let last = self.items.last().map_or(0, |item| item.number);
+        match self.readable.iter_mut().find(|(known, _)| *known == name) {
+            Some((_, checked)) => std::mem::replace(checked, last.max(*checked)),
+            None => {
+                self.readable.push((name, last));
+                0
+            }
+        }
+    }
+
+    /// Drops the signals that the body waits for but cannot deserialize. Each is checked once.
     pub(super) fn skip_unreadable(&mut self, run: RunId, body: &BodyState) {
         let BodyState::Pending(requests) = body else { return };
         if self.items.is_empty() || !requests.has_signal() {
@@ -62,8 +81,12 @@ impl Inbox {
         }
         for request in requests.iter() {
             let RequestKind::Signal { name, reads, .. } = &request.kind else { continue };
+            let checked = self.mark_readable(name);
+            if self.items.last().is_none_or(|last| last.number <= checked) {
+                continue;
+            }
             self.retain(|item| match &item.command {
-                Command::Signal { name: signal, payload } if signal == name => {
+                Command::Signal { name: signal, payload } if item.number > checked && signal == name => {
                     let Err(error) = reads.0(payload) else { return true };
                     metrics::counter!("saga_signals_skipped_total", "signal" => *name).increment(1);
                     warn!(%run, signal = name, number = item.number, %error, "skipped a signal that the saga cannot deserialize: send it again with the expected type");
@@ -72,5 +95,33 @@ impl Inbox {
                 _ => true,
             });
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use saga_model::exchange::{Request, SignalReader};
+    use saga_model::payload::Payload;
+    use saga_model::run::CallNumber;
+    use std::sync::atomic::{AtomicUsize, Ordering};
+
+    #[test]
+    fn each_queued_signal_is_checked_once() {
+        static READS: AtomicUsize = AtomicUsize::new(0);
+        let reads = SignalReader(|payload| {
+            READS.fetch_add(1, Ordering::Relaxed);
+            payload.read::<u32>().map(|_| None)
+        });
+        let kind = RequestKind::Signal { name: "go", matching: None, limit: None, reads };
+        let body = BodyState::Pending([Request { call: CallNumber(0), kind }].into_iter().collect());
+        let mut inbox = Inbox::default();
+        for (number, json) in (1..).zip(["1", "null", "3", "4", "null", "6"]) {
+            let command = Command::Signal { name: "go".to_owned(), payload: Payload::from_bytes(json.as_bytes()) };
+            inbox.push(Item { number, command }, Timestamp(0));
+            (0..3).for_each(|_| inbox.skip_unreadable(RunId::fresh(), &body));
+        }
+        assert_eq!(inbox.items.iter().map(|item| item.number).collect::<Vec<_>>(), [1, 3, 4, 6]);
+        assert_eq!(READS.load(Ordering::Relaxed), 6);
     }
 }

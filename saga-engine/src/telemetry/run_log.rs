@@ -62,15 +62,16 @@ pub(crate) struct Explanation {
 
 impl Explanation {
     pub(crate) fn of(run: &Run, definition: &Definition) -> Explanation {
+        // Every undo is logged with this explanation, so scan the steps only if one of them can redact.
+        let has_redacting_step =
+            || definition.redacts() && run.steps().any(|(_, step)| redacts(definition, &step.step));
         let (cause, reason) = match (run.ended(), run.cause.as_deref()) {
             (Some(End::Abandoned { by, left }), _) => {
                 ("abandoned", format!("abandoned by {by}; effects left: {}", left.len()))
             }
             (Some(End::Completed { .. }), _) | (_, None) => return Explanation { cause: None, reason: None },
             // The body's error often wraps the error of a step or a child.
-            (_, Some(Cause::Refused { .. })) if run.steps().any(|(_, step)| redacts(definition, &step.step)) => {
-                ("refused", REDACTED.to_owned())
-            }
+            (_, Some(Cause::Refused { .. })) if has_redacting_step() => ("refused", REDACTED.to_owned()),
             (_, Some(Cause::Refused { message, .. })) => ("refused", message.clone()),
             // The reason quotes the parent's error, which only the parent knows whether to redact.
             (_, Some(Cause::Cancelled { by, .. }))
