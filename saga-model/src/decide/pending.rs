@@ -217,7 +217,8 @@ mod tests {
                     _ => pending.catch_up(&run),
                 }
                 let wanted = pending.iter().filter(|request| request.kind != RequestKind::Withdrawn);
-                let settled = wanted.filter_map(|asked| Some((run.calls.get(asked.call.0 as usize)?.settled()?, asked)));
+                let settled =
+                    wanted.filter_map(|asked| Some((run.calls.get(asked.call.0 as usize)?.settled()?, asked)));
                 let scanned = settled.min_by_key(|(settled, _)| *settled).map(|(_, request)| request);
                 prop_assert_eq!(pending.first_recorded(&run).map(|(request, _)| request), scanned);
                 let withdrawals = pending.iter().filter(|request| !withdrawn_by(request).is_empty());

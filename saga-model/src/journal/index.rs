@@ -152,7 +152,10 @@ impl Index {
     }
 
     fn set_awaited(&mut self, call: CallNumber, saga: &str, is_awaited: bool, calls: &[CallState]) {
-        let is_same_saga = |other: CallNumber| matches!(calls.get(other.0 as usize), Some(CallState::Step(other)) if other.step == saga);
+        let is_same_saga = |other: CallNumber| match calls.get(other.0 as usize) {
+            Some(CallState::Step(other)) => other.step == saga,
+            _ => false,
+        };
         match self.awaited.iter_mut().find(|set| set.iter().next().is_some_and(is_same_saga)) {
             Some(set) => set.set(call, is_awaited),
             None if is_awaited => self.awaited.push(Sorted::One(call)),
