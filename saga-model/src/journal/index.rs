@@ -46,8 +46,8 @@ impl Run {
     }
 
     /// Returns the open steps that are not withdrawn, and wait neither for an attempt nor for a child's report.
-    pub(crate) fn idle_steps(&self) -> impl Iterator<Item = CallNumber> {
-        self.index.idle.iter()
+    pub(crate) fn idle_steps(&self) -> &[CallNumber] {
+        self.index.idle.as_slice()
     }
 
     /// Returns, for each saga, the first child that is not withdrawn and whose first report the run waits for.
@@ -152,7 +152,10 @@ impl Index {
     }
 
     fn set_awaited(&mut self, call: CallNumber, saga: &str, is_awaited: bool, calls: &[CallState]) {
-        let is_same_saga = |other: CallNumber| matches!(calls.get(other.0 as usize), Some(CallState::Step(other)) if other.step == saga);
+        let is_same_saga = |other: CallNumber| match calls.get(other.0 as usize) {
+            Some(CallState::Step(other)) => other.step == saga,
+            _ => false,
+        };
         match self.awaited.iter_mut().find(|set| set.iter().next().is_some_and(is_same_saga)) {
             Some(set) => set.set(call, is_awaited),
             None if is_awaited => self.awaited.push(Sorted::One(call)),
