@@ -6,9 +6,8 @@
 use super::polling::{FIRST_INTERVAL, StorePoller, WakeupPacer};
 use crate::sync::Mutex;
 use saga_model::journal::End;
-use saga_model::run::RunId;
+use saga_model::run::{RunId, RunMap};
 use saga_store::{Heard, Store, StoreError, StoredEntry, is_time_paused};
-use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::{Notify, watch};
@@ -50,7 +49,7 @@ pub(crate) struct CompletionWaiters {
 
 #[derive(Debug, Default)]
 struct Awaited {
-    runs: HashMap<RunId, Subscription>,
+    runs: RunMap<Subscription>,
     /// The number of runs after the last pruning.
     pruned_len: usize,
     wakeups: WakeupPacer,
@@ -208,7 +207,7 @@ impl CompletionWaiters {
         }
         // If this read fails, each waiter reads its own result, and reports its own error.
         let stored = store.last_entries(ended.clone()).await.unwrap_or_default().into_iter();
-        let mut stored: HashMap<_, _> = stored.map(|(run, entry, error)| (run, Ending::Stored(entry, error))).collect();
+        let mut stored: RunMap<_> = stored.map(|(run, entry, error)| (run, Ending::Stored(entry, error))).collect();
         ended.into_iter().for_each(|run| self.ended(run, stored.remove(&run)));
         Ok(())
     }

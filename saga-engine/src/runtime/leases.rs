@@ -5,9 +5,9 @@
 
 use crate::sync::Mutex;
 use crate::telemetry::blocked_threads::StepPolls;
-use saga_model::run::{RunId, Timestamp};
+use saga_model::run::{RunId, RunMap, Timestamp};
 use saga_store::{InboxItem, Lease};
-use std::collections::{BTreeSet, HashMap};
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicI64, AtomicU64, Ordering};
 use std::time::Duration;
@@ -104,7 +104,7 @@ impl HeldLease {
 
 #[derive(Debug, Default)]
 pub(crate) struct HeldLeases {
-    runs: Mutex<HashMap<RunId, Arc<HeldLease>>>,
+    runs: Mutex<RunMap<Arc<HeldLease>>>,
     /// Notified when a slot becomes free.
     pub(crate) freed: Notify,
     /// Notified when a lease is added.
@@ -115,7 +115,7 @@ pub(crate) struct HeldLeases {
 }
 
 impl HeldLeases {
-    fn with<T>(&self, f: impl FnOnce(&mut HashMap<RunId, Arc<HeldLease>>) -> T) -> T {
+    fn with<T>(&self, f: impl FnOnce(&mut RunMap<Arc<HeldLease>>) -> T) -> T {
         f(&mut self.runs.lock())
     }
 
@@ -243,7 +243,7 @@ impl HeldLeases {
 
     /// Applies the result of a renewal that was requested at `requested_at`.
     pub(crate) fn renewed(&self, leases: &[Lease], requested_at: Instant, length: Duration) {
-        let held: HashMap<RunId, &Lease> = leases.iter().map(|lease| (lease.run, lease)).collect();
+        let held: RunMap<&Lease> = leases.iter().map(|lease| (lease.run, lease)).collect();
         for (run, lease) in self.with(|runs| runs.clone()) {
             match held.get(&run).filter(|renewed| renewed.fence == lease.fence) {
                 Some(renewed) => {

@@ -119,9 +119,9 @@ impl Shared {
     /// Reports a run's end and wakes its waiters. Call it once the end is durable.
     pub(crate) fn ended(&self, run: &Run, definition: &Definition, lease: &HeldLease) {
         let RunSummary { state, error, .. } = RunSummary::of(run);
-        metrics::counter!("saga_runs_ended_total", "saga" => run.saga.clone(), "state" => state.name()).increment(1);
+        metrics::counter!("saga_runs_ended_total", "saga" => definition.name, "state" => state.name()).increment(1);
         if run.next_turn.is_some() {
-            metrics::counter!("saga_runs_started_total", "saga" => run.saga.clone()).increment(1);
+            metrics::counter!("saga_runs_started_total", "saga" => definition.name).increment(1);
         }
         let Explanation { cause, reason } = Explanation::of(run, definition);
         let parent = run.parent.as_ref().map(|parent| tracing::field::display(parent.run));

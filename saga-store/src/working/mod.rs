@@ -16,8 +16,8 @@ use crate::writes::{
 };
 use crate::{Claimed, Delivery, DirectClaim, Refused, limits, rules};
 use saga_model::journal::Reason;
-use saga_model::run::{RunId, Timestamp};
-use std::collections::{BTreeMap, BTreeSet, HashMap};
+use saga_model::run::{RunId, RunMap, Timestamp};
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 /// The rows to lock and load before some writes can be applied.
@@ -147,7 +147,7 @@ pub type ToTell = (Timestamp, u32);
 #[derive(Debug, Default)]
 pub struct WorkingSet {
     table: RunTable,
-    loaded: HashMap<RunId, Loaded>,
+    loaded: RunMap<Loaded>,
     reviews: BTreeMap<(RunId, u32), (ReviewRow, Option<ToTell>)>,
 }
 
