@@ -31,7 +31,8 @@ pub(crate) struct PgBackend {
     pub(crate) cursor: ClaimCursor,
     /// For enrollment, lease renewals and the list of paused sagas. These must not wait for an exhausted pool.
     pub(crate) leases: Arc<Mutex<DedicatedConnection>>,
-    /// For reads of many runs at once. Its plans use the indexes, whatever the table statistics say.
+    /// For reads of many runs at once, and of registers. Its plans use the indexes, whatever the table statistics say.
+    /// Unlike a pooled connection, it needs no checks before and after each read.
     pub(crate) journals: Arc<Mutex<DedicatedConnection>>,
     /// For operator actions, so that a large batch does not delay runs. It looks up the outcome of in-doubt commits.
     pub(crate) operators: Arc<Mutex<DedicatedConnection>>,
@@ -105,7 +106,9 @@ impl Backend for PgBackend {
             Query::Trouble => return Box::pin(self.trouble()),
             // After a clock jump, every worker would appear to be long gone, so report no orphans.
             Query::Orphans { .. } if self.lease_clock.has_jumped() => return Box::pin(async { Ok(Rows::default()) }),
-            Query::Journals { .. } | Query::EndedRuns(_) | Query::LastEntries(_) => Some(&self.journals),
+            Query::Journals { .. } | Query::EndedRuns(_) | Query::LastEntries(_) | Query::Registers { .. } => {
+                Some(&self.journals)
+            }
             Query::Pauses | Query::OtherFingerprints(_) => Some(&self.leases),
             _ => None,
         };
