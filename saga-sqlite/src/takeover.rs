@@ -13,9 +13,9 @@ use crate::{claim, file_system, mutation, operator_reads};
 use rusqlite::{Connection, OptionalExtension, params};
 use saga_model::decide::directive::Directive;
 use saga_model::definition::StoredDefinition;
-use saga_model::run::{RunId, Timestamp};
+use saga_model::run::Timestamp;
 use saga_store::backend::{Mutation, OpenAttempts};
-use saga_store::{DefinitionRow, WorkerId};
+use saga_store::{DefinitionRow, RunRow, WorkerId};
 use std::collections::{HashMap, VecDeque};
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -42,8 +42,9 @@ const NEXT_HOLDER: &str = "SELECT worker FROM saga_runs INDEXED BY saga_runs_lea
 
 const LEASED_RUNS: &str = "SELECT rowid FROM saga_runs INDEXED BY saga_runs_leased WHERE worker = ?1 AND due > ?2";
 
-const CALL_ENTRIES: &str =
-    "SELECT kind, call, step FROM saga_journal WHERE run = ?1 AND call IS NOT NULL ORDER BY sequence";
+const ENTRIES: &str = "SELECT kind, call, step FROM saga_journal WHERE run = ?1 ORDER BY sequence";
+
+const FIRST_ENTRY: &str = "SELECT body FROM saga_journal WHERE run = ?1 AND sequence = 1";
 
 /// Directives, such as a rewind, are stored as signals with the name `?2`.
 const MAY_UNWIND: &str = "SELECT 1 FROM saga_inbox \
@@ -188,10 +189,11 @@ fn expire_leases(connection: &Connection, worker: &str, at: Timestamp) -> Result
         let Ok(run) = claim::summary(connection, *row)? else { continue };
         let Some(remaining) = budget.checked_sub(run.length) else { continue };
         budget = remaining;
-        let definition = definitions.entry(run.definition).or_insert_with_key(|row| stored_definition(connection, row));
+        let definition =
+            definitions.entry(run.definition.clone()).or_insert_with_key(|row| stored_definition(connection, row));
         let may_unwind =
             connection.prepare_cached(MAY_UNWIND)?.exists((run.run.to_string(), Directive::SIGNAL_NAME))?;
-        if open_attempts(connection, run.run)?.allow_takeover(run.claims, may_unwind, definition.as_ref()) {
+        if open_attempts(connection, &run)?.allow_takeover(run.claims, may_unwind, definition.as_ref()) {
             expired += mutation::execute(connection, "UPDATE saga_runs SET due = ?2 WHERE rowid = ?1", [*row, at.0])?;
         }
     }
@@ -203,14 +205,17 @@ fn stored_definition(connection: &Connection, definition: &DefinitionRow) -> Opt
     serde_json::from_str(&operator_reads::description(connection, definition).ok()??).ok()
 }
 
-fn open_attempts(connection: &Connection, run: RunId) -> Result<OpenAttempts, Fault> {
-    let (mut statement, mut attempts) = (connection.prepare_cached(CALL_ENTRIES)?, OpenAttempts::default());
-    let mut entries = statement.query([run.to_string()])?;
+fn open_attempts(connection: &Connection, run: &RunRow) -> Result<OpenAttempts, Fault> {
+    let id = run.run.to_string();
+    let first =
+        connection.prepare_cached(FIRST_ENTRY)?.query_row([&id], |row| Ok(Columns::new(row).bytes())).optional()?;
+    let mut attempts = OpenAttempts::new(&first.unwrap_or_default(), run.created, run.due.unwrap_or(Timestamp::LATEST));
+    let mut statement = connection.prepare_cached(ENTRIES)?;
+    let mut entries = statement.query([&id])?;
     while let Some(entry) = entries.next()? {
         let columns = &mut Columns::new(entry);
-        if let (kind, Some(call), step) = (columns.text_or_empty(), columns.call(), columns.text_or_empty()) {
-            attempts.add(&kind, call, &step);
-        }
+        let (kind, call, step) = (columns.text_or_empty(), columns.call(), columns.text_or_empty());
+        attempts.add(&kind, call, &step);
     }
     Ok(attempts)
 }
@@ -222,7 +227,7 @@ mod tests {
     #[test]
     fn no_query_scans_a_table_or_sorts() {
         let connection = crate::schema::fresh();
-        for sql in [NEXT_HOLDER, LEASED_RUNS, CALL_ENTRIES, MAY_UNWIND] {
+        for sql in [NEXT_HOLDER, LEASED_RUNS, ENTRIES, FIRST_ENTRY, MAY_UNWIND] {
             let mut statement = connection.prepare(&format!("EXPLAIN QUERY PLAN {sql}")).unwrap();
             let mut rows = statement.raw_query();
             while let Some(row) = rows.next().unwrap() {

@@ -184,7 +184,7 @@ pub struct Fence {
     /// Increases with each claim of the run. The remote service should reject an epoch below the highest it has seen.
     pub epoch: u64,
     /// The end of this worker's lease, unless the worker renews it. If its process ends, another worker on SQLite may
-    /// repeat an idempotent step or an undo before this time.
+    /// continue the run before this time.
     pub deadline: std::time::Instant,
 }
 

@@ -6,16 +6,23 @@
 
 use saga_model::contract::{Idempotency, Reversibility};
 use saga_model::definition::{Promise, StoredDefinition};
-use saga_model::run::CallNumber;
-use std::collections::HashMap;
+use saga_model::journal::Entry;
+use saga_model::run::{CallNumber, Timestamp};
+use std::collections::{BTreeSet, HashMap};
 
 /// The number of consecutive losses of a run's worker that are followed by an early takeover. After that, leases space
 /// the retries out, so that a few seconds of rapid restarts do not open a crash loop review for every run.
 const EARLY_TAKEOVERS: u32 = 2;
 
-/// The attempts that a run had in flight, derived from the columns of its journal without decoding any entry.
+/// The attempts that a run had in flight, derived from its first entry and from the columns of its journal.
 #[derive(Debug, Default)]
-pub struct OpenAttempts(HashMap<CallNumber, Call>);
+pub struct OpenAttempts {
+    calls: HashMap<CallNumber, Call>,
+    /// The calls that have started and are not known to have ended.
+    open: BTreeSet<CallNumber>,
+    /// Whether the run may start to unwind without any message in its inbox yet.
+    may_unwind: bool,
+}
 
 #[derive(Debug, Default)]
 struct Call {
@@ -23,19 +30,51 @@ struct Call {
     in_flight: Option<String>,
     /// Whether the step has completed. Later attempts are then undos, which are always safe to repeat.
     is_done: bool,
-    /// Whether the call may have lost a race, in which case it is undone instead of repeated.
-    may_be_withdrawn: bool,
+    /// Whether another call was open at the same time. That branch may win a race or fail, and this call is then
+    /// checked or undone instead of repeated.
+    has_rival: bool,
     /// The number of consecutive attempts that lost their worker.
     lost: u32,
 }
 
 impl OpenAttempts {
-    /// Applies the next journal entry that refers to a call.
-    pub fn add(&mut self, kind: &str, call: CallNumber, step: &str) {
-        if kind == "branches_lost" {
-            return self.0.values_mut().for_each(|call| call.may_be_withdrawn = true);
+    /// Starts with the body of a run's first entry. `created` is the run's creation time.
+    pub fn new(first_entry: &[u8], created: Timestamp, lease_end: Timestamp) -> OpenAttempts {
+        let may_unwind = match Entry::from_stored(first_entry) {
+            // A parent can recall its child at any time.
+            Ok(Entry::Started { deadline, parent: None, .. }) => {
+                deadline.is_some_and(|deadline| created.plus(deadline) <= lease_end)
+            }
+            _ => true,
+        };
+        OpenAttempts { may_unwind, ..OpenAttempts::default() }
+    }
+
+    /// Applies the next journal entry.
+    pub fn add(&mut self, kind: &str, call: Option<CallNumber>, step: &str) {
+        match (kind, call) {
+            ("deadline_set", _) => self.may_unwind = true,
+            ("branches_lost", _) => self.calls.values_mut().for_each(|call| call.has_rival = true),
+            (_, Some(number)) => self.add_to_call(kind, number, step),
+            _ => {}
         }
-        let call = self.0.entry(call).or_default();
+    }
+
+    fn add_to_call(&mut self, kind: &str, number: CallNumber, step: &str) {
+        match kind {
+            "step_intended" | "wait_started" | "wait_started_until" => {
+                // If several calls are open, all of them are already marked.
+                if let Some(other) = self.open.first().copied() {
+                    [other, number].into_iter().for_each(|call| self.calls.entry(call).or_default().has_rival = true);
+                }
+                self.open.insert(number);
+            }
+            "step_done" | "step_failed" | "child_reported" | "signal_received" | "wait_elapsed" => {
+                self.open.remove(&number);
+            }
+            _ => {}
+        }
+        let call = self.calls.entry(number).or_default();
         match kind {
             "step_intended" | "attempt_started" => call.in_flight = Some(step.to_owned()),
             "attempt_lost" => (call.in_flight, call.lost) = (None, call.lost.saturating_add(1)),
@@ -56,12 +95,12 @@ impl OpenAttempts {
             let Some(step) = &call.in_flight else { return true };
             let is_safe = |promise: &Promise| {
                 let is_repeated = promise.idempotency != Idempotency::NotIdempotent;
-                !has_remote_effect(promise) || is_repeated && !may_unwind && !call.may_be_withdrawn
+                !has_remote_effect(promise) || is_repeated && !may_unwind && !self.may_unwind && !call.has_rival
             };
             call.lost < EARLY_TAKEOVERS
                 && (call.is_done || definition.and_then(|definition| definition.step(step)).is_some_and(is_safe))
         };
-        claims <= EARLY_TAKEOVERS && self.0.values().all(allows)
+        claims <= EARLY_TAKEOVERS && self.calls.values().all(allows)
     }
 }
 
@@ -74,6 +113,11 @@ fn has_remote_effect(promise: &Promise) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use saga_model::definition::Fingerprint;
+    use saga_model::journal::Parent;
+    use saga_model::payload::Payload;
+    use saga_model::run::RunId;
+    use std::time::Duration;
 
     fn definition() -> StoredDefinition {
         let promise = |step: &str, reversibility, idempotency| Promise {
@@ -112,7 +156,7 @@ mod tests {
     fn journal(calls: &[(&str, &str)]) -> OpenAttempts {
         let mut attempts = OpenAttempts::default();
         for (call, (step, kinds)) in (0..).zip(calls) {
-            kinds.split(' ').for_each(|kind| attempts.add(kind, CallNumber(call), step));
+            kinds.split(' ').for_each(|kind| attempts.add(kind, Some(CallNumber(call)), step));
         }
         attempts
     }
@@ -141,6 +185,31 @@ mod tests {
         assert_eq!((unwinding("keyed"), unwinding("local")), (false, true));
         assert!(!allows(&[("keyed", "step_intended"), ("", "branches_lost")]));
         assert!(allows(&[("", "branches_lost"), ("keyed", "step_intended")]));
+    }
+
+    #[test]
+    fn a_request_keeps_the_lease_if_another_branch_can_end_its_block() {
+        assert!(allows(&[("", "wait_started wait_elapsed"), ("keyed", "step_intended")]));
+        assert!(!allows(&[("", "wait_started"), ("keyed", "step_intended")]));
+        assert!(!allows(&[("keyed", "step_intended"), ("", "wait_started signal_received")]));
+        assert!(!allows(&[("keyed", "step_intended"), ("keyed", "step_intended step_failed")]));
+    }
+
+    #[test]
+    fn a_request_keeps_the_lease_in_a_child_or_near_the_deadline() {
+        let second = |seconds| Timestamp(0).plus(Duration::from_secs(seconds));
+        let allows = |deadline: Option<u64>, parent: Option<Parent>, kind: &str| {
+            let (saga, tenant, deadline) = ("pay".to_owned(), String::new(), deadline.map(Duration::from_secs));
+            let (fingerprint, inputs) = (Fingerprint(1), Payload::from_bytes(*b"{}"));
+            let first = Entry::Started { saga, version: 1, fingerprint, tenant, inputs, deadline, parent };
+            let mut attempts = OpenAttempts::new(&serde_json::to_vec(&first).unwrap(), second(100), second(130));
+            attempts.add(kind, None, "");
+            attempts.add("step_intended", Some(CallNumber(0)), "keyed");
+            attempts.allow_takeover(0, false, Some(&definition()))
+        };
+        assert_eq!([None, Some(31), Some(30)].map(|deadline| allows(deadline, None, "labelled")), [true, true, false]);
+        assert!(!allows(None, None, "deadline_set"));
+        assert!(!allows(None, Some(Parent { run: RunId::fresh(), call: CallNumber(0), holds: true }), "labelled"));
     }
 
     #[test]
