@@ -43,8 +43,8 @@ pub(crate) const FAULTS: &[Fault] = &[
         number: 21,
         source: "dbos-inc/dbos-transact-java#491, fix PR #493",
         symptom: "A run that starts just after launch is executed twice: by its caller and by the recovery sweep.",
-        behaviour: "A run is taken over only when its lease expires, not because of its age. A worker that creates a \
-                    run and claims it in the same write holds its lease from the start.",
+        behaviour: "A run is taken over only when its lease expires or its worker is provably dead, not because of its \
+                    age. A worker that creates a run and claims it in the same write holds its lease from the start.",
         tests: &[here![runs_started_while_workers_poll_execute_once]],
         needs: None,
     },
