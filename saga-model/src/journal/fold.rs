@@ -4,11 +4,10 @@ use super::amount::Amount;
 use super::entry::Entry;
 use super::entry_fields::{By, End, Look, PauseCause, Phase, WaitKind};
 use super::error::Broken;
-use super::index::Index;
 use super::long_failures::KEY_FORGOTTEN;
 use super::review::{Action, Review};
 use super::state::{
-    Attempts, CallState, ChildState, RetryCause, RulesVersion, Run, RunPhase, StepState, StepStatus, ValueKind,
+    Attempts, CallState, ChildState, Index, RetryCause, RulesVersion, Run, RunPhase, StepState, StepStatus, ValueKind,
     ValueState,
 };
 use crate::contract::Class;

@@ -1,39 +1,10 @@
-//! Indexes of a run's calls, so that the cost of a decision does not grow with the length or the width of the run.
+//! Maintains and reads the indexes of a run's calls, which keep the cost of a decision independent of the
+//! length and the width of the run.
 
 use super::entry_fields::Phase;
-use super::state::{CallState, Run, StepState, StepStatus, WaitState};
+use super::state::{CallState, Index, Run, StepState, StepStatus, WaitState};
 use crate::run::CallNumber;
 use crate::sorted::Sorted;
-
-#[derive(Debug, Clone, PartialEq, Eq, Default)]
-pub(super) struct Index {
-    open: Sorted<CallNumber>,
-    /// Applied steps that an unwind may still have to handle, in order of completion.
-    applied: Sorted<(u64, CallNumber)>,
-    /// Steps with an attempt that has no recorded end.
-    running: Sorted<CallNumber>,
-    /// See [`Run::idle_steps`].
-    idle: Sorted<CallNumber>,
-    /// The open children that only a report can move on, in one non-empty set per saga. None is withdrawn.
-    awaited: Vec<Sorted<CallNumber>>,
-    /// The unsettled children that were recalled and have not ended.
-    recalled: Sorted<CallNumber>,
-    /// Irreversible steps with a confirmed or possible effect.
-    pivots: Sorted<CallNumber>,
-    pub(super) waits: Sorted<CallNumber>,
-    /// The calls that wait for undos outside an unwind: calls of `undo`, and the calls that withdraw other calls.
-    pub(super) undos: Sorted<CallNumber>,
-    /// The calls that were withdrawn: see [`Run::has_lost`].
-    pub(super) lost: Sorted<CallNumber>,
-    /// See [`Run::settled_calls`].
-    settled: Vec<CallNumber>,
-    /// Whether a call has started while another one was open.
-    pub(super) has_branched: bool,
-    /// The highest number in [`Run::inbox_taken`].
-    pub(super) last_taken: u64,
-    /// The sum of [`CallState::size`].
-    pub(super) size: usize,
-}
 
 impl Run {
     fn with_step(&self, call: CallNumber) -> Option<(CallNumber, &StepState)> {

@@ -2,7 +2,6 @@
 
 use super::amount::Amount;
 use super::entry_fields::{By, Cause, End, Look, Parent, PauseCause, Phase, WaitKind};
-use super::index::Index;
 use super::label::LabelValue;
 use super::review::Review;
 use super::trace::TraceContext;
@@ -10,6 +9,7 @@ use crate::definition::Fingerprint;
 use crate::exchange::{FailureReport, StepErrorRecord};
 use crate::payload::Payload;
 use crate::run::{CallNumber, RunId, Timestamp};
+use crate::sorted::Sorted;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
@@ -19,6 +19,37 @@ use std::time::Duration;
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct RulesVersion(u32);
+
+/// The calls of a run, grouped by what a decision needs to know. `index.rs` maintains it.
+#[derive(Debug, Clone, PartialEq, Eq, Default)]
+pub(super) struct Index {
+    pub(super) open: Sorted<CallNumber>,
+    /// Applied steps that an unwind may still have to handle, in order of completion.
+    pub(super) applied: Sorted<(u64, CallNumber)>,
+    /// Steps with an attempt that has no recorded end.
+    pub(super) running: Sorted<CallNumber>,
+    /// See [`Run::idle_steps`].
+    pub(super) idle: Sorted<CallNumber>,
+    /// The open children that only a report can move on, in one non-empty set per saga. None is withdrawn.
+    pub(super) awaited: Vec<Sorted<CallNumber>>,
+    /// The unsettled children that were recalled and have not ended.
+    pub(super) recalled: Sorted<CallNumber>,
+    /// Irreversible steps with a confirmed or possible effect.
+    pub(super) pivots: Sorted<CallNumber>,
+    pub(super) waits: Sorted<CallNumber>,
+    /// The calls that wait for undos outside an unwind: calls of `undo`, and the calls that withdraw other calls.
+    pub(super) undos: Sorted<CallNumber>,
+    /// The calls that were withdrawn: see [`Run::has_lost`].
+    pub(super) lost: Sorted<CallNumber>,
+    /// See [`Run::settled_calls`].
+    pub(super) settled: Vec<CallNumber>,
+    /// Whether a call has started while another one was open.
+    pub(super) has_branched: bool,
+    /// The highest number in [`Run::inbox_taken`].
+    pub(super) last_taken: u64,
+    /// The sum of [`CallState::size`].
+    pub(super) size: usize,
+}
 
 impl RulesVersion {
     /// An idempotency key is trusted forever, unless its step declares `remembered`.
