@@ -15,7 +15,7 @@ use tokio::sync::OwnedSemaphorePermit;
 use tokio::time::Instant;
 
 /// How long a claimed run waits for its previous driver to park, before it reads its journal instead.
-const PARKING_TIME: Duration = Duration::from_millis(20);
+const PARKING_TIME: Duration = Duration::from_millis(500);
 
 /// A claimed run, with the resources to resume it.
 pub(super) struct ClaimedRun {
