@@ -58,7 +58,10 @@ pub(crate) fn entry(bytes: &mut Bytes<'_>, run: &Run) -> Entry {
         }
         3 => {
             let (call, phase) = running(bytes, run);
-            Entry::AttemptLost { call, phase }
+            match run.step(call).filter(|step| step.attempts(phase).lost > 0 && step.running().is_none()) {
+                Some(_) => Entry::TakenOver { call, phase, lease_end: run.updated.plus(duration(bytes)) },
+                None => Entry::AttemptLost { call, phase },
+            }
         }
         4 => {
             let (call, phase) = running(bytes, run);

@@ -55,6 +55,7 @@ pub(crate) fn ask(
         reports: &decide::ChildReports::among(inbox),
         now,
         under_way,
+        previous_lease_end: None,
         fresh,
         worker: "w",
         permits,

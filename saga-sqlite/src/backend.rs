@@ -124,8 +124,8 @@ impl Backend for SqliteBackend {
         let (jumps, steady, takeover) = (Arc::clone(&self.jumps), self.clock.steady(), Arc::clone(&self.takeover));
         let claimed = self.write(Priority::Normal, move |connection, now| {
             let lease_time = jumps.judged(now, steady, claim.lease);
-            takeover.expire_dead_workers(connection, lease_time)?;
-            claim::claim(connection, &claim, now, lease_time)
+            let dead = takeover.dead_leases(connection, &claim, now)?;
+            claim::claim(connection, &claim, &dead, now, lease_time)
         });
         Box::pin(async move { claimed.await.inspect(|claimed| self.updates.claimed(claimed)) })
     }
@@ -154,6 +154,10 @@ impl Backend for SqliteBackend {
 
     fn changed(&self) -> Pin<Box<dyn Future<Output = ()> + Send + '_>> {
         Box::pin(self.updates.wait_for_due())
+    }
+
+    fn takes_over_early(&self) -> bool {
+        true
     }
 
     fn has_one_writer(&self) -> bool {

@@ -3,6 +3,7 @@
 use crate::columns::{Columns, Unreadable, to_i64};
 use crate::fault::{Fault, exactly_one};
 use crate::rows::{self, RUN};
+use crate::takeover::DeadLease;
 use crate::write_back::put_review;
 use rusqlite::{Connection, params};
 use saga_model::journal::Reason;
@@ -32,17 +33,27 @@ const FIRST_TENANT: &str = "SELECT tenant FROM saga_runs INDEXED BY saga_runs_tu
 const LEASED: &str = "SELECT tenant, count(*) FROM saga_runs INDEXED BY saga_runs_leased \
      WHERE worker IS NOT NULL AND due > ?1 GROUP BY tenant";
 
-/// Leases due runs. The lease of another worker counts as expired only if it ended by `lease_time`.
+/// Leases due runs, and then the runs in `dead`. The lease of another worker counts as expired only if it ended by
+/// `lease_time`.
 pub(crate) fn claim(
     connection: &Connection,
     claim: &Claim,
+    dead: &[DeadLease],
     now: Timestamp,
     lease_time: Timestamp,
 ) -> Result<Vec<Claimed>, Fault> {
-    let due = &mut Due { connection, definitions: &claim.definitions, worker: &claim.worker.0, now, lease_time };
+    let due = &mut Due {
+        connection,
+        definitions: &claim.definitions,
+        worker: &claim.worker.0,
+        dead: dead.iter().collect(),
+        now,
+        lease_time,
+    };
     let (limit, mut claimed, mut seen) = (claim.limit as usize, Vec::new(), HashSet::new());
     // Repeat the lookup, so that undecodable rows do not count towards the limit.
     while claimed.len() < limit {
+        due.dead.retain(|lease| !seen.contains(&lease.row));
         let mut found = run_blocking(select_due(due, claim, limit - claimed.len()))?;
         // Skip rows seen before: at the latest representable time, a quarantined row is due again at once.
         found.retain(|row| seen.insert(*row));
@@ -109,6 +120,7 @@ struct Due<'a> {
     connection: &'a Connection,
     definitions: &'a [DefinitionRow],
     worker: &'a str,
+    dead: Vec<&'a DeadLease>,
     now: Timestamp,
     lease_time: Timestamp,
 }
@@ -137,7 +149,9 @@ impl DueRuns for Due<'_> {
             }
         }
         found.sort();
-        Ok(found.into_iter().take(limit).map(|(_, _, row, tenant)| (tenant, row)).collect())
+        let dead = self.dead.iter().filter(|lease| tenant.is_none_or(|tenant| tenant == lease.tenant));
+        let dead = dead.map(|lease| (lease.tenant.clone(), lease.row));
+        Ok(found.into_iter().map(|(_, _, row, tenant)| (tenant, row)).chain(dead).take(limit).collect())
     }
 
     async fn next_tenant(&mut self, after: Option<&str>) -> Result<Option<String>, Fault> {
@@ -161,6 +175,9 @@ impl DueRuns for Due<'_> {
         while let Some(row) = rows.next()? {
             let count: i64 = row.get(1)?;
             held.insert(Columns::new(row).text_or_empty(), usize::try_from(count).unwrap_or(usize::MAX));
+        }
+        for lease in &self.dead {
+            held.entry(lease.tenant.clone()).and_modify(|count: &mut usize| *count = count.saturating_sub(1));
         }
         Ok(held)
     }

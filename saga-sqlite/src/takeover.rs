@@ -1,4 +1,4 @@
-//! Ends the leases of dead workers early. A claim then treats their runs like any others whose lease has expired.
+//! Finds the runs of dead workers, which a claim may take before their leases end.
 //!
 //! A dead worker stays listed until its lease would have expired, and so keeps its share of each limit: the remote
 //! service may still be working on its requests.
@@ -7,16 +7,15 @@
 
 use crate::columns::Columns;
 use crate::fault::Fault;
+use crate::file_system;
 use crate::options::Location;
 use crate::worker_lock::{self, Verdict, WorkerLock, path_of, probe, uuid_of};
-use crate::{claim, file_system, mutation, operator_reads};
 use rusqlite::{Connection, OptionalExtension, params};
-use saga_model::decide::directive::Directive;
-use saga_model::definition::StoredDefinition;
+use saga_model::decide::EARLY_TAKEOVERS;
 use saga_model::run::Timestamp;
-use saga_store::backend::{Mutation, OpenAttempts};
-use saga_store::{DefinitionRow, RunRow, WorkerId};
-use std::collections::{HashMap, VecDeque};
+use saga_store::backend::Mutation;
+use saga_store::{Claim, WorkerId};
+use std::collections::VecDeque;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -29,9 +28,6 @@ const PROBE_INTERVAL: Duration = Duration::from_millis(100);
 /// The most locks in one list. Each is a file descriptor, and an engine that is never stopped never releases its own.
 const MAX_LOCKS: usize = 32;
 
-/// The most journal entries that one takeover reads while it holds the write lock. Further runs keep their leases.
-const MAX_ENTRIES: u64 = 1_000_000;
-
 /// The locks of workers whose store was dropped while they were registered, as in a panic or an early return from
 /// `main`. Threads that their steps started may still be running, so only the end of the process releases these locks.
 static ABANDONED: Mutex<VecDeque<WorkerLock>> = Mutex::new(VecDeque::new());
@@ -40,15 +36,14 @@ static ABANDONED: Mutex<VecDeque<WorkerLock>> = Mutex::new(VecDeque::new());
 const NEXT_HOLDER: &str = "SELECT worker FROM saga_runs INDEXED BY saga_runs_leased \
      WHERE worker IS NOT NULL AND worker > ?1 ORDER BY worker LIMIT 1";
 
-const LEASED_RUNS: &str = "SELECT rowid FROM saga_runs INDEXED BY saga_runs_leased WHERE worker = ?1 AND due > ?2";
+const LEASED_RUNS: &str = "SELECT rowid, tenant, saga, version, fingerprint, claims FROM saga_runs \
+     INDEXED BY saga_runs_leased WHERE worker = ?1 AND due > ?2";
 
-const ENTRIES: &str = "SELECT kind, call, step FROM saga_journal WHERE run = ?1 ORDER BY sequence";
-
-const FIRST_ENTRY: &str = "SELECT body FROM saga_journal WHERE run = ?1 AND sequence = 1";
-
-/// Directives, such as a rewind, are stored as signals with the name `?2`.
-const MAY_UNWIND: &str = "SELECT 1 FROM saga_inbox \
-     WHERE run = ?1 AND taken IS NULL AND kind <> 'child' AND (kind <> 'signal' OR name = ?2)";
+/// A run that a dead worker holds.
+pub(crate) struct DeadLease {
+    pub(crate) row: i64,
+    pub(crate) tenant: String,
+}
 
 pub(crate) struct Takeover {
     /// `None` if the store has no file, or its locks cannot be trusted.
@@ -98,24 +93,45 @@ impl Takeover {
         guard(&self.locks).iter().any(|lock| lock.worker == worker)
     }
 
-    /// Makes the leases of dead workers end at `at`. Writes nothing unless it finds one.
-    pub(crate) fn expire_dead_workers(&self, connection: &Connection, at: Timestamp) -> Result<(), Fault> {
-        let Some(database) = self.database.as_ref().filter(|_| self.starts_probe()) else { return Ok(()) };
+    /// Returns up to `claim.limit` runs of the claim's definitions that dead workers hold beyond `at`.
+    pub(crate) fn dead_leases(
+        &self,
+        connection: &Connection,
+        claim: &Claim,
+        at: Timestamp,
+    ) -> Result<Vec<DeadLease>, Fault> {
+        let mut found = Vec::new();
+        let Some(database) = self.database.as_ref().filter(|_| self.starts_probe()) else { return Ok(found) };
         for (worker, uuid) in holders(connection)?.into_iter().filter(|(_, uuid)| !self.holds(*uuid)) {
             let path = path_of(database, uuid);
-            // Removing the file ensures that the worker's runs are examined only once. If the transaction then fails,
-            // they wait for their leases.
-            if probe(&path) == Verdict::Dead && fs::remove_file(&path).is_ok() {
-                let (expired, waiting) = expire_leases(connection, &worker, at)?;
-                tracing::info!(
-                    worker,
-                    expired,
-                    waiting,
-                    "a worker's process has ended; expiring its leases early where that is safe"
-                );
+            if probe(&path) != Verdict::Dead {
+                continue;
+            }
+            let mut statement = connection.prepare_cached(LEASED_RUNS)?;
+            let (mut rows, mut has_leases) = (statement.query(params![worker, at.0])?, false);
+            while let Some(row) = rows.next()? {
+                has_leases = true;
+                if found.len() >= claim.limit as usize {
+                    break;
+                }
+                let columns = &mut Columns::new(row).at(1);
+                let tenant = columns.text_or_empty();
+                let is_wanted = columns.definition().is_ok_and(|definition| claim.definitions.contains(&definition));
+                // `claims` counts the claims since the run's last commit.
+                if is_wanted && columns.number_u32().is_ok_and(|claims| claims <= EARLY_TAKEOVERS) {
+                    found.push(DeadLease { row: row.get(0)?, tenant });
+                }
+            }
+            if !has_leases {
+                // No claim needs the proof any more.
+                drop(fs::remove_file(path));
             }
         }
-        Ok(())
+        if !found.is_empty() {
+            // The next claim continues with the remaining runs.
+            *guard(&self.probed_at) = None;
+        }
+        Ok(found)
     }
 
     fn starts_probe(&self) -> bool {
@@ -180,46 +196,6 @@ fn remove_unused_files(connection: &Connection, database: &Path) -> Result<(), F
     Ok(())
 }
 
-/// Returns the number of leases that now end at `at`, and the number that are unchanged.
-fn expire_leases(connection: &Connection, worker: &str, at: Timestamp) -> Result<(usize, usize), Fault> {
-    let mut leased = connection.prepare_cached(LEASED_RUNS)?;
-    let rows: Vec<i64> = leased.query_map(params![worker, at.0], |row| row.get(0))?.collect::<Result<_, _>>()?;
-    let (mut definitions, mut budget, mut expired) = (HashMap::new(), MAX_ENTRIES, 0);
-    for row in &rows {
-        let Ok(run) = claim::summary(connection, *row)? else { continue };
-        let Some(remaining) = budget.checked_sub(run.length) else { continue };
-        budget = remaining;
-        let definition =
-            definitions.entry(run.definition.clone()).or_insert_with_key(|row| stored_definition(connection, row));
-        let may_unwind =
-            connection.prepare_cached(MAY_UNWIND)?.exists((run.run.to_string(), Directive::SIGNAL_NAME))?;
-        if open_attempts(connection, &run)?.allow_takeover(run.claims, may_unwind, definition.as_ref()) {
-            expired += mutation::execute(connection, "UPDATE saga_runs SET due = ?2 WHERE rowid = ?1", [*row, at.0])?;
-        }
-    }
-    Ok((expired, rows.len() - expired))
-}
-
-/// Returns `None` if the description is missing or damaged, which must not fail a claim.
-fn stored_definition(connection: &Connection, definition: &DefinitionRow) -> Option<StoredDefinition> {
-    serde_json::from_str(&operator_reads::description(connection, definition).ok()??).ok()
-}
-
-fn open_attempts(connection: &Connection, run: &RunRow) -> Result<OpenAttempts, Fault> {
-    let id = run.run.to_string();
-    let first =
-        connection.prepare_cached(FIRST_ENTRY)?.query_row([&id], |row| Ok(Columns::new(row).bytes())).optional()?;
-    let mut attempts = OpenAttempts::new(&first.unwrap_or_default(), run.created, run.due.unwrap_or(Timestamp::LATEST));
-    let mut statement = connection.prepare_cached(ENTRIES)?;
-    let mut entries = statement.query([&id])?;
-    while let Some(entry) = entries.next()? {
-        let columns = &mut Columns::new(entry);
-        let (kind, call, step) = (columns.text_or_empty(), columns.call(), columns.text_or_empty());
-        attempts.add(&kind, call, &step);
-    }
-    Ok(attempts)
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -227,7 +203,7 @@ mod tests {
     #[test]
     fn no_query_scans_a_table_or_sorts() {
         let connection = crate::schema::fresh();
-        for sql in [NEXT_HOLDER, LEASED_RUNS, ENTRIES, FIRST_ENTRY, MAY_UNWIND] {
+        for sql in [NEXT_HOLDER, LEASED_RUNS] {
             let mut statement = connection.prepare(&format!("EXPLAIN QUERY PLAN {sql}")).unwrap();
             let mut rows = statement.raw_query();
             while let Some(row) = rows.next().unwrap() {

@@ -4,7 +4,7 @@
 #![cfg(unix)]
 
 use crate::common::{TestStore, accepted, child_process, child_store_path, definition, new_run};
-use saga_core::store::{Claim, Claimed, ManualClock, NewRun, Store, WorkerId, Write};
+use saga_core::store::{Claim, Claimed, ManualClock, NewRun, Store, TenantLimits, WorkerId, Write};
 use saga_core::{
     CancelAnswer, Client, Engine, Found, Handle, PlainFailure, RunOutcome, Saga, Settings, StepCx, saga, step,
 };
@@ -97,7 +97,8 @@ async fn enroll(store: &SqliteStore) -> WorkerId {
 
 async fn enroll_with_a_run(store: &SqliteStore) -> WorkerId {
     let worker = enroll(store).await;
-    accepted(store, Write::Create(NewRun { claim: Some((worker.clone(), HOUR)), ..new_run(&worker.0) })).await;
+    let (claim, tenant) = (Some((worker.clone(), HOUR)), "shop".to_owned());
+    accepted(store, Write::Create(NewRun { claim, tenant, ..new_run(&worker.0) })).await;
     worker
 }
 
@@ -163,8 +164,9 @@ async fn a_paused_process_keeps_its_lease_until_it_is_killed() {
     assert_eq!(claimable(&db.path).await, 0);
 
     drop(paused);
-    let [Claimed { row, lost_by, .. }] = &first_claim(SqliteOptions::file(&db.path)).await[..] else { panic!() };
+    let [Claimed { row, lost_by, due, .. }] = &first_claim(SqliteOptions::file(&db.path)).await[..] else { panic!() };
     assert_eq!((lost_by, row.fence, row.claims), (&before.worker, before.fence + 1, before.claims + 1));
+    assert_eq!(Some(*due), before.due, "the claim reports when the lease would have ended");
     assert_eq!(db.store.workers().await.unwrap().len(), 1, "the worker keeps its share of each limit");
 }
 
@@ -177,14 +179,46 @@ async fn a_request_that_a_check_or_an_undo_could_overtake_waits_for_the_lease() 
     let cancelled = in_flight(&db, "cancelled", true).await;
     drop(killed);
     assert_eq!(cancelled.cancel("anna", "a mistake").await.unwrap(), CancelAnswer::Accepted);
-    let ids = |claimed: Vec<Claimed>| claimed.into_iter().map(|claimed| claimed.row.run).collect::<Vec<_>>();
-    assert_eq!(ids(first_claim(SqliteOptions::file(&db.path)).await), [repeated.run()]);
+    let lease_end = db.store.run(checked.run()).await.unwrap().unwrap().due;
+    let restarted = engine(&db.path).await;
+    assert_eq!(ended(&repeated).await, RunOutcome::Completed(()));
+    let is_waiting = async |run: &Handle<pay>| {
+        let row = db.store.run(run.run()).await.unwrap().unwrap();
+        row.worker.is_none() && row.why.is_some_and(|why| why.ends_with("may still arrive"))
+    };
+    wait_until!(is_waiting(&checked).await && is_waiting(&cancelled).await);
+    assert_eq!(db.store.run(checked.run()).await.unwrap().unwrap().due, lease_end);
+    assert!(restarted.stop(Duration::ZERO).await);
 
     let clock = ManualClock::at(db.store.now().await.unwrap().plus(HOUR));
-    let (store, row) = (SqliteOptions::file(&db.path).clock(clock).open().unwrap(), db.store.run(checked.run()).await);
-    let claim = Claim::new(WorkerId::fresh("test"), HOUR, 10, vec![row.unwrap().unwrap().definition]);
-    let late = ids(store.claim(claim).await.unwrap());
-    assert!(late.contains(&checked.run()) && late.contains(&cancelled.run()), "{late:?}");
+    let store = Arc::new(SqliteOptions::file(&db.path).clock(clock).open().unwrap());
+    let _later = Engine::builder(store, ()).saga::<pay>().start().await.unwrap();
+    assert_eq!(ended(&checked).await, RunOutcome::Completed(()));
+    assert!(matches!(ended(&cancelled).await, RunOutcome::Cancelled(_)));
+}
+
+#[tokio::test]
+async fn a_check_waits_for_the_lease_if_the_first_successor_gives_the_run_up() {
+    let db = TestStore::open();
+    let killed = start_worker(&db.path);
+    let run = in_flight(&db, "sent", false).await;
+    drop(killed);
+    let [Claimed { row, .. }] = &first_claim(SqliteOptions::file(&db.path)).await[..] else { panic!() };
+    db.store.leave(row.worker.as_ref().unwrap()).await.unwrap();
+    let _restarted = engine(&db.path).await;
+    wait_until!(db.store.run(run.run()).await.unwrap().unwrap().length > row.length);
+    let why = db.store.run(run.run()).await.unwrap().unwrap().why;
+    assert!(why.as_ref().is_some_and(|why| why.ends_with("may still arrive")), "{why:?}");
+}
+
+#[tokio::test]
+async fn a_dead_workers_runs_do_not_count_against_their_tenants_limit() {
+    let db = TestStore::open();
+    assert!(child_process("takeover::exits_without_leaving", &db.path).output().unwrap().status.success());
+    accepted(&db.store, Write::Create(NewRun { tenant: "shop".to_owned(), ..new_run("due") })).await;
+    let claim = Claim::new(WorkerId::fresh("test"), HOUR, 10, vec![definition()]);
+    let claimed = db.store.claim(Claim { limits: TenantLimits::each(1), ..claim }).await.unwrap();
+    assert_eq!(claimed.len(), 1);
 }
 
 #[tokio::test]

@@ -357,6 +357,13 @@ pub trait Store: Any + Send + Sync {
         None
     }
 
+    /// Returns whether a claim can take a dead worker's run before its lease ends. That worker must then stay listed
+    /// until its lease ends.
+    #[doc(hidden)]
+    fn takes_over_early(&self) -> bool {
+        false
+    }
+
     /// Returns whether an open transaction of a [`TransactionalStore`] blocks all other writes. If so, a run writes
     /// nothing else while one of its transactional steps is in flight.
     fn has_one_writer(&self) -> bool {

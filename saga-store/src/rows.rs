@@ -95,9 +95,10 @@ pub struct Claimed {
     pub row: RunRow,
     /// The time of the claim.
     pub at: Timestamp,
-    /// The time at which the run became due.
+    /// The time at which the run became due. For a leased run, that is the end of the lease. It is after `at` if the
+    /// store knew that the previous worker was dead, and did not wait for it.
     pub due: Timestamp,
-    /// The previous worker, if its lease expired.
+    /// The previous worker, if it died or its lease expired.
     pub lost_by: Option<WorkerId>,
 }
 

@@ -354,7 +354,8 @@ pub fn set_aside_review(run: RunId, saga: &str, owner: &str, reason: Reason, cau
 /// only those two, so the review stays open.
 pub fn is_progress(append: &Append) -> bool {
     let suspends = matches!(append.then, LeaseAction::Release(Due::At(_) | Due::Never));
-    suspends || append.entries.iter().any(|entry| !matches!(entry.kind, "attempt_lost" | "attempt_started"))
+    suspends
+        || append.entries.iter().any(|entry| !matches!(entry.kind, "attempt_lost" | "taken_over" | "attempt_started"))
 }
 
 /// Returns whether `reason` is anything but a crash loop. A quarantine for such a reason resets the run's claim count.

@@ -13,7 +13,8 @@ use crate::storage::codec::{self, LoadError};
 use crate::telemetry::run_log::log_committed;
 use saga_model::decide::directive::Directive;
 use saga_model::journal::{Broken, Entry, Run};
-use saga_store::{InboxItem, LeaseAction, RunRow, StoredEntry, limits};
+use saga_model::run::Timestamp;
+use saga_store::{InboxItem, LeaseAction, RunRow, StoredEntry, WorkerId, limits};
 use std::sync::Arc;
 
 impl RunDriver {
@@ -27,6 +28,7 @@ impl RunDriver {
             inbox: Inbox::default(),
             attempts: Attempts::default(),
             inherited_waits: Vec::new(),
+            previous_lease_end: None,
             create: None,
             tickets: None,
             key: KeyState::default(),
@@ -67,6 +69,27 @@ impl RunDriver {
         driver.derive_non_blocking_reviews();
         driver.read_inbox(shared).await?;
         Ok(driver)
+    }
+
+    /// Finds out until when the requests of the unfinished attempts may still arrive. `previous` is the worker that lost
+    /// the run to this claim, and the end of its lease.
+    pub(crate) async fn note_previous_lease(
+        &mut self,
+        shared: &Shared,
+        previous: Option<(WorkerId, Timestamp)>,
+    ) -> Result<(), LoadError> {
+        self.previous_lease_end = None;
+        let Some(sender) = self.run.worker.as_deref().filter(|_| self.run.is_attempting()) else { return Ok(()) };
+        if !shared.store.takes_over_early() || sender == shared.worker.0 {
+            return Ok(());
+        }
+        self.previous_lease_end = match previous {
+            Some((worker, lease_end)) if worker.0 == sender => Some(lease_end),
+            // Another worker took the run over, but gave it up before it had recorded that. A dead worker stays listed
+            // until its lease ends.
+            _ => shared.store.workers().await?.into_iter().find(|row| row.worker.0 == sender).map(|row| row.until),
+        };
+        Ok(())
     }
 
     /// Returns whether the in-memory journal can be a prefix of the stored one.

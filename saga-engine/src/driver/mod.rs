@@ -63,6 +63,8 @@ pub(crate) struct RunDriver {
     attempts: Attempts,
     /// The waits for signals that were open when the run was loaded.
     inherited_waits: Vec<CallNumber>,
+    /// The end of the lease of the worker whose attempts were unfinished at the claim, if it may not have passed yet.
+    previous_lease_end: Option<Timestamp>,
     /// `Some` until the commit that creates the run.
     create: Option<Box<PendingCreate>>,
     /// The run's tickets at limits. Boxed, because most runs have none.
@@ -346,6 +348,7 @@ impl RunDriver {
             reports: &self.inbox.reports,
             now: shared.clock.now(),
             under_way: self.attempts.busy(),
+            previous_lease_end: self.previous_lease_end,
             fresh: shared.random.uuid(),
             worker: &shared.worker.0,
             retries: &shared.registry.retries,

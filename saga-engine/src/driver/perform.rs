@@ -34,7 +34,8 @@ impl RunDriver {
         // could change a decision.
         let is_independent = |entry: &Entry| match entry {
             Entry::AttemptStarted { phase, .. } => *phase != Phase::Forward,
-            _ => matches!(entry, Entry::AttemptLost { .. } | Entry::StepFailed { .. } | Entry::Kept { .. }),
+            Entry::AttemptLost { .. } | Entry::TakenOver { .. } | Entry::StepFailed { .. } | Entry::Kept { .. } => true,
+            _ => false,
         };
         let guarded = !self.journal.decisions().iter().all(is_independent);
         let persisted = self.persist(shared, LeaseAction::Keep, guarded).await;

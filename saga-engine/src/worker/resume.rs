@@ -7,7 +7,8 @@ use crate::storage::codec::LoadError;
 use crate::telemetry::metrics::count_store_error;
 use saga_model::decide::CRASH_LIMIT;
 use saga_model::journal::Reason;
-use saga_store::{Claimed, RunRow, StoredEntry};
+use saga_model::run::Timestamp;
+use saga_store::{Claimed, RunRow, StoredEntry, WorkerId};
 use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Duration;
@@ -21,6 +22,8 @@ const PARKING_TIME: Duration = Duration::from_millis(500);
 pub(super) struct ClaimedRun {
     row: RunRow,
     lease: Arc<HeldLease>,
+    /// The worker that has lost the run, and the end of its lease.
+    previous_lease: Option<(WorkerId, Timestamp)>,
     guard: LeaseGuard,
     slot: Option<OwnedSemaphorePermit>,
     /// The parked driver, if it is still cached.
@@ -41,6 +44,7 @@ impl ClaimedRun {
     ) -> ClaimedRun {
         shared.claims.record(&claimed);
         shared.clock.observe(claimed.at);
+        let previous_lease = claimed.lost_by.map(|worker| (worker, claimed.due));
         let row = claimed.row;
         // A run can be claimed before its driver has seen the result of its release.
         let parking = shared.leases.released(row.run).filter(|_| !shared.random.is_simulated());
@@ -50,7 +54,7 @@ impl ClaimedRun {
         let guard = shared.leases.guard(row.run, &lease);
         let slot = slot.or_else(|| shared.slots.slot());
         let cached = parked.take(row.run).filter(|cached| cached.is_prefix_of(&row));
-        ClaimedRun { row, lease, guard, slot, cached, parking, prefix: Vec::new() }
+        ClaimedRun { row, lease, previous_lease, guard, slot, cached, parking, prefix: Vec::new() }
     }
 
     pub(super) fn with_prefix(self, prefix: Vec<StoredEntry>) -> ClaimedRun {
@@ -119,7 +123,7 @@ pub(super) async fn load_and_drive(worker: Worker, run: ClaimedRun) {
 
 /// Acquires a slot and loads the run. Returns `None` if the run was quarantined or could not be read.
 async fn load(Worker { shared, parked }: &Worker, run: ClaimedRun) -> Option<(Box<RunDriver>, LeaseGuard)> {
-    let ClaimedRun { row, lease, guard, slot, mut cached, parking, prefix } = run;
+    let ClaimedRun { row, lease, previous_lease, guard, slot, mut cached, parking, prefix } = run;
     if let Some(parking) = parking.filter(|_| cached.is_none())
         && tokio::time::timeout(PARKING_TIME, parking).await.is_ok()
     {
@@ -141,10 +145,15 @@ async fn load(Worker { shared, parked }: &Worker, run: ClaimedRun) -> Option<(Bo
             Err((Reason::CrashLoop, cause))
         }
         (Some(registered), cached) => {
-            let loaded = match cached {
-                Some(cached) => cached.reclaim(shared, &row, lease).await,
-                None => RunDriver::load(shared, registered, &row, lease, prefix).await.map(Box::new),
+            let loading = async {
+                let mut driver = match cached {
+                    Some(cached) => cached.reclaim(shared, &row, lease).await?,
+                    None => Box::new(RunDriver::load(shared, registered, &row, lease, prefix).await?),
+                };
+                driver.note_previous_lease(shared, previous_lease).await?;
+                Ok(driver)
             };
+            let loaded = loading.await;
             if let Err(LoadError::Store(error)) = &loaded {
                 count_store_error("read");
                 warn!(run = %row.run, %error, "could not read the run; releasing its lease");

@@ -49,8 +49,11 @@ fn scope(run: &Run, step: &StepState, report: &EffectReport) -> Scope {
     if report.applied.is_none() && run.has_taken_failure(report.call, report.at, &report.evidence) {
         return Scope::Earlier;
     }
+    // A dead worker's request may arrive after the retry, so only a report from after its lease covers that request.
+    let covers_lost_request =
+        run.request_may_arrive_until(report.call).is_none_or(|end| report.is_after(end) == Some(true));
     match report.is_after(retried) {
-        Some(true) => Scope::Latest,
+        Some(true) if covers_lost_request => Scope::Latest,
         // A timestamp from before the first attempt identifies no attempt. It only shows that the clocks differ.
         Some(false) if report.is_after(step.intended) != Some(false) => Scope::Earlier,
         _ => Scope::Unknown,

@@ -6,6 +6,7 @@
 use super::failures::{crash_loop, key_expired, last_failure, step_error};
 use super::key_expiry::has_key_expired;
 use super::requests::{self, journal_limit};
+use super::takeover::after_lost_request;
 use super::undo::undo;
 use super::unknown_outcome::{exhausted, resolve_doubt};
 use super::{
@@ -193,7 +194,8 @@ fn open_step(at: &Situation<'_>, call: CallNumber, step: &StepState, contract: &
         }
         RetryCause::Asked => return retry(),
         RetryCause::Repeat if forward.lost >= CRASH_LIMIT => {
-            return at.review(Some(call), Reason::CrashLoop, crash_loop(at, step, Phase::Forward));
+            let review = || at.review(Some(call), Reason::CrashLoop, crash_loop(at, step, Phase::Forward));
+            return after_lost_request(at, call, review);
         }
         RetryCause::Repeat if may_be_sent_again => return retry(),
         RetryCause::Repeat => return resolve_doubt(at, call, step, contract),
@@ -210,7 +212,7 @@ fn open_step(at: &Situation<'_>, call: CallNumber, step: &StepState, contract: &
     if should_retry {
         if let Some(report) = journal_limit(at) {
             let reason = if step.doubt.is_some() { Reason::UnknownOutcome } else { Reason::ForwardExhausted };
-            return at.review(Some(call), reason, report);
+            return after_lost_request(at, call, || at.review(Some(call), reason, report));
         }
         at.not_before(forward.again, retry)
     } else if step.doubt.is_some() && !is_read_only {

@@ -30,6 +30,7 @@ mod requests;
 mod retries;
 pub mod rewind;
 mod summary;
+mod takeover;
 #[cfg(test)]
 #[allow(clippy::unwrap_used, clippy::panic)]
 mod tests;
@@ -54,6 +55,8 @@ pub use reports::ChildReports;
 pub use requests::{check_open_call, recorded_answer};
 pub use retries::RetryDefaults;
 pub use summary::{RunSummary, State};
+#[doc(hidden)]
+pub use takeover::EARLY_TAKEOVERS;
 
 use crate::contract::{Class, StepContract};
 use crate::definition::Definition;
@@ -97,6 +100,9 @@ pub struct Situation<'a> {
     pub now: Timestamp,
     /// The calls with an attempt in flight on this worker, sorted. Any other unfinished attempt counts as lost.
     pub under_way: &'a [CallNumber],
+    /// The end of the previous worker's lease, if this worker took the run over before that time.
+    #[doc(hidden)]
+    pub previous_lease_end: Option<Timestamp>,
     /// An unused ID, for `new_uuid` or a new run.
     pub fresh: Uuid,
     /// The name of the worker that will perform the attempts.
@@ -162,8 +168,8 @@ fn next_with_key(at: &Situation<'_>) -> Next {
     if run.ended().is_some() {
         return Next::Ended;
     }
-    if let Some((call, phase)) = at.lost_attempt() {
-        return Next::Write(vec![Entry::AttemptLost { call, phase }]);
+    if let Some(next) = takeover::record_loss(at) {
+        return next;
     }
     // Cancels and decisions are consumed only when no attempt is in flight. No new attempt starts while they wait.
     if !run.is_attempting()
@@ -187,11 +193,13 @@ fn next_with_key(at: &Situation<'_>) -> Next {
 
 /// Writes the start of an attempt, unless it lacks a permit. The same worker then performs it: see [`to_perform`].
 fn start(at: &Situation<'_>, call: CallNumber, phase: Phase, step: &StepState) -> Next {
-    if let Some(attempt) = at.permits.missing(call, &step.step, phase) {
-        return permits::blocked(at, Blocker::Limits(vec![attempt]), None);
-    }
-    let attempt = step.attempts(phase).started + 1;
-    Next::Write(vec![Entry::AttemptStarted { call, phase, attempt, worker: at.worker_if_changed() }])
+    at.not_before(takeover::earliest_retry(at, call, phase, step), || {
+        if let Some(attempt) = at.permits.missing(call, &step.step, phase) {
+            return permits::blocked(at, Blocker::Limits(vec![attempt]), None);
+        }
+        let attempt = step.attempts(phase).started + 1;
+        Next::Write(vec![Entry::AttemptStarted { call, phase, attempt, worker: at.worker_if_changed() }])
+    })
 }
 
 /// An attempt that is to be performed.

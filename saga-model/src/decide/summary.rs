@@ -131,6 +131,10 @@ impl RunSummary {
             }
             let goal = if cause.is_none() { "end" } else { "undo what it did" };
             summary.why = Some(format!("waits for its child (run {}) to {goal}", child.run));
+        } else if let Some((step, until)) = awaited_request(run) {
+            (summary.step, summary.until) = (Some(step.to_owned()), Some(until));
+            summary.why =
+                Some(format!("waits until {until}, because a dead worker's request for {step} may still arrive"));
         } else if let Some((_, step)) = at_step {
             summary.describe_attempt(step);
         } else if let Some((_, wait)) = run.open_waits().next().filter(|_| cause.is_none()) {
@@ -215,6 +219,18 @@ impl RunSummary {
         }
         self.why = Some(why);
     }
+}
+
+/// Returns the step whose check, undo or review waits for a dead worker's request, and the end of that wait.
+fn awaited_request(run: &Run) -> Option<(&str, Timestamp)> {
+    if !run.has_takeovers() || run.is_attempting() {
+        return None;
+    }
+    let unwinding = run.unsettled_steps().next_back().filter(|_| matches!(run.phase, RunPhase::Unwinding(_)));
+    let in_doubt = run.open_steps().filter(|(_, step)| step.doubt.is_some() && step.forward.again.is_none());
+    unwinding.into_iter().chain(run.open_undos()).chain(in_doubt).find_map(|(call, step)| {
+        Some((step.step.as_str(), run.request_may_arrive_until(call).filter(|until| *until > run.updated)?))
+    })
 }
 
 /// Returns the child that an unwind is waiting for.

@@ -78,7 +78,7 @@ fn arbitrary_entries_never_panic_and_rejected_ones_change_nothing() {
                 prop_assert_eq!(&run, &before);
             }
             let body = BodyState::Unknown;
-            let situation = Situation { run: &run, definition, body: &body, inbox: &[], arrived: &[], reports: &ChildReports::default(), now: Timestamp(9), under_way: &[], fresh: Uuid::nil(), worker: "w", permits: Permits::default(), retries: &RetryDefaults::BUILT_IN };
+            let situation = Situation { run: &run, definition, body: &body, inbox: &[], arrived: &[], reports: &ChildReports::default(), now: Timestamp(9), under_way: &[], previous_lease_end: None, fresh: Uuid::nil(), worker: "w", permits: Permits::default(), retries: &RetryDefaults::BUILT_IN };
             let _ = next(&situation);
             let _ = RunSummary::of(&run);
         }
@@ -230,7 +230,14 @@ fn run_of(entries: &[&str]) -> Run {
 
 /// Returns the first entry that `next` writes before the body is polled.
 fn next_entry(run: &Run, definition: &Definition, now: Timestamp) -> Entry {
-    let at = Situation {
+    match decision(run, definition, now, None) {
+        Next::Write(mut entries) => entries.remove(0),
+        other => panic!("{other:?}"),
+    }
+}
+
+fn decision(run: &Run, definition: &Definition, now: Timestamp, previous_lease_end: Option<Timestamp>) -> Next {
+    next(&Situation {
         run,
         definition,
         body: &BodyState::Unknown,
@@ -239,15 +246,12 @@ fn next_entry(run: &Run, definition: &Definition, now: Timestamp) -> Entry {
         reports: &ChildReports::default(),
         now,
         under_way: &[],
+        previous_lease_end,
         fresh: Uuid::nil(),
         worker: "w",
         permits: Permits::default(),
         retries: &RetryDefaults::BUILT_IN,
-    };
-    match next(&at) {
-        Next::Write(mut entries) => entries.remove(0),
-        other => panic!("{other:?}"),
-    }
+    })
 }
 
 /// The key is valid for a day. After that, a lost attempt is not retried and the review offers no retry.
@@ -308,4 +312,77 @@ fn requested_delays_back_off_and_are_capped_at_a_day() {
     let entry = next_entry(&run, &PAYING, Timestamp::LATEST);
     let Entry::ReviewOpened { reason, last, .. } = entry else { panic!("{entry:?}") };
     assert_eq!((reason, last.code.as_deref()), (Reason::ForwardExhausted, Some("journal_limit")));
+}
+
+const LEASE_END: Timestamp = Timestamp(15_000_000);
+
+/// Takes the run over at time 0, and applies decisions until an attempt starts, a review opens or the run has to wait.
+fn take_over(run: &mut Run, definition: &Definition) -> Next {
+    loop {
+        let decided = decision(run, definition, Timestamp(0), Some(LEASE_END));
+        let Next::Write(entries) = &decided else { return decided };
+        entries.iter().for_each(|entry| run.apply(entry, Timestamp(0)).unwrap());
+        if run.is_attempting() || run.open_review().is_some() {
+            return decided;
+        }
+    }
+}
+
+fn intent_of(step: &str) -> String {
+    format!(r#"{{"step_intended":{{"call":0,"step":"{step}","inputs":"{{}}"}}}}"#)
+}
+
+#[test]
+fn only_a_repeat_of_a_dead_workers_request_precedes_the_end_of_its_lease() {
+    let (_, definition) = world();
+    let (mut repeated, mut held) = (0, 0);
+    for contract in definition.steps().into_iter().filter(|step| !step.is_transactional() && !step.is_read_only()) {
+        let mut run = run_of(&[STARTED, &intent_of(contract.name)]);
+        match take_over(&mut run, definition) {
+            Next::Suspend { until: Some(LEASE_END) } => held += 1,
+            Next::Write(entries) if matches!(entries[..], [Entry::AttemptStarted { phase: Phase::Forward, .. }]) => {
+                assert!(contract.may_be_sent_again(), "{}", contract.name);
+                repeated += 1;
+            }
+            other => panic!("{}: {other:?}", contract.name),
+        }
+    }
+    assert!(repeated > 0 && held > 0, "{repeated} repeated, {held} held");
+}
+
+#[test]
+fn the_undo_of_a_repeated_request_waits_for_the_dead_workers_lease() {
+    let (_, definition) = world();
+    let mut run = run_of(&[STARTED, &intent_of("undo_output")]);
+    take_over(&mut run, definition);
+    let done =
+        Entry::StepDone { call: CallNumber(0), output: Payload::from_bytes(*b"1"), by: crate::journal::By::Reply };
+    for entry in [done, Entry::UnwindStarted { cause: Cause::DeadlineExceeded }] {
+        run.apply(&entry, Timestamp(0)).unwrap();
+    }
+    // The journal alone holds the undo back, also on a later worker.
+    assert_eq!(decision(&run, definition, Timestamp(0), None), Next::Suspend { until: Some(LEASE_END) });
+    assert!(RunSummary::of(&run).why.unwrap().ends_with("request for undo_output may still arrive"));
+    assert!(matches!(next_entry(&run, definition, LEASE_END), Entry::AttemptStarted { phase: Phase::Undo, .. }));
+}
+
+#[test]
+fn the_third_consecutive_loss_waits_for_the_lease() {
+    let (_, definition) = world();
+    let mut run = run_of(&[STARTED, &intent_of("undo_output")]);
+    let waits = [(); 3].map(|()| take_over(&mut run, definition) == Next::Suspend { until: Some(LEASE_END) });
+    assert_eq!(waits, [false, false, true]);
+}
+
+#[test]
+fn a_reported_failure_of_the_repeat_does_not_cover_a_dead_workers_request() {
+    let (_, definition) = world();
+    let mut run = run_of(&[STARTED, &intent_of("undo_output")]);
+    take_over(&mut run, definition);
+    let verdict = |at: Timestamp| {
+        let report = serde_json::json!({ "call": 0, "by": "bank", "at": at });
+        effect_reports::judge(&run, run.step(CallNumber(0)).unwrap(), &serde_json::from_value(report).unwrap(), true)
+    };
+    assert_eq!(verdict(Timestamp(1)), effect_reports::Verdict::Inconclusive);
+    assert_eq!(verdict(Timestamp(LEASE_END.0 + 1)), effect_reports::Verdict::Settles);
 }

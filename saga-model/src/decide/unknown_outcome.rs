@@ -3,6 +3,7 @@
 use super::failures::{crash_loop, key_expired, last_failure, step_error};
 use super::key_expiry::has_key_expired;
 use super::retries::allows_retry;
+use super::takeover::after_lost_request;
 use super::undo::undo;
 use super::{CRASH_LIMIT, Next, Situation, blob_store, start};
 use crate::contract::{Class, OnUnknown, StepContract};
@@ -12,6 +13,10 @@ use crate::run::CallNumber;
 /// Decides the next action for a step in doubt. Runs the step's check, if it has one. Otherwise runs its undo, if that
 /// is safe when the effect does not exist. Otherwise opens a review.
 pub(super) fn resolve_doubt(at: &Situation<'_>, call: CallNumber, step: &StepState, contract: &StepContract) -> Next {
+    after_lost_request(at, call, || resolve(at, call, step, contract))
+}
+
+fn resolve(at: &Situation<'_>, call: CallNumber, step: &StepState, contract: &StepContract) -> Next {
     let check_requested = step.check.urge == RetryCause::Asked || step.check.started > 0 && step.check.failed > 0;
     if contract.unknown == OnUnknown::Review && !check_requested {
         return at.review(Some(call), Reason::UnknownOutcome, last_failure(step));

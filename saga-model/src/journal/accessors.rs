@@ -15,6 +15,7 @@ impl Entry {
             // Both share a kind, so that workers of an earlier release can read the entry.
             Entry::AttemptFailed { .. } | Entry::AttemptDeferred { .. } => "attempt_failed",
             Entry::AttemptLost { .. } => "attempt_lost",
+            Entry::TakenOver { .. } => "taken_over",
             Entry::AttemptInterrupted { .. } => "attempt_interrupted",
             Entry::Looked { .. } => "looked",
             Entry::StepDone { .. } => "step_done",
@@ -78,6 +79,7 @@ impl Entry {
             | Entry::AttemptFailed { call, .. }
             | Entry::AttemptDeferred { call, .. }
             | Entry::AttemptLost { call, .. }
+            | Entry::TakenOver { call, .. }
             | Entry::AttemptInterrupted { call, .. }
             | Entry::Looked { call, .. }
             | Entry::StepDone { call, .. }
@@ -130,6 +132,7 @@ impl Entry {
             | Entry::AttemptFailed { .. }
             | Entry::AttemptDeferred { .. }
             | Entry::AttemptLost { .. }
+            | Entry::TakenOver { .. }
             | Entry::AttemptInterrupted { .. }
             | Entry::Looked { .. }
             | Entry::StepDone { .. }

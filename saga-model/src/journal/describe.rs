@@ -60,6 +60,9 @@ pub fn entry(entry: &Entry) -> String {
         Entry::AttemptLost { phase, .. } => {
             format!("{} was lost with its worker: its outcome is unknown", phase_text(*phase))
         }
+        Entry::TakenOver { lease_end, .. } => {
+            format!("was taken over from a dead worker, whose request may arrive until {lease_end}")
+        }
         Entry::AttemptInterrupted { phase, .. } => {
             format!("{} was given up when its worker stopped", phase_text(*phase))
         }

@@ -126,6 +126,16 @@ pub enum Entry {
         /// The phase that the attempt belongs to.
         phase: Phase,
     },
+    /// The attempt's worker died, and the run was taken over before its lease had ended. This entry follows
+    /// `attempt_lost` in the same commit. Since journal format 5.
+    TakenOver {
+        /// The call number of the step.
+        call: CallNumber,
+        /// The phase that the attempt belongs to.
+        phase: Phase,
+        /// When the lease would have ended. Until then, the attempt's request may still arrive.
+        lease_end: Timestamp,
+    },
     /// A worker dropped an attempt to shut down. The outcome is unknown, and the attempt does not count as failed.
     AttemptInterrupted {
         /// The call number of the step.

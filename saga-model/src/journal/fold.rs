@@ -7,8 +7,8 @@ use super::error::Broken;
 use super::long_failures::KEY_FORGOTTEN;
 use super::review::{Action, Review};
 use super::state::{
-    Attempts, CallState, ChildState, Index, RetryCause, RulesVersion, Run, RunPhase, StepState, StepStatus, ValueKind,
-    ValueState,
+    Attempts, CallState, ChildState, Index, RetryCause, RulesVersion, Run, RunPhase, StepState, StepStatus, Takeover,
+    ValueKind, ValueState,
 };
 use crate::contract::Class;
 use crate::exchange::FailureReport;
@@ -195,6 +195,7 @@ impl Run {
                 self.note_failed_attempt(*call, *phase, report.class);
             }
             Entry::AttemptLost { call, phase } => self.attempt_dropped(*call, *phase, lost(), at)?.lost += 1,
+            &Entry::TakenOver { call, phase, lease_end } => self.take_over(Takeover { call, phase, lease_end })?,
             Entry::AttemptInterrupted { call, phase } => {
                 let message = "the worker was asked to stop before the step answered";
                 let report = FailureReport::internal(Class::Unknown, "interrupted", message);
@@ -518,7 +519,7 @@ impl StepState {
         if self.transactional {
             return;
         }
-        self.doubt = Some(at);
+        self.doubt = self.doubt.max(Some(at));
         self.first_unknown.get_or_insert_with(|| Box::new(report));
         self.check = Attempts { started: self.check.started, ..Attempts::default() };
     }

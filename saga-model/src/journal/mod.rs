@@ -26,6 +26,7 @@ mod rewind;
 mod starts;
 mod state;
 mod state_and_answers;
+mod takeovers;
 mod trace;
 mod undos;
 mod waits;

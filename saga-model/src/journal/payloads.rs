@@ -38,6 +38,7 @@ impl Entry {
             | Entry::StepQueued { .. }
             | Entry::AttemptStarted { .. }
             | Entry::AttemptLost { .. }
+            | Entry::TakenOver { .. }
             | Entry::AttemptInterrupted { .. }
             | Entry::Looked { .. }
             | Entry::Undone { .. }

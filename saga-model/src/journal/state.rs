@@ -249,7 +249,8 @@ pub struct StepState {
     pub check: Attempts,
     /// Attempts of the undo.
     pub undo: Attempts,
-    /// The time of the last unknown outcome; `None` if the outcome of every attempt is known.
+    /// The time of the last unknown outcome, or the end of a dead worker's lease if that is later. `None` if the
+    /// outcome of every attempt is known.
     pub doubt: Option<Timestamp>,
     /// The first unknown outcome, for the review.
     pub first_unknown: Option<Box<FailureReport>>,
@@ -434,6 +435,7 @@ pub(super) struct Rare {
     /// The calls whose key a review has warned about, each with the number of its `undos` at the latest warning.
     pub(super) key_warnings: BTreeMap<CallNumber, usize>,
     pub(super) postponements: Vec<Postponements>,
+    pub(super) takeovers: Vec<Takeover>,
     /// The first turn of the endless saga that this later turn belongs to.
     pub(super) first_turn: Option<RunId>,
     /// The state that the previous turn published last.
@@ -442,6 +444,14 @@ pub(super) struct Rare {
     pub(super) blob_owners: BTreeSet<RunId>,
     /// The amounts of the effects, sorted by call.
     pub(super) amounts: Vec<(CallNumber, Amount)>,
+}
+
+/// An attempt that was lost before its worker's lease ended.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) struct Takeover {
+    pub(super) call: CallNumber,
+    pub(super) phase: Phase,
+    pub(super) lease_end: Timestamp,
 }
 
 /// The delays that a remote service has requested for an undo or a check, since an operator last decided on the call.

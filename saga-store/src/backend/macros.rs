@@ -57,6 +57,7 @@ macro_rules! impl_store {
                 paused() -> StoreFuture<'_, Vec<PausedRow>>;
                 schedules() -> Option<&dyn ScheduleStore>;
                 has_one_writer() -> bool;
+                takes_over_early() -> bool;
                 registers() -> Option<&dyn RegisterStore>;
                 deduplication() -> Option<&dyn DeduplicationStore>;
                 supports(capability: Capability) -> StoreFuture<'_, bool>;

@@ -12,7 +12,6 @@ mod kernel;
 mod macros;
 mod mutation;
 mod query;
-mod takeover;
 
 pub use claims::{DueRuns, select_due};
 #[doc(hidden)]
@@ -22,7 +21,6 @@ pub use kernel::{Job, JobOutput, Kernel, Operation, Outcome, execute, fast_path_
 pub use macros::signatures;
 pub use mutation::{Assignment, Handover, Mutation, NoticeSchedule};
 pub use query::{Load, OpenReview, Query, Rows};
-pub use takeover::OpenAttempts;
 
 use crate::working::Changes;
 use crate::{Claim, Claimed, Lease, Refused, RunUpdates, StoreError, StoreFuture, WorkerId};
@@ -91,6 +89,13 @@ pub trait Backend: Send + Sync + 'static {
     /// Completes when another process may have made runs due. The default never completes, so idle workers poll.
     fn changed(&self) -> Pin<Box<dyn Future<Output = ()> + Send + '_>> {
         Box::pin(std::future::pending())
+    }
+
+    /// Returns whether a claim can take a dead worker's run before its lease ends. That worker must then stay listed
+    /// until its lease ends.
+    #[doc(hidden)]
+    fn takes_over_early(&self) -> bool {
+        false
     }
 
     /// Returns whether an open transaction blocks all other writes, as in SQLite.

@@ -148,6 +148,7 @@ impl<'a> Driver<'a> {
             arrived: &self.arrived,
             reports: &decide::ChildReports::among(&self.inbox),
             now: self.now,
+            previous_lease_end: None,
             under_way: &under_way,
             fresh: Uuid::from_u128(self.last_id + 1),
             worker: "test",

@@ -201,6 +201,10 @@ impl Store for InterceptedStore {
         self.store.schedules()
     }
 
+    fn takes_over_early(&self) -> bool {
+        self.store.takes_over_early()
+    }
+
     fn has_one_writer(&self) -> bool {
         self.store.has_one_writer()
     }

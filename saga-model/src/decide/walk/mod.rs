@@ -182,6 +182,7 @@ impl Walk {
             reports: &ChildReports::among(&self.inbox),
             now: self.now,
             under_way: &calls,
+            previous_lease_end: None,
             fresh: children::run_of(CallNumber(self.run.calls.len() as u32)),
             worker: "w",
             permits: Permits::default(),

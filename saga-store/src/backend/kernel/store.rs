@@ -270,6 +270,10 @@ impl<B: Backend> Store for Kernel<B> {
         Some(self)
     }
 
+    fn takes_over_early(&self) -> bool {
+        self.backend.takes_over_early()
+    }
+
     fn has_one_writer(&self) -> bool {
         self.backend.has_one_writer()
     }
