@@ -238,6 +238,9 @@ impl<'a> Driver<'a> {
     async fn due(&self, row: &RunRow) -> Option<Timestamp> {
         let context = &self.context;
         let due = row.due.filter(|_| !context.has_healthy_worker(row) && context.record().can_be_claimed(row))?;
+        if context.record().killed_at(context.now()).iter().any(|killed| row.worker.as_ref() == Some(&killed.worker)) {
+            return Some(context.now());
+        }
         if !context.pace().is_polling(row.run) {
             return Some(due);
         }

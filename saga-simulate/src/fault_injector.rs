@@ -7,9 +7,9 @@ use super::choice::Choice;
 use super::context::Context;
 use super::events::{self, reports};
 use super::invariants::{base, limits};
-use super::network::link::{arrive_late, may_be_late};
+use super::network::link::{arrive_late, late_delay, may_be_late};
 use super::real_step::{Outside, RealAttempt, apply_modelled_effect};
-use super::record::Generation;
+use super::record::{Generation, Killed};
 use super::reduction;
 use super::store::SimulatedStore;
 use saga_engine::authoring::step::Commit;
@@ -101,6 +101,10 @@ impl FaultInjector {
         if !contract.is_transactional() && reduction::may_disconnect(&context, must_not_repeat) {
             options.push(Choice::Disconnect);
         }
+        let is_remote = !contract.is_read_only() && !contract.is_transactional();
+        if phase == Phase::Forward && is_remote && reduction::may_kill(&context) {
+            options.push(Choice::Killed);
+        }
         if context.has_events && cx.blobs.is_some() && self.declared.is_none() {
             options.push(Choice::BlobStoreFails);
         }
@@ -109,7 +113,7 @@ impl FaultInjector {
         if !choice.is_free() {
             context.chooser.mark_disturbed((cx.run, cx.call, phase));
         }
-        if matches!(choice, Choice::DieBefore | Choice::DieAfter) {
+        if matches!(choice, Choice::DieBefore | Choice::DieAfter | Choice::Killed) {
             context.excuse_lost_worker();
         }
         if matches!(choice, Choice::Transient | Choice::Refused | Choice::RequestLost | Choice::DieBefore) {
@@ -131,6 +135,10 @@ impl FaultInjector {
                 let _ = self.deliver(phase, cx, input, false).await;
                 context.chooser.die(worker).await
             }
+            Choice::Killed => {
+                self.kill(cx, input).await;
+                context.chooser.die(worker).await
+            }
             Choice::Disconnect => {
                 let attempted = self.deliver(phase, cx, input, false).await;
                 // The worker drops the attempt when its lease ends.
@@ -147,10 +155,29 @@ impl FaultInjector {
             }
             Choice::Late => {
                 let key = context.world.sent_as(&cx.effect_key);
-                arrive_late(context, contract, key, async move { drop(self.deliver(phase, cx, input, false).await) });
+                arrive_late(context, late_delay(contract), key, async move {
+                    drop(self.deliver(phase, cx, input, false).await)
+                });
                 failure(Class::Unknown, "the request is delayed")
             }
             _ => self.deliver_with_faults(phase, cx, input).await,
+        }
+    }
+
+    /// Tells the store that the worker is dead, and delivers its request. A request that must not be repeated arrives
+    /// just before the lease ends, which is the latest time that the engine allows for.
+    async fn kill(self, cx: AttemptCx, input: AttemptInput) {
+        let context = self.context.clone();
+        let row = context.store.run(cx.run).await.ok().flatten();
+        let Some((worker, lease_end)) = row.and_then(|row| row.worker.zip(row.due)) else { return };
+        context.record().killed.push(Killed { worker, call: (cx.run, cx.call), lease_end });
+        let (key, is_late) = (context.world.sent_as(&cx.effect_key), !self.contract().may_be_sent_again());
+        let arrival = async move { drop(self.deliver(Phase::Forward, cx, input, false).await) };
+        if is_late {
+            let delay = lease_end.since(context.now()).saturating_sub(Duration::from_secs(1));
+            arrive_late(context, delay, key, arrival);
+        } else {
+            arrival.await;
         }
     }
 

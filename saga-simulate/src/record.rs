@@ -7,7 +7,7 @@ use saga_model::contract::Limit;
 use saga_model::payload::Payload;
 use saga_model::run::{CallNumber, RunId, Timestamp};
 use saga_operator::RewindPreview;
-use saga_store::{DefinitionRow, RunRow};
+use saga_store::{DefinitionRow, RunRow, WorkerId};
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher, Hash};
 
@@ -51,6 +51,15 @@ pub(crate) struct Record {
     pub(crate) excused_until: Option<Timestamp>,
     /// The time to which the clock last jumped, to simulate an expired deadline.
     pub(crate) jumped_to: Option<Timestamp>,
+    pub(crate) killed: Vec<Killed>,
+}
+
+/// A worker that the store knows to be dead, and the call whose request it had in flight.
+#[derive(Debug, Clone)]
+pub(crate) struct Killed {
+    pub(crate) worker: WorkerId,
+    pub(crate) call: Call,
+    pub(crate) lease_end: Timestamp,
 }
 
 /// The requests of one call, as the provider saw them.
@@ -144,6 +153,11 @@ impl Rollout {
 impl Record {
     pub(crate) fn excuse_until(&mut self, until: Timestamp) {
         self.excused_until = self.excused_until.max(Some(until));
+    }
+
+    /// Returns the killed workers whose leases have not ended yet.
+    pub(crate) fn killed_at(&self, now: Timestamp) -> Vec<Killed> {
+        self.killed.iter().filter(|killed| killed.lease_end > now).cloned().collect()
     }
 
     /// Whether a pause, a discrepancy or a deploy may currently delay runs.

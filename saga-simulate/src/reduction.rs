@@ -36,6 +36,12 @@ pub(crate) fn may_disconnect(context: &Context, must_not_repeat: bool) -> bool {
     context.has_events && (must_not_repeat || !context.chooser.is_searching())
 }
 
+/// Whether to offer an early takeover. The search injects it only as a schedule's first deviation, because it differs
+/// from another death only in what happens afterwards.
+pub(crate) fn may_kill(context: &Context) -> bool {
+    context.has_events && (context.chooser.is_happy_path() || !context.chooser.is_searching())
+}
+
 pub(crate) fn filter_commit_faults(context: &Context, append: &Append, options: &mut Vec<Choice>) {
     if !is_after_an_event(context) {
         return;

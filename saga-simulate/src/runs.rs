@@ -131,5 +131,6 @@ pub(crate) fn signal_waits(run: &Run) -> impl Iterator<Item = (CallNumber, &str)
 pub(crate) fn timers(run: &Run) -> impl Iterator<Item = Timestamp> {
     let waits = run.open_waits().map(|(_, wait)| wait.until);
     let retries = run.unsettled_steps().flat_map(|(_, step)| [step.forward.again, step.check.again, step.undo.again]);
-    waits.chain(retries).chain([run.deadline, run.delayed_until]).flatten()
+    let lost_requests = run.unsettled_steps().map(|(call, _)| run.request_may_arrive_until(call));
+    waits.chain(retries).chain(lost_requests).chain([run.deadline, run.delayed_until]).flatten()
 }

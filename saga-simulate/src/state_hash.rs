@@ -4,6 +4,7 @@
 //! IDs, absolute times and the history of settled steps.
 
 use super::context::Context;
+use super::record::Killed;
 use saga_engine::authoring::{FailureReport, Found, StepErrorRecord};
 use saga_model::decide::Outcome;
 use saga_model::journal::{
@@ -36,6 +37,11 @@ impl Context {
         if self.has_events {
             let ids: Vec<RunId> = rows.iter().map(|row| row.run).collect();
             state.add(self.record().digest(&ids, self.definitions.values().any(|definition| definition.is_endless())));
+            let killed = self.record().killed_at(self.now());
+            for Killed { call: (run, call), lease_end, .. } in killed {
+                state.add((ids.iter().position(|id| *id == run), call));
+                state.until(Some(lease_end));
+            }
             // Non-blocking reviews are not in any journal.
             let non_blocking =
                 self.open_reviews().await.into_iter().filter(|review| ReviewKind::of(review.review).is_non_blocking());

@@ -7,7 +7,7 @@ use super::choice::Choice;
 use super::context::Context;
 use super::events::{self, deploys};
 use super::invariants::{self, Commit};
-use super::record::{Generation, Rollout};
+use super::record::{Generation, Killed, Rollout};
 use super::reduction;
 use saga_model::decide::State;
 use saga_model::definition::Definition;
@@ -180,6 +180,22 @@ impl SimulatedStore {
         (!entries.is_empty()).then_some(Commit { run, entries, previous, generation: self.generation })
     }
 
+    /// Claims due runs, and the runs of killed workers. Those keep their shares of limits until their leases end.
+    async fn claim_with_takeovers(&self, claim: Claim) -> Result<Vec<Claimed>, StoreError> {
+        let (store, now) = (&self.context.store, self.context.now());
+        let killed = self.context.record().killed_at(now);
+        for Killed { worker, .. } in &killed {
+            store.renew(worker, Duration::ZERO).await?;
+        }
+        let mut claimed = store.claim(claim).await?;
+        for Killed { worker, lease_end, .. } in &killed {
+            store.renew(worker, lease_end.since(now)).await?;
+            let taken = claimed.iter_mut().filter(|claimed| claimed.lost_by.as_ref() == Some(worker));
+            taken.for_each(|claimed| claimed.due = *lease_end);
+        }
+        Ok(claimed)
+    }
+
     fn register_store(&self) -> Result<&dyn RegisterStore, StoreError> {
         self.context.store.registers().ok_or_else(|| StoreError::Unavailable("the store has no registers".to_owned()))
     }
@@ -296,7 +312,7 @@ impl Store for SimulatedStore {
             context.chooser.gate(self.worker).await;
             claim.definitions.retain(|definition| context.record().is_served_by(self.generation, definition));
             let (worker, lease) = (claim.worker.clone(), claim.lease);
-            let claimed = context.store.claim(claim).await?;
+            let claimed = self.claim_with_takeovers(claim).await?;
             if !claimed.is_empty() {
                 context.pace().claim(context.now());
                 deploys::claimed(context, self.generation);

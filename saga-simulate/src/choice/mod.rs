@@ -66,6 +66,8 @@ pub enum Choice {
     Garbled,
     /// A request arrives twice.
     Duplicated,
+    /// The worker dies while its request is in flight, and another worker takes over at once, as on SQLite.
+    Killed,
 }
 
 /// A number of faults and events. It is either the cost of a choice or schedule, or the budget that remains.
@@ -117,6 +119,7 @@ const NAMES: &[(Choice, &str)] = &[
     (Choice::Lags, "lags"),
     (Choice::DieBefore, "die-before"),
     (Choice::DieAfter, "die-after"),
+    (Choice::Killed, "killed"),
     (Choice::StoreFails, "store-fails"),
     (Choice::Freeze, "freeze"),
     (Choice::Disconnect, "disconnect"),

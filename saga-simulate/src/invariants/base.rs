@@ -54,6 +54,10 @@ fn attempt_violation(
     if own != current {
         return Some(format!("a worker acts after losing the run (its fence is {own}, the current one is {current})"));
     }
+    let killed = context.record().killed_at(context.now());
+    if phase != Phase::Forward && killed.iter().any(|killed| killed.call == (run.id, cx.call)) {
+        return Some("it could overtake the request of a dead worker whose lease has not ended".to_owned());
+    }
     let Some(step) = run.step(cx.call) else {
         return Some("the request is sent before its intent is durable".to_owned());
     };

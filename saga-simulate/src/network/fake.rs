@@ -1,6 +1,6 @@
 //! Requests to a fake of a remote service that does not speak HTTP.
 
-use super::link::{Link, arrive_late};
+use super::link::{Link, arrive_late, late_delay};
 use crate::choice::Choice;
 use crate::world::World;
 use std::fmt;
@@ -86,7 +86,7 @@ impl World {
             Choice::RequestLost => Err(Fault::TimedOut),
             Choice::Late => {
                 let world = self.clone();
-                arrive_late(link.context.clone(), link.contract, link.effect_name(), async move {
+                arrive_late(link.context.clone(), late_delay(link.contract), link.effect_name(), async move {
                     handle(&world);
                 });
                 Err(Fault::TimedOut)

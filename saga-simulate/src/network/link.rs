@@ -123,14 +123,18 @@ pub(crate) fn may_be_late(contract: &StepContract) -> bool {
         || contract.undo_is_safe_when_absent()
 }
 
-/// Runs `arrival` after a delay, and marks the effect with this name as in flight until then.
+/// Returns the delay of a late request, which is within what the contract claims to handle.
+pub(crate) fn late_delay(contract: &StepContract) -> Duration {
+    contract.verification.map_or(LATE, |verification| verification.settle / 2)
+}
+
+/// Runs `arrival` after `delay`, and marks the effect with this name as in flight until then.
 pub(crate) fn arrive_late(
     context: Arc<Context>,
-    contract: &StepContract,
+    delay: Duration,
     name: String,
     arrival: impl Future<Output = ()> + Send + 'static,
 ) {
-    let delay = contract.verification.map_or(LATE, |verification| verification.settle / 2);
     context.world.mark_in_flight(&name);
     tokio::spawn(async move {
         tokio::time::sleep(delay).await;

@@ -300,4 +300,12 @@ pub(super) const MUTANTS: &[Mutant] = &[
         right: "Stop::Reload(_) | Stop::Restarted => {}",
         wrong: "Stop::Reload(_) | Stop::Restarted if !MUTANT => {}",
     },
+    Mutant {
+        name: "takeover_overtakes_request",
+        saga: "payout",
+        breaks: "a run that is taken over early does not wait for the dead worker's request",
+        file: "saga-engine/src/worker/resume.rs",
+        right: "driver.previous_lease_end = previous_lease_end;",
+        wrong: "driver.previous_lease_end = previous_lease_end.filter(|_| !MUTANT);",
+    },
 ];

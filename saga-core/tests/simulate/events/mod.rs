@@ -10,6 +10,7 @@ mod pauses;
 mod reports;
 mod rewinds;
 mod signals;
+mod takeovers;
 
 use saga_core::simulate::Summary;
 use saga_core::{Made, PlainFailure, Saga, Signal, StepCx, UndoCx, child, saga, signal, step};

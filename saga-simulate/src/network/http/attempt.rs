@@ -4,7 +4,7 @@ use super::exchange::{Exchange, json};
 use super::mocks::Traffic;
 use super::{effects, lookup, playback, repeats, wall_clock};
 use crate::choice::Choice;
-use crate::network::link::{Link, arrive_late};
+use crate::network::link::{Link, arrive_late, late_delay};
 use crate::record::hash;
 use bytes::Bytes;
 use http::{Method, StatusCode};
@@ -110,7 +110,7 @@ impl HttpAttempt {
             Choice::Late => {
                 arrive_late(
                     link.context.clone(),
-                    link.contract,
+                    late_delay(link.contract),
                     link.effect_name(),
                     self.clone().arrive(service, exchange),
                 );
