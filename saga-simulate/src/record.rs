@@ -52,6 +52,9 @@ pub(crate) struct Record {
     /// The time to which the clock last jumped, to simulate an expired deadline.
     pub(crate) jumped_to: Option<Timestamp>,
     pub(crate) killed: Vec<Killed>,
+    /// Whether workers claim runs and take keys as part of their writes. Otherwise they behave as they do when they are
+    /// full, or on a store without that support.
+    pub(crate) has_direct_claims: bool,
 }
 
 /// A worker that the store knows to be dead, and the call whose request it had in flight.
@@ -213,7 +216,7 @@ impl Record {
         parts.extend(self.archived.iter().map(|run| hash(("archived", position(&run.id)))));
         parts.sort_unstable();
         let paused_saga = self.saga_pause.as_ref().map(|pause| &pause.definition.saga);
-        hash((parts, paused_saga, self.rollout, self.restarts))
+        hash((parts, paused_saga, self.rollout, self.restarts, self.has_direct_claims))
     }
 }
 

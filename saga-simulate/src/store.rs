@@ -13,17 +13,18 @@ use saga_model::decide::State;
 use saga_model::definition::Definition;
 use saga_model::journal::Reason;
 use saga_model::run::{RunId, Timestamp};
+use saga_store::backend::{Operation, OperationStore, Outcome};
 use saga_store::{
-    Append, Capability, Claim, ClaimFigures, Claimed, DeduplicationStore, DefinitionRow, Due, Health, InboxItem, Lease,
-    LeaseAction, NewEntry, NewRun, Notice, Page, PausedRow, QuarantineRequest, Quarantined, Refused, RegisterStore,
-    RelatedWrite, ReviewRow, RunFilter, RunIdPattern, RunQuery, RunRow, RunUpdates, Store, StoreError, StoreFuture,
-    StoredEntry, WorkerId, WorkerRow, Write, Written,
+    Append, Capability, Claim, ClaimFigures, Claimed, DeduplicationStore, DefinitionRow, Due, Extras, Health,
+    InboxItem, Lease, LeaseAction, NewEntry, NewRun, Notice, Page, PausedRow, QuarantineRequest, Quarantined, Refused,
+    RegisterStore, RelatedWrite, ReviewRow, RunFilter, RunIdPattern, RunQuery, RunRow, RunUpdates, Store, StoreError,
+    StoreFuture, StoredEntry, WorkerId, WorkerRow, Write, Written,
 };
 use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Duration;
 
-type CommitResults = Result<Vec<Result<Written, Refused>>, StoreError>;
+type CommitResults = Result<Vec<Result<Outcome, Refused>>, StoreError>;
 
 pub(crate) struct SimulatedStore {
     pub(crate) context: Arc<Context>,
@@ -32,7 +33,7 @@ pub(crate) struct SimulatedStore {
 }
 
 impl SimulatedStore {
-    async fn commit_each(&self, writes: Vec<Write>) -> CommitResults {
+    async fn commit_each(&self, writes: Vec<Operation>) -> CommitResults {
         if !self.context.has_events {
             return self.commit_with_faults(writes, None, &|| ()).await;
         }
@@ -55,17 +56,18 @@ impl SimulatedStore {
         next_turn: Option<NewRun>,
         effect: &(impl Fn() + Sync),
     ) -> Result<Result<Written, Refused>, StoreError> {
-        let mut results = self.commit_with_faults(vec![Write::Append(append)], next_turn, effect).await?;
-        results.pop().ok_or_else(|| StoreError::Unavailable("the simulated store returned no result".to_owned()))
+        let mut results = self.commit_with_faults(vec![Write::Append(append).into()], next_turn, effect).await?;
+        let result = results.pop().map(|result| result.and_then(Outcome::into_written));
+        result.ok_or_else(|| StoreError::Unavailable("the simulated store returned no result".to_owned()))
     }
 
     async fn commit_with_faults(
         &self,
-        writes: Vec<Write>,
+        writes: Vec<Operation>,
         next_turn: Option<NewRun>,
         effect: &(impl Fn() + Sync),
     ) -> CommitResults {
-        let commit = async |writes: Vec<Write>| {
+        let commit = async |writes: Vec<Operation>| {
             let results = self.write(writes, next_turn.clone()).await?;
             if matches!(results.first(), Some(Ok(_))) {
                 effect();
@@ -74,7 +76,8 @@ impl SimulatedStore {
         };
         let context = &self.context;
         context.chooser.gate(self.worker).await;
-        let (run, entries) = match writes.first() {
+        let first = writes.first().and_then(Operation::as_write);
+        let (run, entries) = match first {
             Some(Write::Create(new)) => (new.run, &new.entries),
             Some(Write::Append(append))
                 if !context.pace().is_poll(append)
@@ -89,10 +92,10 @@ impl SimulatedStore {
                 return written;
             }
         };
-        let description = describe_entries(entries);
+        let description = describe_entries(entries) + describe_extras(writes.first().and_then(Operation::extras));
         let definition = context.definition(run).await;
-        let mut options = self.options(&writes, definition);
-        if let Some(Write::Append(append)) = writes.first().filter(|_| context.has_events) {
+        let mut options = self.options(first, definition);
+        if let Some(Write::Append(append)) = first.filter(|_| context.has_events) {
             reduction::filter_commit_faults(context, append, &mut options);
             options.extend(events::before_commit(context, append).await);
         }
@@ -137,12 +140,19 @@ impl SimulatedStore {
         written
     }
 
-    async fn write(&self, writes: Vec<Write>, next_turn: Option<NewRun>) -> CommitResults {
+    async fn write(&self, operations: Vec<Operation>, next_turn: Option<NewRun>) -> CommitResults {
         let context = &self.context;
+        let writes: Vec<Write> = operations.iter().filter_map(Operation::as_write).cloned().collect();
         let commit = if context.has_events { self.describe_commit(&writes, next_turn.as_ref()).await } else { None };
-        let results = match (&writes[..], next_turn) {
-            ([Write::Append(append)], Some(next)) => vec![context.store.begin_again(append.clone(), next).await?],
-            _ => context.store.commit(writes.clone()).await?,
+        let with_extras =
+            context.store.operations().filter(|_| operations.iter().any(|write| write.extras().is_some()));
+        let outcome = |result: Result<Written, Refused>| result.map(Outcome::Written);
+        let results = match (&writes[..], next_turn, with_extras) {
+            ([Write::Append(append)], Some(next), _) => {
+                vec![outcome(context.store.begin_again(append.clone(), next).await?)]
+            }
+            (_, _, Some(store)) => store.commit_operations(operations).await?,
+            _ => context.store.commit(writes.clone()).await?.into_iter().map(outcome).collect(),
         };
         for (write, _) in writes.iter().zip(&results).filter(|(_, result)| result.is_ok()) {
             match write {
@@ -151,12 +161,35 @@ impl SimulatedStore {
             }
         }
         context.changed.notify_waiters();
-        if let (Some(commit), Some(Ok(Written::Created { .. } | Written::Appended { .. }))) = (commit, results.first())
+        let written = results.first().cloned().map(|result| result.and_then(Outcome::into_written));
+        if let (Some(commit), Some(Ok(Written::Created { .. } | Written::Appended { .. }))) = (commit, written)
             && let Some(violation) = invariants::after_commit(context, &commit).await
         {
             context.chooser.report_violation(violation);
         }
+        let deliveries = results.iter().flat_map(|result| match result {
+            Ok(Outcome::Delivered(_, deliveries)) => deliveries.as_slice(),
+            _ => &[],
+        });
+        let claimant = deliveries.filter_map(|delivery| delivery.claimed.as_ref()?.row.worker.clone()).next();
+        if let Some(worker) = claimant {
+            self.note_claim(&worker).await?;
+        }
         Ok(results)
+    }
+
+    /// Records that this worker has claimed runs.
+    async fn note_claim(&self, worker: &WorkerId) -> Result<(), StoreError> {
+        let context = &self.context;
+        context.pace().claim(context.now());
+        deploys::claimed(context, self.generation);
+        // Renew now, because an idle simulated worker does not renew. Other workers would otherwise consider this worker
+        // lost, and take its share of a limit.
+        if context.has_events && context.sagas.limits().next().is_some() {
+            context.store.renew(worker, context.lease).await?;
+            context.changed.notify_waiters();
+        }
+        Ok(())
     }
 
     /// Summarises a write for the invariants. Runs that a competitor starts in this write become competitors too.
@@ -200,9 +233,9 @@ impl SimulatedStore {
         self.context.store.registers().ok_or_else(|| StoreError::Unavailable("the store has no registers".to_owned()))
     }
 
-    fn options(&self, writes: &[Write], definition: Option<&Definition>) -> Vec<Choice> {
+    fn options(&self, write: Option<&Write>, definition: Option<&Definition>) -> Vec<Choice> {
         let mut options = vec![Choice::Go, Choice::DieBefore, Choice::DieAfter, Choice::StoreFails];
-        if let (Some(Write::Append(_)), Some(definition)) = (writes.first(), definition) {
+        if let (Some(Write::Append(_)), Some(definition)) = (write, definition) {
             options.push(Choice::Freeze);
             options.extend(reduction::may_disconnect(&self.context, false).then_some(Choice::Disconnect));
             if !self.context.chooser.was_cancelled() {
@@ -235,6 +268,14 @@ fn describe_entries(entries: &[NewEntry]) -> String {
     }
 }
 
+fn describe_extras(extras: Option<&Extras>) -> &'static str {
+    match extras {
+        Some(Extras { claim: Some(_), .. }) => " with a claim",
+        Some(_) => " with its key",
+        None => "",
+    }
+}
+
 /// Forwards methods that are not choice points. They block only if the worker is dead or frozen.
 macro_rules! forward {
     ($($name:ident($($argument:ident: $type:ty),*) -> $result:ty;)*) => {$(
@@ -258,7 +299,14 @@ macro_rules! forward_ungated {
 
 impl Store for SimulatedStore {
     fn commit(&self, writes: Vec<Write>) -> StoreFuture<'_, Vec<Result<Written, Refused>>> {
-        Box::pin(self.commit_each(writes))
+        Box::pin(async move {
+            let results = self.commit_each(writes.into_iter().map(Operation::from).collect()).await?;
+            Ok(results.into_iter().map(|result| result.and_then(Outcome::into_written)).collect())
+        })
+    }
+
+    fn operations(&self) -> Option<&dyn OperationStore> {
+        self.context.store.operations().filter(|_| self.context.record().has_direct_claims).and(Some(self))
     }
 
     fn begin_again(&self, append: Append, mut next: NewRun) -> StoreFuture<'_, Result<Written, Refused>> {
@@ -311,20 +359,17 @@ impl Store for SimulatedStore {
             let context = &self.context;
             context.chooser.gate(self.worker).await;
             claim.definitions.retain(|definition| context.record().is_served_by(self.generation, definition));
-            let (worker, lease) = (claim.worker.clone(), claim.lease);
+            let worker = claim.worker.clone();
             let claimed = self.claim_with_takeovers(claim).await?;
             if !claimed.is_empty() {
-                context.pace().claim(context.now());
-                deploys::claimed(context, self.generation);
-                // Renew now, because an idle simulated worker does not renew. Other workers would otherwise consider
-                // this worker lost, and take its share of a limit.
-                if context.has_events && context.sagas.limits().next().is_some() {
-                    context.store.renew(&worker, lease).await?;
-                    context.changed.notify_waiters();
-                }
+                self.note_claim(&worker).await?;
             }
             Ok(claimed)
         })
+    }
+
+    fn takes_over_early(&self) -> bool {
+        !self.context.record().killed_at(self.context.now()).is_empty()
     }
 
     fn registers(&self) -> Option<&dyn RegisterStore> {
@@ -374,6 +419,12 @@ impl Store for SimulatedStore {
             self.context.record().old_definitions.clone_from(&definitions);
         }
         self.context.store.enroll(worker, definitions, lease)
+    }
+}
+
+impl OperationStore for SimulatedStore {
+    fn commit_operations(&self, operations: Vec<Operation>) -> StoreFuture<'_, Vec<Result<Outcome, Refused>>> {
+        Box::pin(self.commit_each(operations))
     }
 }
 

@@ -51,6 +51,7 @@ pub(crate) enum Kind {
     Adopt,
     AdoptInDoubt,
     Archive,
+    DirectClaims,
 }
 
 /// Marks an event of normal operation, such as a review decision. It does not count against `Explore::events`.
@@ -91,6 +92,7 @@ const KINDS: &[(Kind, &str, usize, bool)] = &[
     (Kind::Adopt, "adopt", 2, COUNTED),
     (Kind::AdoptInDoubt, "adopt-in-doubt", 2, COUNTED),
     (Kind::Archive, "archive", 0, COUNTED),
+    (Kind::DirectClaims, "direct-claims", 0, COUNTED),
 ];
 
 impl Kind {

@@ -32,6 +32,7 @@ pub(super) fn before_start(context: &Context, adoptable: &adoption::Adoptable) -
     let mut events = Vec::from_iter(deploys::before_start(context));
     if context.chooser.allows_event() {
         events.extend(competitors::options(context).into_iter().chain(adoptable.options()));
+        events.extend(context.sagas.can_use_direct_claims().then(|| Kind::DirectClaims.event()));
     }
     events.into_iter().map(Choice::Event).collect()
 }
@@ -125,6 +126,10 @@ pub(super) async fn perform(context: &Context, event: Event) {
 async fn dispatch(context: &Context, runs: &Runs, event: Event) -> Result<(), ClientError> {
     match event.kind {
         Kind::Compete => return competitors::start(context).await,
+        Kind::DirectClaims => {
+            context.record().has_direct_claims = true;
+            return Ok(());
+        }
         Kind::StartOld | Kind::Deploy | Kind::Overlap | Kind::Rollback | Kind::Restart => {
             return deploys::perform(context, runs, event.kind).await;
         }

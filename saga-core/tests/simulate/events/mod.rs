@@ -9,6 +9,7 @@ mod exploration;
 mod pauses;
 mod reports;
 mod rewinds;
+mod shortcuts;
 mod signals;
 mod takeovers;
 

@@ -85,8 +85,11 @@ pub(super) async fn queue_older_runs(
 pub(super) async fn are_all_runs_registered(shared: &Shared, name: &'static str) -> Result<bool, StoreError> {
     let asked = Instant::now();
     let Ok(mut scans) = tokio::time::timeout(MAX_CHECK_WAIT, shared.key_scans.lock()).await else { return Ok(false) };
-    // The first scan can be long, so it is not done while a caller waits for its start.
-    let Some(scan) = scans.get_mut(name).filter(|scan| scan.began.is_some()) else { return Ok(false) };
+    let scan = scans.entry(name).or_default();
+    // The first scan can be long, so it is not done while a caller waits for its start. A simulation has only one start.
+    if scan.began.is_none() && !shared.random.is_simulated() {
+        return Ok(false);
+    }
     if scan.all_registered.is_some_and(|checked| checked > asked) {
         return Ok(true);
     }

@@ -77,9 +77,15 @@ impl Operation {
         }
     }
 
-    fn register_change(&self) -> Option<&RegisterChange> {
+    /// Returns the extras of a write, if it has any.
+    #[doc(hidden)]
+    pub fn extras(&self) -> Option<&Extras> {
         let Kind::Extended(extended) = &self.0 else { return None };
-        extended.1.register.as_ref()
+        Some(&extended.1)
+    }
+
+    fn register_change(&self) -> Option<&RegisterChange> {
+        self.extras()?.register.as_ref()
     }
 
     /// Returns the write, if the operation is one.
