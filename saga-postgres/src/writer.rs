@@ -12,7 +12,7 @@ use crate::kernel_transaction::Tx;
 use crate::statements::Statements;
 use crate::uncancellable::Uncancellable;
 use saga_model::run::Timestamp;
-use saga_store::backend::{Operation, Outcome, execute, fast_path_candidates};
+use saga_store::backend::{Operation, Outcome, execute, fast_path_candidates_with_registers};
 use saga_store::group_commit::{CommitQueue, Committer, Grouping};
 use saga_store::{Clock, Refused, StoreError, Write, Written};
 use sqlx::{Connection, PgConnection};
@@ -267,7 +267,8 @@ impl WriteConnection {
         let mut results = vec![None; operations.len()];
         let is_certain =
             |index: &usize| operations[*index].as_write().is_some_and(|write| !self.in_doubt().contains(write));
-        let indexes: Vec<usize> = fast_path_candidates(operations).into_iter().filter(is_certain).collect();
+        let indexes: Vec<usize> =
+            fast_path_candidates_with_registers(operations).into_iter().filter(is_certain).collect();
         // Connect first: a write that was never sent is not in doubt.
         if indexes.is_empty() || self.dedicated.connection().await.is_err() {
             return results;

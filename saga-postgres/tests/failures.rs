@@ -8,6 +8,8 @@ use saga_core::decide::State;
 use saga_core::store::{Append, NewRun, Refused, Store, Write, Written};
 use saga_faults::wait_until;
 use saga_postgres::{PgOptions, PgStore};
+use saga_store::backend::{Operation, Outcome};
+use saga_store::{Extras, RegisterChange};
 use sqlx::postgres::PgPoolOptions;
 use sqlx::{Connection, Executor, PgConnection};
 use std::sync::Arc;
@@ -172,6 +174,18 @@ async fn in_doubt_append_is_acknowledged_on_retry() {
     );
     let answers = again().await.unwrap();
     assert!(matches!(answers[0], Err(Refused::WrongLength { expected: 1, found: 2, .. })), "{answers:?}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn in_doubt_start_with_a_register_is_acknowledged_on_retry() {
+    let cluster = Cluster::start().unwrap();
+    let proxy = Proxy::to(cluster.port()).unwrap();
+    let store = PgStore::open(&proxy.url()).await.unwrap();
+    let register = Some(RegisterChange::Add { name: "the-register".to_owned(), value: "a".to_owned() });
+    let start = Operation::with_extras(Write::Create(new_run("a")), Extras { claim: None, register });
+    proxy.cut_at("the-register", Cut::Answer);
+    let result = store.operations().unwrap().commit_operations(vec![start]).await.unwrap().remove(0);
+    assert!(matches!(result, Ok(Outcome::Written(Written::Created { .. }))), "{result:?}");
 }
 
 /// The server sends the result row before it commits.

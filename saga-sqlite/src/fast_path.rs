@@ -2,11 +2,11 @@
 
 use crate::columns::to_i64;
 use crate::fault::{Fault, exactly_one};
-use crate::write_back;
+use crate::{load, mutation, write_back};
 use rusqlite::{CachedStatement, Connection, ToSql, params};
 use saga_model::run::Timestamp;
 use saga_store::backend::Operation;
-use saga_store::{Append, NewEntry, NewRun, Write, Written, rules};
+use saga_store::{Append, NewEntry, NewRun, RegisterChange, Write, Written, rules};
 
 /// The fast path of one batch. It holds its statements, to avoid a cache lookup for each write.
 pub(crate) struct FastPath<'c> {
@@ -30,11 +30,24 @@ impl<'c> FastPath<'c> {
 
     /// Returns `None` if nothing was written, and the operation has to go through the kernel.
     pub(crate) fn write(&mut self, operation: &Operation, now: Timestamp) -> Result<Option<Written>, Fault> {
-        match operation.fast_path() {
-            Some(Write::Create(new)) => create(self, new, now),
-            Some(Write::Append(append)) => append_entries(self, append, now),
-            _ => Ok(None),
+        let Some((write, register)) = operation.fast_path_with_register() else { return Ok(None) };
+        if let Some(RegisterChange::Add { name, .. }) = register
+            && self.connection.prepare_cached(load::USED_PREFIX)?.exists([name])?
+        {
+            return Ok(None);
         }
+        let written = match write {
+            Write::Create(new) => create(self, new, now)?,
+            Write::Append(append) => append_entries(self, append, now)?,
+            Write::Post(_) => None,
+        };
+        let (sql, name, value) = match register.filter(|_| written.is_some()) {
+            Some(RegisterChange::Add { name, value }) => (mutation::ADD_REGISTER, name, value),
+            Some(RegisterChange::Delete { name, value }) => (mutation::DELETE_REGISTER, name, value),
+            None => return Ok(written),
+        };
+        self.connection.prepare_cached(sql)?.execute([name, value])?;
+        Ok(written)
     }
 
     fn execute(&mut self, sql: Sql, values: &[&dyn ToSql]) -> rusqlite::Result<usize> {

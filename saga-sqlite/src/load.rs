@@ -19,6 +19,11 @@ const ITEM: &str = "SELECT ?1, number, at, kind, name, once, taken FROM saga_inb
 const POSTPONE_NOTICE: &str =
     "UPDATE saga_reviews SET notify_at = ?3, notify_tries = ?4 WHERE run = CAST(?1 AS TEXT) AND review = ?2";
 
+/// Selects `?1` if the name of a register starts with it.
+pub(crate) const USED_PREFIX: &str =
+    "SELECT ?1 FROM (SELECT name FROM saga_registers WHERE name >= ?1 ORDER BY name LIMIT 1)
+     WHERE substr(name, 1, length(?1)) = ?1";
+
 pub(crate) fn load(connection: &Connection, load: &Load, now: Timestamp) -> Result<Rows, Fault> {
     Ok(match load {
         Load::Runs(runs) => {
@@ -71,9 +76,7 @@ pub(crate) fn load(connection: &Connection, load: &Load, now: Timestamp) -> Resu
             statement.query_map([], last)?.collect::<Result<_, _>>()?
         }
         Load::UsedRegisterPrefixes(prefixes) => {
-            let sql = "SELECT ?1 FROM (SELECT name FROM saga_registers WHERE name >= ?1 ORDER BY name LIMIT 1)
-                       WHERE substr(name, 1, length(?1)) = ?1";
-            let used = |prefix| page(connection, sql, [prefix], ALL, |columns| columns.text());
+            let used = |prefix| page(connection, USED_PREFIX, [prefix], ALL, |columns| columns.text());
             prefixes.iter().map(used).collect::<Result<Vec<_>, _>>()?.concat().into()
         }
         Load::SchedulePlan(name) => {

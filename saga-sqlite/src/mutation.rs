@@ -20,6 +20,9 @@ pub(crate) fn execute(connection: &Connection, sql: &str, values: impl Params) -
     Ok(connection.prepare_cached(sql)?.execute(values)?)
 }
 
+pub(crate) const ADD_REGISTER: &str = "INSERT INTO saga_registers VALUES (?1, ?2)";
+pub(crate) const DELETE_REGISTER: &str = "DELETE FROM saga_registers WHERE name = ?1 AND value = ?2";
+
 pub(crate) fn apply(connection: &Connection, mutation: &Mutation, now: Timestamp) -> Result<bool, Fault> {
     let execute = |sql: &str, values: &[&dyn ToSql]| execute(connection, sql, values);
     match mutation {
@@ -58,10 +61,10 @@ pub(crate) fn apply(connection: &Connection, mutation: &Mutation, now: Timestamp
         }
         Mutation::ChangeRegisters { add, delete } => {
             for (name, value) in add {
-                execute("INSERT INTO saga_registers VALUES (?1, ?2)", params![name, value])?;
+                execute(ADD_REGISTER, params![name, value])?;
             }
             for (name, value) in delete {
-                execute("DELETE FROM saga_registers WHERE name = ?1 AND value = ?2", params![name, value])?;
+                execute(DELETE_REGISTER, params![name, value])?;
             }
         }
         Mutation::RetireKeys(handovers) => {

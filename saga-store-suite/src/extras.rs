@@ -26,6 +26,8 @@ super::cases! {
     "only one of several concurrent writes adds a register", concurrent_registers => ["1 created, 1 runs"];
     "a register is deleted only with an accepted write, and only if it has the value", deletes_register =>
         ["wrong length 7, found 1", "~k=a", "appended", "~k=a", "appended", ""];
+    "each write of a batch adds or deletes its own register", batched_registers =>
+        ["created, created, rejected, rejected, appended, wrong length 7, found 1", "~b=b ~c=c ~d=d"];
     "`last_entries` returns each run's last entry and its error", last_entries => ["3 last Some(\"no\")", "2 {} None"];
 }
 
@@ -148,6 +150,26 @@ async fn deletes_register(bench: &Bench) -> Lines {
         lines.push(registers(bench).await?);
     }
     Ok(lines)
+}
+
+async fn batched_registers(bench: &Bench) -> Lines {
+    let Some(store) = bench.store.operations() else { return Ok(Vec::new()) };
+    let [a, b] = ["a", "b"].map(|key| bench.new_leased(key, "w1", LEASE));
+    let with = |write, change| Operation::with_extras(write, Extras { claim: None, register: Some(change) });
+    let create = |key: &str, name: &str| {
+        with(Write::Create(new_run(key)), RegisterChange::Add { name: name.to_owned(), value: key.to_owned() })
+    };
+    let end = |new: &NewRun, length| {
+        let change = RegisterChange::Delete { name: format!("~{}", new.key), value: new.key.clone() };
+        with(Write::Append(append(new.run, length)), change)
+    };
+    let batch = vec![create("c", "~c"), create("d", "~d"), create("e", "~d"), create("f", "~"), end(&a, 1), end(&b, 7)];
+    add(bench, a, "~a").await?;
+    add(bench, b, "~b").await?;
+    let results = store.commit_operations(batch).await?;
+    let results =
+        join(results.into_iter().map(|result| format::written(&result.and_then(Outcome::into_written))), ", ");
+    clean_up(bench, vec![results, registers(bench).await?]).await
 }
 
 async fn last_entries(bench: &Bench) -> Lines {

@@ -23,6 +23,13 @@ pub enum RegisterChange {
     Delete { name: String, value: String },
 }
 
+impl RegisterChange {
+    pub(crate) fn name(&self) -> &str {
+        let (RegisterChange::Add { name, .. } | RegisterChange::Delete { name, .. }) = self;
+        name
+    }
+}
+
 /// A worker's request to lease the runs that a write starts or sends a message to.
 #[derive(Debug, Clone)]
 pub struct DirectClaim {

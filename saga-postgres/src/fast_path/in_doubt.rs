@@ -39,6 +39,8 @@ impl InDoubtWrites {
     }
 }
 
+const CREATED: &str = "SELECT created FROM {schema}.saga_runs WHERE run = $1";
+
 const WRITTEN: &str = "
     SELECT e.at FROM {schema}.saga_runs r JOIN {schema}.saga_journal e ON e.run = r.run AND e.sequence = r.length
     WHERE r.run = $1 AND r.fence = $2 AND r.length = $3";
@@ -52,8 +54,14 @@ pub(crate) async fn earlier_result(
     result: &Result<Outcome, Refused>,
 ) -> Result<Option<Written>, Fault> {
     match (write, result) {
-        (Write::Create(new), Ok(Outcome::Written(Written::Existing(existing)))) if existing.run == new.run => {
-            Ok(Some(Written::Created { at: existing.created }))
+        (
+            Write::Create(_),
+            Ok(Outcome::Written(Written::Created { .. }) | Outcome::Delivered(Written::Created { .. }, _)),
+        ) => Ok(None),
+        // The retry finds the run's own key in use, or its own register.
+        (Write::Create(new), _) => {
+            let row = sqlx::query(statements.get(CREATED)).bind(new.run.0).fetch_optional(connection).await?;
+            Ok(row.map(|row| Columns::of(&row).timestamp()).transpose()?.map(|at| Written::Created { at }))
         }
         (Write::Append(append), Err(_)) => {
             let length = append.length.saturating_add(append.entries.len() as u64);

@@ -7,11 +7,12 @@ mod statement;
 
 pub(crate) use in_doubt::{InDoubtWrites, earlier_result};
 
+use self::statement::{Batch, Register};
 use crate::fault::Fault;
 use crate::statements::Statements;
 use saga_model::run::Timestamp;
 use saga_store::backend::Operation;
-use saga_store::{Write, Written};
+use saga_store::{RegisterChange, Write, Written};
 use sqlx::PgConnection;
 use std::sync::Arc;
 
@@ -22,18 +23,30 @@ pub(crate) async fn write(
     operations: &[Arc<Operation>],
     clock: Option<Timestamp>,
 ) -> Result<Vec<Option<Written>>, Fault> {
-    let (mut appends, mut new) = (Vec::new(), Vec::new());
-    for write in operations.iter().filter_map(|operation| operation.as_write()) {
-        match write {
-            Write::Create(run) => new.push(run),
-            Write::Append(append) => appends.push(append),
-            Write::Post(_) => {}
+    let mut batch = Batch::default();
+    for (write, register) in operations.iter().filter_map(|operation| operation.fast_path_with_register()) {
+        let run = match write {
+            Write::Create(new) => {
+                batch.new.push(new);
+                new.run
+            }
+            Write::Append(append) => {
+                batch.appends.push(append);
+                append.run
+            }
+            Write::Post(_) => continue,
+        };
+        match register {
+            Some(RegisterChange::Add { name, value }) => batch.added.push(Register { run, name, value }),
+            Some(RegisterChange::Delete { name, value }) => batch.deleted.push(Register { run, name, value }),
+            None => {}
         }
     }
     // All writers lock rows in ID order and insert keys in key order, which prevents deadlocks.
-    appends.sort_unstable_by_key(|append| append.run);
-    new.sort_unstable_by_key(|new| (&new.tenant, &new.key));
-    let Some((mut runs, at)) = statement::execute(connection, statements, &appends, &new, clock).await? else {
+    batch.appends.sort_unstable_by_key(|append| append.run);
+    batch.new.sort_unstable_by_key(|new| (&new.tenant, &new.key));
+    batch.added.sort_unstable_by_key(|register| register.name);
+    let Some((mut runs, at)) = statement::execute(connection, statements, &batch, clock).await? else {
         return Ok(vec![None; operations.len()]);
     };
     runs.sort_unstable();

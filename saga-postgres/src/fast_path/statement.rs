@@ -14,7 +14,7 @@ use saga_model::run::{RunId, Timestamp};
 use saga_store::{Append, NewEntry, NewRun};
 use sqlx::postgres::{PgArguments, PgHasArrayType};
 use sqlx::{Encode, PgConnection, Postgres, Type};
-use std::sync::LazyLock;
+use std::sync::OnceLock;
 use std::time::Duration;
 use uuid::Uuid;
 
@@ -28,6 +28,7 @@ const APPEND: &str = "run fence length seen state step why error past_pivot ends
 const NEW_RUN: &str =
     "run tenant key saga version fingerprint input_digest owner state step why error past_pivot entries worker lease";
 const ITEM: &str = "run number";
+const REGISTER: &str = "run name value";
 const ENTRY: &str = "run sequence kind call step body";
 
 /// The conditions mirror [`saga_store::rules::Standing::append`]. Quarantined runs are left to the kernel, which closes
@@ -47,9 +48,25 @@ const CREATE: &str = "
     SELECT run, tenant, key, saga, version, fingerprint, input_digest, owner, state, step, why, error, past_pivot,
            entries, worker, least({now} + lease, '9999-12-31T23:59:59.999999Z'), 0,
            (worker IS NOT NULL)::integer, (worker IS NOT NULL)::integer, {now}, {now}
-    FROM ({rows}) n
+    FROM ({rows}) n {if_free}
     ON CONFLICT DO NOTHING
     RETURNING run, length AS entries";
+
+/// Skips the new runs whose register is a prefix of an existing one's name.
+const IF_FREE: &str = r#"
+    WHERE n.run <> ALL(ARRAY(
+        SELECT w.run FROM wanted w, LATERAL (
+            SELECT name FROM {schema}.saga_registers WHERE name >= w.name COLLATE "C" ORDER BY name LIMIT 1) g
+        WHERE starts_with(g.name, w.name)))"#;
+
+/// If another transaction has added the same register meanwhile, the statement fails, and the kernel takes over.
+const ADD_REGISTERS: &str = "
+    added AS (INSERT INTO {schema}.saga_registers SELECT e.name, e.value FROM wanted e WHERE {accepted}),";
+
+const DELETE_REGISTERS: &str = "
+    deleted AS (
+        DELETE FROM {schema}.saga_registers g USING ({rows}) e
+        WHERE g.name = ANY(ARRAY[e.name]) AND g.value = e.value AND {accepted}),";
 
 /// Marks inbox items as consumed. Its `e` has the same role as in [`JOURNAL`].
 const TAKE: &str = "
@@ -65,13 +82,33 @@ const JOURNAL: &str = "
         SELECT e.*, {now} FROM ({rows}) e WHERE {accepted} RETURNING 1)
     SELECT {runs}, {now}, 1 / (cardinality(ARRAY(TABLE written)) = {entries})::integer FROM done";
 
-/// The statements, indexed by the number of appends and the number of new runs (0, 1 or more), and by whether any items
-/// are consumed.
-static TEXTS: LazyLock<[[[String; 2]; 3]; 3]> = LazyLock::new(|| {
-    std::array::from_fn(|appends| std::array::from_fn(|new| [false, true].map(|takes| text(appends, new, takes))))
-});
+/// The writes of one statement.
+#[derive(Default)]
+pub(super) struct Batch<'a> {
+    pub(super) appends: Vec<&'a Append>,
+    pub(super) new: Vec<&'a NewRun>,
+    pub(super) added: Vec<Register<'a>>,
+    pub(super) deleted: Vec<Register<'a>>,
+}
 
-fn text(appends: usize, new: usize, takes: bool) -> String {
+/// A register that the write of `run` changes.
+pub(super) struct Register<'a> {
+    pub(super) run: RunId,
+    pub(super) name: &'a str,
+    pub(super) value: &'a str,
+}
+
+/// The statements, indexed by the number of appends and the number of new runs (0, 1 or more), and by a bit mask of
+/// whether items are consumed, registers are added, and registers are deleted.
+static TEXTS: [[[OnceLock<String>; 8]; 3]; 3] = [const { [const { [const { OnceLock::new() }; 8] }; 3] }; 3];
+
+fn cached_text(appends: usize, new: usize, parts: [bool; 3]) -> &'static str {
+    let (appends, new) = (appends.min(2), new.min(2));
+    let mask = parts.into_iter().fold(0, |mask, is_needed| (mask << 1) | usize::from(is_needed));
+    TEXTS[appends][new][mask].get_or_init(|| text(appends, new, parts))
+}
+
+fn text(appends: usize, new: usize, [takes, adds, deletes]: [bool; 3]) -> String {
     let mut numbers = 2..;
     let mut with_rows = |part: &str, names: &str, count: usize| {
         // In a select list, arrays are unnested in lockstep. In `FROM`, the server would first materialize each one.
@@ -80,6 +117,7 @@ fn text(appends: usize, new: usize, takes: bool) -> String {
         let values: Vec<String> = names.split(' ').zip(&mut numbers).map(value).collect();
         part.replace("{rows}", &format!("SELECT {}", values.join(", ")))
     };
+    let wanted = if adds { with_rows("wanted AS ({rows}),", REGISTER, 2) } else { String::new() };
     // `ANY(..)` forces one join plan, even on a small table: an index lookup per append, in order.
     let change = CHANGE.replace("{run}", if appends > 1 { "ANY(ARRAY[a.run])" } else { "a.run" });
     let done = match (appends, new) {
@@ -96,9 +134,11 @@ fn text(appends: usize, new: usize, takes: bool) -> String {
         _ => ("(e.run IN (SELECT run FROM done)) IS TRUE", "array_agg(run)", "sum(entries)"),
     };
     let take = if takes { with_rows(TAKE, ITEM, 2) } else { String::new() };
-    let journal = take + &with_rows(JOURNAL, ENTRY, 2);
+    let delete = if deletes { with_rows(DELETE_REGISTERS, REGISTER, 2) } else { String::new() };
+    let (if_free, add) = if adds { (IF_FREE, ADD_REGISTERS) } else { ("", "") };
+    let journal = take + &delete + add + &with_rows(JOURNAL, ENTRY, 2);
     let journal = journal.replace("{accepted}", accepted).replace("{runs}", runs).replace("{entries}", entries);
-    let text = format!("WITH {done}, {journal}").replace("{now}", NOW);
+    let text = format!("WITH {wanted} {done}, {journal}").replace("{if_free}", if_free).replace("{now}", NOW);
     // Shorter is faster: sqlx hashes the text on each use.
     text.split_whitespace().collect::<Vec<_>>().join(" ")
 }
@@ -126,8 +166,7 @@ impl<'q, R> Rows<'q, R> {
 pub(super) async fn execute(
     connection: &mut PgConnection,
     statements: &Statements,
-    appends: &[&Append],
-    new: &[&NewRun],
+    Batch { appends, new, added, deleted }: &Batch<'_>,
     clock: Option<Timestamp>,
 ) -> Result<Option<(Vec<Uuid>, Timestamp)>, Fault> {
     let appended = appends.iter().map(|append| (append.run, append.length, &append.entries));
@@ -138,13 +177,13 @@ pub(super) async fn execute(
     }
     let taken: Vec<(RunId, u64)> =
         appends.iter().flat_map(|append| append.inbox_taken.iter().map(|number| (append.run, *number))).collect();
-    let text = &TEXTS[appends.len().min(2)][new.len().min(2)][usize::from(!taken.is_empty())];
+    let text = cached_text(appends.len(), new.len(), [!taken.is_empty(), !added.is_empty(), !deleted.is_empty()]);
     let query = sqlx::query(statements.get(text)).bind(clock.map(Timestamptz));
-    let mut query = bind_new_runs(bind_appends(query, appends), new);
+    let mut query = bind_new_runs(bind_appends(bind_registers(query, added), appends), new);
     if !taken.is_empty() {
         query = query.bind(column(&taken, |(run, _)| run.0)).bind(column(&taken, |(_, number)| bigint(*number)));
     }
-    let query = query
+    let query = bind_registers(query, deleted)
         .bind(column(&entries, |(run, ..)| run.0))
         .bind(column(&entries, |(_, sequence, _)| bigint(*sequence)))
         .bind(column(&entries, |(.., entry)| escape(entry.kind)))
@@ -155,6 +194,16 @@ pub(super) async fn execute(
     let Some(row) = query.fetch_all(connection).await?.pop() else { return Ok(None) };
     let from = &mut Columns::of(&row);
     Ok(from.next::<Option<Vec<Uuid>>>()?.zip(Some(from.timestamp()?)))
+}
+
+fn bind_registers<'q>(query: Query<'q>, registers: &'q [Register<'_>]) -> Query<'q> {
+    if registers.is_empty() {
+        return query;
+    }
+    query
+        .bind(column(registers, |register| register.run.0))
+        .bind(column(registers, |register| escape(register.name)))
+        .bind(column(registers, |register| escape(register.value)))
 }
 
 fn bind_appends<'q>(query: Query<'q>, appends: &'q [&Append]) -> Query<'q> {

@@ -14,9 +14,9 @@ mod mutation;
 mod query;
 
 pub use claims::{DueRuns, select_due};
-#[doc(hidden)]
-pub use kernel::OperationStore;
 pub use kernel::{Job, JobOutput, Kernel, Operation, Outcome, execute, fast_path_candidates};
+#[doc(hidden)]
+pub use kernel::{OperationStore, fast_path_candidates_with_registers};
 #[doc(hidden)]
 pub use macros::signatures;
 pub use mutation::{Assignment, Handover, Mutation, NoticeSchedule};

@@ -11,7 +11,9 @@ mod store;
 
 pub(super) use jobs::commit_in_transactions;
 pub use jobs::{Job, JobOutput};
-pub use operations::{Operation, OperationStore, Outcome, execute, fast_path_candidates};
+pub use operations::{
+    Operation, OperationStore, Outcome, execute, fast_path_candidates, fast_path_candidates_with_registers,
+};
 
 use super::{Backend, Load, Query, Transaction};
 use crate::StoreError;

@@ -115,6 +115,13 @@ impl Operation {
     ///
     /// Both also insert their entries. If the condition fails, write nothing and pass the operation to [`execute`].
     pub fn fast_path(&self) -> Option<&Write> {
+        self.fast_path_with_register().filter(|(_, register)| register.is_none()).map(|(write, _)| write)
+    }
+
+    /// Like [`Operation::fast_path`], for a backend whose statement can also add a register with a new run, and delete
+    /// one with an append. If the register cannot be added, the condition fails.
+    #[doc(hidden)]
+    pub fn fast_path_with_register(&self) -> Option<(&Write, Option<&RegisterChange>)> {
         let is_simple = |write: &&Write| match write {
             Write::Create(new) => {
                 (new.claim.is_some() || new.then == LeaseAction::Release(Due::Now))
@@ -131,8 +138,16 @@ impl Operation {
             }
             Write::Post(_) => false,
         };
-        let Kind::Write(write) = &self.0 else { return None };
-        Some(write).filter(is_simple).filter(|write| limits::check(write).is_ok())
+        let write = self.as_write().filter(is_simple).filter(|write| limits::check(write).is_ok())?;
+        match (write, self.extras()) {
+            (_, None) => Some((write, None)),
+            (Write::Create(_), Some(Extras { claim: None, register: Some(change @ RegisterChange::Add { .. }) }))
+            | (
+                Write::Append(_),
+                Some(Extras { claim: None, register: Some(change @ RegisterChange::Delete { .. }) }),
+            ) => Some((write, Some(change))),
+            _ => None,
+        }
     }
 
     /// Returns the write if applying it needs only a working set. Otherwise returns the operation unchanged.
@@ -167,9 +182,24 @@ fn is_rewind(write: &Write) -> bool {
 /// Returns the indexes of the operations that have a [fast path](Operation::fast_path) and share no run or key with
 /// another operation. A backend may write these first, in any order.
 pub fn fast_path_candidates(operations: &[impl Borrow<Operation>]) -> Vec<usize> {
+    independent(operations, Operation::fast_path)
+}
+
+/// Like [`fast_path_candidates`], for [`Operation::fast_path_with_register`]. No two of them change the same register.
+#[doc(hidden)]
+pub fn fast_path_candidates_with_registers(operations: &[impl Borrow<Operation>]) -> Vec<usize> {
+    let names = operations.iter().filter_map(|operation| operation.borrow().register_change());
+    let contested = duplicates(names.map(RegisterChange::name));
+    independent(operations, |operation| {
+        let (write, register) = operation.fast_path_with_register()?;
+        register.is_none_or(|change| !contested.contains(&change.name())).then_some(write)
+    })
+}
+
+fn independent(operations: &[impl Borrow<Operation>], fast_path: impl Fn(&Operation) -> Option<&Write>) -> Vec<usize> {
     let (mut simple, mut others) = (Vec::with_capacity(operations.len()), Touched::default());
     for (index, operation) in operations.iter().map(Borrow::borrow).enumerate() {
-        match operation.fast_path() {
+        match fast_path(operation) {
             Some(Write::Create(new)) => simple.push((index, new.run, Some((&new.tenant, &new.key)))),
             Some(Write::Append(append)) => simple.push((index, append.run, None)),
             _ => operation.touch(&mut others),
