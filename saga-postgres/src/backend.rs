@@ -106,9 +106,11 @@ impl Backend for PgBackend {
             Query::Trouble => return Box::pin(self.trouble()),
             // After a clock jump, every worker would appear to be long gone, so report no orphans.
             Query::Orphans { .. } if self.lease_clock.has_jumped() => return Box::pin(async { Ok(Rows::default()) }),
-            Query::Journals { .. } | Query::EndedRuns(_) | Query::LastEntries(_) | Query::Registers { .. } => {
-                Some(&self.journals)
-            }
+            Query::Journals { .. }
+            | Query::RecentOpenRuns { .. }
+            | Query::EndedRuns(_)
+            | Query::LastEntries(_)
+            | Query::Registers { .. } => Some(&self.journals),
             Query::Pauses | Query::OtherFingerprints(_) => Some(&self.leases),
             _ => None,
         };

@@ -101,6 +101,19 @@ fn select(statements: &Statements, query: &Query, clock: Option<Timestamptz>) ->
                 Ok(OpenRuns::new(from.definition()?, from.state()?, from.number()?, from.number()?))
             })
         }
+        Query::RecentOpenRuns { saga, from, few } => {
+            // `ORDER BY` and `IS TRUE` leave each scan with one usable index. Only one branch is executed.
+            let select = sql!(
+                statements,
+                "WITH open AS MATERIALIZED (
+                     SELECT * FROM {{schema}}.saga_runs WHERE saga = $1 AND NOT ended ORDER BY version, fingerprint LIMIT $3 + 1)
+                 SELECT {RUN}, {UNCONSUMED} FROM open r WHERE (SELECT count(*) FROM open) <= $3 AND r.created >= $2
+                 UNION ALL
+                 SELECT {RUN}, {UNCONSUMED} FROM {{schema}}.saga_runs r
+                 WHERE (SELECT count(*) FROM open) > $3 AND r.created >= $2 AND (r.saga = $1 AND NOT r.ended) IS TRUE"
+            );
+            run_rows(select.bind(escape(saga)).bind(Timestamptz(*from)).bind(i64::from(*few)))
+        }
         Query::EndedRuns(runs) => {
             let text = "SELECT a.run FROM unnest($1::uuid[]) a (run) LEFT JOIN {schema}.saga_runs r ON r.run = a.run
                         WHERE r.run IS NULL OR r.ended";

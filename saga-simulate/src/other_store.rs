@@ -7,6 +7,7 @@
 use saga_model::decide::State;
 use saga_model::run::{RunId, Timestamp};
 use saga_store::audit::{AuditEntry, AuditFilter, AuditRecord, Changed};
+use saga_store::backend::{Operation, OperationStore, Outcome};
 use saga_store::{
     Append, BatchRow, Capability, Change, Claim, ClaimFigures, Claimed, Clock, DeduplicationStore, DefinitionRow,
     DescriptionRow, Health, InboxItem, Lease, ListedReview, ManualClock, MessageAction, NewRun, Notice,
@@ -108,8 +109,8 @@ macro_rules! blocking {
     )*};
 }
 
-/// Forwards all methods but four. `changed` and `news` would fire in real time and make schedules nondeterministic.
-/// `has_one_writer` and `shards` are irrelevant, because simulations use neither step transactions nor shards.
+/// Forwards all methods that a simulation needs. `changed` and `news` would fire in real time and make schedules
+/// nondeterministic. Simulations use neither step transactions nor shards, and model early takeovers themselves.
 impl Store for Blocking {
     blocking! {
         now() -> Timestamp;
@@ -119,6 +120,7 @@ impl Store for Blocking {
         inbox(run: RunId, after: u64, limit: u32) -> Vec<InboxItem>;
         run(run: RunId) -> Option<RunRow>;
         ended(runs: Vec<RunId>) -> Vec<RunId>;
+        recent_open_runs(saga: String, from: Timestamp) -> Vec<RunRow>;
         runs_matching(pattern: saga_store::RunIdPattern) -> Vec<RunId>;
         list(filter: RunFilter, page: Page) -> Vec<RunRow>;
         reviews(only_open: bool, page: Page) -> Vec<ReviewRow>;
@@ -162,6 +164,10 @@ impl Store for Blocking {
         Some(self)
     }
 
+    fn operations(&self) -> Option<&dyn OperationStore> {
+        self.store.as_ref()?.operations().and(Some(self))
+    }
+
     fn registers(&self) -> Option<&dyn RegisterStore> {
         Some(self)
     }
@@ -197,6 +203,10 @@ impl OperatorStateStore for Blocking {
         [operator_state] act_with_state(change: Change, state: StateChange, record: AuditRecord) -> Result<Changed, Refused>,
         (change, state, record)
     );
+}
+
+impl OperationStore for Blocking {
+    blocking!([operations] commit_operations(operations: Vec<Operation>) -> Vec<Result<Outcome, Refused>>, (operations));
 }
 
 impl RegisterStore for Blocking {

@@ -35,6 +35,16 @@ pub(crate) fn query(connection: &Connection, query: &Query, now: Timestamp) -> R
             };
             page(connection, sql, [due_before.0], ALL, group)?.into()
         }
+        Query::RecentOpenRuns { saga, from, few } => {
+            let sql =
+                "SELECT 1 FROM saga_runs INDEXED BY saga_runs_open WHERE saga = ?1 AND ended = 0 LIMIT 1 OFFSET ?2";
+            let has_many = connection.prepare_cached(sql)?.exists(params![saga, few])?;
+            let index = if has_many { "saga_runs_created" } else { "saga_runs_open" };
+            let sql = format!(
+                "SELECT {RUN} FROM saga_runs r INDEXED BY {index} WHERE r.saga = ?1 AND r.ended = 0 AND r.created >= ?2"
+            );
+            page(connection, &sql, params![saga, from.0], ALL, rows::run)?.into()
+        }
         Query::EndedRuns(runs) => {
             let sql = "SELECT ?1 WHERE NOT EXISTS (SELECT 1 FROM saga_runs WHERE run = ?1 AND ended = 0)";
             for_each_run(connection, sql, runs, run_id)?.into()

@@ -1,4 +1,4 @@
-//! Claims and register changes that are part of a write, and the batched read of results. Every store that is built on
+//! Claims and register changes that are part of a write, and the reads that save round trips. Every store that is built on
 //! the kernel supports them.
 
 use super::bench::{Bench, LEASE, Lines, Result};
@@ -6,11 +6,12 @@ use super::format::{self, join};
 use super::requests::{append, entry, head_in, new_run, signal, transition, worker_id};
 use saga_model::decide::{RunSummary, State};
 use saga_model::journal::Reason;
-use saga_model::run::RunId;
+use saga_model::run::{RunId, Timestamp};
 use saga_store::backend::{Operation, Outcome};
 use saga_store::{
     Append, Delivery, DirectClaim, Extras, NewRun, PausedRow, RegisterChange, RelatedWrite, TenantLimits, Write,
 };
+use std::collections::BTreeSet;
 
 super::cases! {
     "a child is leased in the commit that starts it", claims_child =>
@@ -28,6 +29,8 @@ super::cases! {
         ["wrong length 7, found 1", "~k=a", "appended", "~k=a", "appended", ""];
     "each write of a batch adds or deletes its own register", batched_registers =>
         ["created, created, rejected, rejected, appended, wrong length 7, found 1", "~b=b ~c=c ~d=d"];
+    "`recent_open_runs` returns a saga's new open runs, whether it has few or many", recent_open_runs =>
+        ["b c", "", "", "302"];
     "`last_entries` returns each run's last entry and its error", last_entries => ["3 last Some(\"no\")", "2 {} None"];
 }
 
@@ -170,6 +173,22 @@ async fn batched_registers(bench: &Bench) -> Lines {
     let results =
         join(results.into_iter().map(|result| format::written(&result.and_then(Outcome::into_written))), ", ");
     clean_up(bench, vec![results, registers(bench).await?]).await
+}
+
+async fn recent_open_runs(bench: &Bench) -> Lines {
+    let first = bench.insert(new_run("b")).await?;
+    bench.suspended("c").await?;
+    bench.ended("d").await?;
+    let created = bench.store.run(first).await?.map_or(Timestamp(0), |row| row.created);
+    let keys = async |saga: &str, from| {
+        let rows = bench.store.recent_open_runs(saga.to_owned(), from).await?;
+        Result::Ok(BTreeSet::from_iter(rows.into_iter().map(|row| row.key)))
+    };
+    let later = Timestamp(bench.store.now().await?.0 + 1);
+    let few = [keys("approval", created).await?, keys("other", created).await?, keys("approval", later).await?];
+    bench.store.commit((0..300).map(|number| Write::Create(new_run(&number.to_string()))).collect()).await?;
+    let many = keys("approval", created).await?.len().to_string();
+    Ok(few.iter().map(|keys| join(keys, " ")).chain([many]).collect())
 }
 
 async fn last_entries(bench: &Bench) -> Lines {

@@ -56,7 +56,7 @@ pub use rows::{
     ClaimFigures, Claimed, DefinitionRow, Health, InboxItem, Lease, Notice, OpenRuns, Page, Proposal, Quarantined,
     ReviewRow, RunFilter, RunRow, StoredEntry, WorkerId, WorkerRow,
 };
-pub use run_query::{RunPages, RunQuery};
+pub use run_query::{RunPages, RunQuery, open_runs_of};
 pub use saga_model::key::RunIdPattern;
 pub use schedules::{ScheduleRow, ScheduleStore, ScheduleWrite};
 #[doc(hidden)]
@@ -208,6 +208,13 @@ pub trait Store: Any + Send + Sync {
             }
             Ok(ended)
         })
+    }
+
+    /// Returns the open runs of a saga that were created at `from` or later, in any order. The default pages through
+    /// [`Store::list`]; a store can do better if `from` is recent.
+    #[doc(hidden)]
+    fn recent_open_runs(&self, saga: String, from: Timestamp) -> StoreFuture<'_, Vec<RunRow>> {
+        Box::pin(async move { open_runs_of(self, saga, Some(from)).await })
     }
 
     /// Returns the last journal entry of each run, with the error message of its summary. A client calls this for the

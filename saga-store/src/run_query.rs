@@ -2,6 +2,7 @@
 
 use crate::limits::LONGEST_BATCH;
 use crate::{LabelFilter, Page, RunFilter, RunRow, Store, StoreError};
+use saga_model::decide::State;
 use saga_model::run::{RunId, Timestamp};
 
 /// A search for runs. Results are in descending order of creation time and ID.
@@ -43,5 +44,25 @@ impl RunPages {
         let rows = store.query_runs(self.0.clone(), Page::first(LONGEST_BATCH)).await?;
         self.0.after = rows.last().map(|row| (row.created, row.run)).or(self.0.after);
         Ok(rows)
+    }
+}
+
+/// Pages through the open runs of a saga that were created at `from` or later, and returns them all.
+pub async fn open_runs_of(
+    store: &(impl Store + ?Sized),
+    saga: String,
+    from: Option<Timestamp>,
+) -> Result<Vec<RunRow>, StoreError> {
+    let states = State::ALL.into_iter().filter(|state| !state.is_terminal()).collect();
+    let mut pages = RunPages::new(RunFilter { saga: Some(saga), states, created_from: from, ..RunFilter::default() });
+    let mut rows = Vec::new();
+    loop {
+        let page = pages.next(store).await?;
+        // Only a full page, or a page after one, can have a successor.
+        let is_last = page.is_empty() || rows.len() + page.len() < LONGEST_BATCH as usize;
+        rows.extend(page);
+        if is_last {
+            return Ok(rows);
+        }
     }
 }

@@ -36,6 +36,7 @@ macro_rules! impl_store {
                 inbox(run: RunId, after: u64, limit: u32) -> StoreFuture<'_, Vec<InboxItem>>;
                 run(run: RunId) -> StoreFuture<'_, Option<RunRow>>;
                 ended(runs: Vec<RunId>) -> StoreFuture<'_, Vec<RunId>>;
+                recent_open_runs(saga: String, from: Timestamp) -> StoreFuture<'_, Vec<RunRow>>;
                 last_entries(runs: Vec<RunId>) -> StoreFuture<'_, Vec<(RunId, StoredEntry, Option<String>)>>;
                 runs_matching(pattern: RunIdPattern) -> StoreFuture<'_, Vec<RunId>>;
                 find(tenant: &str, key: &str) -> StoreFuture<'_, Option<RunRow>>;

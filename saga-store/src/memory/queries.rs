@@ -42,6 +42,11 @@ impl Tables {
                 open.for_each(|record| OpenRuns::add(&mut groups, &record.row, *due_before));
                 groups.into()
             }
+            Query::RecentOpenRuns { saga, from, .. } => {
+                let recent = table.created.iter().rev().take_while(|(created, _)| created >= from).map(|(_, run)| run);
+                let is_wanted = |run: &&RunRecord| run.row.definition.saga == *saga && !run.row.state.is_terminal();
+                self.records(recent).filter(is_wanted).map(RunRecord::summary).collect()
+            }
             Query::EndedRuns(runs) => runs.iter().copied().filter(|run| !self.is_open(*run)).collect(),
             Query::RunIds(range) => table.ids.range(range.clone()).copied().collect(),
             Query::RunKeys(ranges) => {

@@ -130,6 +130,7 @@ impl Store for InterceptedStore {
         claim(claim: Claim) -> Vec<Claimed>;
         inbox(run: RunId, after: u64, limit: u32) -> Vec<InboxItem>;
         ended(runs: Vec<RunId>) -> Vec<RunId>;
+        recent_open_runs(saga: String, from: Timestamp) -> Vec<RunRow>;
         last_entries(runs: Vec<RunId>) -> Vec<(RunId, StoredEntry, Option<String>)>;
         runs_matching(pattern: RunIdPattern) -> Vec<RunId>;
         list(filter: RunFilter, page: Page) -> Vec<RunRow>;

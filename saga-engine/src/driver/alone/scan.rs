@@ -12,12 +12,11 @@ use crate::authoring::{Alone, InputReader};
 use crate::runtime::key_scans::KeyScan;
 use crate::runtime::shared::Shared;
 use crate::storage::codec::{self, LoadError};
-use saga_model::decide::State;
 use saga_model::exchange::catch_panic;
 use saga_model::journal::{Entry, Run};
 use saga_model::payload::Payload;
 use saga_model::run::{RunId, Timestamp};
-use saga_store::{RegisterStore, RunFilter, RunPages, RunRow, StoreError, limits};
+use saga_store::{RegisterStore, RunRow, StoreError, limits, open_runs_of};
 use std::future::poll_fn;
 use std::task::Poll;
 use std::time::Duration;
@@ -26,9 +25,10 @@ use tokio::time::Instant;
 /// How far each scan overlaps the previous one, because a run gets its timestamp before it is committed.
 const OVERLAP: Duration = Duration::from_secs(2);
 
+/// How far the start of the scanned period may lag before a check moves it, which needs a read of the store's clock.
 const WINDOW_STEP: Duration = Duration::from_millis(250);
 
-/// A scan that looks back at most this far may list runs in every state. A longer scan lists only open runs.
+/// A scan that looks back at most this far takes one query. A longer scan pages through the open runs.
 const RECENT: Duration = Duration::from_secs(60);
 
 /// How long a start waits for another scan to end, before it stores its run without the key.
@@ -121,33 +121,19 @@ async fn list_unseen(
     scan: &mut KeyScan,
     now: Timestamp,
 ) -> Result<Vec<RunRow>, StoreError> {
-    let is_recent = scan.from.is_some_and(|from| now.since(from) <= RECENT);
-    let (only_open, started) = (!is_recent || scan.costs.prefers_open(), Instant::now());
     let mut rows = Vec::new();
     for saga in shared.registry.with_key(name) {
-        let mut walk = RunPages::new(RunFilter {
-            saga: Some(saga.to_owned()),
-            states: State::ALL.into_iter().filter(|state| only_open && !state.is_terminal()).collect(),
-            created_from: scan.from,
-            ..RunFilter::default()
-        });
-        let mut listed = 0;
-        loop {
-            let page = walk.next(&*shared.store).await?;
-            listed += page.len();
-            let is_last = page.is_empty() || listed < limits::LONGEST_BATCH as usize;
-            rows.extend(page.into_iter().filter(|row| !scan.seen.contains(&(row.created, row.run))));
-            if is_last {
-                break;
-            }
-        }
+        let open = match scan.from.filter(|from| now.since(*from) <= RECENT) {
+            Some(from) => shared.store.recent_open_runs(saga.to_owned(), from).await?,
+            None => open_runs_of(&*shared.store, saga.to_owned(), scan.from).await?,
+        };
+        rows.extend(open.into_iter().filter(|row| !scan.seen.contains(&(row.created, row.run))));
     }
-    scan.costs.record(only_open, started.elapsed());
     // A run that this worker held when it was listed, and no longer holds, has usually just ended.
     let has_left = |row: &&RunRow| row.worker.as_ref() == Some(&shared.worker) && !shared.leases.has(row.run);
     let left: Vec<RunId> =
         rows.iter().filter(has_left).map(|row| row.run).take(limits::LONGEST_BATCH as usize).collect();
-    let is_settled = |row: &mut RunRow| row.state.is_terminal() || shared.leases.was_created_with_key(row.run);
+    let is_settled = |row: &mut RunRow| shared.leases.was_created_with_key(row.run);
     scan.seen.extend(rows.extract_if(.., is_settled).map(|row| (row.created, row.run)));
     if !left.is_empty() {
         let ended = shared.store.ended(left).await?;

@@ -154,6 +154,10 @@ impl<B: Backend> Store for Kernel<B> {
         self.all(Query::EndedRuns(runs))
     }
 
+    fn recent_open_runs(&self, saga: String, from: Timestamp) -> StoreFuture<'_, Vec<RunRow>> {
+        self.all(Query::RecentOpenRuns { saga, from, few: 256 })
+    }
+
     fn last_entries(&self, runs: Vec<RunId>) -> StoreFuture<'_, Vec<(RunId, StoredEntry, Option<String>)>> {
         self.all(Query::LastEntries(runs))
     }
