@@ -14,7 +14,7 @@ use crate::uncancellable::Uncancellable;
 use saga_model::run::Timestamp;
 use saga_store::backend::{Operation, Outcome, execute, fast_path_candidates_with_registers};
 use saga_store::group_commit::{CommitQueue, Committer, Grouping};
-use saga_store::{Clock, Refused, StoreError, Write, Written};
+use saga_store::{Clock, Refused, StoreError, Written};
 use sqlx::{Connection, PgConnection};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -280,11 +280,10 @@ impl WriteConnection {
         let work = work!(connection, [statements, all] fast_path::write(connection, &statements, &all, now));
         match self.dedicated.perform_once(work).await {
             Ok(written) => {
-                let due =
-                    sent.iter().zip(&written).find_map(|(operation, written)| match (operation.as_write(), written) {
-                        (Some(Write::Create(new)), Some(Written::Created { at })) if new.claim.is_none() => Some(*at),
-                        _ => None,
-                    });
+                let due = sent.iter().zip(&written).find_map(|(operation, written)| match written {
+                    Some(Written::Created { at }) if operation.leaves_a_run_due() => Some(*at),
+                    _ => None,
+                });
                 self.cursor.mark_due(due);
                 for (index, written) in indexes.into_iter().zip(written) {
                     results[index] = written.map(|written| Ok(Outcome::Written(written)));

@@ -14,7 +14,7 @@ use saga_store::backend::{
     Backend, Job, JobOutput, Load, Mutation, Operation, Outcome, Query, Rows, Transaction, execute, run_blocking,
 };
 use saga_store::working::Changes;
-use saga_store::{Claim, Claimed, Clock, Lease, Pace, Refused, RunUpdates, StoreError, StoreFuture, WorkerId, Write};
+use saga_store::{Claim, Claimed, Clock, Lease, Pace, Refused, RunUpdates, StoreError, StoreFuture, WorkerId};
 use std::future::ready;
 use std::pin::Pin;
 use std::sync::Arc;
@@ -189,7 +189,7 @@ impl<'c> Tx<'c> {
         for operation in operations {
             let work = || match fast_path.write(operation, self.now)? {
                 Some(written) => {
-                    self.made_due |= matches!(operation.as_write(), Some(Write::Create(new)) if new.claim.is_none());
+                    self.made_due |= operation.leaves_a_run_due();
                     Ok(Outcome::Written(written))
                 }
                 None => self.execute_one(operation),

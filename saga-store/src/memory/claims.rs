@@ -57,14 +57,7 @@ impl Tables {
     ) -> Result<Vec<Claimed>, StoreError> {
         let due = &mut Due { table: &self.runs, claim, now, lease_time };
         let runs = run_blocking(select_due(due, claim, claim.limit as usize))?;
-        let lease = |run: RunId| {
-            let row = &mut self.runs.runs.get_mut(&run)?.row;
-            let (due, lost_by) = (row.due.unwrap_or(now), row.worker.take());
-            (row.fence, row.claims) = (row.fence + 1, row.claims.saturating_add(1));
-            self.runs.set_lease(run, Some(claim.worker.clone()), Some(now.plus(claim.lease)));
-            Some(Claimed { row: self.runs.runs.get(&run)?.summary(), at: now, due, lost_by })
-        };
-        Ok(runs.into_iter().filter_map(lease).collect())
+        Ok(runs.into_iter().filter_map(|run| self.runs.lease(run, &claim.worker, claim.lease, now)).collect())
     }
 
     pub(super) fn renew(&mut self, worker: &WorkerId, until: Timestamp) -> Vec<Lease> {

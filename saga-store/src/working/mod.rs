@@ -14,7 +14,7 @@ use crate::writes::{
     Append, InboxKind, InboxPost, LeaseAction, NewRun, QuarantineDecision, QuarantineRequest, RelatedWrite,
     ReviewChange, Write, Written,
 };
-use crate::{Claimed, Delivery, DirectClaim, Refused, limits, rules};
+use crate::{Delivery, DirectClaim, Refused, limits, rules};
 use saga_model::journal::Reason;
 use saga_model::run::{RunId, RunMap, Timestamp};
 use std::collections::{BTreeMap, BTreeSet};
@@ -254,26 +254,19 @@ impl WorkingSet {
         let written = self.write(write, now)?;
         let (mut deliveries, mut taken) = (Vec::new(), 0);
         for (run, inbox_last) in before {
-            let due = (taken < claim.capacity).then(|| self.lease(run, claim, now)).flatten();
-            taken += usize::from(due.is_some());
+            let may_take = self.table.runs.get(&run).is_some_and(|record| claim.may_take(&record.row, now));
+            let lease = || self.table.lease(run, &claim.worker, claim.lease, now);
+            let claimed = (may_take && taken < claim.capacity).then(lease).flatten();
+            taken += usize::from(claimed.is_some());
             let record = self.table.runs.get(&run).filter(|record| record.row.worker.as_ref() == Some(&claim.worker));
             deliveries.extend(record.map(|record| Delivery {
                 run,
-                claimed: due.map(|due| Claimed { row: record.summary(), at: now, due, lost_by: None }),
+                claimed,
                 journal: if inbox_last.is_none() { record.journal.clone() } else { Vec::new() },
                 items: record.inbox.unconsumed_after(inbox_last.unwrap_or(0)).map(|item| item.stored.clone()).collect(),
             }));
         }
         Ok((written, deliveries))
-    }
-
-    /// Leases a run if the claim may take it. Returns the time at which the run became due.
-    fn lease(&mut self, run: RunId, claim: &DirectClaim, now: Timestamp) -> Option<Timestamp> {
-        let row = &mut self.table.runs.get_mut(&run).filter(|record| claim.may_take(&record.row, now))?.row;
-        let due = row.due;
-        (row.fence, row.claims) = (row.fence + 1, row.claims.saturating_add(1));
-        self.table.set_lease(run, Some(claim.worker.clone()), Some(now.plus(claim.lease)));
-        due
     }
 
     /// Opens, settles or escalates a review: see [`crate::OperatorStore::change_review`]. Load the rows that

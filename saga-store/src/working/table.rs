@@ -2,13 +2,14 @@
 
 use super::{LoadedRun, ToTell};
 use crate::item_kind::ItemKind;
-use crate::rows::{InboxItem, ReviewRow, RunRow, StoredEntry, WorkerId};
+use crate::rows::{Claimed, InboxItem, ReviewRow, RunRow, StoredEntry, WorkerId};
 use crate::rules::Standing;
 use crate::writes::NewEntry;
 use saga_model::journal::Reason;
 use saga_model::run::{RunId, RunMap, Timestamp};
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::ops::Bound;
+use std::time::Duration;
 
 #[derive(Debug, Clone, Default)]
 pub(crate) struct RunTable {
@@ -163,6 +164,15 @@ impl RunTable {
             self.due_by_tenant.entry(record.row.tenant.clone()).or_default().insert((due, run));
         }
         (record.row.worker, record.row.due) = (worker, due);
+    }
+
+    /// Leases a run to `worker`, under a new fence.
+    pub(crate) fn lease(&mut self, run: RunId, worker: &WorkerId, lease: Duration, now: Timestamp) -> Option<Claimed> {
+        let row = &mut self.runs.get_mut(&run)?.row;
+        let (due, lost_by) = (row.due.unwrap_or(now), row.worker.take());
+        (row.fence, row.claims) = (row.fence + 1, row.claims.saturating_add(1));
+        self.set_lease(run, Some(worker.clone()), Some(now.plus(lease)));
+        Some(Claimed { row: self.runs.get(&run)?.summary(), at: now, due, lost_by })
     }
 
     pub(crate) fn put_review(&mut self, review: ReviewRow, notice: Option<ToTell>) {

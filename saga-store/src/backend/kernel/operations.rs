@@ -150,6 +150,11 @@ impl Operation {
         }
     }
 
+    /// Returns whether the [fast path](Operation::fast_path) leaves a run due and unleased. If so, wake idle workers.
+    pub fn leaves_a_run_due(&self) -> bool {
+        matches!(self.as_write(), Some(Write::Create(new)) if new.claim.is_none())
+    }
+
     /// Returns the write if applying it needs only a working set. Otherwise returns the operation unchanged.
     #[allow(clippy::result_large_err, reason = "the error returns the argument to the caller")]
     pub(crate) fn into_self_contained_write(self) -> Result<Write, Operation> {
