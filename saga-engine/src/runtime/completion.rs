@@ -19,6 +19,7 @@ const MAX_INTERVAL_WHEN_PAUSED: Duration = Duration::from_secs(600);
 /// After an update that names no runs, all of them are polled. The next such poll waits this long for each run.
 const PAUSE_PER_RUN: Duration = Duration::from_micros(10);
 
+/// How long a new waiter relies on the shared poll for its first check, before it reads its run's row itself.
 const CHECK_TIMEOUT: Duration = Duration::from_millis(100);
 
 /// The serialized result of a run.

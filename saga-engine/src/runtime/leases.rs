@@ -64,6 +64,11 @@ impl HeldLease {
         self.inbox_last.load(Ordering::Acquire)
     }
 
+    fn notify_inbox(&self, number: u64) {
+        self.inbox_last.fetch_max(number, Ordering::AcqRel);
+        self.changed.notify_one();
+    }
+
     /// Takes the delivered items, and returns those that follow the item `after` without a gap.
     pub(crate) fn take_delivered(&self, after: u64) -> Vec<InboxItem> {
         let mut items = std::mem::take(&mut *self.delivered.lock());
@@ -219,8 +224,7 @@ impl HeldLeases {
     /// Wakes the run's driver, if it is local, because the inbox item `number` has arrived.
     pub(crate) fn notify_inbox(&self, run: RunId, number: u64) {
         if let Some(lease) = self.with(|runs| runs.get(&run).cloned()) {
-            lease.inbox_last.fetch_max(number, Ordering::AcqRel);
-            lease.changed.notify_one();
+            lease.notify_inbox(number);
         }
     }
 
@@ -229,8 +233,8 @@ impl HeldLeases {
         let Some(last) = items.last().map(|item| item.number) else { return };
         if let Some(lease) = self.with(|runs| runs.get(&run).cloned()) {
             lease.delivered.lock().extend(items);
+            lease.notify_inbox(last);
         }
-        self.notify_inbox(run, last);
     }
 
     /// Returns the leases that the store lists for this worker, but that no driver holds.

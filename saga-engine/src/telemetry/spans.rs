@@ -2,6 +2,8 @@
 //!
 //! The short field names are part of the released API. The namespaced fields are for OpenTelemetry. They avoid the
 //! prefix `saga.`, because log stores such as Elasticsearch cannot have both a string `saga` and an object `saga`.
+//!
+//! If any crate enables tracing's `log` feature, as sqlx does, the fields are evaluated even without a subscriber.
 
 use saga_model::decide::{AttemptStart, Outcome};
 use saga_model::journal::{Phase, Run};
@@ -18,7 +20,7 @@ pub(crate) fn of_run(run: &Run, key: &str) -> Span {
         version,
         tenant,
         key,
-        otel.name = format!("run {saga}"),
+        otel.name = ["run ", saga].concat(),
         typed_sagas.run.id = %id,
         typed_sagas.run.key = key,
         typed_sagas.saga.name = saga,
@@ -41,7 +43,7 @@ impl AttemptSpans {
             step = name,
             call = call.0,
             idempotency_key = key,
-            otel.name = format!("step {name}"),
+            otel.name = ["step ", name].concat(),
             typed_sagas.step.name = name,
             typed_sagas.step.call = i64::from(call.0),
             typed_sagas.step.idempotency_key = key,
@@ -54,7 +56,7 @@ impl AttemptSpans {
             "attempt",
             phase = phase.name(),
             attempt,
-            otel.name = format!("{operation} {name}"),
+            otel.name = [operation, " ", name].concat(),
             typed_sagas.attempt.phase = phase.name(),
             typed_sagas.attempt.number = i64::from(attempt),
             otel.status_code = Empty,

@@ -37,8 +37,8 @@ pub(super) enum Uncontended {
 impl RunDriver {
     /// Lets a run that is not stored yet proceed as the holder of its key. Returns whether it does.
     pub(super) async fn assume_free_key(&mut self, shared: &Shared) -> bool {
-        let (Uncontended::Untried, Some(create), Some(alone)) =
-            (&self.key.uncontended, &self.create, self.registered.alone)
+        let (Uncontended::Untried, true, Some(alone)) =
+            (&self.key.uncontended, self.create.is_some(), self.registered.alone)
         else {
             return false;
         };
@@ -47,11 +47,12 @@ impl RunDriver {
             return false;
         }
         let Some(name) = scan::key_name(alone, &self.run.tenant, self.id(), &self.run.inputs) else { return false };
-        let checkpoint = Checkpoint { new: create.run.clone(), run: self.run.clone(), journal: self.journal.clone() };
         // After an error, the usual path reports it.
         if !scan::are_all_runs_registered(shared, alone.0).await.unwrap_or(false) {
             return false;
         }
+        let Some(create) = &self.create else { return false };
+        let checkpoint = Checkpoint { new: create.run.clone(), run: self.run.clone(), journal: self.journal.clone() };
         self.lease.set_created_with_key(true);
         (self.key.hold, self.key.uncontended) = (Some(Hold::Active), Uncontended::Assumed(name, Box::new(checkpoint)));
         true
