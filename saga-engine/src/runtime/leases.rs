@@ -115,7 +115,7 @@ pub(crate) struct HeldLeases {
     /// Notified when a lease is added.
     pub(crate) taken: Notify,
     pub(crate) polls: Arc<StepPolls>,
-    /// Each clone stands for a write in flight that may add leases.
+    /// Each clone stands for a request in flight that may add leases.
     pending_claims: Arc<()>,
 }
 
@@ -196,12 +196,12 @@ impl HeldLeases {
         self.with(|runs| runs.len())
     }
 
-    /// Announces a write that may add leases. Drop the result once they are added.
+    /// Announces a request that may add leases. Drop the result once they are added.
     pub(crate) fn expect_claim(&self) -> Arc<()> {
         self.pending_claims.clone()
     }
 
-    /// Returns whether there are no leases, and no write in flight can add one.
+    /// Returns whether there are no leases, and no request in flight can add one.
     pub(crate) fn is_drained(&self) -> bool {
         Arc::strong_count(&self.pending_claims) == 1 && self.count() == 0
     }

@@ -62,6 +62,8 @@ pub(crate) async fn claim_loop(worker: Worker) {
             shared.vitals.forget_error(Request::Claim);
         };
         let limit = if is_behind { free } else { shared.slots.claim_size(free) };
+        // Taken before the check, so that a stop either is seen here or waits for the claim.
+        let pending = shared.leases.expect_claim();
         if shared.is_stopping() {
             return;
         }
@@ -90,6 +92,7 @@ pub(crate) async fn claim_loop(worker: Worker) {
         after = last_served(&claimed).unwrap_or(after);
         let claimed_runs: Vec<ClaimedRun> =
             claimed.into_iter().map(|claimed| ClaimedRun::of(&worker, claimed, requested_at, None)).collect();
+        drop(pending);
         if !claimed_runs.is_empty() {
             tokio::spawn(resume_claimed(worker.clone(), claimed_runs));
         }

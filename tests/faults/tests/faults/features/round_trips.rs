@@ -232,6 +232,35 @@ fn a_family_ends_with_each_effect_once_whichever_response_is_lost() {
     });
 }
 
+/// Delays each claim.
+#[derive(Default)]
+struct SlowClaims(AtomicBool);
+
+impl Interceptor for SlowClaims {
+    fn request<'a>(&'a self, name: &'static str) -> StoreFuture<'a, ()> {
+        Box::pin(async move {
+            if name == "claim" {
+                self.0.store(true, SeqCst);
+                tokio::time::sleep(millis(300)).await;
+            }
+            Ok(())
+        })
+    }
+}
+
+#[test]
+fn a_stop_releases_the_runs_of_a_claim_in_flight() {
+    with_one_worker(|store, remote| async move {
+        let (slow, client) = (Arc::new(SlowClaims::default()), store.client());
+        let run = client.start(approved(600_000)).await.unwrap().run();
+        let worker = store.clone().intercepted_by(&slow).worker(&remote, sagas).await;
+        until("a claim", async || slow.0.load(SeqCst).then_some(())).await;
+        assert!(worker.stop(seconds(5)).await);
+        let row = row(&client, run).await;
+        assert_eq!((row.fence, row.worker, row.claims), (1, None, 0));
+    });
+}
+
 /// Sends a signal just before the commit that starts the wait for it.
 #[derive(Default)]
 struct LateSignal {
