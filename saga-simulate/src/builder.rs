@@ -286,8 +286,8 @@ impl<S: SagaType, P> Explore<S, P> {
 
     /// Sets the duration of a worker's lease. The default is one hour.
     ///
-    /// When a worker dies, the next one takes over only after the lease expires. If a step's time limit is shorter than
-    /// the lease, it has also expired by then.
+    /// When a worker dies, the next one takes over only after the lease expires, unless the fault is `killed`. If a
+    /// step's time limit is shorter than the lease, it has also expired by then.
     pub fn lease(mut self, lease: Duration) -> Self {
         self.setup.lease = lease;
         self

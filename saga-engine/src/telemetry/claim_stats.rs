@@ -37,7 +37,11 @@ impl ClaimStats {
         counters.waited = counters.waited.max(waited);
         if let Some(worker) = &claimed.lost_by {
             metrics::counter!("saga_runs_taken_over_total").increment(1);
-            warn!(run = %claimed.row.run, lost_by = %worker, "took over a run from a worker that did not renew its lease");
+            if claimed.due > claimed.at {
+                warn!(run = %claimed.row.run, lost_by = %worker, "took over a run from a worker whose process has ended");
+            } else {
+                warn!(run = %claimed.row.run, lost_by = %worker, "took over a run from a worker that did not renew its lease");
+            }
             counters.taken_over += 1;
         }
     }
