@@ -16,6 +16,7 @@ pub(super) mod pauses;
 mod pivots;
 mod reviews;
 mod rewinds;
+mod takeovers;
 mod timers;
 mod turns;
 mod versions;
@@ -45,6 +46,7 @@ fn check_commit(context: &Context, runs: &Runs, commit: &Commit) -> Option<Strin
         .or_else(|| pauses::check(context, runs, run, commit))
         .or_else(|| alone::check(context, runs, run, commit))
         .or_else(|| limits::check_delay(context, run, commit))
+        .or_else(|| takeovers::check(context, run))
         .or_else(|| timers::check(context, run, commit))
         .or_else(|| rewinds::check_starts(runs, run, commit))
         .or_else(|| versions::check(context, run, commit))
