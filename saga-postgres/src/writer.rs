@@ -1,5 +1,7 @@
 //! Group commit on two connections: while one waits for the disk, the server executes the other's statements.
 //!
+//! A group with both kinds of writes sends its fast path on the other connection, if that is idle.
+//!
 //! If the database rejects a group, it is bisected, so that only the offending write is refused. Results are returned
 //! only after the commit.
 
@@ -96,7 +98,7 @@ fn writer_stopped() -> StoreError {
 async fn serve(connections: WriteConnections, first: Committer<Job>) {
     let mut next = Some(first);
     while let Some(committer) = next {
-        let replies = lock_connection(&connections).await.commit_all(committer.group()).await;
+        let replies = lock_connection(&connections).await.commit_all(committer.group(), &connections).await;
         // Do this before replying: a caller may write again at once, and should find the first connection free.
         next = committer.again();
         for (sender, results) in replies {
@@ -131,6 +133,18 @@ async fn lock_connection([first, second]: &WriteConnections) -> OwnedMutexGuard<
     Arc::clone(second).try_lock_owned().ok().filter(|second| second.dedicated.is_ready()).unwrap_or(free)
 }
 
+/// Locks a connection that is idle and open. If the second one is only not open yet, opens it for a later group.
+fn idle_connection([first, second]: &WriteConnections) -> Option<OwnedMutexGuard<WriteConnection>> {
+    let Ok(second) = Arc::clone(second).try_lock_owned() else {
+        return Arc::clone(first).try_lock_owned().ok().filter(|first| first.dedicated.is_ready());
+    };
+    if second.dedicated.is_ready() {
+        return Some(second);
+    }
+    tokio::spawn(connect(second));
+    None
+}
+
 async fn connect(mut second: OwnedMutexGuard<WriteConnection>) {
     if let Err(fault) = second.dedicated.perform(work!(connection, [] connection.ping())).await {
         tracing::debug!(error = %fault.into_store_error(), "cannot open a second connection for writes; continuing with one");
@@ -151,9 +165,9 @@ struct WriteConnection {
 }
 
 impl WriteConnection {
-    async fn commit_all(&mut self, batch: Vec<Job>) -> Vec<Reply> {
+    async fn commit_all(&mut self, batch: Vec<Job>, connections: &WriteConnections) -> Vec<Reply> {
         let operations: Vec<SharedOperation> = batch.iter().flat_map(|job| job.operations.iter().cloned()).collect();
-        let (results, failure) = self.commit_operations(&operations).await;
+        let (results, failure) = self.commit_operations(&operations, connections).await;
         let mut results = results.into_iter();
         let replies = batch.into_iter().map(|Job { operations, sender }| {
             let all: Vec<_> = results.by_ref().take(operations.len()).collect();
@@ -193,19 +207,47 @@ impl WriteConnection {
     async fn commit_operations(
         &mut self,
         operations: &[SharedOperation],
+        connections: &WriteConnections,
     ) -> (Vec<Option<WriteResult>>, Option<StoreError>) {
-        let mut results = self.try_fast_path(operations).await;
-        let indexes: Vec<usize> = (0..operations.len()).filter(|index| results[*index].is_none()).collect();
-        let rest: Vec<SharedOperation> = indexes.iter().map(|index| operations[*index].clone()).collect();
-        if rest.is_empty() {
-            return (results, None);
+        let fast = self.fast_path_indexes(operations);
+        let is_mixed = !fast.is_empty() && fast.len() < operations.len();
+        let (mut results, mut failure): (Vec<_>, _) = match is_mixed.then(|| idle_connection(connections)).flatten() {
+            // The two parts share no run, key or register, so their order does not matter.
+            Some(mut other) => {
+                let general = (0..operations.len()).filter(|index| fast.binary_search(index).is_err()).collect();
+                let (fast, mut committed) = (&fast, vec![None; operations.len()]);
+                let (written, failure) = tokio::join!(
+                    Box::pin(async move { other.try_fast_path(operations, fast).await }),
+                    self.commit_part(operations, general, &mut committed)
+                );
+                (written.into_iter().zip(committed).map(|(fast, general)| fast.or(general)).collect(), failure)
+            }
+            None => (self.try_fast_path(operations, &fast).await, None),
+        };
+        if failure.is_none() {
+            let rest = (0..operations.len()).filter(|index| results[*index].is_none()).collect();
+            failure = self.commit_part(operations, rest, &mut results).await;
         }
+        (results, failure)
+    }
+
+    /// Commits the operations with these indexes in transactions, and fills in their results. Returns the store's error.
+    async fn commit_part(
+        &mut self,
+        operations: &[SharedOperation],
+        indexes: Vec<usize>,
+        results: &mut [Option<WriteResult>],
+    ) -> Option<StoreError> {
+        if indexes.is_empty() {
+            return None;
+        }
+        let part: Vec<SharedOperation> = indexes.iter().map(|index| operations[*index].clone()).collect();
         // Boxed: the future is large, and most commits do not need it.
-        let (done, failure) = Box::pin(self.commit_bisecting(&rest)).await;
+        let (done, failure) = Box::pin(self.commit_bisecting(&part)).await;
         for (index, result) in indexes.into_iter().zip(done) {
             results[index] = Some(result);
         }
-        (results, failure)
+        failure
     }
 
     /// Commits the operations in order. Bisects a transaction that the database rejects.
@@ -262,13 +304,16 @@ impl WriteConnection {
         Ok(results)
     }
 
-    /// Tries the fast path. The result is `None` for each operation that it did not write.
-    async fn try_fast_path(&mut self, operations: &[SharedOperation]) -> Vec<Option<WriteResult>> {
-        let mut results = vec![None; operations.len()];
+    /// Returns the indexes of the operations that may take the fast path, in ascending order.
+    fn fast_path_indexes(&self, operations: &[SharedOperation]) -> Vec<usize> {
         let is_certain =
             |index: &usize| operations[*index].as_write().is_some_and(|write| !self.in_doubt().contains(write));
-        let indexes: Vec<usize> =
-            fast_path_candidates_with_registers(operations).into_iter().filter(is_certain).collect();
+        fast_path_candidates_with_registers(operations).into_iter().filter(is_certain).collect()
+    }
+
+    /// Tries the fast path for the operations with these indexes. The result is `None` for each one that it did not write.
+    async fn try_fast_path(&mut self, operations: &[SharedOperation], indexes: &[usize]) -> Vec<Option<WriteResult>> {
+        let mut results = vec![None; operations.len()];
         // Connect first: a write that was never sent is not in doubt.
         if indexes.is_empty() || self.dedicated.connection().await.is_err() {
             return results;
@@ -285,8 +330,8 @@ impl WriteConnection {
                     _ => None,
                 });
                 self.cursor.mark_due(due);
-                for (index, written) in indexes.into_iter().zip(written) {
-                    results[index] = written.map(|written| Ok(Outcome::Written(written)));
+                for (index, written) in indexes.iter().zip(written) {
+                    results[*index] = written.map(|written| Ok(Outcome::Written(written)));
                 }
             }
             Err(fault) if fault.is_lost() => {
