@@ -23,7 +23,7 @@ pub fn payload() -> String {
     "x".repeat(62)
 }
 
-/// Waits for a queued workflow. `result` alone would poll only every 100 ms, and has no setting for that.
+/// Waits for a queued workflow or a child. `result` alone would poll only every 100 ms, and has no setting for that.
 pub async fn queued_result(handle: WorkflowHandle<u64>) -> Result<u64> {
     loop {
         tokio::time::sleep(Duration::from_millis(RESULT_POLL.load(Ordering::Relaxed))).await;
@@ -74,7 +74,7 @@ async fn one_step(ctx: DurableContext, number: u64) -> Result<u64> {
 #[durare::workflow]
 async fn with_child(ctx: DurableContext, input: Input) -> Result<u64> {
     step(&ctx).await?;
-    let number = ctx.start_workflow("one_step", input.0, WorkflowOptions::default()).await?.await?;
+    let number = queued_result(ctx.start_workflow("one_step", input.0, WorkflowOptions::default()).await?).await?;
     step(&ctx).await?;
     Ok(number)
 }
