@@ -16,7 +16,7 @@ use std::sync::Arc;
 pub(crate) async fn authenticate(State(state): State<ConsoleState>, request: Request, next: Next) -> Response {
     let (mut parts, body) = request.into_parts();
     let base_path = base_path(&parts);
-    let Some(principal) = (state.authenticate)(&parts) else {
+    let Some(identity) = (state.authenticate)(&parts) else {
         let login = matches!(state.logout, Some(Logout::BuiltIn)).then(|| format!("{base_path}/login"));
         let content = html! {
             p { "You are not logged in, so nothing was done." }
@@ -25,7 +25,7 @@ pub(crate) async fn authenticate(State(state): State<ConsoleState>, request: Req
         return (StatusCode::UNAUTHORIZED, layout::bare(&base_path, "Not logged in", &content)).into_response();
     };
     let context = RequestContext {
-        operator: state.client.operator(principal),
+        operator: state.client.operator_for(identity),
         base_path: base_path.into(),
         path: parts.uri.path().into(),
         query: Arc::new(Fields::parse(parts.uri.query().unwrap_or_default().as_bytes())),

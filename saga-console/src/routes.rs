@@ -15,7 +15,7 @@ use axum::http::request::Parts;
 use axum::middleware::{from_fn, from_fn_with_state};
 use axum::routing::{get, post};
 use saga_core::LARGEST_PAYLOAD;
-use saga_core::operator::{OperatorClient, Principal};
+use saga_core::operator::{Identity, OperatorClient, Principal};
 use std::fmt;
 use std::sync::Arc;
 
@@ -36,9 +36,17 @@ impl Console {
     /// returns `None`, the response is a 401. It is called for every request, so revoking a permission takes effect
     /// immediately.
     pub fn new(client: OperatorClient, who: impl Fn(&Parts) -> Option<Principal> + Send + Sync + 'static) -> Console {
+        Console::with_identity(client, move |request| who(request).map(Identity::from))
+    }
+
+    /// Like [`Console::new`], for users who may be limited to tenants or owners.
+    pub fn with_identity(
+        client: OperatorClient,
+        identify: impl Fn(&Parts) -> Option<Identity> + Send + Sync + 'static,
+    ) -> Console {
         Console(ConsoleState {
             client,
-            authenticate: Arc::new(who),
+            authenticate: Arc::new(identify),
             logout: None,
             previews: BatchPreviews::default(),
             running: RunningBatches::default(),

@@ -3,10 +3,10 @@
 use crate::batch_state::{BatchPreviews, RunningBatches};
 use crate::submissions::Submissions;
 use axum::http::request::Parts;
-use saga_core::operator::{OperatorClient, Principal};
+use saga_core::operator::{Identity, OperatorClient};
 use std::sync::Arc;
 
-pub(crate) type Authenticate = dyn Fn(&Parts) -> Option<Principal> + Send + Sync;
+pub(crate) type Authenticate = dyn Fn(&Parts) -> Option<Identity> + Send + Sync;
 
 /// The control that logs a user out.
 #[derive(Clone)]

@@ -1,7 +1,7 @@
 //! The operator client, its binding to a principal, and the lookups that actions and views share.
 
 use crate::role::is_same_person;
-use crate::{Principal, Refusal, Right};
+use crate::{Access, Identity, Principal, Refusal, Right};
 use saga_engine::storage::encoding::Encoding;
 use saga_engine::{Client, ClientError, PayloadCodec};
 use saga_model::definition::{StoredDefinition, Values};
@@ -39,6 +39,7 @@ impl fmt::Debug for OperatorClient {
 pub struct Operator {
     pub(crate) client: OperatorClient,
     pub(crate) principal: Principal,
+    pub(crate) access: Access,
 }
 
 /// Turns a missing run or an unreadable journal into `None`. A failure of the store remains an error.
@@ -68,9 +69,14 @@ impl OperatorClient {
         &self.store
     }
 
-    /// Returns an operator that acts as this principal.
+    /// Returns an operator that acts as this principal, with access to the whole store.
     pub fn operator(&self, principal: Principal) -> Operator {
-        Operator { client: self.clone(), principal }
+        self.operator_for(principal.into())
+    }
+
+    /// Returns an operator that acts as this identity. To the operator, a run outside its [`Access`] does not exist.
+    pub fn operator_for(&self, Identity { principal, access }: Identity) -> Operator {
+        Operator { client: self.clone(), principal, access }
     }
 
     /// Returns the time on the store's clock. Use it to compute ages.
@@ -159,6 +165,11 @@ impl Operator {
     /// Returns the principal that this operator acts as.
     pub fn principal(&self) -> &Principal {
         &self.principal
+    }
+
+    /// Returns the part of the store that this operator may see and act on.
+    pub fn access(&self) -> &Access {
+        &self.access
     }
 
     /// Returns the client that created this operator.

@@ -9,6 +9,7 @@
 //! - `text` has the wording and the formats that the front ends share.
 //! - `legacy` has the deprecated names. Old stored forms are decoded in `actions::legacy`.
 
+mod access;
 mod actions;
 mod answer;
 mod client;
@@ -22,6 +23,7 @@ pub mod shards;
 pub mod text;
 mod views;
 
+pub use access::{Access, Identity};
 pub use actions::{
     ActionOutcome, ActionPlan, BatchAction, NewStart, OperatorAction, PlanDetails, Progress, Report, Restart,
     SeenRewind,

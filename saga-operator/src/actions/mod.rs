@@ -9,6 +9,7 @@ mod apply;
 mod attempt;
 mod batches;
 mod discrepancies;
+mod events;
 mod legacy;
 mod pauses;
 mod plan;
