@@ -2,6 +2,7 @@
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, missing_docs, unreachable_pub, reason = "test code")]
 
 mod browser;
+mod chromium;
 mod duplicate_forms;
 mod events;
 mod filters;

@@ -1,115 +1,17 @@
-//! End-to-end test of the console in a real browser. Set `SAGA_CONSOLE_PICTURES` to a folder to save the screenshots
-//! for the book there.
+//! End-to-end test of the console in a real browser.
 
-#[path = "../../examples/approval/tests/chromium/launch.rs"]
-mod launch;
-
+use crate::chromium::{Browser, HEIGHT, browser};
 use crate::scene;
 use crate::scene::Scene;
 use crate::shop::path;
-use launch::{Launched, launch};
 use saga_console::{People, Person, Served, fresh_token};
 use saga_core::RunId;
 use saga_core::journal::Decision;
 use saga_core::operator::Role;
-use saga_faults::wait_until;
 use serde_json::{Value, json};
 use std::path::PathBuf;
 use std::time::Duration;
-use thirtyfour::{By, WebDriver};
 use tokio::net::TcpListener;
-
-struct Browser {
-    driver: WebDriver,
-    _launched: Launched,
-    console: String,
-}
-
-async fn browser(console: String) -> Browser {
-    let (driver, launched) = launch().await;
-    Browser { driver, _launched: launched, console }
-}
-
-impl Browser {
-    async fn open(&self, path: &str) {
-        self.driver.goto(format!("{}{path}", self.console)).await.unwrap();
-    }
-
-    async fn run(&self, script: &str) -> Value {
-        self.driver.execute(script, Vec::new()).await.unwrap().json().clone()
-    }
-
-    async fn click(&self, selector: &str) {
-        let Ok(found) = self.driver.find(By::Css(selector)).await else {
-            panic!("no {selector} in: {}", self.run("return document.body.innerText").await);
-        };
-        found.click().await.unwrap();
-    }
-
-    async fn write(&self, selector: &str, text: &str) {
-        self.driver
-            .find(By::Css(selector))
-            .await
-            .unwrap_or_else(|_| panic!("no {selector}"))
-            .send_keys(text)
-            .await
-            .unwrap();
-    }
-
-    /// Waits until the page contains `text`.
-    async fn wait_for_text(&self, text: &str) {
-        let script = format!("return document.body.innerText.includes({})", json!(text));
-        let read_page = "return document.body.innerText";
-        wait_until!(self.run(&script).await == true, seconds = 20, "no {text:?} in: {}", self.run(read_page).await);
-    }
-
-    async fn is_visible(&self, selector: &str) -> bool {
-        self.run(&format!("return document.querySelector({}).checkVisibility()", json!(selector))).await == true
-    }
-
-    /// Sets the window size and the colour scheme.
-    async fn set_viewport(&self, width: u32, height: u32, dark: bool) {
-        let size = json!({"width": width, "height": height, "deviceScaleFactor": 1, "mobile": width < 500});
-        self.driver.cdp().send_raw("Emulation.setDeviceMetricsOverride", size).await.unwrap();
-        let scheme = if dark { "dark" } else { "light" };
-        let media = json!({"features": [{"name": "prefers-color-scheme", "value": scheme}]});
-        self.driver.cdp().send_raw("Emulation.setEmulatedMedia", media).await.unwrap();
-    }
-
-    /// Asserts that the page is styled, does not scroll horizontally, and has a label for every control.
-    async fn assert_usable(&self, path: &str) {
-        let overflow =
-            self.run("return document.documentElement.scrollWidth - document.documentElement.clientWidth").await;
-        assert_eq!(overflow, 0, "{path} is wider than its window");
-        assert_ne!(self.run("return getComputedStyle(document.body).marginTop").await, "8px", "{path} has no style");
-        let unlabelled = self
-            .run(
-                "return [...document.querySelectorAll('input:not([type=hidden]), textarea, select, button, a')]
-                    .filter((one) => !(one.labels?.length || one.getAttribute('aria-label') || one.innerText?.trim() || one.textContent.trim()))
-                    .map((one) => one.outerHTML)",
-            )
-            .await;
-        assert_eq!(unlabelled, json!([]), "{path}");
-    }
-
-    /// Saves a screenshot of the whole page, if `SAGA_CONSOLE_PICTURES` is set.
-    async fn take_screenshot(&self, name: &str, width: u32, dark: bool) {
-        let Some(folder) = std::env::var_os("SAGA_CONSOLE_PICTURES") else { return };
-        let end =
-            "return Math.ceil([...document.querySelectorAll('main > *')].at(-1).getBoundingClientRect().bottom + 24)";
-        let height = self.run(end).await.as_u64().unwrap_or(900).clamp(200, 4_000);
-        self.set_viewport(width, u32::try_from(height).unwrap(), dark).await;
-        self.driver.cdp().send_raw("Emulation.setScrollbarsHidden", json!({"hidden": true})).await.unwrap();
-        self.run("scrollTo(0, 0)").await;
-        std::fs::create_dir_all(&folder).unwrap();
-        let name = format!("{name}-{width}-{}.png", if dark { "dark" } else { "light" });
-        self.driver.screenshot(&PathBuf::from(folder).join(name)).await.unwrap();
-        self.set_viewport(width, HEIGHT, dark).await;
-    }
-}
-
-/// The default window height, in pixels.
-const HEIGHT: u32 = 860;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_operator_can_use_every_page_in_a_browser() {
