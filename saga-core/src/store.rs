@@ -34,7 +34,9 @@ pub use saga_store::{
     SystemClock, TenantLimits, TransactionalStore, UndeliveredRow, VirtualClock, WorkerId, WorkerRow, Write, Written,
     in_turn,
 };
-pub use saga_store::{Capability, OperatorState, OperatorStateStore, RunQuery, StateChange, StoredState};
+pub use saga_store::{
+    Capability, ListedState, OperatorState, OperatorStateStore, ReviewQuery, RunQuery, StateChange, StoredState,
+};
 
 /// The audit log: a record of each operator action, with its actor, time, reason, origin and result.
 ///

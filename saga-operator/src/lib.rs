@@ -9,7 +9,6 @@
 //! - `text` has the wording and the formats that the front ends share.
 //! - `legacy` has the deprecated names. Old stored forms are decoded in `actions::legacy`.
 
-mod access;
 mod actions;
 mod answer;
 mod client;
@@ -23,7 +22,6 @@ pub mod shards;
 pub mod text;
 mod views;
 
-pub use access::{Access, Identity};
 pub use actions::{
     ActionOutcome, ActionPlan, BatchAction, NewStart, OperatorAction, PlanDetails, Progress, Report, Restart,
     SeenRewind,
@@ -31,9 +29,10 @@ pub use actions::{
 pub use answer::{Answer, CarriedOut, Reported};
 pub use client::{Operator, OperatorClient};
 pub use refusal::Refusal;
-pub use role::{Principal, Right, Role, is_joint_name, is_sensitive, open_states};
+pub use role::{Identity, Principal, Right, Role, is_joint_name, is_sensitive, open_states};
 pub use saga_engine::client::amounts::{Amounts, Sums, can_have_amounts};
 pub use saga_model::shape::form::{Field, FieldError, FieldKind, Form};
+pub use saga_store::Access;
 pub use views::{
     AttemptView, AuditVerifier, Consequences, Effect, EffectDetails, EffectState, Effects, Expected, Export,
     HistoryEntry, KeepReason, Offer, Overview, Proposed, ReviewView, RewindPreview, RewindProposal, RunPage,

@@ -3,6 +3,7 @@
 use saga_model::decide::State;
 use saga_model::journal::Action;
 use saga_model::run::RunId;
+use saga_store::Access;
 use saga_store::audit::{Actor, AuditRecord};
 use serde::{Deserialize, Serialize};
 use std::fmt;
@@ -37,6 +38,29 @@ impl Principal {
             detail: String::new(),
             batch: None,
         }
+    }
+}
+
+/// A principal together with its access. A [`Principal`] converts to an identity with access to the whole store.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Identity {
+    /// The person or program, and its role.
+    pub principal: Principal,
+    /// The part of the store that it may see and act on.
+    pub access: Access,
+}
+
+impl Identity {
+    /// Combines a principal with its access.
+    pub fn new(principal: Principal, access: Access) -> Identity {
+        Identity { principal, access }
+    }
+}
+
+impl From<Principal> for Identity {
+    fn from(principal: Principal) -> Identity {
+        Identity::new(principal, Access::all())
     }
 }
 

@@ -1,9 +1,10 @@
-//! Translates a run filter to a condition on `saga_runs r` with 17 parameters.
+//! Translates a run filter to a condition on `saga_runs r` with 21 parameters.
 
 use crate::escape::escape;
 use crate::statements::{Statement, Statements};
 use crate::timestamptz::Timestamptz;
-use saga_store::RunQuery;
+use saga_store::{ListedState, RunQuery};
+use std::collections::BTreeSet;
 
 /// Two conditions must convert the stored text before they compare it:
 ///
@@ -26,7 +27,12 @@ const CONDITION: &str = r#"
             'UTF8'), 'reference')))
     AND ($10::timestamptz IS NULL OR r.created >= $10) AND ($11::timestamptz IS NULL OR r.created < $11)
     AND ($12::timestamptz IS NULL OR r.updated < $12)
-    AND ($16::timestamptz IS NULL OR (r.created, r.run) < ($16, $17::uuid))"#;
+    AND ($16::timestamptz IS NULL OR (r.created, r.run) < ($16, $17::uuid))
+    AND ($18::text[] IS NULL OR r.tenant = ANY($18))
+    AND ($19::text[] IS NULL OR r.owner = ANY($19) OR EXISTS (
+        SELECT 1 FROM {schema}.saga_reviews v WHERE v.run = r.run AND v.owner = ANY($19)))
+    AND ($20::text[] IS NULL OR CASE WHEN r.ended THEN r.state WHEN r.quarantined IS NOT NULL THEN 'quarantined'
+        WHEN starts_with(r.why, $21) THEN 'paused' ELSE r.state END = ANY($20))"#;
 
 /// The label condition, without and with labels. A single plan for both variants would not use the index. `$13` and
 /// `$14` hold the bounds of each range of values, and `$15` numbers the label filter that the range belongs to.
@@ -48,7 +54,7 @@ impl Filtered {
 
     /// Picks the variant for the query, and binds its parameters.
     pub(crate) fn query(&'static self, statements: &Statements, query: &RunQuery) -> Statement {
-        let RunQuery { filter, labels, after, .. } = query;
+        let RunQuery { filter, labels, listed, access, after, .. } = query;
         let (mut firsts, mut lasts, mut numbers) = (Vec::new(), Vec::new(), Vec::new());
         for (label, number) in labels.iter().zip(1_i64..) {
             // Add an empty range, so that a filter without ranges is counted too, and matches no run.
@@ -78,5 +84,14 @@ impl Filtered {
             .bind(numbers)
             .bind(after.map(|(created, _)| Timestamptz(created)))
             .bind(after.map(|(_, run)| run.0))
+            .bind(access.tenants().map(names))
+            .bind(access.owners().map(names))
+            .bind((!listed.is_empty()).then(|| Vec::from_iter(listed.iter().map(|state| state.name()))))
+            .bind(ListedState::PAUSED_PREFIX)
     }
+}
+
+/// Escapes names for a `text[]` parameter.
+pub(crate) fn names(names: &BTreeSet<String>) -> Vec<String> {
+    names.iter().map(|name| escape(name).into_owned()).collect()
 }

@@ -2,14 +2,16 @@
 
 use crate::escape::escape;
 use crate::fault::Fault;
+use crate::filter::names;
 use crate::rows::{self, Columns, REVIEW, bigint, bind_page};
 use crate::select::{Select, lenient};
 use crate::statements::Statements;
+use crate::timestamptz::Timestamptz;
 use saga_model::journal::Action;
 use saga_model::run::RunId;
 use saga_store::audit::{AuditEntry, AuditFilter};
 use saga_store::{
-    BatchRow, DefinitionRow, DescriptionRow, ListedReview, NewBatch, Page, PausedRow, Proposal, ReviewFilter,
+    BatchRow, DefinitionRow, DescriptionRow, ListedReview, NewBatch, Page, PausedRow, Proposal, ReviewQuery,
     UndeliveredRow,
 };
 use sqlx::postgres::PgRow;
@@ -26,11 +28,14 @@ static REVIEWS: LazyLock<String> = LazyLock::new(|| {
          WHERE ($1 OR v.settled_at IS NULL) AND ($2::uuid IS NULL OR v.run = $2) AND ($3::text IS NULL OR v.saga = $3)
              AND ($4::text IS NULL OR v.owner = $4) AND ($5::text IS NULL OR v.reason = $5)
              AND ($6::text IS NULL OR a.assignee = $6)
-         ORDER BY v.opened, v.run, v.review OFFSET $7 LIMIT $8"
+             AND ($7::text[] IS NULL OR r.tenant = ANY($7)) AND ($8::text[] IS NULL OR v.owner = ANY($8))
+             AND ($9::timestamptz IS NULL OR (v.opened, v.run, v.review) > ($9, $10::uuid, $11::bigint))
+         ORDER BY v.opened, v.run, v.review OFFSET $12 LIMIT $13"
     )
 });
 
-pub(crate) fn reviews(statements: &Statements, filter: &ReviewFilter, page: Page) -> Select {
+pub(crate) fn reviews(statements: &Statements, query: &ReviewQuery, page: Page) -> Select {
+    let ReviewQuery { filter, access, after, .. } = query;
     let select = statements
         .query(&REVIEWS)
         .bind(filter.settled)
@@ -38,7 +43,12 @@ pub(crate) fn reviews(statements: &Statements, filter: &ReviewFilter, page: Page
         .bind(filter.saga.as_deref().map(escape))
         .bind(filter.owner.as_deref().map(escape))
         .bind(filter.reason.map(|reason| reason.name()))
-        .bind(filter.assignee.as_deref().map(escape));
+        .bind(filter.assignee.as_deref().map(escape))
+        .bind(access.tenants().map(names))
+        .bind(access.owners().map(names))
+        .bind(after.map(|(opened, ..)| Timestamptz(opened)))
+        .bind(after.map(|(_, run, _)| run.0))
+        .bind(after.map(|(.., review)| i64::from(review)));
     lenient(bind_page(select, page), |from| {
         Ok(ListedReview {
             review: rows::review(from)?.0,

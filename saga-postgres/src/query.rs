@@ -21,7 +21,7 @@ static LIST: LazyLock<Filtered> = LazyLock::new(|| {
     Filtered::around(|condition| {
         format!(
             "SELECT {RUN}, {UNCONSUMED} FROM {{schema}}.saga_runs r WHERE {condition}
-             ORDER BY r.created DESC, r.run DESC OFFSET $18 LIMIT $19"
+             ORDER BY r.created DESC, r.run DESC OFFSET $22 LIMIT $23"
         )
     })
 });
@@ -210,7 +210,7 @@ fn select(statements: &Statements, query: &Query, clock: Option<Timestamptz>) ->
             );
             lenient(bind_page(select.bind(*only_open), *page), |from| Ok(rows::review(from)?.0))
         }
-        Query::ListedReviews(filter, page) => operators::reviews(statements, filter, *page),
+        Query::ListedReviews(query, page) => operators::reviews(statements, query, *page),
         Query::OpenReviews(runs) => {
             let select = sql!(
                 statements,

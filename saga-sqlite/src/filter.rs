@@ -2,7 +2,8 @@
 
 use rusqlite::types::Value;
 use saga_model::decide::State;
-use saga_store::{LabelFilter, RunFilter, RunQuery};
+use saga_store::{LabelFilter, ListedState, RunFilter, RunQuery};
+use std::collections::BTreeSet;
 
 /// A condition on `saga_runs r`, with its parameters.
 pub(crate) struct RunCondition {
@@ -13,7 +14,7 @@ pub(crate) struct RunCondition {
 }
 
 impl RunCondition {
-    pub(crate) fn new(RunQuery { filter, labels, after, .. }: &RunQuery) -> RunCondition {
+    pub(crate) fn new(RunQuery { filter, labels, listed, access, after, .. }: &RunQuery) -> RunCondition {
         let RunFilter { states, saga, version, tenant, key, step, text, reason, reference, .. } = filter;
         let only_open = !states.is_empty() && states.iter().all(|state| !state.is_terminal());
         // Keys and labels have selective indexes, and open runs are few enough to sort. Other queries scan by age.
@@ -51,6 +52,21 @@ impl RunCondition {
             "instr(lower(r.key || char(10) || coalesce(r.error, '') || char(10) || coalesce(r.why, '')), ?) > 0",
             text.as_ref().map(|text| text.to_ascii_lowercase()),
         );
+        condition.and("r.tenant IN (SELECT value FROM json_each(?))", access.tenants().map(json_list));
+        condition.and(
+            "(r.owner IN (SELECT value FROM json_each(?)) OR EXISTS (
+                SELECT 1 FROM saga_reviews v WHERE v.run = r.run AND v.owner IN (SELECT value FROM json_each(?))))",
+            access.owners().map(json_list),
+        );
+        if !listed.is_empty() {
+            let names: Vec<String> = listed.iter().map(|state| format!("'{state}'")).collect();
+            condition.sql.push_str(&format!(
+                " AND CASE WHEN r.ended = 1 THEN r.state WHEN r.quarantined IS NOT NULL THEN 'quarantined'
+                           WHEN r.why GLOB '{}*' THEN 'paused' ELSE r.state END IN ({})",
+                ListedState::PAUSED_PREFIX,
+                names.join(", ")
+            ));
+        }
         labels.iter().for_each(|label| condition.and_label(label));
         if let Some((created, run)) = after {
             condition.values.extend([created.0.into(), run.to_string().into()]);
@@ -80,4 +96,9 @@ impl RunCondition {
             self.sql.push_str(&condition.replace('?', &format!("?{}", self.values.len())));
         }
     }
+}
+
+/// Encodes names as a JSON array, for `json_each`.
+pub(crate) fn json_list(names: &BTreeSet<String>) -> String {
+    serde_json::Value::from_iter(names.iter().cloned()).to_string()
 }

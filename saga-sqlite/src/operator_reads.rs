@@ -2,6 +2,7 @@
 
 use crate::columns::{Columns, Unreadable, to_i64};
 use crate::fault::Fault;
+use crate::filter::json_list;
 use crate::read::{ALL, page};
 use crate::rows::{self, REVIEW, REVIEW_COLUMNS};
 use rusqlite::{Connection, params};
@@ -9,19 +10,21 @@ use saga_model::journal::Action;
 use saga_store::audit::{AuditEntry, AuditFilter};
 use saga_store::backend::OpenReview;
 use saga_store::{
-    BatchRow, DefinitionRow, DescriptionRow, ListedReview, NewBatch, Page, PausedRow, Proposal, ReviewFilter,
+    BatchRow, DefinitionRow, DescriptionRow, ListedReview, NewBatch, Page, PausedRow, Proposal, ReviewQuery,
     UndeliveredRow,
 };
 use uuid::Uuid;
 
 pub(crate) fn reviews(
     connection: &Connection,
-    filter: &ReviewFilter,
+    ReviewQuery { filter, access, after, .. }: &ReviewQuery,
     paging: Page,
 ) -> Result<Vec<ListedReview>, Fault> {
     let columns = REVIEW.split(", ").map(|column| format!("v.{}", column.trim())).collect::<Vec<_>>().join(", ");
     let open = if filter.settled { "1" } else { "v.settled_at IS NULL" };
     let of_run = if filter.run.is_some() { "v.run = ?1" } else { "?1 IS NULL" };
+    let follows =
+        if after.is_some() { "(v.opened, v.run, v.review) > (?8, ?9, ?10)" } else { "coalesce(?8, ?9, ?10) IS NULL" };
     let sql = format!(
         "SELECT {columns}, r.tenant, r.key, r.saga, r.version, r.fingerprint, r.length, a.assignee,
                 a.proposed_by, a.proposed_at, a.proposed_action, a.proposed_note, a.proposed
@@ -29,11 +32,17 @@ pub(crate) fn reviews(
          LEFT JOIN saga_arranged a ON a.run = v.run AND a.review = v.review AND a.opened = v.opened
          WHERE {open} AND {of_run} AND (?2 IS NULL OR v.saga = ?2) AND (?3 IS NULL OR v.owner = ?3)
              AND (?4 IS NULL OR v.reason = ?4) AND (?5 IS NULL OR a.assignee = ?5)
+             AND (?6 IS NULL OR r.tenant IN (SELECT value FROM json_each(?6)))
+             AND (?7 IS NULL OR v.owner IN (SELECT value FROM json_each(?7))) AND {follows}
          ORDER BY v.opened, v.run, v.review"
     );
     let run = filter.run.map(|run| run.to_string());
     let reason = filter.reason.map(|reason| reason.name());
-    page(connection, &sql, params![run, filter.saga, filter.owner, reason, filter.assignee], paging, |columns| {
+    let (tenants, owners) = (access.tenants().map(json_list), access.owners().map(json_list));
+    let last = (after.map(|last| last.0.0), after.map(|last| last.1.to_string()), after.map(|last| last.2));
+    let values =
+        params![run, filter.saga, filter.owner, reason, filter.assignee, tenants, owners, last.0, last.1, last.2];
+    page(connection, &sql, values, paging, |columns| {
         Ok(ListedReview {
             review: rows::review(columns)?,
             tenant: columns.text()?,

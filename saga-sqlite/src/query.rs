@@ -127,7 +127,7 @@ pub(crate) fn query(connection: &Connection, query: &Query, now: Timestamp) -> R
             let sql = format!("SELECT {REVIEW} FROM saga_reviews {open} ORDER BY opened, run, review");
             page(connection, &sql, [], *paging, rows::review)?.into()
         }
-        Query::ListedReviews(filter, paging) => operator_reads::reviews(connection, filter, *paging)?.into(),
+        Query::ListedReviews(query, paging) => operator_reads::reviews(connection, query, *paging)?.into(),
         Query::OpenReviews(runs) => {
             let sql = format!("SELECT {REVIEW}, notify_tries FROM saga_reviews WHERE run = ?1 AND settled_at IS NULL");
             for_each_run(connection, &sql, runs, operator_reads::open_review)?.into()

@@ -2,6 +2,7 @@
 //!
 //! This crate is internal: its API can change in any release. Use `typed-sagas`, which re-exports the stable part.
 
+mod access;
 mod batches;
 mod bench;
 pub mod blobs;
@@ -163,6 +164,7 @@ pub fn suite() -> Vec<Case> {
         for_operators(operators::cases()),
         pagination::cases(),
         for_operators(search_terms::cases()),
+        for_operators(access::cases()),
         only_if(has_state, for_operators(operator_state::cases())),
     ]
     .concat()

@@ -2,15 +2,17 @@
 //! directly.
 
 use crate::limits::LONGEST_BATCH;
-use crate::pagination::after;
+use crate::pagination::{after, filtered};
 use crate::{
-    Append, Capability, DefinitionRow, LabelFilter, LeaseAction, NewRun, Page, Refused, RunFilter, RunQuery, RunRow,
-    Store, StoreError,
+    Append, Capability, DefinitionRow, LabelFilter, LeaseAction, ListedReview, NewRun, OperatorStore, Page, Refused,
+    ReviewQuery, RunFilter, RunQuery, RunRow, Store, StoreError, StoreFuture,
 };
 use saga_model::decide::{RunSummary, State};
 use saga_model::definition::Fingerprint;
 use saga_model::run::{RunId, Timestamp};
 use std::cmp::Reverse;
+use std::collections::HashSet;
+use std::future::ready;
 use std::time::Duration;
 use uuid::Uuid;
 
@@ -69,16 +71,86 @@ impl From<RunFilter> for RunQuery {
         };
         let labels = conditions.split(CONDITION).map(decode).collect();
         filter.reference = (!reference.is_empty()).then(|| reference.to_owned());
-        RunQuery { filter, labels, after: None }
+        RunQuery { filter, labels, ..RunQuery::default() }
     }
 }
 
-/// Emulates keyset pagination with [`Store::list`], which only has offsets.
+/// Answers a query with [`Store::list`].
 pub(crate) async fn query_runs<S: Store + ?Sized>(
     store: &S,
     query: RunQuery,
     page: Page,
 ) -> Result<Vec<RunRow>, StoreError> {
+    if query.is_plain() {
+        return list_after(store, query, page).await;
+    }
+    let (end, mut found) = (page.skip.saturating_add(page.limit.min(LONGEST_BATCH).into()), Vec::new());
+    let mut position = 0;
+    scan(store, query, |row| {
+        found.extend((page.skip..end).contains(&position).then_some(row));
+        position += 1;
+        position < end
+    })
+    .await?;
+    Ok(found)
+}
+
+/// Counts the runs of a query that is not [plain](RunQuery::is_plain).
+pub(crate) async fn count_runs<S: Store + ?Sized>(store: &S, query: RunQuery) -> Result<Vec<(State, u64)>, StoreError> {
+    let mut counts = State::ALL.map(|state| (state, 0));
+    scan(store, RunQuery { after: None, ..query }, |row| {
+        counts.iter_mut().for_each(|(state, count)| *count += u64::from(*state == row.state));
+        true
+    })
+    .await?;
+    Ok(counts.into_iter().filter(|(_, count)| *count > 0).collect())
+}
+
+/// Passes the matching runs to `visit`, newest first, until it returns `false`.
+async fn scan<S: Store + ?Sized>(
+    store: &S,
+    mut query: RunQuery,
+    mut visit: impl FnMut(RunRow) -> bool,
+) -> Result<(), StoreError> {
+    let (mut reviewed, mut page) = (HashSet::new(), Page::first(LONGEST_BATCH));
+    while query.access.owners().is_some()
+        && let reviews = store.reviews(false, page).await?
+        && !reviews.is_empty()
+    {
+        page.skip += u64::from(LONGEST_BATCH);
+        reviewed.extend(reviews.iter().filter(|row| query.access.allows_owner(&row.owner)).map(|row| row.run));
+    }
+    loop {
+        let rows = list_after(store, query.clone(), Page::first(LONGEST_BATCH)).await?;
+        let Some(last) = rows.last() else { return Ok(()) };
+        query.after = Some((last.created, last.run));
+        if !rows.into_iter().filter(|row| query.allows(row, || reviewed.contains(&row.run))).all(&mut visit) {
+            return Ok(());
+        }
+    }
+}
+
+/// Answers a query by scanning [`OperatorStore::questions`].
+pub(crate) async fn query_reviews<S: OperatorStore + ?Sized>(
+    store: &S,
+    query: ReviewQuery,
+    page: Page,
+) -> Result<Vec<ListedReview>, StoreError> {
+    let read = |page| store.questions(query.filter.clone(), page);
+    match query.after {
+        _ if query.access.is_limited() || query.after.is_some() && page.skip > 0 => {
+            let keep = |rows: Vec<ListedReview>| -> StoreFuture<'_, _> {
+                Box::pin(ready(Ok(rows.into_iter().filter(|row| query.allows(row)).collect())))
+            };
+            filtered(read, keep, page).await
+        }
+        Some(last) => after(read, |row| row.review.sort_key(), &last, page.limit).await,
+        None => read(page).await,
+    }
+}
+
+/// Emulates keyset pagination with [`Store::list`], which only has offsets.
+async fn list_after<S: Store + ?Sized>(store: &S, query: RunQuery, page: Page) -> Result<Vec<RunRow>, StoreError> {
     let mut filter = encode(query.filter, query.labels);
     let Some(last) = query.after else { return store.list(filter, page).await };
     // Exclude newer runs in the filter, so that only runs created at the same time as `last` must be skipped.

@@ -2,6 +2,7 @@
 //!
 //! This crate is internal: its API can change in any release. Use `typed-sagas`, which re-exports the stable part.
 
+mod access;
 pub mod audit;
 pub mod backend;
 pub mod blobs;
@@ -19,12 +20,14 @@ mod item_kind;
 pub mod labels;
 mod legacy;
 pub mod limits;
+mod listed_state;
 mod memory;
 mod operator_state;
 mod operators;
 pub mod outbox;
 mod pagination;
 mod registers;
+mod review_query;
 mod rows;
 pub mod rules;
 mod run_query;
@@ -33,6 +36,7 @@ mod updates;
 pub mod working;
 mod writes;
 
+pub use access::Access;
 pub use audit::Changed;
 pub use capability::Capability;
 pub use clock::{Clock, ManualClock, SystemClock, VirtualClock, is_time_paused};
@@ -44,14 +48,16 @@ pub use export::ExportedRun;
 pub use extras::{Delivery, DirectClaim, Extras, RegisterChange};
 pub use fairness::{TenantLimits, in_turn};
 pub use labels::{BadLabelFilter, LabelFilter};
+pub use listed_state::ListedState;
 pub use memory::{MemoryBackend, MemoryStore};
 pub use operator_state::{OperatorState, StateChange, StoredState};
 pub use operators::{
     BatchRow, Change, DescriptionRow, ListedReview, MessageAction, NewBatch, OperatorStateStore, OperatorStore,
     PausedRow, ReviewFilter, UndeliveredRow,
 };
-pub use pagination::after;
+pub use pagination::{after, filtered};
 pub use registers::RegisterStore;
+pub use review_query::ReviewQuery;
 pub use rows::{
     ClaimFigures, Claimed, DefinitionRow, Health, InboxItem, Lease, Notice, OpenRuns, Page, Proposal, Quarantined,
     ReviewRow, RunFilter, RunRow, StoredEntry, WorkerId, WorkerRow,
@@ -197,6 +203,18 @@ pub trait Store: Any + Send + Sync {
     /// Returns the summary of a run, or `None` if it does not exist.
     fn run(&self, run: RunId) -> StoreFuture<'_, Option<RunRow>>;
 
+    /// Returns the summaries of the given runs that exist, in any order. The default reads them one by one.
+    #[doc(hidden)]
+    fn runs_by_id(&self, runs: Vec<RunId>) -> StoreFuture<'_, Vec<RunRow>> {
+        Box::pin(async move {
+            let mut rows = Vec::new();
+            for run in runs {
+                rows.extend(self.run(run).await?);
+            }
+            Ok(rows)
+        })
+    }
+
     /// Returns the given runs that have ended or do not exist. Clients use it to wait for many runs at once.
     fn ended(&self, runs: Vec<RunId>) -> StoreFuture<'_, Vec<RunId>> {
         Box::pin(async move {
@@ -252,7 +270,8 @@ pub trait Store: Any + Send + Sync {
 
     /// Returns a page of matching runs, newest first. The offset counts from [`RunQuery::after`], if that is set.
     ///
-    /// The default finds that position by bisection over the pages of [`Store::list`].
+    /// The default finds that position by bisection over the pages of [`Store::list`], and scans those pages for the
+    /// conditions that a [`RunFilter`] cannot express.
     fn query_runs(&self, query: RunQuery, page: Page) -> StoreFuture<'_, Vec<RunRow>> {
         Box::pin(legacy::query_runs(self, query, page))
     }

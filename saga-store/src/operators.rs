@@ -8,7 +8,7 @@ use super::limits::LONGEST_BATCH;
 use super::operator_state::{self, OperatorState, StateChange, StoredState};
 use super::rows::{Page, Proposal, ReviewRow, RunFilter};
 use super::writes::{InboxPost, NewRun, ReviewChange};
-use super::{DefinitionRow, Refused, RunQuery, Store, StoreError, StoreFuture, legacy, rules};
+use super::{DefinitionRow, Refused, ReviewQuery, RunQuery, Store, StoreError, StoreFuture, legacy, rules};
 use saga_model::decide::State;
 use saga_model::journal::Reason;
 use saga_model::run::{RunId, Timestamp};
@@ -35,13 +35,22 @@ pub trait OperatorStore: Store {
     /// Counts the matching runs by state, omitting states that have none.
     fn count(&self, filter: RunFilter) -> StoreFuture<'_, Vec<(State, u64)>>;
 
-    /// Like [`OperatorStore::count`], with conditions on labels. Ignores [`RunQuery::after`].
+    /// Like [`OperatorStore::count`], with the further conditions of a query. Ignores [`RunQuery::after`].
     fn count_runs(&self, query: RunQuery) -> StoreFuture<'_, Vec<(State, u64)>> {
-        self.count(legacy::encode(query.filter, query.labels))
+        match query.is_plain() {
+            true => self.count(legacy::encode(query.filter, query.labels)),
+            false => Box::pin(legacy::count_runs(self, query)),
+        }
     }
 
     /// Returns a page of matching reviews with their assignees and proposals, oldest first.
     fn questions(&self, filter: ReviewFilter, page: Page) -> StoreFuture<'_, Vec<ListedReview>>;
+
+    /// Like [`OperatorStore::questions`], with the further conditions of a query. The offset counts from
+    /// [`ReviewQuery::after`], if that is set.
+    fn query_reviews(&self, query: ReviewQuery, page: Page) -> StoreFuture<'_, Vec<ListedReview>> {
+        Box::pin(legacy::query_reviews(self, query, page))
+    }
 
     /// Returns the definitions that workers have described, ordered by saga and version.
     fn machines(&self) -> StoreFuture<'_, Vec<DescriptionRow>>;

@@ -1,11 +1,13 @@
-//! Keyset pagination on top of offset pagination, so that deleting a row never causes another to be skipped.
+//! Keyset pagination and filters on top of offset pagination.
 
+use super::limits::LONGEST_BATCH;
 use super::{Page, StoreError, StoreFuture};
 
 /// The number of rows that each probe reads. One is not enough, because stores omit rows that cannot be decoded.
 const PROBE_SIZE: u32 = 8;
 
 /// Returns the first `limit` rows whose `key` is above `last`, in a list sorted by `key`. `last` need not exist.
+/// Unlike with an offset, deleting a row never causes another to be skipped.
 pub async fn after<'a, T, K: Ord>(
     // Not an async closure: its future would not be `Send` while it borrows a store.
     read: impl Fn(Page) -> StoreFuture<'a, Vec<T>>,
@@ -31,4 +33,26 @@ pub async fn after<'a, T, K: Ord>(
             _ => return Ok(rows.into_iter().filter(|row| key(row) > *last).collect()),
         }
     }
+}
+
+/// Returns a page of the rows that `keep` retains. It scans the list from its start, until `read` returns no rows.
+pub async fn filtered<'a, T>(
+    read: impl Fn(Page) -> StoreFuture<'a, Vec<T>>,
+    keep: impl Fn(Vec<T>) -> StoreFuture<'a, Vec<T>>,
+    page: Page,
+) -> Result<Vec<T>, StoreError> {
+    let (mut skip, limit) = (usize::try_from(page.skip).unwrap_or(usize::MAX), page.limit.min(LONGEST_BATCH) as usize);
+    let (mut found, mut next) = (Vec::new(), Page::first(LONGEST_BATCH));
+    while found.len() < limit
+        && let rows = read(next).await?
+        && !rows.is_empty()
+    {
+        next.skip += u64::from(LONGEST_BATCH);
+        let kept = keep(rows).await?;
+        let skipped = skip.min(kept.len());
+        skip -= skipped;
+        found.extend(kept.into_iter().skip(skipped));
+    }
+    found.truncate(limit);
+    Ok(found)
 }

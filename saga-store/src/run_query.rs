@@ -1,7 +1,7 @@
 //! Searches for runs, with keyset pagination.
 
 use crate::limits::LONGEST_BATCH;
-use crate::{LabelFilter, Page, RunFilter, RunRow, Store, StoreError};
+use crate::{Access, LabelFilter, ListedState, Page, RunFilter, RunRow, Store, StoreError};
 use saga_model::decide::State;
 use saga_model::run::{RunId, Timestamp};
 
@@ -15,6 +15,11 @@ pub struct RunQuery {
     pub filter: RunFilter,
     /// The conditions on labels. A run must match all of them.
     pub labels: Vec<LabelFilter>,
+    /// Only runs in one of these listed states. An empty list matches all. Set it with [`RunQuery::in_states`].
+    pub listed: Vec<ListedState>,
+    /// Only runs that have one of these tenants, and whose own owner, or the owner of one of whose open or settled
+    /// reviews, is among these owners.
+    pub access: Access,
     /// The creation time and ID of the last run of the previous page. That run need not exist any more.
     pub after: Option<(Timestamp, RunId)>,
 }
@@ -25,6 +30,29 @@ impl RunQuery {
     pub fn label(mut self, label: LabelFilter) -> RunQuery {
         self.labels.push(label);
         self
+    }
+
+    /// Replaces the conditions on the state. An empty list matches all runs.
+    #[must_use]
+    pub fn in_states(mut self, states: impl IntoIterator<Item = ListedState>) -> RunQuery {
+        self.listed = states.into_iter().collect();
+        // The stored states let a store use its index of open runs.
+        let is_possible = |stored: &State| self.listed.iter().any(|listed| listed.can_be(*stored));
+        self.filter.states = State::ALL.into_iter().filter(is_possible).collect();
+        self
+    }
+
+    /// Returns whether a run meets the conditions of `listed` and `access`. `has_review` tells whether it has a review
+    /// of an allowed owner.
+    pub(crate) fn allows(&self, row: &RunRow, has_review: impl FnOnce() -> bool) -> bool {
+        (self.listed.is_empty() || self.listed.contains(&ListedState::of(row)))
+            && self.access.allows_tenant(&row.tenant)
+            && (self.access.allows_owner(&row.owner) || has_review())
+    }
+
+    /// Returns whether a [`RunFilter`] with label conditions can express the query.
+    pub(crate) fn is_plain(&self) -> bool {
+        self.listed.is_empty() && !self.access.is_limited()
     }
 }
 

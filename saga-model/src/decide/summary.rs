@@ -92,6 +92,10 @@ pub struct RunSummary {
 }
 
 impl RunSummary {
+    /// The start of `why` for a paused run. Stores filter by it, so it must not change.
+    #[doc(hidden)]
+    pub const PAUSED: &str = "is paused by ";
+
     /// Summarises a run.
     pub fn of(run: &Run) -> RunSummary {
         let cause = match &run.phase {
@@ -121,7 +125,7 @@ impl RunSummary {
                 summary.state = State::Waiting;
             }
             let pauses: Vec<String> = run.active_pauses().map(|pause| format!("{}: {}", pause.by, pause.why)).collect();
-            summary.why = Some(crate::exchange::cut(&format!("is paused by {}", pauses.join("; and by "))));
+            summary.why = Some(crate::exchange::cut(&format!("{}{}", RunSummary::PAUSED, pauses.join("; and by "))));
         } else if let Some(parent) = run.waits_for_parent() {
             summary.state = State::Waiting;
             summary.why = Some(format!("is completed, and ends with its parent (run {})", parent.run));

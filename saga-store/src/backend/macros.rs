@@ -35,6 +35,7 @@ macro_rules! impl_store {
                 journals(runs: Vec<RunId>, limit: u32) -> StoreFuture<'_, Vec<Vec<StoredEntry>>>;
                 inbox(run: RunId, after: u64, limit: u32) -> StoreFuture<'_, Vec<InboxItem>>;
                 run(run: RunId) -> StoreFuture<'_, Option<RunRow>>;
+                runs_by_id(runs: Vec<RunId>) -> StoreFuture<'_, Vec<RunRow>>;
                 ended(runs: Vec<RunId>) -> StoreFuture<'_, Vec<RunId>>;
                 recent_open_runs(saga: String, from: Timestamp) -> StoreFuture<'_, Vec<RunRow>>;
                 last_entries(runs: Vec<RunId>) -> StoreFuture<'_, Vec<(RunId, StoredEntry, Option<String>)>>;
@@ -73,6 +74,7 @@ macro_rules! impl_store {
                 count(filter: RunFilter) -> StoreFuture<'_, Vec<(State, u64)>>;
                 count_runs(query: RunQuery) -> StoreFuture<'_, Vec<(State, u64)>>;
                 questions(filter: ReviewFilter, page: Page) -> StoreFuture<'_, Vec<ListedReview>>;
+                query_reviews(query: ReviewQuery, page: Page) -> StoreFuture<'_, Vec<ListedReview>>;
                 machines() -> StoreFuture<'_, Vec<DescriptionRow>>;
                 batches(page: Page) -> StoreFuture<'_, Vec<BatchRow>>;
                 batch(batch: Uuid) -> StoreFuture<'_, Option<BatchRow>>;

@@ -1,7 +1,7 @@
 //! The reads that the kernel asks of a backend.
 
 use crate::audit::AuditFilter;
-use crate::{DefinitionRow, Page, ReviewFilter, ReviewRow, RunQuery, StoreError};
+use crate::{DefinitionRow, Page, ReviewQuery, ReviewRow, RunQuery, StoreError};
 use saga_model::run::{RunId, Timestamp};
 use std::any::{Any, type_name};
 use std::ops::RangeInclusive;
@@ -72,7 +72,7 @@ pub enum Query {
     Reviews { only_open: bool, page: Page },
     /// [`ListedReview`](crate::ListedReview): a page of the matching reviews, ordered like [`Query::Reviews`]. Join
     /// each with its run and the [`Assignment`](super::Assignment) that has the same run, number and opening time.
-    ListedReviews(ReviewFilter, Page),
+    ListedReviews(Box<ReviewQuery>, Page),
     /// [`OpenReview`]: the unsettled reviews of these runs.
     OpenReviews(Vec<RunId>),
     /// `bool`: one row that says whether [`Load::DueNotices`] would find anything.

@@ -107,7 +107,9 @@ impl Tables {
                 let filter = ReviewFilter { settled: !only_open, ..ReviewFilter::default() };
                 page_of(self.reviews(&filter), *page).map(|listed| listed.review).collect()
             }
-            Query::ListedReviews(filter, page) => page_of(self.reviews(filter), *page).collect(),
+            Query::ListedReviews(query, page) => {
+                page_of(self.reviews(&query.filter).filter(|row| query.allows(row)), *page).collect()
+            }
             Query::OpenReviews(runs) => {
                 runs.iter().flat_map(|run| table.reviews_of(*run)).filter_map(|row| self.as_open(row)).collect()
             }
@@ -238,7 +240,8 @@ impl Tables {
         self.records(recent.map(|(_, run)| run)).filter(|record| self.matches(record, query))
     }
 
-    fn matches(&self, RunRecord { row, journal, .. }: &RunRecord, RunQuery { filter, labels, .. }: &RunQuery) -> bool {
+    fn matches(&self, RunRecord { row, journal, .. }: &RunRecord, query: &RunQuery) -> bool {
+        let RunQuery { filter, labels, .. } = query;
         let reviews = || self.runs.reviews_of(row.run);
         let contains = |text: &String| {
             let (text, columns) = (text.to_ascii_lowercase(), [Some(&row.key), row.error.as_ref(), row.why.as_ref()]);
@@ -257,6 +260,7 @@ impl Tables {
             && filter.text.as_ref().is_none_or(contains)
             && filter.reason.is_none_or(|reason| reviews().any(|row| row.settled.is_none() && row.reason == reason))
             && (filter.reference.is_none() || reviews().any(|row| row.last.reference == filter.reference))
+            && query.allows(row, || reviews().any(|review| query.access.allows_owner(&review.owner)))
             && labels.iter().all(|label| label.ranges().iter().any(has_term))
     }
 

@@ -8,7 +8,8 @@ use saga_store::audit::{AuditEntry, AuditFilter, AuditRecord};
 use saga_store::limits::LONGEST_BATCH;
 use saga_store::{
     BatchRow, Change, Changed, DescriptionRow, ListedReview, MessageAction, OperatorStateStore, OperatorStore, Page,
-    Refused, ReviewChange, ReviewFilter, RunFilter, RunQuery, StateChange, StoreError, StoreFuture, UndeliveredRow,
+    Refused, ReviewChange, ReviewFilter, ReviewQuery, RunFilter, RunQuery, StateChange, StoreError, StoreFuture,
+    UndeliveredRow,
 };
 use std::time::Duration;
 use uuid::Uuid;
@@ -123,12 +124,16 @@ impl OperatorStore for ShardedStore {
     }
 
     fn questions(&self, filter: ReviewFilter, page: Page) -> StoreFuture<'_, Vec<ListedReview>> {
+        self.query_reviews(filter.into(), page)
+    }
+
+    fn query_reviews(&self, query: ReviewQuery, page: Page) -> StoreFuture<'_, Vec<ListedReview>> {
         Box::pin(async move {
-            if let Some(run) = filter.run {
-                return self.read(self.shard_of(run).await?, |store| store.questions(filter, page)).await;
+            if let Some(run) = query.filter.run {
+                return self.read(self.shard_of(run).await?, |store| store.query_reviews(query, page)).await;
             }
             let oldest_first = |row: &ListedReview| row.review.sort_key();
-            self.merged(page, move |store, page| store.questions(filter.clone(), page), oldest_first).await
+            self.merged(page, move |store, page| store.query_reviews(query.clone(), page), oldest_first).await
         })
     }
 

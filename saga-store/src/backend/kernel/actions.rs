@@ -193,7 +193,8 @@ impl<T: Transaction> Context<'_, T> {
 
     async fn open_review(&mut self, run: RunId, review: u32) -> Result<Option<ListedReview>, T::Error> {
         let filter = ReviewFilter { run: Some(run), ..ReviewFilter::default() };
-        let rows: Vec<ListedReview> = self.tx.rows(Query::ListedReviews(filter, Page::first(u32::MAX))).await?;
+        let rows: Vec<ListedReview> =
+            self.tx.rows(Query::ListedReviews(Box::new(filter.into()), Page::first(u32::MAX))).await?;
         Ok(rows.into_iter().find(|listed| listed.review.review == review))
     }
 

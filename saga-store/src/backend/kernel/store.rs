@@ -11,9 +11,9 @@ use crate::{
     Append, BatchRow, Capability, Change, Changed, Claim, ClaimFigures, Claimed, DeduplicationStore, DefinitionRow,
     DescriptionRow, Health, InboxItem, Lease, ListedReview, MessageAction, NewRun, Notice, OpenRuns,
     OperatorStateStore, OperatorStore, Page, PausedRow, QuarantineRequest, Quarantined, Refused, RegisterStore,
-    ReviewChange, ReviewFilter, ReviewRow, RunFilter, RunIdPattern, RunQuery, RunRow, RunUpdates, ScheduleRow,
-    ScheduleStore, ScheduleWrite, StateChange, Store, StoreError, StoreFuture, StoredEntry, UndeliveredRow, WorkerId,
-    WorkerRow, Write, Written, limits, rules,
+    ReviewChange, ReviewFilter, ReviewQuery, ReviewRow, RunFilter, RunIdPattern, RunQuery, RunRow, RunUpdates,
+    ScheduleRow, ScheduleStore, ScheduleWrite, StateChange, Store, StoreError, StoreFuture, StoredEntry,
+    UndeliveredRow, WorkerId, WorkerRow, Write, Written, limits, rules,
 };
 use saga_model::decide::State;
 use saga_model::run::{RunId, Timestamp};
@@ -148,6 +148,10 @@ impl<B: Backend> Store for Kernel<B> {
 
     fn run(&self, run: RunId) -> StoreFuture<'_, Option<RunRow>> {
         self.one(Query::RunsById(vec![run]))
+    }
+
+    fn runs_by_id(&self, runs: Vec<RunId>) -> StoreFuture<'_, Vec<RunRow>> {
+        self.all(Query::RunsById(runs))
     }
 
     fn ended(&self, runs: Vec<RunId>) -> StoreFuture<'_, Vec<RunId>> {
@@ -347,7 +351,11 @@ impl<B: Backend> OperatorStore for Kernel<B> {
     }
 
     fn questions(&self, filter: ReviewFilter, page: Page) -> StoreFuture<'_, Vec<ListedReview>> {
-        self.all(Query::ListedReviews(filter, capped_page(page)))
+        self.query_reviews(filter.into(), page)
+    }
+
+    fn query_reviews(&self, query: ReviewQuery, page: Page) -> StoreFuture<'_, Vec<ListedReview>> {
+        self.all(Query::ListedReviews(Box::new(query), capped_page(page)))
     }
 
     fn machines(&self) -> StoreFuture<'_, Vec<DescriptionRow>> {

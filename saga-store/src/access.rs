@@ -1,13 +1,12 @@
 //! The tenants and owners that a principal is limited to.
 
-use crate::Principal;
 use std::collections::BTreeSet;
 use std::fmt;
 
 /// The part of a store that a principal may see and act on. The default is the whole store.
 ///
 /// ```
-/// # use saga_operator::Access;
+/// # use saga_store::Access;
 /// let support = Access::all().with_tenants(["acme"]);
 /// assert!(support.allows_tenant("acme") && !support.allows_tenant("globex"));
 /// ```
@@ -37,6 +36,16 @@ impl Access {
     #[must_use]
     pub fn with_owners(self, owners: impl IntoIterator<Item = impl Into<String>>) -> Access {
         Access { owners: Some(owners.into_iter().map(Into::into).collect()), ..self }
+    }
+
+    /// Returns what both `self` and `other` allow.
+    #[must_use]
+    pub fn within(&self, other: &Access) -> Access {
+        let both = |one: Option<&BTreeSet<String>>, other: Option<&BTreeSet<String>>| match (one, other) {
+            (Some(one), Some(other)) => Some(one & other),
+            _ => one.or(other).cloned(),
+        };
+        Access { tenants: both(self.tenants(), other.tenants()), owners: both(self.owners(), other.owners()) }
     }
 
     /// Returns the allowed tenants, or `None` if all are allowed.
@@ -78,28 +87,5 @@ impl fmt::Display for Access {
             }
         };
         write!(f, "{}; {}", describe("tenant", self.tenants()), describe("owner", self.owners()))
-    }
-}
-
-/// A principal together with its access. A [`Principal`] converts to an identity with access to the whole store.
-#[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
-pub struct Identity {
-    /// The person or program, and its role.
-    pub principal: Principal,
-    /// The part of the store that it may see and act on.
-    pub access: Access,
-}
-
-impl Identity {
-    /// Combines a principal with its access.
-    pub fn new(principal: Principal, access: Access) -> Identity {
-        Identity { principal, access }
-    }
-}
-
-impl From<Principal> for Identity {
-    fn from(principal: Principal) -> Identity {
-        Identity::new(principal, Access::all())
     }
 }
