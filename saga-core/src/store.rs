@@ -35,7 +35,8 @@ pub use saga_store::{
     in_turn,
 };
 pub use saga_store::{
-    Capability, ListedState, OperatorState, OperatorStateStore, ReviewQuery, RunQuery, StateChange, StoredState,
+    Capability, ListedState, MessageContent, OperatorState, OperatorStateStore, ReviewQuery, RunQuery, StateChange,
+    StoredState,
 };
 
 /// The audit log: a record of each operator action, with its actor, time, reason, origin and result.

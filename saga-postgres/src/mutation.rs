@@ -170,16 +170,16 @@ fn statement(statements: &Statements, mutation: &Mutation) -> Result<Statement, 
         Mutation::DeleteSchedule(name) => sql("DELETE FROM {schema}.saga_schedules WHERE name = $1").bind(escape(name)),
         Mutation::RequeueDeadLetter { message, keep_number: true } => sql("
             WITH dead AS (DELETE FROM {schema}.saga_dead_letters WHERE id = $1 RETURNING *)
-            INSERT INTO {schema}.saga_outbox (id, key, number, topic, body, attempts, written, error, failed)
-            SELECT id, key, number, topic, body, attempts, written, error, attempts FROM dead")
+            INSERT INTO {schema}.saga_outbox (id, key, number, topic, body, attempts, written, error, failed, run)
+            SELECT id, key, number, topic, body, attempts, written, error, attempts, run FROM dead")
         .bind(*message),
         Mutation::RequeueDeadLetter { message, keep_number: false } => sql("
             WITH dead AS (DELETE FROM {schema}.saga_dead_letters WHERE id = $1 RETURNING *),
             numbered AS (
                 INSERT INTO {schema}.saga_outbox_keys AS k (key, last) SELECT key, 1 FROM dead
                 ON CONFLICT (key) DO UPDATE SET last = k.last + 1 RETURNING last)
-            INSERT INTO {schema}.saga_outbox (id, key, number, topic, body, attempts, written, error, failed)
-            SELECT id, key, last, topic, body, attempts, written, error, attempts FROM dead, numbered")
+            INSERT INTO {schema}.saga_outbox (id, key, number, topic, body, attempts, written, error, failed, run)
+            SELECT id, key, last, topic, body, attempts, written, error, attempts, run FROM dead, numbered")
         .bind(*message),
         // As in `DELIVERED`, a key's counter is deleted with its last message.
         Mutation::DeleteDeadLetter(message) => sql("

@@ -11,8 +11,8 @@ use saga_model::journal::Action;
 use saga_model::run::RunId;
 use saga_store::audit::{AuditEntry, AuditFilter};
 use saga_store::{
-    BatchRow, DefinitionRow, DescriptionRow, ListedReview, NewBatch, Page, PausedRow, Proposal, ReviewQuery,
-    UndeliveredRow,
+    BatchRow, DefinitionRow, DescriptionRow, ListedReview, MessageContent, NewBatch, Page, PausedRow, Proposal,
+    ReviewQuery, UndeliveredRow,
 };
 use sqlx::postgres::PgRow;
 use std::sync::LazyLock;
@@ -173,4 +173,14 @@ pub(crate) fn undelivered(from: &mut Columns<'_>) -> Result<(UndeliveredRow, boo
         holds_key: from.next()?,
     };
     Ok((message, from.next()?))
+}
+
+const MESSAGE_CONTENTS: &str = "
+    SELECT id, run, substr(body, 1, $2) FROM {schema}.saga_outbox WHERE id = ANY($1)
+    UNION ALL SELECT id, run, substr(body, 1, $2) FROM {schema}.saga_dead_letters WHERE id = ANY($1)";
+
+pub(crate) fn message_contents(statements: &Statements, messages: &[Uuid], max_bytes: u32) -> Select {
+    let select =
+        statements.query(MESSAGE_CONTENTS).bind(messages.to_vec()).bind(i32::try_from(max_bytes).unwrap_or(i32::MAX));
+    lenient(select, |from| Ok(MessageContent::new(from.next()?, from.next::<Option<Uuid>>()?.map(RunId), from.next()?)))
 }

@@ -17,8 +17,8 @@ const WRITE: &str = "
     WITH numbered AS (
         INSERT INTO {schema}.saga_outbox_keys AS k (key, last) VALUES ($2, 1)
         ON CONFLICT (key) DO UPDATE SET last = k.last + 1 RETURNING last)
-    INSERT INTO {schema}.saga_outbox (id, key, number, topic, body, written)
-    SELECT $1, $2, last, $3, $4, clock_timestamp() FROM numbered";
+    INSERT INTO {schema}.saga_outbox (id, key, number, topic, body, written, run)
+    SELECT $1, $2, last, $3, $4, clock_timestamp(), $5 FROM numbered";
 
 /// Leases the first message of each key, unless it is already leased or a dead letter blocks the key. It skip-scans the
 /// keys after `$3`, then wraps around, until it has enough. Two concurrent relays select the same rows: the second
@@ -56,8 +56,8 @@ const GIVE_UP: &str = "
         SELECT k.key FROM {schema}.saga_outbox_keys k JOIN gone ON k.key = gone.key AND k.last = gone.number AND NOT $4
         FOR UPDATE OF k SKIP LOCKED),
     released AS (DELETE FROM {schema}.saga_outbox_keys k USING last WHERE k.key = last.key)
-    INSERT INTO {schema}.saga_dead_letters (id, key, number, topic, body, attempts, written, at, error, holds_key)
-    SELECT id, key, number, topic, body, attempts, written, clock_timestamp(), $3, $4 FROM gone";
+    INSERT INTO {schema}.saga_dead_letters (id, key, number, topic, body, attempts, written, at, error, holds_key, run)
+    SELECT id, key, number, topic, body, attempts, written, clock_timestamp(), $3, $4, run FROM gone";
 
 impl PgTransaction {
     /// Writes a message to the outbox in this transaction, and returns its ID.
@@ -76,7 +76,7 @@ impl PgTransaction {
         let accepted = self.targets.accept(topic, key, &body);
         accepted.map_err(|undeliverable| sqlx::Error::Encode(Box::new(undeliverable)))?;
         let insert = self.statements.query(WRITE).bind(id).bind(escape(key)).bind(escape(topic)).bind(body);
-        insert.execute(&mut **self).await?;
+        insert.bind(self.run.map(|run| run.0)).execute(&mut **self).await?;
         Ok(id)
     }
 }

@@ -240,6 +240,7 @@ fn select(statements: &Statements, query: &Query, clock: Option<Timestamptz>) ->
             let select = sql!(statements, "{} AND id = $1 UNION ALL {} AND id = $1", UNDELIVERED[0], UNDELIVERED[1]);
             strict(select.bind(*id), |from| Ok(operators::undelivered(from)?.0))
         }
+        Query::MessageContents { messages, max_bytes } => operators::message_contents(statements, messages, *max_bytes),
         Query::Schedules { from, limit } => {
             let text = "SELECT * FROM {schema}.saga_schedules WHERE name >= $1 ORDER BY name LIMIT $2";
             strict(statements.query(text).bind(escape(from)).bind(i64::from(*limit)), schedule)

@@ -38,6 +38,7 @@ const MIGRATIONS: &[(&str, &str)] = &[
         ),
     ),
     ("commit_as_owner", include_str!("migrations/009_commit_as_owner.sql")),
+    ("message_runs", include_str!("migrations/010_message_runs.sql")),
 ];
 
 const NEWEST: u32 = MIGRATIONS.len() as u32;
@@ -45,7 +46,7 @@ const NEWEST: u32 = MIGRATIONS.len() as u32;
 /// The locks that migrations need on busy tables: migration number, table and mode. They are taken up front, in the
 /// order in which workers lock the tables. Taken after an index build, they would deadlock with workers every time.
 const LOCKS: &[(u32, &str, &str)] = &[
-    (5, "saga_outbox", "ACCESS EXCLUSIVE"),
+    (10, "saga_outbox", "ACCESS EXCLUSIVE"),
     (7, "saga_runs", "ACCESS EXCLUSIVE"),
     (8, "saga_runs", "EXCLUSIVE"),
     (8, "saga_journal", "SHARE"),

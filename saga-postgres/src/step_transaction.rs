@@ -6,6 +6,7 @@ use crate::fault::{Fault, code};
 use crate::kernel_transaction::Tx;
 use crate::pooled_connection::Borrowed;
 use crate::statements::Statements;
+use saga_model::run::RunId;
 use saga_store::backend::{Operation, Outcome, execute};
 use saga_store::outbox::Targets;
 use saga_store::{Append, Refused, StoreError, StoreFuture, TransactionalStore, Write, Written};
@@ -41,6 +42,8 @@ pub struct PgTransaction {
     borrowed: Borrowed,
     pub(crate) statements: Arc<Statements>,
     pub(crate) targets: Targets,
+    /// The run whose step uses the transaction.
+    pub(crate) run: Option<RunId>,
 }
 
 /// Rolls back an uncommitted transaction when the connection returns to the pool.
@@ -78,8 +81,12 @@ impl TransactionalStore<PgTransaction> for PgStore {
         Box::pin(async move {
             let borrowed = self.backend().pool.borrow().await.map_err(Fault::into_store_error)?;
             let primary = Arc::clone(&borrowed.primary);
-            let mut open =
-                PgTransaction { borrowed, statements: self.backend().statements(), targets: self.targets.clone() };
+            let mut open = PgTransaction {
+                borrowed,
+                statements: self.backend().statements(),
+                targets: self.targets.clone(),
+                run: None,
+            };
             let begun = async {
                 PgTransactionManager::begin(&mut open, Some(BEGIN.into_sql_str())).await?;
                 open.execute(AssertSqlSafe(settings(within))).await
@@ -90,6 +97,10 @@ impl TransactionalStore<PgTransaction> for PgStore {
             }
             Ok(open)
         })
+    }
+
+    fn set_run(&self, transaction: &mut PgTransaction, run: RunId) {
+        transaction.run = Some(run);
     }
 
     fn roll_back(&self, mut transaction: PgTransaction) -> StoreFuture<'_, ()> {

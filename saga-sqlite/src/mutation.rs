@@ -150,8 +150,9 @@ pub(crate) fn apply(connection: &Connection, mutation: &Mutation, now: Timestamp
         Mutation::RequeueDeadLetter { message, keep_number } => {
             let number = if *keep_number { "number".to_owned() } else { NEXT_NUMBER.replace("?2", "d.key") };
             let sql = format!(
-                "INSERT INTO saga_outbox (id, key, number, topic, body, attempts, written, error, failed)
-                 SELECT id, key, {number}, topic, body, attempts, written, error, attempts FROM saga_dead_letters d WHERE id = ?1"
+                "INSERT INTO saga_outbox (id, key, number, topic, body, attempts, written, error, failed, run)
+                 SELECT id, key, {number}, topic, body, attempts, written, error, attempts, run
+                 FROM saga_dead_letters d WHERE id = ?1"
             );
             execute(&sql, params![message.to_string()])?;
             return apply(connection, &Mutation::DeleteDeadLetter(*message), now);

@@ -10,8 +10,8 @@ use saga_model::journal::Action;
 use saga_store::audit::{AuditEntry, AuditFilter};
 use saga_store::backend::OpenReview;
 use saga_store::{
-    BatchRow, DefinitionRow, DescriptionRow, ListedReview, NewBatch, Page, PausedRow, Proposal, ReviewQuery,
-    UndeliveredRow,
+    BatchRow, DefinitionRow, DescriptionRow, ListedReview, MessageContent, NewBatch, Page, PausedRow, Proposal,
+    ReviewQuery, UndeliveredRow,
 };
 use uuid::Uuid;
 
@@ -179,4 +179,19 @@ pub(crate) fn undelivered(columns: &mut Columns<'_>) -> Result<(UndeliveredRow, 
         holds_key: columns.flag()?,
     };
     Ok((message, columns.flag()?))
+}
+
+pub(crate) fn message_contents(
+    connection: &Connection,
+    messages: &[Uuid],
+    max_bytes: u32,
+) -> Result<Vec<MessageContent>, Fault> {
+    let of = |table| {
+        format!("SELECT id, run, substr(body, 1, ?2) FROM {table} WHERE id IN (SELECT value FROM json_each(?1))")
+    };
+    let sql = format!("{} UNION ALL {}", of("saga_outbox"), of("saga_dead_letters"));
+    let ids = json_list(&messages.iter().map(Uuid::to_string).collect());
+    page(connection, &sql, params![ids, max_bytes], ALL, |columns| {
+        Ok(MessageContent::new(columns.message_id()?, columns.text_or_empty().parse().ok(), columns.bytes()))
+    })
 }

@@ -25,9 +25,17 @@ impl SqliteTransaction {
         let accepted = self.targets.accept(topic, key, &body);
         accepted.map_err(|undeliverable| rusqlite::Error::ToSqlConversionFailure(Box::new(undeliverable)))?;
         self.prepare_cached(&format!(
-            "INSERT INTO saga_outbox (id, key, number, topic, body, written) SELECT ?1, ?2, {NEXT_NUMBER}, ?3, ?4, ?5"
+            "INSERT INTO saga_outbox (id, key, number, topic, body, written, run)
+             SELECT ?1, ?2, {NEXT_NUMBER}, ?3, ?4, ?5, ?6"
         ))?
-        .execute(params![id.to_string(), key, topic, body, self.clock.reading().0])?;
+        .execute(params![
+            id.to_string(),
+            key,
+            topic,
+            body,
+            self.clock.reading().0,
+            self.run.map(|run| run.to_string())
+        ])?;
         Ok(id)
     }
 }
@@ -39,8 +47,9 @@ const RETRY_LATER: &str =
     "UPDATE saga_outbox SET held_until = ?3, error = ?4, failed = attempts WHERE id = ?1 AND attempts = ?2";
 
 const ADD_DEAD_LETTER: &str = "
-    INSERT INTO saga_dead_letters (id, key, number, topic, body, attempts, written, at, error, holds_key)
-    SELECT id, key, number, topic, body, attempts, written, ?3, ?4, ?5 FROM saga_outbox WHERE id = ?1 AND attempts = ?2";
+    INSERT INTO saga_dead_letters (id, key, number, topic, body, attempts, written, at, error, holds_key, run)
+    SELECT id, key, number, topic, body, attempts, written, ?3, ?4, ?5, run
+    FROM saga_outbox WHERE id = ?1 AND attempts = ?2";
 
 impl Outbox for SqliteStore {
     fn take(&self, after: &str, limit: u32, hold: Duration) -> StoreFuture<'_, Vec<Message>> {

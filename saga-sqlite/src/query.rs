@@ -150,6 +150,9 @@ pub(crate) fn query(connection: &Connection, query: &Query, now: Timestamp) -> R
             let sql = format!("{} WHERE id = ?1", operator_reads::UNDELIVERED);
             page(connection, &sql, [id.to_string()], ALL, |columns| Ok(operator_reads::undelivered(columns)?.0))?.into()
         }
+        Query::MessageContents { messages, max_bytes } => {
+            operator_reads::message_contents(connection, messages, *max_bytes)?.into()
+        }
         Query::Schedules { from, limit } => {
             let sql = "SELECT * FROM saga_schedules WHERE name >= ?1 ORDER BY name";
             page(connection, sql, [from], Page::first(*limit), schedule)?.into()

@@ -25,6 +25,7 @@ const MIGRATIONS: Migrations = &[
     ("ways_to_start", include_str!("migrations/008_ways_to_start.sql")),
     ("registers", include_str!("migrations/009_registers.sql")),
     ("retention", include_str!("migrations/010_retention.sql")),
+    ("message_runs", include_str!("migrations/011_message_runs.sql")),
 ];
 
 pub(crate) const NEWEST: u32 = MIGRATIONS.len() as u32;

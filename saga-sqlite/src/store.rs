@@ -10,6 +10,7 @@ use crate::transaction::{SqliteTransaction, StepConnections};
 use crate::updates::SharedUpdates;
 use crate::writer::Writer;
 use crate::{file_system, schema};
+use saga_model::run::RunId;
 use saga_store::backend::Kernel;
 use saga_store::{Append, Refused, StoreError, StoreFuture, TransactionalStore, Written};
 use std::fmt;
@@ -107,6 +108,10 @@ impl TransactionalStore<SqliteTransaction> for SqliteStore {
     fn begin_for_a_step(&self, within: Duration) -> StoreFuture<'_, SqliteTransaction> {
         let started = self.begin(within);
         Box::pin(async move { started.await?.without_commit() })
+    }
+
+    fn set_run(&self, transaction: &mut SqliteTransaction, run: RunId) {
+        transaction.run = Some(run);
     }
 
     fn finish(&self, transaction: SqliteTransaction, append: Append) -> StoreFuture<'_, Result<Written, Refused>> {

@@ -6,6 +6,7 @@ use crate::fault::{Fault, begin_write};
 use crate::writer::Savepoints;
 use rusqlite::Connection;
 use rusqlite::hooks::{AuthAction, AuthContext, Authorization, TransactionOperation};
+use saga_model::run::RunId;
 use saga_model::run::Timestamp;
 use saga_store::backend::Outcome;
 use saga_store::outbox::Targets;
@@ -75,6 +76,8 @@ pub struct SqliteTransaction {
     connection: Connection,
     pub(crate) clock: Arc<dyn Clock>,
     pub(crate) targets: Targets,
+    /// The run whose step uses the transaction.
+    pub(crate) run: Option<RunId>,
     /// Declared after `connection`, so that the lock is released only after the connection has closed.
     _lock: OwnedMutexGuard<()>,
 }
@@ -97,7 +100,7 @@ impl SqliteTransaction {
     pub(crate) async fn begin(steps: StepConnections, clock: Arc<dyn Clock>) -> Result<SqliteTransaction, StoreError> {
         let (lock, targets) = (steps.lock.clone().lock_owned().await, steps.targets.clone());
         let connection = tokio::task::spawn_blocking(move || steps.open()).await.map_err(|_| runtime_shut_down())??;
-        Ok(SqliteTransaction { connection, clock, targets, _lock: lock })
+        Ok(SqliteTransaction { connection, clock, targets, run: None, _lock: lock })
     }
 
     /// Prevents the holder from committing.

@@ -52,8 +52,8 @@ pub use listed_state::ListedState;
 pub use memory::{MemoryBackend, MemoryStore};
 pub use operator_state::{OperatorState, StateChange, StoredState};
 pub use operators::{
-    BatchRow, Change, DescriptionRow, ListedReview, MessageAction, NewBatch, OperatorStateStore, OperatorStore,
-    PausedRow, ReviewFilter, UndeliveredRow,
+    BatchRow, Change, DescriptionRow, ListedReview, MessageAction, MessageContent, NewBatch, OperatorStateStore,
+    OperatorStore, PausedRow, ReviewFilter, UndeliveredRow,
 };
 pub use pagination::{after, filtered};
 pub use registers::RegisterStore;
@@ -106,6 +106,11 @@ pub trait TransactionalStore<T>: Store + Clone {
     /// can enforce that. The engine calls this one.
     fn begin_for_a_step(&self, within: Duration) -> StoreFuture<'_, T> {
         self.begin(within)
+    }
+
+    /// Tells the transaction which run's step uses it, so that operators can see where its outbox messages came from.
+    fn set_run(&self, transaction: &mut T, run: RunId) {
+        let _ = (transaction, run);
     }
 
     /// Rolls back the transaction of a step that failed.

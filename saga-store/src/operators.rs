@@ -89,6 +89,13 @@ pub trait OperatorStore: Store {
         })
     }
 
+    /// Returns the run and the first `max_bytes` of the body of each of these messages that is still in the outbox or
+    /// is a dead letter, in any order. The default returns none.
+    fn message_contents(&self, messages: Vec<Uuid>, max_bytes: u32) -> StoreFuture<'_, Vec<MessageContent>> {
+        drop((messages, max_bytes));
+        Box::pin(std::future::ready(Ok(Vec::new())))
+    }
+
     /// Retries or skips an undelivered message and appends the audit record, in one transaction. Refuses if the message
     /// does not exist or a relay is sending it.
     fn settle_message(
@@ -237,6 +244,25 @@ pub struct UndeliveredRow {
     pub dead_since: Option<Timestamp>,
     /// Whether it blocks later messages with the same key.
     pub holds_key: bool,
+}
+
+/// The origin and the body of an outbox message.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct MessageContent {
+    /// The message's ID.
+    pub message: Uuid,
+    /// The run whose step published it. `None` if it was published outside a step, or by an earlier release.
+    pub run: Option<RunId>,
+    /// The start of the body.
+    pub body: Vec<u8>,
+}
+
+impl MessageContent {
+    /// Creates a value from its fields.
+    pub fn new(message: Uuid, run: Option<RunId>, body: Vec<u8>) -> MessageContent {
+        MessageContent { message, run, body }
+    }
 }
 
 /// The change that an operator action makes to the store.

@@ -73,7 +73,8 @@ where
         let begun = tokio::time::timeout(cx.time_left(), cx.env().begin_for_a_step(cx.time_left())).await;
         let timed_out =
             |_| Err(StoreError::Unavailable("no transaction could be started within the step's timeout".to_owned()));
-        let transaction = begun.unwrap_or_else(timed_out).map_err(NoTransaction::Store)?;
+        let mut transaction = begun.unwrap_or_else(timed_out).map_err(NoTransaction::Store)?;
+        cx.env().set_run(&mut transaction, cx.run());
         let (store, rollback_store) = (cx.env().clone(), cx.env().clone());
         let finish: Finish<T> =
             Box::new(move |transaction, append| Box::pin(async move { store.finish(transaction, append).await }));

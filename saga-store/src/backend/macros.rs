@@ -81,6 +81,7 @@ macro_rules! impl_store {
                 warnings() -> StoreFuture<'_, Vec<String>>;
                 undelivered_messages(page: Page) -> StoreFuture<'_, Vec<UndeliveredRow>>;
                 undelivered_message(message: Uuid) -> StoreFuture<'_, Option<UndeliveredRow>>;
+                message_contents(messages: Vec<Uuid>, max_bytes: u32) -> StoreFuture<'_, Vec<MessageContent>>;
                 settle_message(message: Uuid, action: MessageAction, record: AuditRecord)
                     -> StoreFuture<'_, Result<Changed, Refused>>;
                 change_review(run: RunId, change: ReviewChange, record: AuditRecord)

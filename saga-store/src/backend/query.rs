@@ -99,6 +99,9 @@ pub enum Query {
     /// [`UndeliveredRow`](crate::UndeliveredRow): this message, if [`Query::UndeliveredMessages`] lists it.
     UndeliveredMessage(Uuid),
 
+    /// [`MessageContent`](crate::MessageContent): these outbox messages and dead letters, with the first `max_bytes` of
+    /// each body.
+    MessageContents { messages: Vec<Uuid>, max_bytes: u32 },
     /// [`ScheduleRow`](crate::ScheduleRow): the schedules whose name is `from` or later, ordered by name.
     Schedules { from: String, limit: u32 },
     /// [`ScheduleRow`](crate::ScheduleRow): the schedules that are due at `at`, or whose `waits_for` run is not open.

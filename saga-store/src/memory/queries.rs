@@ -149,9 +149,11 @@ impl Tables {
                 registers.map(|(name, value)| (name.clone(), value.clone())).collect()
             }
             Query::Health => vec![self.health(now)].into(),
-            Query::UndeliveredMessages(_) | Query::UndeliveredMessage(_) | Query::Trouble | Query::Warnings => {
-                Rows::default()
-            }
+            Query::UndeliveredMessages(_)
+            | Query::UndeliveredMessage(_)
+            | Query::MessageContents { .. }
+            | Query::Trouble
+            | Query::Warnings => Rows::default(),
         }
     }
 

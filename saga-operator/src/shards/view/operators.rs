@@ -7,9 +7,9 @@ use saga_model::run::{RunId, Timestamp};
 use saga_store::audit::{AuditEntry, AuditFilter, AuditRecord};
 use saga_store::limits::LONGEST_BATCH;
 use saga_store::{
-    BatchRow, Change, Changed, DescriptionRow, ListedReview, MessageAction, OperatorStateStore, OperatorStore, Page,
-    Refused, ReviewChange, ReviewFilter, ReviewQuery, RunFilter, RunQuery, StateChange, StoreError, StoreFuture,
-    UndeliveredRow,
+    BatchRow, Change, Changed, DescriptionRow, ListedReview, MessageAction, MessageContent, OperatorStateStore,
+    OperatorStore, Page, Refused, ReviewChange, ReviewFilter, ReviewQuery, RunFilter, RunQuery, StateChange,
+    StoreError, StoreFuture, UndeliveredRow,
 };
 use std::time::Duration;
 use uuid::Uuid;
@@ -171,6 +171,10 @@ impl OperatorStore for ShardedStore {
         Box::pin(
             async move { Ok(self.any(move |store| store.undelivered_message(message)).await?.map(|(_, row)| row)) },
         )
+    }
+
+    fn message_contents(&self, messages: Vec<Uuid>, max_bytes: u32) -> StoreFuture<'_, Vec<MessageContent>> {
+        Box::pin(self.joined(move |store| store.message_contents(messages, max_bytes)))
     }
 
     fn settle_message(&self, message: Uuid, action: MessageAction, record: AuditRecord) -> ActionFuture<'_> {

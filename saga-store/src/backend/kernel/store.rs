@@ -9,7 +9,7 @@ use crate::backend::{Backend, Mutation, OpenReview, Query};
 use crate::updates::updated_run;
 use crate::{
     Append, BatchRow, Capability, Change, Changed, Claim, ClaimFigures, Claimed, DeduplicationStore, DefinitionRow,
-    DescriptionRow, Health, InboxItem, Lease, ListedReview, MessageAction, NewRun, Notice, OpenRuns,
+    DescriptionRow, Health, InboxItem, Lease, ListedReview, MessageAction, MessageContent, NewRun, Notice, OpenRuns,
     OperatorStateStore, OperatorStore, Page, PausedRow, QuarantineRequest, Quarantined, Refused, RegisterStore,
     ReviewChange, ReviewFilter, ReviewQuery, ReviewRow, RunFilter, RunIdPattern, RunQuery, RunRow, RunUpdates,
     ScheduleRow, ScheduleStore, ScheduleWrite, StateChange, Store, StoreError, StoreFuture, StoredEntry,
@@ -380,6 +380,10 @@ impl<B: Backend> OperatorStore for Kernel<B> {
 
     fn undelivered_message(&self, message: Uuid) -> StoreFuture<'_, Option<UndeliveredRow>> {
         self.one(Query::UndeliveredMessage(message))
+    }
+
+    fn message_contents(&self, messages: Vec<Uuid>, max_bytes: u32) -> StoreFuture<'_, Vec<MessageContent>> {
+        self.all(Query::MessageContents { messages, max_bytes })
     }
 
     fn settle_message(&self, message: Uuid, action: MessageAction, record: AuditRecord) -> Acted<'_> {
