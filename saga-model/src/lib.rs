@@ -25,6 +25,7 @@ pub mod canonical;
 pub mod contract;
 pub mod decide;
 pub mod definition;
+pub mod escape;
 pub mod exchange;
 pub mod journal;
 pub mod journaled;

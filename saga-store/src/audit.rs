@@ -125,7 +125,8 @@ impl AuditEntry {
     ) -> Result<AuditEntry, serde_json::Error> {
         let (number, before) = last.unwrap_or((0, ""));
         let recorded = Recorded { number: number + 1, at, deed: record, refused };
-        let text = serde_json::to_string(&recorded)?;
+        // An export prints the text byte for byte, so it must be safe for a terminal as it is stored.
+        let text = saga_model::escape::escape_json(&serde_json::to_string(&recorded)?);
         let hash = chained(before, &text);
         Ok(AuditEntry { recorded, text, hash })
     }

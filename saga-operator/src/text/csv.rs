@@ -6,7 +6,7 @@ use ::csv::{QuoteStyle, Terminator, WriterBuilder};
 ///
 /// A cell that a spreadsheet would evaluate gets a leading apostrophe. All text is quoted, so that a spreadsheet that
 /// splits at semicolons finds no formula inside a cell. The columns in `numeric` get no apostrophe, so that negative
-/// amounts stay numbers. They must not contain user text.
+/// amounts stay numbers. They must not contain user text. Control characters other than a newline are escaped.
 pub fn csv_row(cells: impl IntoIterator<Item = impl AsRef<str>>, numeric: &[usize]) -> String {
     let cells = cells.into_iter().enumerate().map(|(column, cell)| {
         let cell = cell.as_ref();
@@ -17,7 +17,8 @@ pub fn csv_row(cells: impl IntoIterator<Item = impl AsRef<str>>, numeric: &[usiz
     let mut writer = builder.quote_style(QuoteStyle::NonNumeric).terminator(Terminator::CRLF).from_writer(Vec::new());
     // Writing one record of strings to a vector cannot fail.
     drop(writer.write_record(cells));
-    String::from_utf8_lossy(&writer.into_inner().unwrap_or_default()).into_owned()
+    let row = writer.into_inner().unwrap_or_default();
+    saga_model::escape::escape_controls(&String::from_utf8_lossy(row.strip_suffix(b"\r\n").unwrap_or(&row))) + "\r\n"
 }
 
 #[cfg(test)]
@@ -26,9 +27,10 @@ mod tests {
 
     #[test]
     fn user_text_never_becomes_a_formula() {
-        for formula in ["=1+1", "+49", "-2", "@SUM(A1)", " =1", "\tx", "\rx"] {
+        for formula in ["=1+1", "+49", "-2", "@SUM(A1)", " =1"] {
             assert_eq!(csv_row([formula], &[]), format!("\"'{formula}\"\r\n"));
         }
+        assert_eq!(csv_row(["\tx", "\u{1b}[2J\r\n"], &[]), "\"'\\u{9}x\",\"\\u{1b}[2J\\u{d}\n\"\r\n");
         assert_eq!(csv_row(["a;=1,\"b\"", "", "12.50"], &[]), "\"a;=1,\"\"b\"\"\",\"\",12.50\r\n");
     }
 
