@@ -39,6 +39,8 @@ pub struct SignalForm {
     pub remind: Option<Duration>,
     /// Whether a second person must approve.
     pub two_people: bool,
+    /// Whether the run answers the signal.
+    pub is_request: bool,
     /// The field that waits match on.
     pub matching: Option<&'static str>,
     /// The doc comments of the type, its variants and its fields, by path.
@@ -47,7 +49,8 @@ pub struct SignalForm {
 
 impl SignalForm {
     /// No metadata.
-    pub const NONE: SignalForm = SignalForm { ask: None, remind: None, two_people: false, matching: None, docs: &[] };
+    pub const NONE: SignalForm =
+        SignalForm { ask: None, remind: None, two_people: false, is_request: false, matching: None, docs: &[] };
 }
 
 /// A signal that a wait can filter by one of its fields, with

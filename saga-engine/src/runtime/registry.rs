@@ -279,7 +279,16 @@ impl Registry {
         let signal_notes = |SignalShape { name, form, .. }: &SignalShape| {
             let docs = form.docs.iter().map(|&(path, doc)| (path.to_owned(), doc.to_owned())).collect();
             let matching = form.matching.map(str::to_owned);
-            ((*name).to_owned(), SignalNotes { remind: form.remind, two_people: form.two_people, matching, docs })
+            (
+                (*name).to_owned(),
+                SignalNotes {
+                    remind: form.remind,
+                    two_people: form.two_people,
+                    is_request: form.is_request,
+                    matching,
+                    docs,
+                },
+            )
         };
         let step_notes = |(name, extras): (&&str, &Extras)| {
             let (has_worth, link) = (extras.worth.is_some(), extras.link.map(str::to_owned));

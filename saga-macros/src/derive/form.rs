@@ -58,7 +58,13 @@ impl FormSettings {
     }
 
     /// Generates `Signal::FORM`.
-    pub(super) fn form(&self, krate: &TokenStream, input: &DeriveInput, matching: Option<&Member>) -> TokenStream {
+    pub(super) fn form(
+        &self,
+        krate: &TokenStream,
+        input: &DeriveInput,
+        matching: Option<&Member>,
+        is_request: bool,
+    ) -> TokenStream {
         let mut docs = vec![(String::new(), doc(&input.attrs))];
         let mut matching_field = None;
         match &input.data {
@@ -82,7 +88,7 @@ impl FormSettings {
         let (remind, matching) = (option(self.remind.map(micros)), option(matching_field));
         quote! {
             const FORM: #krate::__private::SignalForm =
-                #krate::__private::SignalForm { ask: #ask, remind: #remind, two_people: #two_people, matching: #matching, docs: &[#(#docs),*] };
+                #krate::__private::SignalForm { ask: #ask, remind: #remind, two_people: #two_people, is_request: #is_request, matching: #matching, docs: &[#(#docs),*] };
         }
     }
 }

@@ -55,7 +55,7 @@ pub(crate) fn expand(input: &DeriveInput, library: Library, errors: &mut Errors)
     }
     errors.allow("signal", &allows);
     form_settings.check(input, answer.is_some(), errors);
-    let form = form_settings.form(&krate, input, matching_field.as_ref().map(|(member, _)| member));
+    let form = form_settings.form(&krate, input, matching_field.as_ref().map(|(member, _)| member), answer.is_some());
     SkippedFields(errors).visit_derive_input(input);
     let chosen_by = matching_field.as_ref().map(|(member, _)| {
         quote! {

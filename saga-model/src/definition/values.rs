@@ -63,6 +63,9 @@ pub struct SignalNotes {
     pub remind: Option<Duration>,
     /// Whether an answer needs a second person.
     pub two_people: bool,
+    /// Whether the run answers the signal. Definitions of earlier releases do not say.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub is_request: bool,
     /// The field that waits match on.
     pub matching: Option<String>,
     /// The doc comments of the type, its variants and its fields, in declaration order, with their dotted paths.
