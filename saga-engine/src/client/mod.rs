@@ -106,6 +106,12 @@ impl Client {
         Client { encoding: self.encoding.lenient(), ..self }
     }
 
+    /// Returns a client that reads through `store`, which must be a view of this client's store.
+    #[doc(hidden)]
+    pub fn reading_from(&self, store: Arc<dyn Store>) -> Client {
+        Client { store, ..self.clone() }
+    }
+
     /// Returns the codec and the blob store that payloads pass through.
     #[doc(hidden)]
     pub fn encoding(&self) -> &Encoding {

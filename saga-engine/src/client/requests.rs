@@ -12,6 +12,7 @@ use saga_model::journaled::Journaled;
 use saga_model::payload::Payload;
 use saga_model::run::{CallNumber, RunId};
 use saga_store::{Refused, limits};
+use tokio::time::{Instant, timeout_at};
 
 /// Boxed, because the compiler reports an unsatisfied bound of an `async fn` three times.
 type Reading<'a, T> = std::pin::Pin<Box<dyn Future<Output = Result<T, ClientError>> + Send + 'a>>;
@@ -103,6 +104,42 @@ impl UntypedHandle {
 }
 
 impl Client {
+    /// Waits until a run has ended or the deadline has passed. Returns whether it has ended or is gone.
+    #[doc(hidden)]
+    pub async fn ends_before(&self, run: RunId, deadline: Instant) -> Result<bool, ClientError> {
+        let mut poller = StorePoller::new(&*self.store);
+        while self.store.ended(vec![run]).await?.is_empty() {
+            if timeout_at(deadline, poller.wait(|updates| updates.concerns(run))).await.is_err() {
+                return Ok(false);
+            }
+        }
+        Ok(true)
+    }
+
+    /// Waits for the answer to the request with this number in the inbox of `run`, or for the reason why there will be
+    /// none. Returns `None` once the deadline has passed.
+    #[doc(hidden)]
+    pub async fn answer_before(
+        &self,
+        run: RunId,
+        number: u64,
+        deadline: Instant,
+    ) -> Result<Option<Result<Payload, &'static str>>, ClientError> {
+        let (mut tracker, mut poller) = (RequestTracker::at(run, number, true), StorePoller::new(&*self.store));
+        loop {
+            match tracker.catch_up(self).await? {
+                Some(RequestResult::Answered(answer)) => return Ok(Some(Ok(answer))),
+                Some(RequestResult::Unanswered(reason)) => return Ok(Some(Err(reason))),
+                Some(RequestResult::Purged) => return Ok(Some(Err("the turn that received it was removed"))),
+                Some(RequestResult::HandedTo(next)) => tracker = RequestTracker::at(next, number, true),
+                None if timeout_at(deadline, poller.wait(|updates| updates.concerns(tracker.run))).await.is_err() => {
+                    return Ok(None);
+                }
+                None => {}
+            }
+        }
+    }
+
     async fn is_unread(&self, run: RunId, number: u64) -> Result<bool, ClientError> {
         Ok(self.store.inbox(run, number - 1, 1).await?.first().is_some_and(|item| item.number == number))
     }

@@ -3,7 +3,7 @@
 use super::error::ClientError;
 use saga_model::decide::State;
 use saga_model::run::{RunId, Timestamp};
-use saga_store::{PausedRow, RunRow, Store, StoreError, WorkerRow, rules};
+use saga_store::{ListedState, PausedRow, RunRow, Store, StoreError, WorkerRow, rules};
 use serde::Serialize;
 use std::fmt;
 
@@ -31,6 +31,9 @@ pub struct Status {
     /// The cause of the quarantine, if the run is quarantined. `state` is then the state before the quarantine.
     #[serde(skip)]
     pub quarantined: Option<String>,
+    /// Whether the run is open, is not quarantined, and has been paused by an operator or with its family.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub paused: bool,
     /// The most recent error. For an undone run, the reason that it was undone.
     pub error: Option<String>,
     /// The time at which the run resumes, if it is waiting for a timer.
@@ -38,6 +41,9 @@ pub struct Status {
     pub until: Option<Timestamp>,
     /// Whether the run can still be cancelled.
     pub cancellable: bool,
+    /// Whether an irreversible effect exists or may exist.
+    #[serde(skip)]
+    pub past_pivot: bool,
     /// Whether a cancel was accepted.
     pub cancel_requested: bool,
     /// The number of signals that the run has not consumed yet.
@@ -85,12 +91,22 @@ impl Status {
         Ok(Status::from_row(row, context.as_ref()))
     }
 
+    /// Returns the state under which operators see the run.
+    pub fn listed_state(&self) -> ListedState {
+        match (&self.quarantined, self.paused) {
+            (Some(_), _) => ListedState::Quarantined,
+            (None, true) => ListedState::Paused,
+            (None, false) => self.state.into(),
+        }
+    }
+
     #[doc(hidden)]
     pub fn from_row(row: RunRow, context: Option<&StatusContext>) -> Status {
         let external_reason = external_reason(&row, context);
         let is_sleeping = external_reason.is_none() && row.worker.is_none() && !row.state.is_terminal();
         let why = external_reason.or_else(|| row.why.clone().filter(|_| !row.state.is_terminal()));
         let unwinding = row.state == State::Unwinding;
+        let paused = ListedState::of(&row) == ListedState::Paused;
         let quarantined = row.quarantined.filter(|_| !row.state.is_terminal());
         Status {
             run: row.run,
@@ -102,9 +118,11 @@ impl Status {
             step: row.step,
             why,
             quarantined,
+            paused,
             error: row.error,
             until: row.due.filter(|_| is_sleeping),
             cancellable: !row.state.is_terminal() && !unwinding && !row.past_pivot && !row.cancel_requested,
+            past_pivot: row.past_pivot,
             cancel_requested: row.cancel_requested,
             unconsumed_signals: row.unconsumed_signals,
             created: row.created,
