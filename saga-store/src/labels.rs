@@ -2,6 +2,7 @@
 
 use saga_model::journal::LabelValue;
 use saga_model::run::Timestamp;
+use std::collections::BTreeSet;
 use std::ops::Bound;
 use std::str::FromStr;
 
@@ -39,11 +40,39 @@ impl LabelFilter {
         LabelFilter { ranges: vec![(of(end(from, 1, i128::MIN)).term(name), of(end(to, -1, i128::MAX)).term(name))] }
     }
 
+    /// Like parsing `name=value`, but also matches the value with each word in lower case, in upper case or capitalized.
+    /// Terms are indexed with their case, so these spellings are looked up one by one. Beyond the first four words, all
+    /// words are spelled alike.
+    #[doc(hidden)]
+    pub fn in_common_cases(name: &str, value: &str) -> Option<LabelFilter> {
+        let mut filter: LabelFilter = format!("{name}={value}").parse().ok()?;
+        let mut words = value.trim().split_inclusive(|character: char| !character.is_alphabetic());
+        let (mut spellings, mut varied) = (BTreeSet::from([String::new()]), 0);
+        while let Some(word) = words.next() {
+            let group: Vec<&str> =
+                [word].into_iter().chain(words.by_ref().take(if varied < 3 { 0 } else { usize::MAX })).collect();
+            varied += usize::from(word.chars().any(char::is_alphabetic));
+            let cases = [str::to_lowercase, str::to_uppercase, capitalize];
+            let endings = cases.map(|case| group.iter().map(|word| case(word)).collect::<String>());
+            spellings =
+                spellings.iter().flat_map(|start| endings.iter().map(move |end| format!("{start}{end}"))).collect();
+        }
+        let spelled =
+            spellings.into_iter().flat_map(|text| LabelFilter::is(name.trim(), LabelValue::Text(text)).ranges);
+        filter.ranges.extend(spelled);
+        Some(filter)
+    }
+
     /// Returns the first and last index term of each range. A run matches if it has a `labelled` entry whose `step`
     /// field is in one of the ranges, compared byte by byte.
     pub fn ranges(&self) -> &[(String, String)] {
         &self.ranges
     }
+}
+
+fn capitalize(word: &str) -> String {
+    let mut characters = word.chars();
+    characters.next().into_iter().flat_map(char::to_uppercase).chain(characters.flat_map(char::to_lowercase)).collect()
 }
 
 /// Converts microseconds since the Unix epoch to a label value.

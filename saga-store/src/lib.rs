@@ -50,7 +50,7 @@ pub use fairness::{TenantLimits, in_turn};
 pub use labels::{BadLabelFilter, LabelFilter};
 pub use listed_state::ListedState;
 pub use memory::{MemoryBackend, MemoryStore};
-pub use operator_state::{OperatorState, StateChange, StoredState};
+pub use operator_state::{OperatorState, StateChange, StoredState, forget_states};
 pub use operators::{
     BatchRow, Change, DescriptionRow, ListedReview, MessageAction, MessageContent, NewBatch, OperatorStateStore,
     OperatorStore, PausedRow, ReviewFilter, UndeliveredRow,

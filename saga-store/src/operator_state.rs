@@ -1,7 +1,7 @@
 //! Typed state of operator actions, stored as JSON in registers.
 
 use crate::error::{Refused, StoreError};
-use crate::limits;
+use crate::{Store, limits};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
@@ -72,6 +72,27 @@ impl StateChange {
     pub fn delete<T: OperatorState>(stored: &StoredState<T>) -> StateChange {
         StateChange { name: register_name::<T>(&stored.id), expected: Some(stored.text.clone()), value: None }
     }
+}
+
+/// Reads up to `limit` states of type `T` from each shard, starting at the ID `from`, and deletes the expired ones. It
+/// writes no audit record, so use it only for states that no longer affect any action.
+pub async fn forget_states<T: OperatorState>(
+    store: &dyn Store,
+    from: &str,
+    limit: u32,
+    is_expired: impl Fn(&T) -> bool,
+) -> Result<(), StoreError> {
+    for shard in store.shards().into_iter().chain([store]) {
+        let Some(registers) = shard.registers() else { continue };
+        for (name, text) in registers.registers_from(&register_name::<T>(from), limit).await? {
+            if StoredState::decode((name.clone(), text.clone()))
+                .is_some_and(|state| state.is_ok_and(|state| is_expired(&state.value)))
+            {
+                registers.swap_register(&name, Some(text), None).await?;
+            }
+        }
+    }
+    Ok(())
 }
 
 fn serialize(value: &impl Serialize) -> Result<String, Refused> {

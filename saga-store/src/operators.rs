@@ -168,6 +168,19 @@ pub trait OperatorStateStore: Send + Sync {
         state: StateChange,
         record: AuditRecord,
     ) -> StoreFuture<'_, Result<Changed, Refused>>;
+
+    /// Like `act_with_state`, for [`OperatorStore::change_review`].
+    fn change_review_with_state(
+        &self,
+        run: RunId,
+        change: ReviewChange,
+        state: StateChange,
+        record: AuditRecord,
+    ) -> StoreFuture<'_, Result<Changed, Refused>> {
+        drop((run, change, state, record));
+        let message = "it must implement `OperatorStateStore::change_review_with_state`";
+        Box::pin(std::future::ready(Err(StoreError::NotAStore(message.to_owned()))))
+    }
 }
 
 impl dyn OperatorStateStore + '_ {

@@ -36,9 +36,12 @@ impl RunQuery {
     #[must_use]
     pub fn in_states(mut self, states: impl IntoIterator<Item = ListedState>) -> RunQuery {
         self.listed = states.into_iter().collect();
-        // The stored states let a store use its index of open runs.
+        // The stored states let a store use its indexes. For ended runs, they are the whole condition.
         let is_possible = |stored: &State| self.listed.iter().any(|listed| listed.can_be(*stored));
         self.filter.states = State::ALL.into_iter().filter(is_possible).collect();
+        if self.listed.iter().all(|state| state.is_terminal()) {
+            self.listed.clear();
+        }
         self
     }
 

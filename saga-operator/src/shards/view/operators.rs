@@ -215,6 +215,21 @@ impl OperatorStateStore for ShardedStore {
         })
     }
 
+    fn change_review_with_state(
+        &self,
+        run: RunId,
+        change: ReviewChange,
+        state: StateChange,
+        record: AuditRecord,
+    ) -> ActionFuture<'_> {
+        Box::pin(async move {
+            self.on(self.shard_of(run).await?, |store| {
+                Box::pin(async move { state_of(store)?.change_review_with_state(run, change, state, record).await })
+            })
+            .await
+        })
+    }
+
     fn act_with_state(&self, change: Change, state: StateChange, record: AuditRecord) -> ActionFuture<'_> {
         Box::pin(async move {
             let mut parts = self.split(&change, &record).await?;

@@ -413,6 +413,16 @@ impl<B: Backend> OperatorStateStore for Kernel<B> {
         self.registers_from(from, limit)
     }
 
+    fn change_review_with_state(
+        &self,
+        run: RunId,
+        change: ReviewChange,
+        state: StateChange,
+        record: AuditRecord,
+    ) -> Acted<'_> {
+        self.perform(Action::Review(run, change), Some(state), record)
+    }
+
     fn act_with_state(&self, change: Change, state: StateChange, record: AuditRecord) -> Acted<'_> {
         self.perform(Action::Change(change), Some(state), record)
     }
