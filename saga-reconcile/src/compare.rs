@@ -3,7 +3,7 @@
 //! Every line is compared, even if its date is outside the period. The period determines which effects need a line.
 
 use crate::error::Error;
-use crate::finding::{Finding, Matched, Money, PassedOver};
+use crate::finding::{Finding, Kind, Matched, Money, PassedOver};
 use crate::matching::Matcher;
 use crate::progress::{Progress, Stage};
 use crate::setting::Setting;
@@ -13,7 +13,8 @@ use crate::summary::{Summary, Total};
 use crate::tally::Tally;
 use crate::verdict::Case;
 use saga_core::journal::Amount;
-use saga_core::operator::{Answer, EffectState, Operator};
+use saga_core::operator::{Answer, Effect, EffectState, Operator};
+use saga_core::store::{Page, ReviewFilter, limits::LONGEST_BATCH};
 use serde::Serialize;
 use std::collections::BTreeMap;
 
@@ -25,8 +26,26 @@ pub struct Reviews {
     pub opened: u64,
     /// The number of findings that already had a review, open or resolved.
     pub already: u64,
+    /// The number of open reviews about an effect in doubt that got a note, because the statement has that effect.
+    #[serde(skip_serializing_if = "is_zero")]
+    pub noted: u64,
     /// The reason that opening reviews was refused, if it was.
     pub refused: Option<String>,
+}
+
+fn is_zero(count: &u64) -> bool {
+    *count == 0
+}
+
+/// Adds a note to the open review about an effect, unless it has that note already. Returns `None` if nothing was tried.
+async fn note_on_review(operator: &Operator, effect: &Effect, text: &str) -> Result<Option<Answer>, Error> {
+    let open = ReviewFilter { run: Some(effect.run), ..ReviewFilter::default() };
+    let reviews = operator.reviews(open, Page::first(LONGEST_BATCH)).await?;
+    let Some(review) = reviews.iter().find(|review| review.call == Some(effect.call)) else { return Ok(None) };
+    if operator.notes(review).await?.iter().any(|note| note.deed.why == text) {
+        return Ok(None);
+    }
+    Ok(Some(operator.note(effect.run, Some(review.review), text).await?))
 }
 
 /// The result of comparing a statement with the journals.
@@ -124,7 +143,8 @@ impl Reconciliation {
         (self.matched == 0 && self.summary.disputable() > 0).then(|| warning.to_owned())
     }
 
-    /// Opens a review for each finding that has a [`discrepancy`](crate::Kind::discrepancy) and no review yet.
+    /// Opens a review for each finding that has a [`discrepancy`](crate::Kind::discrepancy) and no review yet. If the
+    /// statement has an effect that is in doubt, its open review gets a note that says so.
     ///
     /// `source` names the statement in the reviews, and `reason` goes into the audit records. Stops at the first
     /// refusal, which is audited too. Opens nothing if there is a [`mismatch`](Reconciliation::mismatch).
@@ -145,16 +165,24 @@ impl Reconciliation {
             let Some((last, _)) = page.last() else { break };
             after = *last;
             for (_, finding) in page {
-                let (Some(kind), Some(effect)) = (finding.kind.discrepancy(), &finding.effect) else { continue };
+                let Some(effect) = &finding.effect else { continue };
                 let lines: String = finding.places.iter().map(|place| format!(", {place}")).collect();
-                match operator.dispute(effect, kind, &format!("{} ({source}{lines})", finding.words), reason).await? {
+                let message = format!("{} ({source}{lines})", finding.words);
+                if finding.kind == Kind::InDoubt && !finding.places.is_empty() {
+                    match note_on_review(operator, effect, &message).await? {
+                        Some(Answer::Refused { why }) => return Ok(Reviews { refused: Some(why), ..reviews }),
+                        noted => reviews.noted += u64::from(noted.is_some()),
+                    }
+                }
+                let Some(kind) = finding.kind.discrepancy() else { continue };
+                match operator.dispute(effect, kind, &message, reason).await? {
                     Answer::Done { .. } | Answer::Proposed { .. } => reviews.opened += 1,
                     Answer::Already { .. } => reviews.already += 1,
                     Answer::Refused { why } => return Ok(Reviews { refused: Some(why), ..reviews }),
                 }
                 let done = reviews.opened + reviews.already;
                 progress(Progress { stage: Stage::Reviews, done, of: Some(total) });
-                if done == total {
+                if done == total && !self.summary.counts.contains_key(&Kind::InDoubt) {
                     return Ok(reviews);
                 }
             }

@@ -21,8 +21,10 @@ impl OpenedReviews {
             OpenedReviews::DryRun { count, .. } => {
                 format!("This would open reviews for {count} findings, except those that already have one.")
             }
-            OpenedReviews::Done(Reviews { opened, already, .. }) => {
-                format!("Reviews opened: {opened}. Findings that already had one: {already}.")
+            OpenedReviews::Done(Reviews { opened, already, noted, .. }) => {
+                let notes =
+                    if *noted > 0 { format!(" Reviews in doubt that got a note: {noted}.") } else { String::new() };
+                format!("Reviews opened: {opened}. Findings that already had one: {already}.{notes}")
             }
         }
     }
