@@ -31,6 +31,12 @@ const BILLING: &str = include_str!("billing.txt");
 
 const STORE: &str = "sagas.db";
 
+const USAGE: &str = "Operators resolve the unknown outcomes that an import and a billing run left overnight.
+
+Usage: partial-recovery             runs the whole demo
+       partial-recovery --console   leaves the reviews to you, in the web console
+       partial-recovery saga ARGS   runs the `saga` command";
+
 fn main() -> ExitCode {
     let mut arguments = std::env::args_os().skip(1).peekable();
     if arguments.peek().is_some_and(|first| first == "saga") {
@@ -43,6 +49,10 @@ fn main() -> ExitCode {
     let is_interactive = match arguments.next() {
         None => false,
         Some(first) if first == "--console" => true,
+        Some(first) if first == "--help" || first == "-h" => {
+            println!("{USAGE}");
+            return ExitCode::SUCCESS;
+        }
         Some(other) => {
             return report_error(&*Box::<dyn Error>::from(format!(
                 "{}: expected `--console` or no argument",
