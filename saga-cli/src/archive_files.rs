@@ -41,6 +41,18 @@ fn sync_folder(folder: &Path) -> io::Result<()> {
     if cfg!(unix) { File::open(folder)?.sync_all() } else { Ok(()) }
 }
 
+/// Creates a file for unmasked secrets, which only its owner can read. The file must be missing or empty.
+pub(crate) fn create_private(path: &Path) -> Result<File, Exit> {
+    let mut options = OpenOptions::new();
+    #[cfg(unix)]
+    std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
+    let file = options.append(true).create(true).open(path).map_err(io_error(path))?;
+    // The mode above applies only to a new file.
+    #[cfg(unix)]
+    file.set_permissions(std::os::unix::fs::PermissionsExt::from_mode(0o600)).map_err(io_error(path))?;
+    Ok(file)
+}
+
 /// An archive file that is still being written.
 pub(crate) struct NewFile {
     path: PathBuf,
@@ -51,11 +63,7 @@ impl NewFile {
     pub(crate) fn create(folder: &Path, now: Timestamp) -> Result<NewFile, Exit> {
         let day: String = now.to_string().chars().take(10).collect();
         let path = folder.join(format!("{PREFIX}{day}-{}{UNFINISHED_SUFFIX}", Uuid::now_v7()));
-        let mut options = OpenOptions::new();
-        // The file contains unmasked secrets.
-        #[cfg(unix)]
-        std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
-        let file = options.write(true).create_new(true).open(&path).map_err(io_error(&path))?;
+        let file = create_private(&path)?;
         // The lock keeps `prepare` from deleting the file. If locking fails, the worst case is that `finish` fails.
         drop(file.try_lock());
         Ok(NewFile { path, lines: BufWriter::new(GzEncoder::new(file, Compression::default())) })

@@ -245,6 +245,9 @@ pub(crate) enum ReviewCommand {
         /// Only reviews that are assigned to this person
         #[arg(long)]
         assignee: Option<String>,
+        /// Only reviews of this tenant
+        #[arg(long)]
+        tenant: Option<String>,
         /// Only reviews of this saga
         #[arg(long)]
         saga: Option<String>,
@@ -266,6 +269,9 @@ pub(crate) enum ReviewCommand {
     Show {
         #[command(flatten)]
         selector: ReviewSelector,
+        /// Shows the proposed result or answer. Values that are declared secret stay masked
+        #[arg(long)]
+        payloads: bool,
     },
     /// Assigns a review to a person, without changing its owner
     Assign {
@@ -310,6 +316,9 @@ pub(crate) enum ReviewCommand {
     Approve {
         #[command(flatten)]
         selector: ReviewSelector,
+        /// If the proposed result is redacted: the result that you verified, as JSON or @FILE. The two must be equal
+        #[arg(long, value_name = "JSON")]
+        result: Option<String>,
         #[command(flatten)]
         reason: ReasonArg,
     },
@@ -483,7 +492,8 @@ pub(crate) enum StoreCommand {
         #[arg(long)]
         print: bool,
     },
-    /// Copies a SQLite store to a new file. Workers can keep running
+    /// Copies a SQLite store to a new file. Workers can keep running. Nothing is masked, so this requires the admin role
+    /// and is audited
     Backup {
         /// The file to create
         file: PathBuf,

@@ -1,6 +1,7 @@
 //! Resolves the arguments to a store, an operator, a run or a review.
 
 use crate::arguments::{Arguments, ReviewSelector, RunSelector};
+use crate::escape::key;
 use crate::exit::Exit;
 use saga_core::RunId;
 use saga_core::journal::Action;
@@ -165,7 +166,9 @@ fn principal_named(arguments: &Arguments, name: String, payloads: bool) -> Princ
 /// Resolves an ID or a key with [`Operator::run_named`], and checks the tenant if one is given.
 pub(crate) async fn find_run(operator: &Operator, selector: &RunSelector) -> Result<RunId, Exit> {
     let RunSelector { run: name, tenant } = selector;
-    let found = operator.run_named(tenant, name).await?.ok_or_else(|| no_such_run(name, tenant))?;
+    let Some(found) = operator.run_named(tenant, name).await? else {
+        return Err(no_such_run(operator, name, tenant).await);
+    };
     match operator.client().store().run(found).await? {
         Some(row) if !tenant.is_empty() && row.tenant != *tenant => {
             Err(Exit::Refused(format!("run {found} does not belong to the tenant `{tenant}`")))
@@ -174,11 +177,19 @@ pub(crate) async fn find_run(operator: &Operator, selector: &RunSelector) -> Res
     }
 }
 
-pub(crate) fn no_such_run(name: &str, tenant: &str) -> Exit {
+/// Returns the error for a name that identifies no run. It names the runs of other tenants that have this key.
+pub(crate) async fn no_such_run(operator: &Operator, name: &str, tenant: &str) -> Exit {
     let of_tenant = if tenant.is_empty() { String::new() } else { format!(" of the tenant `{tenant}`") };
-    Exit::Refused(format!(
-        "no run{of_tenant} has the ID or the key `{name}`: see `saga run find` and `saga run list --all`"
-    ))
+    Exit::Refused(match &operator.runs_with_key(name).await.unwrap_or_default()[..] {
+        [] => {
+            format!("no run{of_tenant} has the ID or the key `{name}`: see `saga run find` and `saga run list --all`")
+        }
+        runs => {
+            let of_tenant = if tenant.is_empty() { " without a tenant" } else { &of_tenant };
+            let keys = Vec::from_iter(runs.iter().map(|run| format!("`{}`", key(&run.tenant, &run.key)))).join(", ");
+            format!("no run{of_tenant} has the ID or the key `{name}`, but there is {keys}")
+        }
+    })
 }
 
 /// Returns the review with the given number, or else the open one.

@@ -139,12 +139,17 @@ pub(crate) fn prompt(label: &str) -> Result<String, Exit> {
     }
 }
 
+/// Prints a table as CSV.
+pub(crate) fn print_table(table: saga_operator::Table) -> Result<(), Exit> {
+    let header = table.header.iter().map(|name| (*name).to_owned()).collect();
+    write_csv([header].into_iter().chain(table.rows).map(Ok), &[])
+}
+
 /// Prints CSV. See [`csv_row`] for `numeric`.
 pub(crate) fn write_csv(rows: impl Iterator<Item = Result<Vec<String>, Exit>>, numeric: &[usize]) -> Result<(), Exit> {
     let mut out = std::io::BufWriter::new(std::io::stdout().lock());
     for row in rows {
-        let row = csv_row(row?, numeric);
-        write!(out, "{}\r\n", escape_controls(row.strip_suffix("\r\n").unwrap_or(&row)))?;
+        out.write_all(csv_row(row?, numeric).as_bytes())?;
     }
     Ok(out.flush()?)
 }

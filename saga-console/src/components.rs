@@ -7,7 +7,7 @@ use crate::layout;
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Redirect, Response};
 use maud::{Markup, html};
-use saga_core::operator::{ActionOutcome, OperatorAction, Refusal};
+use saga_core::operator::{ActionOutcome, Conditions, OperatorAction, Refusal};
 use saga_operator::is_joint_name;
 use std::fmt::Display;
 use uuid::Uuid;
@@ -25,7 +25,11 @@ pub(crate) struct FormError {
 
 impl FormError {
     pub(crate) fn refused(context: &RequestContext, refusal: &Refusal, submitted: Fields) -> FormError {
-        let status = if let Refusal::Forbidden { .. } = refusal { StatusCode::FORBIDDEN } else { StatusCode::CONFLICT };
+        let status = if matches!(refusal, Refusal::Forbidden { .. } | Refusal::OutsideAccess { .. }) {
+            StatusCode::FORBIDDEN
+        } else {
+            StatusCode::CONFLICT
+        };
         let message = match refusal {
             Refusal::AlreadyDone { by, at, what } => {
                 let were = if is_joint_name(by) { "were" } else { "was" };
@@ -53,7 +57,7 @@ impl FormError {
 }
 
 /// Performs the action of a form, with the reason from its `why` field. `confirmation` is the text that the user
-/// must have typed, if any.
+/// must have typed, if any. If the form has a [`plan_field`], nothing is done unless that plan still holds.
 pub(crate) async fn submit(
     context: &RequestContext,
     action: &OperatorAction,
@@ -66,7 +70,9 @@ pub(crate) async fn submit(
     {
         return Ok(Err(FormError::unconfirmed(confirmation, form.clone())));
     }
-    let outcome = context.operator.perform(action, &form.text("why")).await?;
+    let mut conditions = Conditions::default();
+    conditions.plan = form.get("plan").map(str::to_owned);
+    let outcome = context.operator.perform_if(action, &form.text("why"), &conditions).await?;
     Ok(outcome.map_err(|refusal| FormError::refused(context, &refusal, form.clone())))
 }
 
@@ -142,6 +148,12 @@ pub(crate) fn select<'a, T: Display>(
 /// Renders the one-time key that prevents duplicate submissions. See [`crate::duplicate_forms`].
 pub(crate) fn form_key() -> Markup {
     html! { input type="hidden" name="once" value=(Uuid::new_v4()); }
+}
+
+/// Renders the token of the plan that a form shows. Get the token before reading what the page shows, so that a change
+/// in between makes the form stale.
+pub(crate) fn plan_field(token: &str) -> Markup {
+    html! { input type="hidden" name="plan" value=(token); }
 }
 
 /// The number of characters after which a quotation is collapsed.

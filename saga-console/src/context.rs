@@ -22,6 +22,15 @@ pub(crate) struct RequestContext {
     pub(crate) query: Arc<Fields>,
 }
 
+/// The plan of the action that a form offers.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct FormPlan {
+    /// The reason why the form is disabled, if it is.
+    pub(crate) refusal: Option<String>,
+    /// The value for [`plan_field`](crate::components::plan_field).
+    pub(crate) token: String,
+}
+
 impl<S: Send + Sync> FromRequestParts<S> for RequestContext {
     type Rejection = ExtensionRejection;
 
@@ -48,14 +57,19 @@ impl RequestContext {
         self.url(format_args!("/runs/{run}/questions/{review}"))
     }
 
-    /// Returns the reason why a button for this action is disabled, if it is.
-    pub(crate) async fn refusal(&self, action: OperatorAction) -> Result<Option<String>, ClientError> {
+    /// Plans the action of a form.
+    pub(crate) async fn plan(&self, action: OperatorAction) -> Result<FormPlan, ClientError> {
         match self.operator.plan(action).await {
-            Ok(plan) => Ok(plan.refusal.map(|refusal| refusal.to_string())),
+            Ok(plan) => Ok(FormPlan { refusal: plan.refusal.map(|refusal| refusal.to_string()), token: plan.token }),
             Err(error @ ClientError::Store(_)) => Err(error),
             // If the journal is damaged, disable the button instead of failing the whole page.
-            Err(error) => Ok(Some(error.to_string())),
+            Err(error) => Ok(FormPlan { refusal: Some(error.to_string()), token: String::new() }),
         }
+    }
+
+    /// Returns the reason why a button for this action is disabled, if it is.
+    pub(crate) async fn refusal(&self, action: OperatorAction) -> Result<Option<String>, ClientError> {
+        Ok(self.plan(action).await?.refusal)
     }
 
     /// Like [`RequestContext::refusal`], but checks only the role. Use it when a form's values are not known yet.

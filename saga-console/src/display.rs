@@ -1,8 +1,8 @@
 //! Formatting of times, states and names.
 
 use maud::{Markup, html};
-use saga_core::decide::State;
 use saga_core::journal::Reason;
+use saga_core::store::ListedState;
 use saga_core::{Status, Timestamp};
 
 /// Formats a timestamp in UTC, to the second.
@@ -44,16 +44,19 @@ pub(crate) fn plain(name: &str) -> String {
 }
 
 /// Renders a state badge.
-pub(crate) fn state(state: State) -> Markup {
+pub(crate) fn state(state: impl Into<ListedState>) -> Markup {
+    let state = state.into();
     html! { span class={ "state " (state.name()) } { (state.name()) } }
 }
 
-/// Renders the state badge of a run. Quarantine overrides the state, because a quarantined run cannot progress.
+/// Renders the state badge of a run.
 pub(crate) fn run_state(run: &Status) -> Markup {
-    if run.quarantined.is_some() {
-        return html! { span.state.review title={ "The run is " (run.state.name()) ", but no worker can continue it" } { "quarantined" } };
-    }
-    state(run.state)
+    state(run.listed_state())
+}
+
+/// Renders the tenant of a run in a list, on a line of its own.
+pub(crate) fn tenant(tenant: &str) -> Markup {
+    html! { @if !tenant.is_empty() { small.tenant title=(tenant) { " for " (tenant) } } }
 }
 
 /// Returns the label of a review reason.

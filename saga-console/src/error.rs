@@ -12,11 +12,13 @@ pub(crate) type PageResult<T = Response> = Result<T, PageError>;
 pub(crate) struct PageError {
     pub(crate) status: StatusCode,
     pub(crate) message: String,
+    /// The texts and URLs of pages that the user may have meant.
+    pub(crate) links: Vec<(String, String)>,
 }
 
 impl PageError {
     pub(crate) fn new(status: StatusCode, message: impl Into<String>) -> PageError {
-        PageError { status, message: message.into() }
+        PageError { status, message: message.into(), links: Vec::new() }
     }
 
     /// Creates the error for a malformed submission, which none of the console's own forms would send.

@@ -3,6 +3,7 @@
 use crate::context::RequestContext;
 use crate::error::{PageError, PageResult};
 use axum::extract::{FromRequestParts, Path};
+use axum::http::StatusCode;
 use axum::http::request::Parts;
 use saga_core::RunId;
 use saga_operator::text::parse_version;
@@ -30,11 +31,19 @@ async fn path_params<S: Send + Sync>(parts: &mut Parts, state: &S) -> Params {
 
 async fn resolve(parts: &Parts, params: &Params) -> PageResult<RunId> {
     let name = params.get("run").map(String::as_str).unwrap_or_default();
-    let found = match parts.extensions.get::<RequestContext>() {
-        Some(context) => context.operator.resolve_run(name).await?,
-        None => None,
-    };
-    found.ok_or_else(|| PageError::not_found(&format!("run: no run has the ID or key \u{201c}{name}\u{201d}")))
+    let missing = || PageError::not_found(&format!("run: no run has the ID or key \u{201c}{name}\u{201d}"));
+    let context = parts.extensions.get::<RequestContext>().ok_or_else(missing)?;
+    if let Some(run) = context.operator.resolve_run(name).await? {
+        return Ok(run);
+    }
+    let runs = context.operator.runs_with_key(name).await?;
+    if runs.is_empty() {
+        return Err(missing());
+    }
+    let tenants = Vec::from_iter(runs.iter().map(|run| run.tenant.as_str())).join(", ");
+    let message = format!("No run without a tenant has the key \u{201c}{name}\u{201d}. It is in {tenants}.");
+    let links = runs.iter().map(|run| (format!("{}/{}", run.tenant, run.key), context.run_url(run.run))).collect();
+    Err(PageError { links, ..PageError::new(StatusCode::NOT_FOUND, message) })
 }
 
 fn parse_param<T: FromStr>(params: &Params, name: &str) -> PageResult<T> {

@@ -47,7 +47,12 @@ fn error_page(context: &RequestContext, error: &PageError) -> Markup {
         _ => "Nothing was done",
     };
     let back = context.reviews_url();
-    let content = html! { h1 { (title) } p.notice.bad role="alert" { (error.message) } p { a href=(back) { "Back to the reviews" } } };
+    let content = html! {
+        h1 { (title) }
+        p.notice.bad role="alert" { (error.message) }
+        @for (text, url) in &error.links { p { a href=(url) { (text) } } }
+        p { a href=(back) { "Back to the reviews" } }
+    };
     layout::page(context, title, &content)
 }
 

@@ -27,9 +27,10 @@ pub use crate::legacy::{Desk, Moment, ProposedWayBack, Question, WayBack, Who};
 pub use saga_engine::{Adopted, Adopter, Adoption};
 pub use saga_operator::details::*;
 pub use saga_operator::{
-    Access, ActionOutcome, ActionPlan, Amounts, Answer, AttemptView, BatchAction, CarriedOut, Consequences, Effect,
-    EffectDetails, EffectState, Effects, Expected, Export, Field, FieldError, FieldKind, Form, HistoryEntry, Identity,
-    NewStart, Offer, Operator, OperatorAction, OperatorClient, Overview, PlanDetails, Principal, Progress, Proposed,
-    Refusal, Report, Reported, Restart, ReviewView, RewindPreview, RewindProposal, Right, Role, RunPage, SearchResult,
-    SeenRewind, StepFacts, StepPage, Sums, UndeliveredPlace, is_sensitive, open_states,
+    Access, ActionOutcome, ActionPlan, Amounts, Answer, AttemptView, BatchAction, CarriedOut, Conditions, Consequences,
+    Effect, EffectDetails, EffectState, Effects, Expected, Export, Field, FieldError, FieldKind, Form, HistoryEntry,
+    IdempotencyKey, Identity, MessageDetails, NewStart, Offer, Operator, OperatorAction, OperatorClient, Overview,
+    PlanDetails, PlannedEffect, Principal, Progress, Proposed, Refusal, Report, Reported, RequestState, Restart,
+    ReviewView, RewindPreview, RewindProposal, Right, Role, RunPage, SearchResult, SeenRewind, StepFacts, StepPage,
+    Sums, UndeliveredPlace, is_sensitive, open_states,
 };

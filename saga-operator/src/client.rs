@@ -1,5 +1,6 @@
 //! The operator client, its binding to a principal, and the lookups that actions and views share.
 
+use crate::limited_store::LimitedStore;
 use crate::role::is_same_person;
 use crate::{Access, Identity, Principal, Refusal, Right};
 use saga_engine::storage::encoding::Encoding;
@@ -23,6 +24,10 @@ pub struct OperatorClient {
     pub client: Client,
     /// A cache that needs no invalidation, because the key includes the fingerprint.
     definitions: Arc<Mutex<HashMap<DefinitionRow, Arc<StoredDefinition>>>>,
+    /// The part of the store that `store` shows.
+    access: Arc<Access>,
+    /// The client of the whole store, if `store` shows only a part.
+    whole: Option<Arc<OperatorClient>>,
 }
 
 impl fmt::Debug for OperatorClient {
@@ -39,7 +44,6 @@ impl fmt::Debug for OperatorClient {
 pub struct Operator {
     pub(crate) client: OperatorClient,
     pub(crate) principal: Principal,
-    pub(crate) access: Access,
 }
 
 /// Turns a missing run or an unreadable journal into `None`. A failure of the store remains an error.
@@ -54,29 +58,53 @@ impl OperatorClient {
     /// Creates an operator client for this store. Call it within a tokio runtime.
     pub fn new(store: Arc<dyn OperatorStore>) -> OperatorClient {
         let client = Client::new(store.clone() as Arc<dyn Store>).lenient();
-        OperatorClient { store, client, definitions: Arc::default() }
+        OperatorClient { store, client, definitions: Arc::default(), access: Arc::default(), whole: None }
     }
 
     /// Sets the payload codec, which must be the one that the store's engines use. Without it, encoded payloads are not
     /// shown, and actions that would add a payload to an encoded run are refused.
     #[must_use]
     pub fn with_codec(self, codec: impl PayloadCodec) -> OperatorClient {
-        OperatorClient { client: self.client.with_codec(codec).lenient(), ..self }
+        let client = self.client.with_codec(codec).lenient();
+        let whole = self.whole.map(|whole| {
+            Arc::new(OperatorClient { client: client.reading_from(whole.store.clone()), ..(*whole).clone() })
+        });
+        OperatorClient { client, whole, ..self }
     }
 
-    /// Returns the underlying store. Its methods check no permissions.
+    /// Returns the underlying store. Its methods check no roles. For the client of an operator with limited access, it
+    /// is read-only and shows only the allowed runs.
     pub fn store(&self) -> &Arc<dyn OperatorStore> {
         &self.store
     }
 
-    /// Returns an operator that acts as this principal, with access to the whole store.
+    /// Returns an operator that acts as this principal, with all the access that this client has.
     pub fn operator(&self, principal: Principal) -> Operator {
         self.operator_for(principal.into())
     }
 
     /// Returns an operator that acts as this identity. To the operator, a run outside its [`Access`] does not exist.
     pub fn operator_for(&self, Identity { principal, access }: Identity) -> Operator {
-        Operator { client: self.clone(), principal, access }
+        let (access, whole) = (access.within(&self.access), self.unrestricted());
+        if !access.is_limited() {
+            return Operator { client: self.clone(), principal };
+        }
+        let actor = principal.actor.id.clone();
+        let store = Arc::new(LimitedStore { whole: whole.store.clone(), access: access.clone(), actor });
+        let client = OperatorClient {
+            client: whole.client.reading_from(store.clone()),
+            store,
+            definitions: self.definitions.clone(),
+            access: Arc::new(access),
+            whole: Some(Arc::new(whole.clone())),
+        };
+        Operator { client, principal }
+    }
+
+    /// Returns the client of the whole store. Use it only for data that all tenants share, or after checking the access
+    /// to a run.
+    pub(crate) fn unrestricted(&self) -> &OperatorClient {
+        self.whole.as_deref().unwrap_or(self)
     }
 
     /// Returns the time on the store's clock. Use it to compute ages.
@@ -103,7 +131,7 @@ impl OperatorClient {
             return Ok(Some(text));
         }
         // Fallback for stores that do not implement `described`: search the list of all definitions.
-        let row = self.store.machines().await?.into_iter().find(|row| row.definition == *definition);
+        let row = self.unrestricted().store.machines().await?.into_iter().find(|row| row.definition == *definition);
         Ok(row.map(|row| row.machine))
     }
 
@@ -169,10 +197,10 @@ impl Operator {
 
     /// Returns the part of the store that this operator may see and act on.
     pub fn access(&self) -> &Access {
-        &self.access
+        &self.client.access
     }
 
-    /// Returns the client that created this operator.
+    /// Returns the client that this operator reads through, which has the same [access](Operator::access).
     pub fn client(&self) -> &OperatorClient {
         &self.client
     }
@@ -191,6 +219,11 @@ impl Operator {
 
     pub(crate) fn require(&self, right: Right) -> Result<(), Refusal> {
         self.principal.role.require(right, right.description())
+    }
+
+    /// Returns this operator without the limits of its access. See [`OperatorClient::unrestricted`].
+    pub(crate) fn unrestricted(&self) -> Operator {
+        Operator { client: self.client.unrestricted().clone(), principal: self.principal.clone() }
     }
 
     pub(crate) fn id(&self) -> String {

@@ -4,6 +4,7 @@
 //!
 //! - `actions` changes state. Each [`OperatorAction`] goes through [`Operator::plan`] and [`Operator::apply`].
 //! - `views` only reads.
+//! - `limited_store` hides what is outside a principal's tenants and owners.
 //! - `rules` has the checks that actions and views share, such as the two-person rule.
 //! - `run_state` stores per-run data that must outlive a request, such as rewind proposals.
 //! - `text` has the wording and the formats that the front ends share.
@@ -13,6 +14,7 @@ mod actions;
 mod answer;
 mod client;
 mod legacy;
+mod limited_store;
 mod refusal;
 mod role;
 mod rules;
@@ -26,15 +28,18 @@ pub use actions::{
     ActionOutcome, ActionPlan, BatchAction, NewStart, OperatorAction, PlanDetails, Progress, Report, Restart,
     SeenRewind,
 };
+pub use actions::{Conditions, IdempotencyKey, KEY_RETENTION};
 pub use answer::{Answer, CarriedOut, Reported};
 pub use client::{Operator, OperatorClient};
-pub use refusal::Refusal;
+pub use refusal::{Refusal, require_whole_store};
 pub use role::{Identity, Principal, Right, Role, is_joint_name, is_sensitive, open_states};
 pub use saga_engine::client::amounts::{Amounts, Sums, can_have_amounts};
 pub use saga_model::shape::form::{Field, FieldError, FieldKind, Form};
 pub use saga_store::Access;
 pub use views::{
     AttemptView, AuditVerifier, Consequences, Effect, EffectDetails, EffectState, Effects, Expected, Export,
-    HistoryEntry, KeepReason, Offer, Overview, Proposed, ReviewView, RewindPreview, RewindProposal, RunPage,
-    SearchResult, StepFacts, StepPage, UndeliveredPlace, details, ended_before,
+    HistoryEntry, KeepReason, MessageDetails, Offer, Overview, PlannedEffect, Proposed, RequestState, ReviewView,
+    RewindPreview, RewindProposal, RunPage, SearchResult, StepFacts, StepPage, UndeliveredPlace, details, ended_before,
 };
+#[cfg(feature = "text")]
+pub use views::{Table, plain_number};

@@ -1,6 +1,6 @@
 //! The reasons for which an operator action is refused.
 
-use crate::{Right, Role};
+use crate::{Access, Right, Role};
 use saga_engine::ClientError;
 use saga_model::run::Timestamp;
 use saga_store::Refused;
@@ -25,9 +25,24 @@ pub enum Refusal {
         /// The forbidden operation, as a verb phrase.
         operation: String,
     },
+    /// The action goes beyond the tenants or owners that the principal is limited to.
+    #[error("you may not {operation}: your access is limited ({access})")]
+    #[non_exhaustive]
+    OutsideAccess {
+        /// The access of the principal.
+        access: Access,
+        /// The forbidden operation, as a verb phrase.
+        operation: String,
+    },
     /// The action exposes or confirms payloads, and the principal may not read them.
     #[error("this action requires permission to read payloads")]
     PayloadAccessRequired,
+    /// The proposed output of a step is redacted, so the approver must enter it too.
+    #[error("the proposed result is redacted: to approve it, enter the result that you have verified")]
+    OutputRequired,
+    /// The idempotency key was used for another request.
+    #[error("the idempotency key was already used for a different request: use a new key")]
+    KeyReused,
     /// Only a program may report an effect.
     #[error("only a program can report an effect: a person decides the review instead")]
     ProgramRequired,
@@ -83,16 +98,12 @@ impl From<Refused> for Refusal {
 }
 
 impl Role {
-    /// Checks the permission to import runs. An import writes to a file, without an [`Operator`](crate::Operator).
+    /// Checks the permission for an operation on a whole store that needs no [`Operator`](crate::Operator), such as a
+    /// backup. `operation` is a verb phrase for the message.
     #[doc(hidden)]
-    pub fn authorize_import(self) -> Result<(), Refusal> {
-        self.require(Right::Purge, "import runs")
-    }
-
-    /// Checks the permission to replace a store with its backup.
-    #[doc(hidden)]
-    pub fn authorize_restore(self) -> Result<(), Refusal> {
-        self.require(Right::Purge, "replace a store")
+    pub fn authorize_maintenance(self, access: &Access, operation: &str) -> Result<(), Refusal> {
+        self.require(Right::Purge, operation)?;
+        require_whole_store(access, operation)
     }
 
     pub(crate) fn require(self, right: Right, operation: &str) -> Result<(), Refusal> {
@@ -101,5 +112,14 @@ impl Role {
         } else {
             Err(Refusal::Forbidden { role: self, right, operation: operation.to_owned() })
         }
+    }
+}
+
+/// Refuses an operation that affects all tenants if the access is limited.
+#[doc(hidden)]
+pub fn require_whole_store(access: &Access, operation: &str) -> Result<(), Refusal> {
+    match access.is_limited() {
+        true => Err(Refusal::OutsideAccess { access: access.clone(), operation: operation.to_owned() }),
+        false => Ok(()),
     }
 }

@@ -131,7 +131,7 @@ pub enum Right {
     Abandon,
     /// Pause and resume sagas; pause, resume, backfill and delete schedules.
     Pause,
-    /// Export, import, archive and purge runs; restore a store from a backup.
+    /// Export, import, archive and purge runs; back up, restore and migrate a store.
     Purge,
     /// Adopt runs that started in another system.
     Adopt,
@@ -208,7 +208,7 @@ impl Right {
             Right::Approve => "approve decisions that another person proposed",
             Right::Abandon => "abandon runs and leave their effects in place",
             Right::Pause => "pause and resume sagas; pause, resume, backfill and delete schedules",
-            Right::Purge => "export runs; archive or purge ended runs",
+            Right::Purge => "export runs; archive or purge ended runs; back up, restore or migrate the store",
             Right::Adopt => "adopt runs from another system",
         }
     }
@@ -221,6 +221,17 @@ impl Right {
             Action::Escalate => Right::Arrange,
             Action::Abandon => Right::Abandon,
         }
+    }
+}
+
+/// Names a decision in the message of a refusal, as a verb phrase.
+pub(crate) fn decision_operation(action: Action) -> &'static str {
+    match action {
+        Action::Retry | Action::Verify => "retry or verify steps",
+        Action::Compensate => "undo effects",
+        Action::MarkApplied | Action::MarkNotApplied | Action::MarkUndone => "decide reviews",
+        Action::Escalate => "escalate reviews",
+        Action::Abandon => Right::Abandon.description(),
     }
 }
 

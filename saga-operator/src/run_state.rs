@@ -71,15 +71,15 @@ impl<T: PerRunState> StateSlot<T> {
 impl Operator {
     /// Reads one state of a run. Returns `None` if the store cannot keep operator state.
     pub(crate) async fn run_state<T: PerRunState>(&self, run: RunId) -> Result<Option<StateSlot<T>>, StoreError> {
-        let Some(store) = self.client.store.operator_state() else { return Ok(None) };
+        let Some(store) = self.client.unrestricted().store.operator_state() else { return Ok(None) };
         let stored = store.get_for_run::<RunStates>(run).await?;
         let value = stored.as_ref().map_or(Ok(None), |stored| stored.value.get())?;
         Ok(Some(StateSlot { value, run, stored }))
     }
 
-    /// Returns every run's state of type `T`. Some of the runs may have ended.
+    /// Returns every run's state of type `T`. Some of the runs may have ended, or be outside the access.
     pub(crate) async fn run_states<T: PerRunState>(&self) -> Result<Vec<(RunId, T)>, StoreError> {
-        let Some(store) = self.client.store.operator_state() else { return Ok(Vec::new()) };
+        let Some(store) = self.client.unrestricted().store.operator_state() else { return Ok(Vec::new()) };
         let mut found = Vec::new();
         for stored in store.list::<RunStates>().await? {
             found.extend(stored.value.get()?.map(|value| (stored.value.run, value)));

@@ -16,6 +16,15 @@ pub(crate) enum OutboxCommand {
         #[arg(long, default_value_t = 0)]
         skip: u64,
     },
+    /// Shows an undelivered message with its run
+    Show {
+        /// The ID of the message
+        #[arg(value_parser = message_id)]
+        message: Uuid,
+        /// Shows the first 4 KiB of the body, unless its saga declares any value secret
+        #[arg(long)]
+        payloads: bool,
+    },
     /// Queues a message for another delivery attempt. Fix the cause of the failure first
     Retry {
         /// The ID of the message

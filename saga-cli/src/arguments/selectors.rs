@@ -3,9 +3,9 @@
 use super::dates;
 use clap::builder::NonEmptyStringValueParser as NonEmpty;
 use clap::{Arg, Args};
-use saga_core::decide::State;
 use saga_core::journal::Reason;
 use saga_core::operator::Role;
+use saga_core::store::ListedState;
 use saga_core::{RunId, Timestamp};
 use saga_operator::text::{parse_duration, parse_version};
 use std::time::Duration;
@@ -52,7 +52,7 @@ pub(crate) struct RunFilterArgs {
     /// Includes ended runs
     #[arg(long)]
     pub(crate) all: bool,
-    /// Only runs in this state, or `all`; can be repeated
+    /// Only runs in this state, such as `review`, `paused` or `quarantined`, or `all`; can be repeated
     #[arg(long, value_parser = state)]
     pub(crate) state: Vec<StateArg>,
     /// Only runs of this saga
@@ -138,10 +138,10 @@ pub(super) fn role(name: &str) -> Result<Role, String> {
 }
 
 /// A value of `--state`, or `None` for `all`. The alias keeps clap from treating the value as optional.
-type StateArg = Option<State>;
+type StateArg = Option<ListedState>;
 
 fn state(name: &str) -> Result<StateArg, String> {
-    let states = State::ALL.into_iter().map(|state| (Some(state), state.name()));
+    let states = ListedState::all().map(|state| (Some(state), state.name()));
     parse_choice(states.chain([(None, "all")]), name)
 }
 

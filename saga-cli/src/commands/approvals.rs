@@ -4,7 +4,7 @@ use crate::escape::key;
 use crate::exit::Exit;
 use crate::screen::Screen;
 use saga_core::operator::{Operator, ReviewView, RewindPreview};
-use saga_core::store::{ReviewFilter, RunRow};
+use saga_core::store::{ReviewQuery, RunRow};
 use saga_operator::text::decision_name;
 use serde::Serialize;
 
@@ -22,10 +22,11 @@ enum Proposal {
     },
 }
 
-pub(super) async fn list(operator: &Operator, filter: ReviewFilter, limit: u32, screen: Screen) -> Result<(), Exit> {
-    let reviews = operator.reviews_awaiting_approval(filter.clone(), limit.saturating_add(1)).await?;
+pub(super) async fn list(operator: &Operator, filter: ReviewQuery, limit: u32, screen: Screen) -> Result<(), Exit> {
+    let reviews = operator.query_reviews_awaiting_approval(filter.clone(), limit.saturating_add(1)).await?;
     let mut rows: Vec<Proposal> = reviews.into_iter().map(|review| Proposal::Review(Box::new(review))).collect();
-    for (run, preview) in operator.rewinds_awaiting_approval(&filter).await? {
+    let rewinds = operator.rewinds_awaiting_approval(&filter.filter).await?;
+    for (run, preview) in rewinds.into_iter().filter(|(run, _)| filter.access.allows_tenant(&run.tenant)) {
         let RunRow { tenant, key, definition, .. } = run;
         rows.push(Proposal::Rewind { tenant, key, saga: definition.saga, preview: Box::new(preview) });
     }

@@ -3,14 +3,16 @@
 use super::{print_answer, print_next_page_hint};
 use crate::arguments::{Arguments, AuditCommand};
 use crate::connection::{no_such_run, reader};
+use crate::escape::escape_json;
 use crate::exit::Exit;
 use crate::screen::Screen;
 use saga_core::operator::Operator;
 use saga_core::store::audit::{AuditEntry, AuditFilter, Recorded};
 use saga_core::store::limits::LONGEST_BATCH;
-use saga_operator::AuditVerifier;
 use saga_operator::text::audit_line;
+use saga_operator::{AuditVerifier, require_whole_store};
 use serde_json::json;
+use std::io::IsTerminal;
 
 pub(super) async fn perform(arguments: &Arguments, command: &AuditCommand, screen: Screen) -> Result<(), Exit> {
     let operator = reader(arguments, false).await?;
@@ -18,7 +20,10 @@ pub(super) async fn perform(arguments: &Arguments, command: &AuditCommand, scree
         AuditCommand::List { filter, newest_first, after, limit } => {
             let run_id = match &filter.run {
                 None => None,
-                Some(name) => Some(operator.resolve_run(name).await?.ok_or_else(|| no_such_run(name, ""))?),
+                Some(name) => match operator.resolve_run(name).await? {
+                    None => return Err(no_such_run(&operator, name, "").await),
+                    found => found,
+                },
             };
             let filter = AuditFilter {
                 run: run_id,
@@ -37,8 +42,14 @@ pub(super) async fn perform(arguments: &Arguments, command: &AuditCommand, scree
             print_next_page_hint(rows.len(), *limit, rows.last().map(|last| last.number));
             Ok(())
         }
-        AuditCommand::Export => for_each_record(&operator, |entry| screen.print(&audit_line(entry))).await.map(drop),
+        AuditCommand::Export => {
+            // Earlier releases stored some control characters unescaped. A file still gets their text byte for byte.
+            let escape = if std::io::stdout().is_terminal() { escape_json } else { str::to_owned };
+            for_each_record(&operator, |entry| screen.print(&escape(&audit_line(entry)))).await.map(drop)
+        }
         AuditCommand::Verify => {
+            require_whole_store(operator.access(), "verify the audit log")
+                .map_err(|refusal| Exit::Refused(format!("refused: {refusal}")))?;
             let mut verifier = AuditVerifier::new(arguments.shards.is_some());
             let entries = for_each_record(&operator, |entry| verifier.check(entry).map_err(Exit::Refused)).await?;
             let hash = verifier.finish();

@@ -5,13 +5,14 @@ use super::request::{Confirm, Request};
 use super::{Intent, print_answer};
 use crate::exit::Exit;
 use crate::screen::Screen;
-use saga_core::RunId;
-use saga_core::decide::{Planned, State};
+use saga_core::decide::{Plan, Planned, State};
 use saga_core::journal::{Action, Decision, Reason};
 use saga_core::operator::{
-    ActionOutcome, Answer, CarriedOut, Consequences, Operator, OperatorAction, Refusal, ReviewView, is_sensitive,
+    ActionOutcome, Answer, CarriedOut, Consequences, Operator, OperatorAction, PlannedEffect, Refusal, ReviewView,
+    is_sensitive,
 };
-use saga_operator::text::{self, stall_or_error};
+use saga_core::{RunId, Status};
+use saga_operator::text::{self, PlanLine, stall_or_error};
 use serde::Serialize;
 use std::time::Duration;
 
@@ -24,13 +25,15 @@ pub(super) struct Preview {
     /// The error, if the run's journal cannot be read.
     unknown: Option<String>,
     plan: Vec<Planned>,
+    #[serde(skip)]
+    effects: Vec<PlannedEffect>,
 }
 
 pub(super) async fn preview(operator: &Operator, run: RunId) -> Result<Preview, Exit> {
     Ok(match operator.preview(run).await {
-        Ok(plan) => Preview { unknown: None, plan },
+        Ok(plan) => Preview { unknown: None, plan, effects: operator.effect_tree(run).await? },
         Err(error @ (saga_core::ClientError::Journal(_) | saga_core::ClientError::Payload(_))) => {
-            Preview { unknown: Some(error.to_string()), plan: Vec::new() }
+            Preview { unknown: Some(error.to_string()), plan: Vec::new(), effects: Vec::new() }
         }
         Err(error) => return Err(error.into()),
     })
@@ -41,8 +44,7 @@ fn describe_remaining(preview: &Preview) -> String {
     if let Some(unknown) = &preview.unknown {
         return format!("The journal cannot be read, so the remaining effects are unknown: {unknown}");
     }
-    let lines = preview.plan.iter().map(|Planned { call, step, .. }| format!("\n  {call} {step}"));
-    match lines.collect::<String>() {
+    match describe_undos(&preview.plan, &preview.effects, |_| "remains".to_owned()) {
         none if none.is_empty() => "No effects remain.".to_owned(),
         lines => format!("These certain or possible effects remain permanently:{lines}"),
     }
@@ -55,12 +57,16 @@ pub(super) fn describe_plan(preview: &Preview) -> String {
     if preview.plan.is_empty() {
         return "There is nothing to undo.".to_owned();
     }
-    format!("To undo the whole run, in this order:{}", describe_undos(&preview.plan))
+    format!("To undo the whole run, in this order:{}", describe_undos(&preview.plan, &preview.effects, text::undo))
 }
 
-/// Formats one line per effect.
-pub(super) fn describe_undos(plan: &[Planned]) -> String {
-    plan.iter().map(|Planned { call, step, plan }| format!("\n  {call} {step}: {}", text::undo(*plan))).collect()
+/// Formats one line per effect. `undo` describes what happens to an effect.
+pub(super) fn describe_undos(plan: &[Planned], effects: &[PlannedEffect], undo: fn(Plan) -> String) -> String {
+    let describe = |PlanLine { call, step, text, children, .. }: PlanLine| {
+        let children: String = children.iter().map(|child| format!("\n      {}{}", child.step, child.text)).collect();
+        format!("\n  {call} {step}{}{text}{children}", if text.starts_with(',') { "" } else { ":" })
+    };
+    text::plan_lines(plan, effects, undo).into_iter().map(describe).collect()
 }
 
 /// Returns a decision's consequences for the run's effects, as data and as text. Shown to proposers and approvers.
@@ -69,23 +75,26 @@ pub(super) async fn consequences(
     view: &ReviewView,
     action: Action,
 ) -> Result<(Option<Preview>, String), Exit> {
-    let Preview { unknown, plan } = preview(operator, view.run).await?;
+    let Preview { unknown, plan, effects } = preview(operator, view.run).await?;
     let (prefix, describe, plan): (&str, fn(&Preview) -> String, Vec<Planned>) = match view.consequences(action, plan) {
         Consequences::Undoes(plan) => ("", describe_plan, plan),
         Consequences::MayUndo(plan) => ("The saga may then undo earlier steps.\n", describe_plan, plan),
         Consequences::Leaves(plan) => ("", describe_remaining, plan),
         _ => return Ok((None, String::new())),
     };
-    let preview = Preview { unknown, plan };
+    let preview = Preview { unknown, plan, effects };
     let text = format!("{prefix}{}", describe(&preview));
     Ok((Some(preview), text))
 }
 
 /// Returns a warning if the run is being cancelled. The text also appears in JSON output.
-pub(super) async fn cancelled(operator: &Operator, run: RunId) -> Result<Option<&'static str>, Exit> {
-    let row = operator.client().store().run(run).await?;
-    let is_cancelled = row.is_some_and(|row| row.cancel_requested && !row.state.is_terminal());
-    Ok(is_cancelled.then_some("Somebody cancelled this run: any effect that exists after the decision will be undone."))
+pub(super) fn cancelled(run: &Status) -> Option<&'static str> {
+    let is_cancelled = run.cancel_requested && !run.state.is_terminal();
+    is_cancelled.then_some("Somebody cancelled this run: any effect that exists after the decision will be undone.")
+}
+
+pub(super) async fn status_of(operator: &Operator, run: RunId) -> Result<Status, Exit> {
+    Ok(operator.run(run, false).await?.status)
 }
 
 #[derive(Serialize)]
@@ -112,12 +121,13 @@ pub(super) async fn decide(
 ) -> Result<(), Exit> {
     let (run, review, action) = (view.run, view.review, decision.action());
     let (plan, plan_text) = consequences(operator, view, action).await?;
-    let cancelled = cancelled(operator, run).await?;
-    let (name, key, wording) =
-        (action.name().replace('_', " "), &view.key, text::decision(view, action, cancelled.is_some()));
+    let status = status_of(operator, run).await?;
+    let cancelled = cancelled(&status);
+    let leaves_access = matches!(&decision, Decision::Escalate { owner } if !operator.access().allows_owner(owner));
+    let (name, key, wording) = (action.name().replace('_', " "), &view.key, text::decision(view, action, &status));
     let step = view.step.as_ref().map_or_else(String::new, |step| format!(" about `{step}`"));
     let intent = Intent::new(
-        format!("decide review {review} of run {run} ({key}){step}: {}", wording.label.to_lowercase()),
+        format!("decide {} of run {run} ({key}){step}: {}", text::review_name(review), wording.label.to_lowercase()),
         format!("{name} question {review} of run {run} ({key})"),
     );
     let two_people = view.offers.iter().any(|offer| offer.action == action && offer.two_people);
@@ -137,6 +147,8 @@ pub(super) async fn decide(
         Err(Exit::Refused(message)) if matches!(request.plan.refusal, Some(Refusal::InvalidInput(_))) => {
             Err(Exit::Refused(format!("{message}; the question is open as before")))
         }
+        // The run may no longer be visible, so its progress cannot be followed.
+        Ok(Some(outcome)) if leaves_access => print_answer(screen, &outcome.into()),
         outcome => print_outcome(operator, view, outcome?, screen).await,
     }
 }
@@ -153,13 +165,7 @@ pub(super) async fn print_outcome(
         return print_answer(screen, answer);
     }
     let started = std::time::Instant::now();
-    let carried_out = loop {
-        let carried_out = operator.carried_out(view.run, view.review, view.length).await?;
-        if carried_out != CarriedOut::NotYet || started.elapsed() > WORKER_TIMEOUT {
-            break carried_out;
-        }
-        tokio::time::sleep(Duration::from_millis(100)).await;
-    };
+    let carried_out = operator.wait_until_carried_out(view, WORKER_TIMEOUT).await?;
     let message = match &carried_out {
         CarriedOut::Yes { action } => {
             let name = text::decision_name(view, *action).replace('_', " ");
@@ -190,7 +196,7 @@ pub(super) async fn print_outcome(
 /// Waits until the run stops making progress or the timeout expires, and describes its state.
 async fn describe_state(operator: &Operator, run: RunId, started: std::time::Instant) -> Result<String, Exit> {
     loop {
-        let status = operator.run(run, false).await?.status;
+        let status = status_of(operator, run).await?;
         let is_active = matches!(status.state, State::Running | State::Unwinding) && status.quarantined.is_none();
         if !is_active || started.elapsed() > WORKER_TIMEOUT {
             let detail = stall_or_error(&status).map_or_else(String::new, |reason| format!(": {reason}"));

@@ -1,7 +1,7 @@
 //! `saga run journal --open` and `saga run import`: exports runs as JSON lines, and imports them for viewing.
 
-use super::dry_run;
 use super::request::Request;
+use super::{dry_run, maintenance_refusal};
 use crate::archive_files;
 use crate::arguments::{Arguments, Import, Journal};
 use crate::connection::{operator, principal};
@@ -74,7 +74,7 @@ pub(super) async fn import(arguments: &Arguments, args: &Import, screen: Screen)
     let exists = std::fs::metadata(&args.into).is_ok_and(|file| file.len() > 0);
     let options = SqliteOptions::file(&args.into).readers(1);
     let existing = exists.then(|| options.clone().existing().open()).transpose()?;
-    let mut refused = principal.role.authorize_import().err().map(|refusal| refusal.to_string());
+    let mut refused = maintenance_refusal(arguments, "import runs");
     if let (None, Some(store)) = (&refused, &existing) {
         refused = store.import_refused().await?.map(|refused| format!("{into}: {refused}"));
     }
@@ -92,6 +92,10 @@ pub(super) async fn import(arguments: &Arguments, args: &Import, screen: Screen)
             drop(store.act(Change::Refuse(refusal.clone()), audit_record(String::new())).await?);
         }
         return Err(Exit::Refused(format!("refused: {refusal}")));
+    }
+    if !exists {
+        // The store will contain the archives' unmasked secrets. SQLite gives its other files the same permissions.
+        archive_files::create_private(&args.into)?;
     }
     let store = existing.map_or_else(|| options.open(), Ok)?;
     let mut totals = Imported::default();

@@ -24,7 +24,6 @@ use crate::exit::Exit;
 use crate::screen::Screen;
 use clap::CommandFactory;
 use saga_core::Timestamp;
-use saga_core::decide::State;
 use saga_core::operator::{Answer, open_states};
 use saga_core::store::limits::LONGEST_BATCH;
 use saga_core::store::{RunFilter, RunQuery};
@@ -81,6 +80,11 @@ fn print_answer(screen: Screen, answer: &Answer) -> Result<(), Exit> {
     Exit::check_answer(answer)
 }
 
+/// Returns the reason why the user may not perform an operation on a whole store, if they may not.
+fn maintenance_refusal(arguments: &Arguments, operation: &str) -> Option<String> {
+    arguments.role.authorize_maintenance(&arguments.access(), operation).err().map(|refusal| refusal.to_string())
+}
+
 /// The JSON output of `--dry-run`.
 #[derive(Serialize)]
 struct DryRun<'a, T> {
@@ -116,14 +120,9 @@ impl RunFilterArgs {
         if self.from.zip(self.until).is_some_and(|(from, until)| from >= until) {
             return Err(Exit::Usage("the period ends before `--from`: swap the two times".to_owned()));
         }
-        // `--state all` is parsed as `None`, so collecting yields `None` if any `--state` flag is `all`.
-        let states = match self.state.iter().copied().collect::<Option<Vec<State>>>() {
-            Some(selected) if selected.is_empty() && !self.all => open_states(),
-            selected => selected.unwrap_or_default(),
-        };
         let mut query = RunQuery::default();
         query.filter = RunFilter {
-            states,
+            states: open_states(),
             saga: self.saga.clone(),
             version: self.version,
             tenant: self.tenant.clone(),
@@ -136,6 +135,10 @@ impl RunFilterArgs {
             created_before: self.older_than.map(|duration| now.minus(duration)).into_iter().chain(self.until).min(),
             still_since: self.still_for.map(|duration| now.minus(duration)),
         };
+        if self.all || !self.state.is_empty() {
+            // `--state all` is parsed as `None`, so collecting yields `None` if any `--state` flag is `all`.
+            query = query.in_states(self.state.iter().copied().collect::<Option<Vec<_>>>().unwrap_or_default());
+        }
         Ok(self.label.iter().cloned().fold(query, RunQuery::label))
     }
 }

@@ -1,31 +1,48 @@
-//! `saga outbox`: lists, retries and skips undelivered messages.
+//! `saga outbox`: lists, shows, retries and skips undelivered messages.
 
 use super::Intent;
 use super::request::{Confirm, Request};
 use crate::arguments::{Arguments, OutboxCommand};
-use crate::connection::operator;
+use crate::connection::{operator, reader};
+use crate::escape::{key, quoted};
 use crate::exit::Exit;
 use crate::screen::Screen;
-use saga_core::operator::OperatorAction;
+use saga_core::Timestamp;
+use saga_core::operator::{MessageDetails, OperatorAction};
 use saga_core::store::Page;
-use saga_operator::text::age;
+use saga_operator::text::message_state;
 
 pub(super) async fn perform(arguments: &Arguments, command: &OutboxCommand, screen: Screen) -> Result<(), Exit> {
-    let operator = operator(arguments, false).await?;
+    let operator = match command {
+        OutboxCommand::List { .. } => reader(arguments, false).await?,
+        OutboxCommand::Show { payloads, .. } => reader(arguments, *payloads).await?,
+        _ => operator(arguments, false).await?,
+    };
+    let now = operator.client().now().await?;
     match command {
         OutboxCommand::List { limit, skip } => {
-            let now = operator.client().now().await?;
-            let rows = operator.undelivered(Page { skip: *skip, limit: *limit }).await?;
-            let names = ["MESSAGE", "TOPIC", "KEY", "ATTEMPTS", "STATE", "WHY"];
-            screen.list(&rows, &names, "no undelivered messages", |row| {
-                let state = match (row.dead_since, row.holds_key) {
-                    (None, _) => "a relay tries again".to_owned(),
-                    (Some(at), true) => format!("dead for {}; blocks later messages with its key", age(now, at)),
-                    (Some(at), false) => format!("dead for {}", age(now, at)),
-                };
-                let (topic, key) = (screen.cell(&row.topic, 40), screen.cell(&row.key, 40));
-                vec![row.message.to_string(), topic, key, row.attempts.to_string(), state, screen.cell(&row.error, 200)]
+            let rows =
+                operator.message_details(operator.undelivered(Page { skip: *skip, limit: *limit }).await?).await?;
+            let names = ["MESSAGE", "TOPIC", "KEY", "ATTEMPTS", "STATE", "WHY", "RUN"];
+            screen.list(&rows, &names, "no undelivered messages", |details| {
+                let row = &details.row;
+                vec![
+                    row.message.to_string(),
+                    screen.cell(&row.topic, 40),
+                    screen.cell(&row.key, 40),
+                    row.attempts.to_string(),
+                    screen.cell(&message_state(row, now), 120),
+                    screen.cell(&row.error, 200),
+                    run_name(details),
+                ]
             })
+        }
+        OutboxCommand::Show { message, .. } => {
+            let row = operator.client().store().undelivered_message(*message).await?;
+            let missing =
+                || Exit::Refused(format!("no undelivered message has the ID {message}: see `saga outbox list`"));
+            let details = operator.message_details(Vec::from_iter(row)).await?.pop().ok_or_else(missing)?;
+            screen.one(&details, || describe(&details, now))
         }
         OutboxCommand::Retry { message, reason } => {
             let intent = Intent::new(
@@ -45,4 +62,28 @@ pub(super) async fn perform(arguments: &Arguments, command: &OutboxCommand, scre
             request.confirmed(Confirm::Yes, "").run(screen).await
         }
     }
+}
+
+/// Names the run of a message by its key, or by its ID if it has been purged.
+fn run_name(details: &MessageDetails) -> String {
+    match (&details.tenant, &details.run_key) {
+        (Some(tenant), Some(name)) => key(tenant, name),
+        _ => details.run.map_or_else(|| "-".to_owned(), |run| run.to_string()),
+    }
+}
+
+fn describe(details: &MessageDetails, now: Timestamp) -> String {
+    let row = &details.row;
+    let facts = [
+        ("message", row.message.to_string()),
+        ("topic", row.topic.clone()),
+        ("key", row.key.clone()),
+        ("run", run_name(details)),
+        ("written", row.written.to_string()),
+        ("attempts", row.attempts.to_string()),
+        ("state", message_state(row, now)),
+        ("error", row.error.clone()),
+        ("body", details.body.clone()),
+    ];
+    facts.iter().map(|(name, value)| format!("{name:<10}{}\n", quoted(value))).collect()
 }

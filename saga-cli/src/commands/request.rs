@@ -27,7 +27,11 @@ pub(super) struct Request<'a> {
 
 /// Returns the message of a refusal, with the flag that would avoid it.
 pub(super) fn explain(refusal: &Refusal) -> String {
-    if *refusal == Refusal::ReasonRequired { format!("{refusal} with `--reason`") } else { refusal.to_string() }
+    match refusal {
+        Refusal::ReasonRequired => format!("{refusal} with `--reason`"),
+        Refusal::OutputRequired => format!("{refusal} with `--result`"),
+        _ => refusal.to_string(),
+    }
 }
 
 impl<'a> Request<'a> {
@@ -69,7 +73,7 @@ impl<'a> Request<'a> {
     pub(super) async fn apply(&self, screen: Screen) -> Result<ActionOutcome, Exit> {
         self.operator.apply(&self.plan, self.reason).await?.map_err(|refusal| {
             let answer = match &refusal {
-                Refusal::ReasonRequired => Answer::Refused { why: explain(&refusal) },
+                Refusal::ReasonRequired | Refusal::OutputRequired => Answer::Refused { why: explain(&refusal) },
                 other => other.clone().into(),
             };
             print_answer(screen, &answer).err().unwrap_or_else(|| Exit::Refused(explain(&refusal)))

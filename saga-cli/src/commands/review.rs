@@ -1,32 +1,49 @@
 //! `saga review`: lists, shows and resolves reviews.
 
-use super::decision::{cancelled, consequences, decide, print_outcome};
+use super::decision::{cancelled, consequences, decide, print_outcome, status_of};
 use super::request::{Confirm, Request};
 use super::{Intent, print_next_page_hint};
 use crate::arguments::{Arguments, Resolution, ReviewCommand};
 use crate::connection::{find_review, find_review_offering, find_review_where, operator, reader};
 use crate::escape::{key, one_line, quoted};
 use crate::exit::Exit;
-use crate::screen::{Format, Screen};
+use crate::screen::{Format, Screen, print_table};
 use saga_core::journal::{Action, Decision, Reason};
 use saga_core::operator::{Expected, OperatorAction, Proposed, ReviewView};
 use saga_core::store::audit::Recorded;
-use saga_core::store::{Page, ReviewFilter};
-use saga_core::{Payload, Timestamp};
-use saga_operator::text::{age, decision, decision_name};
+use saga_core::store::{Page, ReviewFilter, ReviewQuery};
+use saga_core::{Amount, Payload, Status, Timestamp};
+use saga_operator::text::{age, decision, decision_name, review_name};
 use serde::Serialize;
+
+/// The columns that earlier releases printed as CSV, in their order.
+const FIRST_COLUMNS: [&str; 13] = [
+    "run",
+    "number",
+    "saga",
+    "tenant",
+    "key",
+    "step",
+    "reason",
+    "opened",
+    "owner",
+    "assigned_to",
+    "decided",
+    "reference",
+    "message",
+];
 
 pub(super) async fn perform(arguments: &Arguments, command: &ReviewCommand, screen: Screen) -> Result<(), Exit> {
     let reads = matches!(command, ReviewCommand::List { .. } | ReviewCommand::Show { .. });
     let operator = if reads {
-        reader(arguments, false).await?
+        reader(arguments, matches!(command, ReviewCommand::Show { payloads: true, .. })).await?
     } else {
         // An approver must be able to read the proposed result.
         operator(arguments, matches!(command, ReviewCommand::Approve { .. })).await?
     };
     let now = operator.client().store().now().await?;
     match command {
-        ReviewCommand::List { all, to_approve, owner, assignee, saga, review_reason, limit, after, skip } => {
+        ReviewCommand::List { all, to_approve, owner, assignee, tenant, saga, review_reason, limit, after, skip } => {
             let filter = ReviewFilter {
                 settled: *all,
                 run: None,
@@ -35,30 +52,16 @@ pub(super) async fn perform(arguments: &Arguments, command: &ReviewCommand, scre
                 reason: *review_reason,
                 assignee: assignee.clone(),
             };
+            let filter = tenant.iter().fold(filter.into(), ReviewQuery::tenant);
             if *to_approve {
                 return super::approvals::list(&operator, filter, *limit, screen).await;
             }
             let rows = match *after {
-                Some((run, review)) => operator.reviews_after(filter, run, review, *limit).await?,
-                None => operator.reviews(filter, Page { skip: *skip, limit: *limit }).await?,
+                Some((run, review)) => operator.query_reviews_after(filter, run, review, *limit).await?,
+                None => operator.query_reviews(filter, Page { skip: *skip, limit: *limit }).await?,
             };
             if screen.format == Format::Csv {
-                let names = [
-                    "RUN",
-                    "#",
-                    "SAGA",
-                    "TENANT",
-                    "KEY",
-                    "STEP",
-                    "REASON",
-                    "OPENED",
-                    "OWNER",
-                    "ASSIGNED TO",
-                    "DECIDED",
-                    "REFERENCE",
-                    "MESSAGE",
-                ];
-                screen.list(&rows, &names, "no reviews match", csv_cells)?;
+                print_table(operator.review_table(&rows, &FIRST_COLUMNS).await?)?;
             } else {
                 let names = ["RUN", "#", "KEY", "STEP", "REASON", "AGE", "OWNER", "ASSIGNED TO", "MESSAGE"];
                 screen.list(&rows, &names, "no reviews match", |row| table_cells(row, now))?;
@@ -66,21 +69,23 @@ pub(super) async fn perform(arguments: &Arguments, command: &ReviewCommand, scre
             print_next_page_hint(rows.len(), *limit, rows.last().map(|last| format!("{}:{}", last.run, last.review)));
             Ok(())
         }
-        ReviewCommand::Show { selector } => {
+        ReviewCommand::Show { selector, payloads } => {
             let view = find_review(&operator, selector).await?;
             let is_offered = view.offers.iter().any(|offer| offer.action == Action::MarkApplied);
             let form = if is_offered { operator.answer_form(view.run, view.review).await? } else { None };
             let result = if is_offered { operator.expected_output(view.run, view.review).await? } else { None };
             let notes = operator.notes(&view).await?;
-            let cancelled = if view.offers.is_empty() { None } else { cancelled(&operator, view.run).await? };
-            let page = ReviewPage { view: &view, cancelled, result, form, notes };
-            screen.one(&page, || page.text(now))
+            let status = status_of(&operator, view.run).await?;
+            let cancelled = cancelled(&status).filter(|_| !view.offers.is_empty());
+            let amount = operator.amounts_in_review(std::slice::from_ref(&view)).await?.into_values().next();
+            let page = ReviewPage { view: &view, amount, cancelled, result, form, notes };
+            screen.one(&page, || page.text(&status, *payloads, now))
         }
         ReviewCommand::Assign { selector, to } => {
             let ReviewView { run, review, .. } = find_review(&operator, selector).await?;
             let name = to.as_deref().unwrap_or("nobody");
             let intent = Intent::new(
-                format!("assign review {review} of run {run} to {name}"),
+                format!("assign {} of run {run} to {name}", review_name(review)),
                 format!("give question {review} of run {run} to {name}"),
             );
             let action = OperatorAction::Assign { run, review, to: to.clone(), seen_assignee: None };
@@ -93,7 +98,7 @@ pub(super) async fn perform(arguments: &Arguments, command: &ReviewCommand, scre
         ReviewCommand::Note { selector, text } => {
             let ReviewView { run, review, .. } = find_review(&operator, selector).await?;
             let intent = Intent::new(
-                format!("add a note to review {review} of run {run}"),
+                format!("add a note to {} of run {run}", review_name(review)),
                 format!("write a note about question {review} of run {run}"),
             );
             let action = OperatorAction::Note { run, review: Some(review) };
@@ -115,7 +120,8 @@ pub(super) async fn perform(arguments: &Arguments, command: &ReviewCommand, scre
             }
             decide(&operator, &view, decision, &reason.text, screen).await
         }
-        ReviewCommand::Approve { selector, reason } => {
+        ReviewCommand::Approve { selector, result, reason } => {
+            let entered = result.as_deref().map(crate::files::inline_or_file).transpose()?;
             let view = find_review_where(&operator, selector, |view| view.proposed.is_some()).await?;
             let Some(proposed) = &view.proposed else {
                 return Err(Exit::Refused("no proposed decision awaits approval".to_owned()));
@@ -127,31 +133,35 @@ pub(super) async fn perform(arguments: &Arguments, command: &ReviewCommand, scre
             let ReviewView { run, review, length, .. } = view;
             let by = &proposed.by;
             let intent = Intent::new(
-                format!("decide review {review} of run {run}: {action}{output}. {by} proposed this: {proposal_reason}"),
+                format!(
+                    "decide {} of run {run}: {action}{output}. {by} proposed this: {proposal_reason}",
+                    review_name(review)
+                ),
                 format!("{action}{output}: question {review} of run {run}, as {by} proposed: {proposal_reason}"),
             );
             // Show the approver everything that the proposer saw.
             let (_, mut effects) = consequences(&operator, &view, proposed.action).await?;
-            if let Some(cancelled) = cancelled(&operator, run).await? {
+            if let Some(cancelled) = cancelled(&status_of(&operator, run).await?) {
                 effects = format!("{cancelled}\n{effects}");
             }
             for note in operator.notes(&view).await? {
                 effects = format!("{}\n{}", effects.trim_end(), note_text(&note));
             }
-            let approve = OperatorAction::Approve { run, review, proposed_at: proposed.at, seen: Some(length) };
+            let approve =
+                OperatorAction::Approve { run, review, proposed_at: proposed.at, seen: Some(length), output: entered };
             let request = Request::new(&operator, approve, &reason.text, intent)
                 .await?
                 .confirmed(Confirm::Typed(view.key.clone()), effects);
             print_outcome(&operator, &view, request.submit(screen, ()).await?, screen).await
         }
         ReviewCommand::Withdraw { selector, reason } => {
-            let ReviewView { run, review, .. } =
+            let ReviewView { run, review, proposed, .. } =
                 find_review_where(&operator, selector, |view| view.proposed.is_some()).await?;
             let intent = Intent::new(
-                format!("withdraw the decision that somebody proposed about review {review} of run {run}"),
+                format!("withdraw the decision that somebody proposed about {} of run {run}", review_name(review)),
                 format!("take back what waits about question {review} of run {run}"),
             );
-            let action = OperatorAction::Withdraw { run, review, seen_proposal: None };
+            let action = OperatorAction::Withdraw { run, review, seen_proposal: proposed.map(|proposed| proposed.at) };
             Request::new(&operator, action, &reason.text, intent).await?.run(screen).await
         }
     }
@@ -162,6 +172,9 @@ pub(super) async fn perform(arguments: &Arguments, command: &ReviewCommand, scre
 struct ReviewPage<'a> {
     #[serde(flatten)]
     view: &'a ReviewView,
+    /// The value of the effect under review.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    amount: Option<Amount>,
     /// A warning, if the run is being cancelled.
     #[serde(skip_serializing_if = "Option::is_none")]
     cancelled: Option<&'static str>,
@@ -176,8 +189,14 @@ struct ReviewPage<'a> {
 }
 
 impl ReviewPage<'_> {
-    fn text(&self, now: Timestamp) -> String {
-        let mut text = describe_review(self.view, self.cancelled.is_some(), now);
+    fn text(&self, status: &Status, payloads: bool, now: Timestamp) -> String {
+        let mut text = describe_review(self.view, status, now);
+        if let Some(amount) = &self.amount {
+            text.push_str(&format!("    {:<12}{}\n", "amount", quoted(&amount.to_string())));
+        }
+        if !payloads && self.view.proposed.as_ref().is_some_and(|proposed| proposed.output.is_some()) {
+            text.push_str("    [not shown]: add `--payloads` to see the proposed value\n");
+        }
         if let Some(cancelled) = self.cancelled {
             text.push_str(&format!("    {cancelled}\n"));
         }
@@ -238,29 +257,11 @@ fn table_cells(row: &ReviewView, now: Timestamp) -> Vec<String> {
     ]
 }
 
-fn csv_cells(row: &ReviewView) -> Vec<String> {
-    vec![
-        row.run.to_string(),
-        row.review.to_string(),
-        row.saga.clone(),
-        row.tenant.clone(),
-        row.key.clone(),
-        row.step.clone().unwrap_or_default(),
-        row.reason.name().to_owned(),
-        row.opened.to_string(),
-        row.owner.clone(),
-        row.assignee.clone().unwrap_or_default(),
-        row.decided.as_ref().map(ToString::to_string).unwrap_or_default(),
-        row.last.reference.clone().unwrap_or_default(),
-        row.last.message.clone(),
-    ]
-}
-
-pub(super) fn describe_review(view: &ReviewView, is_cancelled: bool, now: Timestamp) -> String {
+pub(super) fn describe_review(view: &ReviewView, status: &Status, now: Timestamp) -> String {
     let about = view.step.as_ref().map_or_else(|| "the run".to_owned(), |step| format!("`{step}`"));
     let mut text = format!(
-        "review {} of {about}: {}; owner {}, opened {} ago\n",
-        view.review,
+        "{} of {about}: {}; owner {}, opened {} ago\n",
+        review_name(view.review).trim_start_matches("the "),
         view.reason.name(),
         view.owner,
         age(now, view.opened)
@@ -282,13 +283,14 @@ pub(super) fn describe_review(view: &ReviewView, is_cancelled: bool, now: Timest
     fact("escalated", (view.level > 0).then(|| format!("{}x", view.level)));
     fact("assigned to", view.assignee.clone());
     fact("decided", view.decided.as_ref().map(ToString::to_string));
-    if let Some(Proposed { action, by, at, why, .. }) = &view.proposed {
+    if let Some(Proposed { action, by, at, why, output }) = &view.proposed {
         fact("proposed", Some(format!("{} by {by} at {at}: {why}", decision_name(view, *action))));
+        fact("with value", output.clone());
     }
     for offer in &view.offers {
         let approval_note = if offer.two_people { " (needs two people)" } else { "" };
         let refused = if offer.refused.is_some() { " (not available to you now)" } else { "" };
-        let description = decision(view, offer.action, is_cancelled).description;
+        let description = decision(view, offer.action, status).description;
         // Print the name as `saga review resolve --with` accepts it.
         let name = decision_name(view, offer.action).trim_start_matches("mark_").replace('_', "-");
         let command = match offer.action {

@@ -45,9 +45,11 @@ pub(super) async fn perform(arguments: &Arguments, command: &RunCommand, screen:
             run_list::amounts(&operator, runs, screen).await
         }
         RunCommand::Find { text } => {
-            let operator = writer().await?;
+            let operator = reader(false).await?;
             let found = operator.search(text).await?;
-            run_list::print(&operator, &found.runs, "nothing found", screen).await?;
+            let empty =
+                "nothing found. Archived runs are not searched: to search an archive, use `saga run import` first";
+            run_list::print(&operator, &found.runs, empty, screen).await?;
             if let Some(since) = found.since {
                 let which = if found.many_open { "runs" } else { "ended runs" };
                 eprintln!(
@@ -61,8 +63,12 @@ pub(super) async fn perform(arguments: &Arguments, command: &RunCommand, screen:
             let operator = reader(false).await?;
             let query = filter.runs(operator.client().now().await?)?;
             let empty = run_list::no_match(&query.filter);
-            let rows: Vec<StateCount> =
-                operator.count_runs(query).await?.into_iter().map(|(state, runs)| StateCount { state, runs }).collect();
+            let rows: Vec<StateCount> = operator
+                .count_listed(query)
+                .await?
+                .into_iter()
+                .map(|(state, runs)| StateCount { state, runs })
+                .collect();
             screen.list(&rows, &["STATE", "RUNS"], empty, |row| vec![row.state.to_string(), row.runs.to_string()])
         }
         RunCommand::Show { run: selector, whole, payloads } => {
@@ -146,7 +152,7 @@ async fn restart(
 
 #[derive(Serialize)]
 struct StateCount {
-    state: saga_core::decide::State,
+    state: saga_core::store::ListedState,
     runs: u64,
 }
 
@@ -205,7 +211,7 @@ fn describe_run(details: &RunDetails, payloads: bool, now: Timestamp) -> String 
         text.push_str("\n[not shown]: add `--payloads` to see inputs and results\n");
     }
     for view in &page.questions {
-        text.push_str(&format!("\n{}", super::review::describe_review(view, page.status.cancel_requested, now)));
+        text.push_str(&format!("\n{}", super::review::describe_review(view, status, now)));
     }
     for recorded in &page.deeds {
         text.push_str(&format!("\n{}", describe_record(recorded)));

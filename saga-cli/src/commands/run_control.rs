@@ -11,6 +11,7 @@ use crate::screen::Screen;
 use saga_core::decide::Planned;
 use saga_core::operator::{Answer, Operator, OperatorAction, RewindProposal, SeenRewind};
 use saga_core::{CallNumber, RunId};
+use saga_operator::text::undo_for_rewind;
 use serde::Serialize;
 
 pub(super) async fn perform(arguments: &Arguments, command: &ControlCommand, screen: Screen) -> Result<(), Exit> {
@@ -83,13 +84,13 @@ async fn rewind(operator: &Operator, run: RunId, to: CallNumber, reason: &str, s
     );
     let mut text = match &preview.plan[..] {
         [] => "There is nothing to undo.".to_owned(),
-        plan => format!("In this order:{}", describe_undos(plan)),
+        plan => format!("In this order:{}", describe_undos(plan, &operator.effect_tree(run).await?, undo_for_rewind)),
     };
     if !preview.amounts.is_empty() {
         let amounts: Vec<String> = preview.amounts.iter().map(ToString::to_string).collect();
         text.push_str(&format!("\nTotal to undo, including child runs: {}.", amounts.join(", ")));
     }
-    text.push_str(&format!("\nThe run then continues at `{}`, under new keys.", preview.step));
+    text.push_str(&format!("\nThe run then continues at `{}`, under new keys. Remote services treat these as new requests, so a charge or an email is repeated.", preview.step));
     match &preview.proposed {
         Some(RewindProposal { by, at, why, .. }) => {
             text.push_str(&format!("\n{}", quoted(&format!("{by} proposed this at {at}: {why}"))));

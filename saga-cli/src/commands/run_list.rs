@@ -3,13 +3,17 @@
 use super::print_next_page_hint;
 use crate::escape::{key, one_line};
 use crate::exit::Exit;
-use crate::screen::{Format, Screen};
+use crate::screen::{Format, Screen, print_table};
 use saga_core::operator::{Amounts, Operator, Sums};
 use saga_core::store::limits::LONGEST_BATCH;
 use saga_core::store::{Page, RunFilter, RunQuery};
 use saga_core::{Amount, RunId, Status, Timestamp};
 use saga_operator::text::{age, stall_or_error};
 use serde::Serialize;
+
+/// The columns that earlier releases printed as CSV, in their order.
+const FIRST_COLUMNS: [&str; 11] =
+    ["run", "saga", "version", "tenant", "key", "state", "step", "created", "updated", "amount", "why"];
 
 /// Prints one page of runs, fetching it in several queries if it exceeds the store's page size.
 pub(super) async fn list(
@@ -49,14 +53,13 @@ struct Listed<'a> {
 }
 
 pub(super) async fn print(operator: &Operator, runs: &[Status], empty: &str, screen: Screen) -> Result<(), Exit> {
+    if screen.format == Format::Csv {
+        return print_table(operator.run_table(runs, &FIRST_COLUMNS).await?);
+    }
     let (now, mut amounts) = (operator.client().now().await?, operator.amounts_of(runs).await?);
     let has_amounts = !amounts.is_empty();
     let listed = |status| Listed { status, amounts: amounts.remove(&status.run).unwrap_or_default() };
     let rows: Vec<Listed<'_>> = runs.iter().map(listed).collect();
-    if screen.format == Format::Csv {
-        let names = ["RUN", "SAGA", "VERSION", "TENANT", "KEY", "STATE", "STEP", "CREATED", "UPDATED", "AMOUNT", "WHY"];
-        return screen.list(&rows, &names, empty, csv_cells);
-    }
     let names = ["RUN", "SAGA", "KEY", "STATE", "AGE"].into_iter().chain(has_amounts.then_some("AMOUNT"));
     let names: Vec<&str> = names.chain(["DETAILS"]).collect();
     screen.list(&rows, &names, empty, |row| table_cells(row, has_amounts, now))
@@ -67,33 +70,12 @@ fn table_cells(Listed { status, amounts }: &Listed<'_>, has_amounts: bool, now: 
         status.run.to_string(),
         format!("{} v{}", status.saga, status.version),
         key(&status.tenant, &status.key),
-        state(status),
+        status.listed_state().to_string(),
         age(now, status.created),
     ];
     cells.extend(has_amounts.then(|| amounts.to_string()));
     cells.push(one_line(&stall_or_error(status).unwrap_or_default(), 160));
     cells
-}
-
-fn csv_cells(Listed { status, amounts }: &Listed<'_>) -> Vec<String> {
-    vec![
-        status.run.to_string(),
-        status.saga.clone(),
-        status.version.to_string(),
-        status.tenant.clone(),
-        status.key.clone(),
-        state(status),
-        status.step.clone().unwrap_or_default(),
-        status.created.to_string(),
-        status.updated.to_string(),
-        amounts.to_string(),
-        stall_or_error(status).unwrap_or_default(),
-    ]
-}
-
-/// Returns the state to display. In the store, a quarantined run has an ordinary state, such as `running`.
-fn state(status: &Status) -> String {
-    if status.quarantined.is_some() { "quarantined".to_owned() } else { status.state.to_string() }
 }
 
 #[derive(Serialize)]
@@ -113,7 +95,7 @@ pub(super) async fn amounts(operator: &Operator, query: RunQuery, screen: Screen
     let names = ["SAGA", "CURRENCY", "HELD", "IN DOUBT", "LEFT BEHIND"];
     screen.list(&rows, &names, "nothing is held, in doubt or left behind", |Total { saga, currency, sums }| {
         // Omit the currency, which has its own column, so that a spreadsheet can sum the amounts.
-        let number = |units| Amount::new(units, *currency).to_string().split(' ').take(1).collect::<String>();
+        let number = |units| saga_operator::plain_number(&Amount::new(units, *currency));
         let numbers = [sums.held, sums.in_doubt, sums.left_behind].map(number);
         [(*saga).to_owned(), (*currency).to_owned()].into_iter().chain(numbers).collect()
     })

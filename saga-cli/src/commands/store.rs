@@ -1,15 +1,15 @@
 //! `saga store`: health check, migration, backup, restore and purge.
 
 use super::request::{Confirm, Request};
-use super::{Intent, dry_run};
+use super::{Intent, dry_run, maintenance_refusal};
 use crate::arguments::{Arguments, StoreCommand};
-use crate::connection::{StoreAddress, operator, reader};
+use crate::connection::{StoreAddress, client, operator, reader};
 use crate::exit::Exit;
 use crate::screen::Screen;
-use saga_core::decide::State;
 use saga_core::operator::{ActionOutcome, Operator, OperatorAction, Overview};
-use saga_core::store::Page;
+use saga_core::store::audit::AuditRecord;
 use saga_core::store::limits::LONGEST_BATCH;
+use saga_core::store::{Change, Page, RunQuery};
 use saga_operator::ended_before;
 use saga_operator::text::age;
 use saga_postgres::PgStore;
@@ -30,20 +30,26 @@ pub(super) async fn perform(arguments: &Arguments, command: &StoreCommand, scree
                 // The JSON wording, which must stay because scripts depend on it.
                 "make the store, or bring it to the newest schema: older workers can then not use it",
             );
+            let refused = maintenance_refusal(arguments, "migrate a store");
             if screen.dry_run {
-                return dry_run(screen, None, &intent, (), "");
+                return dry_run(screen, refused, &intent, (), "");
             }
+            refuse(refused)?;
             screen.confirm(&format!("This will {}.", intent.text))?;
             address.open(arguments, true).await?;
             screen.one(&json!({ "migrated": true }), || "the store has the newest schema".to_owned())
         }
-        StoreCommand::Backup { file } => backup(arguments, file, screen),
+        StoreCommand::Backup { file } => backup(arguments, file, screen).await,
         StoreCommand::Restore { file } => restore(arguments, file, screen),
         StoreCommand::Archive(args) => super::archive::perform(&operator(arguments, true).await?, args, screen).await,
         StoreCommand::Purge { ended_for, reason } => {
             purge(&operator(arguments, false).await?, *ended_for, &reason.text, screen).await
         }
     }
+}
+
+fn refuse(refusal: Option<String>) -> Result<(), Exit> {
+    refusal.map_or(Ok(()), |reason| Err(Exit::Refused(format!("refused: {reason}"))))
 }
 
 #[derive(Serialize)]
@@ -60,13 +66,29 @@ fn sqlite_path(arguments: &Arguments, postgres_hint: &str) -> Result<String, Exi
     }
 }
 
-fn backup(arguments: &Arguments, file: &Path, screen: Screen) -> Result<(), Exit> {
+async fn backup(arguments: &Arguments, file: &Path, screen: Screen) -> Result<(), Exit> {
     let postgres_hint = "this command backs up only SQLite stores. For PostgreSQL, use `pg_dump --format=custom --file=sagas.dump DATABASE`";
     let store = &sqlite_path(arguments, postgres_hint)?;
+    let refused = maintenance_refusal(arguments, "back up a store");
     if screen.dry_run {
-        return dry_run(screen, None, &format!("copy {store} into {}", file.display()).into(), (), "");
+        return dry_run(screen, refused, &format!("copy {store} into {}", file.display()).into(), (), "");
     }
+    // A backup before a migration, or of a damaged store, must work although this release cannot write to that store.
+    let audited = async {
+        let reader = reader(arguments, false).await?;
+        let record = AuditRecord {
+            detail: format!("to {}", file.display()),
+            ..reader.principal().audit_record("backup", None, "")
+        };
+        let change = refused.clone().map_or(Change::Record, Change::Refuse);
+        client(arguments).await?.store().act(change, record).await?.map_err(|refused| Exit::Failed(refused.to_string()))
+    };
+    let is_audited = audited.await.is_ok();
+    refuse(refused)?;
     saga_sqlite::backup(store, file)?;
+    if !is_audited {
+        eprintln!("the backup is not in the audit log, because this release cannot write to the store");
+    }
     screen.one(&BackedUp { file }, || format!("{store} is backed up to {}", file.display()))
 }
 
@@ -78,15 +100,13 @@ struct Restored {
 fn restore(arguments: &Arguments, file: &Path, screen: Screen) -> Result<(), Exit> {
     let postgres_hint = "this command restores only SQLite stores. For PostgreSQL, use `pg_restore --exit-on-error --dbname=DATABASE sagas.dump`";
     let store = &sqlite_path(arguments, postgres_hint)?;
-    let refused = arguments.role.authorize_restore().err().map(|refusal| refusal.to_string());
+    let refused = maintenance_refusal(arguments, "replace a store");
     let intent = Intent::from(format!("replace {store} by the backup {}", file.display()));
     let warning = "The journals lose everything that happened after the backup: read \"Backup and restore\" in the book before you start workers.";
     if screen.dry_run {
         return dry_run(screen, refused, &intent, (), warning);
     }
-    if let Some(reason) = refused {
-        return Err(Exit::Refused(format!("refused: {reason}")));
-    }
+    refuse(refused)?;
     screen.confirm(&format!("This will {}. {warning}", intent.text))?;
     let kept = saga_sqlite::restore(file, store)?;
     screen.one(&Restored { kept: kept.clone() }, || match &kept {
@@ -126,6 +146,7 @@ async fn check(operator: &Operator, screen: Screen) -> Result<(), Exit> {
     let undelivered = operator.undelivered(Page::first(LONGEST_BATCH)).await?;
     let dead = undelivered.iter().filter(|message| message.dead_since.is_some());
     let waited = workers.iter().map(|worker| worker.claims.waited).max().unwrap_or_default();
+    let listed = operator.count_listed(RunQuery::default()).await?;
     let report = HealthReport {
         runs: health.runs.iter().map(|(state, count)| (state.to_string(), *count)).collect(),
         due: health.due,
@@ -147,9 +168,7 @@ async fn check(operator: &Operator, screen: Screen) -> Result<(), Exit> {
         warnings: operator.warnings().await?,
     };
     screen.one(&report, || {
-        let states = State::ALL.iter().filter_map(|state| Some((state, report.runs.get(state.name())?)));
-        let states: Vec<String> =
-            states.filter(|(_, count)| **count > 0).map(|(state, count)| format!("{count} {state}")).collect();
+        let states: Vec<String> = listed.iter().map(|(state, count)| format!("{count} {state}")).collect();
         let age = oldest.map_or_else(String::new, |oldest| format!(", the oldest for {}", age(now, oldest.opened)));
         let mut text = String::new();
         let mut fact = |name: &str, value: String| text.push_str(&format!("{name:<16}{value}\n"));

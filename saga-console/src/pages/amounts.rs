@@ -12,7 +12,7 @@ use maud::{Markup, html};
 use saga_core::decide::State;
 use saga_core::journal::Amount;
 use saga_core::operator::{Amounts, Sums};
-use saga_core::store::RunQuery;
+use saga_core::store::{ListedState, RunQuery};
 use saga_operator::can_have_amounts;
 
 /// The maximum number of journals that the run list reads for its totals on each refresh.
@@ -22,7 +22,7 @@ const HELD: &str = "held";
 const LEFT_BEHIND: &str = "left behind";
 
 /// Returns the three sums with their labels.
-pub(crate) fn named(sums: Sums) -> [(&'static str, u64); 3] {
+fn named(sums: Sums) -> [(&'static str, u64); 3] {
     [(HELD, sums.held), ("in doubt", sums.in_doubt), (LEFT_BEHIND, sums.left_behind)]
 }
 
@@ -43,10 +43,15 @@ pub(crate) fn nonzero_sums(amounts: &Amounts) -> Markup {
 pub(crate) async fn totals(
     context: &RequestContext,
     run_query: &RunQuery,
-    counts: &[(State, u64)],
+    counts: &[(ListedState, u64)],
 ) -> PageResult<Markup> {
-    let is_included = |state: &State| {
-        can_have_amounts(*state) && (run_query.filter.states.is_empty() || run_query.filter.states.contains(state))
+    let is_included = |state: &ListedState| {
+        let has_amounts = if let ListedState::Stored(state) = state { can_have_amounts(*state) } else { true };
+        has_amounts
+            && match context.query.get("state") {
+                None => !state.is_terminal(),
+                Some(_) => context.query.all("state").any(|name| name == state.name() || name == filter::ALL_STATES),
+            }
     };
     let runs: u64 = counts.iter().filter(|(state, _)| is_included(state)).map(|(_, count)| count).sum();
     if runs > MAX_JOURNALS {

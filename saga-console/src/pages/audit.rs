@@ -132,6 +132,7 @@ pub(crate) async fn export(context: RequestContext) -> PageResult {
     let (filter, _) = parse_filter(&context, false).await??;
     // Read the first page before responding, so that a user without permission gets an error instead of a file.
     let first = context.operator.audit(filter.clone(), 0, LONGEST_BATCH).await?.map_err(forbidden)?;
+    context.operator.record_download(&format!("audit records{}", context.query.query_string())).await?;
     let pages = stream::try_unfold((context.operator, filter, first), |(operator, filter, page)| async move {
         let Some(last) = page.last() else { return Ok::<_, ClientError>(None) };
         let text: String = page.iter().map(|entry| audit_line(entry) + "\n").collect();

@@ -2,11 +2,13 @@
 //!
 //! The operator API determines which decisions are offered. This module adds the words that a user types to confirm.
 
+use super::review_plans::ReviewPlans;
+use super::undo_preview::UndoPreview;
 use crate::context::RequestContext;
 use crate::fields::Fields;
 use crate::{components, value_form};
 use maud::{Markup, html};
-use saga_core::decide::Planned;
+use saga_core::Status;
 use saga_core::journal::{Action, Reason};
 use saga_core::operator::{
     Consequences, Expected, Form, Offer, OperatorAction, Proposed, Refusal, ReviewView, StepPage,
@@ -19,19 +21,15 @@ pub(crate) struct ReviewForms<'a> {
     pub(crate) review: &'a ReviewView,
     pub(crate) step: Option<&'a StepPage>,
     /// The undo plan for the whole run.
-    pub(crate) plan: &'a [Planned],
-    /// Whether the run is being cancelled, and will therefore undo its effects.
-    pub(crate) cancelled: bool,
+    pub(crate) plan: &'a UndoPreview,
+    pub(crate) status: &'a Status,
     /// The expected shape of the step's output, if known.
     pub(crate) output: Option<&'a Expected>,
     /// The fields of the answer, if the review asks for a signal.
     pub(crate) form: Option<&'a Form>,
     /// The values of a rejected submission, or no values.
     pub(crate) submitted: &'a Fields,
-    /// Why this user cannot approve the open proposal, if they cannot.
-    pub(crate) approval: Option<Refusal>,
-    /// Why this user cannot withdraw or reject the open proposal, if they cannot.
-    pub(crate) withdrawal: Option<Refusal>,
+    pub(crate) plans: ReviewPlans,
 }
 
 impl ReviewForms<'_> {
@@ -46,12 +44,12 @@ impl ReviewForms<'_> {
     /// Renders how a decision changes the run's effects. The proposer and the approver see the same text.
     fn consequences(&self, action: Action) -> Markup {
         html! {
-            @match self.review.consequences(action, self.plan.to_vec()) {
-                Consequences::Undoes(plan) => (undo_plan(&plan)),
-                Consequences::Leaves(plan) => (remaining_effects(&plan)),
+            @match self.review.consequences(action, self.plan.plan.clone()) {
+                Consequences::Undoes(_) => (self.plan.in_order()),
+                Consequences::Leaves(_) => (self.plan.remaining()),
                 Consequences::MayUndo(plan) if !plan.is_empty() => {
-                    p.hint { @if self.cancelled { "The run then undoes, in this order:" } @else { "The saga may then undo, in this order:" } }
-                    ol.plan { @for planned in &plan { li { (planned_undo(planned)) } } }
+                    p.hint { @if self.status.cancel_requested { "The run then undoes, in this order:" } @else { "The saga may then undo, in this order:" } }
+                    (self.plan.list(&plan, text::undo))
                 },
                 _ => {}
             }
@@ -73,7 +71,10 @@ pub(crate) fn decisions(forms: &ReviewForms<'_>) -> Markup {
 /// Renders a proposal that awaits approval, with everything that the proposer saw.
 fn proposal(forms: &ReviewForms<'_>, proposed: &Proposed) -> Markup {
     let is_own = forms.context.operator.is_self(&proposed.by);
-    let DecisionText { label: name, description, .. } = text::decision(forms.review, proposed.action, forms.cancelled);
+    let DecisionText { label: name, description, .. } = text::decision(forms.review, proposed.action, forms.status);
+    let approval = forms.plans.approval.as_ref();
+    let refusal = approval.and_then(|plan| plan.refusal.as_ref());
+    let needs_output = refusal == Some(&Refusal::OutputRequired);
     // The approval and the withdrawal form both have a reason field. Tell them apart by the approval's `confirm` field.
     let submitted = |is_approval: bool| {
         let was_submitted = forms.submitted.has("proposed") && forms.submitted.has("confirm") == is_approval;
@@ -85,18 +86,26 @@ fn proposal(forms: &ReviewForms<'_>, proposed: &Proposed) -> Markup {
             (components::quote(&proposed.why))
             @if let Some(output) = &proposed.output { p { @if forms.asks_for_answer() { "The answer is " } @else { "The step returned " } (components::value(forms.context, output)) } }
             (forms.consequences(proposed.action))
-            @match &forms.approval {
+            @match refusal.filter(|_| !needs_output) {
                 Some(refusal) => (approval_refusal(refusal)),
                 None => form method="post" action=(forms.url("approve")) {
                     (components::form_key())
                     input type="hidden" name="seen" value=(forms.review.length);
                     input type="hidden" name="proposed" value=(proposed.at.0);
+                    (components::plan_field(approval.map_or("none", |plan| &plan.token)))
+                    @if needs_output {
+                        label.wide {
+                            span { "The result is redacted. Enter the result that you verified, as JSON. It must equal the proposed one." }
+                            // A redacted value is never sent back, so this field is not refilled.
+                            textarea.code name="output" rows="2" required spellcheck="false" autocomplete="off" placeholder=[forms.output.map(|output| &output.example)] {}
+                        }
+                    }
                     (components::reason_field("What you verified", false, submitted(true)))
                     (components::confirmation_field("agree"))
                     button.danger type="submit" { "Agree, and do it" }
                 }
             }
-            @if forms.withdrawal.is_none() {
+            @if forms.plans.withdrawal.is_none() {
                 form method="post" action=(forms.url("withdraw")) {
                     (components::form_key())
                     input type="hidden" name="proposed" value=(proposed.at.0);
@@ -114,7 +123,7 @@ pub(crate) fn approval_refusal(refusal: &Refusal) -> Markup {
 }
 
 fn decision_form(forms: &ReviewForms<'_>, offer: &Offer) -> Markup {
-    let DecisionText { label: name, description, .. } = text::decision(forms.review, offer.action, forms.cancelled);
+    let DecisionText { label: name, description, .. } = text::decision(forms.review, offer.action, forms.status);
     let approval_hint = if offer.two_people { " A second person must approve." } else { "" };
     if let Some(reason) = &offer.refused {
         return components::disabled_action(name, reason);
@@ -129,6 +138,7 @@ fn decision_form(forms: &ReviewForms<'_>, offer: &Offer) -> Markup {
             summary { b { (name) } small { (description) (approval_hint) } }
             form method="post" action=(forms.url("decide")) {
                 (components::form_key())
+                (components::plan_field(forms.plans.token(offer.action)))
                 input type="hidden" name="action" value=(offer.action.name());
                 input type="hidden" name="seen" value=(forms.review.length);
                 (forms.consequences(offer.action))
@@ -162,6 +172,7 @@ fn answer_form(forms: &ReviewForms<'_>, offer: &Offer, form: &Form) -> Markup {
     let sheet = html! {
         form #answer .sheet[!has_proposal] method="post" action=(forms.url("answer")) {
             (components::form_key())
+            (components::plan_field(forms.plans.token(offer.action)))
             input type="hidden" name="action" value="answer";
             input type="hidden" name="seen" value=(forms.review.length);
             (value_form::controls(form, submitted))
@@ -187,32 +198,6 @@ pub(crate) fn confirmation(action: Action, reason: Reason) -> &'static str {
         Action::MarkUndone => "undone",
         Action::Abandon => "abandon",
         Action::Retry | Action::Verify | Action::Escalate => "yes",
-    }
-}
-
-/// Renders what an unwind would do with one effect.
-pub(crate) fn planned_undo(planned: &Planned) -> Markup {
-    html! { b { (planned.step) } " " (text::undo(planned.plan)) }
-}
-
-/// Renders the plan for unwinding the whole run, in order.
-pub(crate) fn undo_plan(plan: &[Planned]) -> Markup {
-    html! {
-        @if plan.is_empty() { p.hint { "There is nothing to undo." } }
-        @else {
-            p.hint { "The run's effects are undone in this order:" }
-            ol.plan { @for planned in plan { li { (planned_undo(planned)) } } }
-        }
-    }
-}
-
-fn remaining_effects(plan: &[Planned]) -> Markup {
-    html! {
-        @if plan.is_empty() { p.hint { "No effects remain." } }
-        @else {
-            p.hint { "These effects, certain or possible, remain and will not be undone:" }
-            ul.plan { @for planned in plan { li { b { (planned.step) } } } }
-        }
     }
 }
 

@@ -1,7 +1,7 @@
 //! The chart of failures over time, and the open reviews grouped by cause.
 //!
-//! A run counts as failed if it is in review, is unwinding, or has ended without completing. Runs are grouped by start
-//! time, so that each bar corresponds to a filter of the run list.
+//! A run counts as failed if it is in review, quarantined or unwinding, or has ended without completing. Runs are
+//! grouped by start time, so that each bar corresponds to a filter of the run list.
 
 use super::filter::{self, ALL_STATES};
 use crate::context::RequestContext;
@@ -19,7 +19,7 @@ use saga_core::Timestamp;
 use saga_core::decide::State;
 use saga_core::journal::Reason;
 use saga_core::store::limits::LONGEST_BATCH;
-use saga_core::store::{Page, ReviewFilter, RunQuery};
+use saga_core::store::{ListedState, Page, ReviewFilter, RunQuery};
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -27,7 +27,14 @@ use std::time::Duration;
 const TITLE: &str = "Failures over time";
 
 /// The states that count as failed, from the bottom of a bar to its top.
-const FAILED: [State; 5] = [State::Abandoned, State::Review, State::Unwinding, State::Refused, State::Cancelled];
+const FAILED: [ListedState; 6] = [
+    ListedState::Stored(State::Abandoned),
+    ListedState::Quarantined,
+    ListedState::Stored(State::Review),
+    ListedState::Stored(State::Unwinding),
+    ListedState::Stored(State::Refused),
+    ListedState::Stored(State::Cancelled),
+];
 
 /// The height of the tallest bar, in pixels.
 const MAX_BAR_HEIGHT: u64 = 160;
@@ -39,7 +46,7 @@ struct Bar {
     until: DateTime,
     started: u64,
     /// The number of runs in each state of [`FAILED`].
-    failed: [u64; 5],
+    failed: [u64; FAILED.len()],
 }
 
 impl Bar {
@@ -123,7 +130,7 @@ async fn bars(
         (query.filter.created_from, query.filter.created_before) =
             (query.filter.created_from.max(Some(start)), created_before);
         bars.push(async move {
-            let counts = context.operator.count_runs(query).await?;
+            let counts = context.operator.count_listed(query).await?;
             let count_in = |state| counts.iter().find(|(other, _)| *other == state).map_or(0, |(_, count)| *count);
             Ok::<_, PageError>(Bar {
                 from,

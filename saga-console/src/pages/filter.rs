@@ -7,10 +7,9 @@ use crate::{calendar, display};
 use jiff::tz::TimeZone;
 use maud::{Markup, html};
 use saga_core::Timestamp;
-use saga_core::decide::State;
 use saga_core::journal::Reason;
 use saga_core::operator::open_states;
-use saga_core::store::{RunFilter, RunQuery};
+use saga_core::store::{ListedState, RunFilter, RunQuery};
 use saga_operator::text::{parse_duration, parse_version, period_start};
 use std::time::Duration;
 
@@ -19,12 +18,12 @@ pub(crate) const ALL_STATES: &str = "all";
 
 /// Parses the run filter. Ages are relative to `now`, so that a saved link stays useful.
 pub(crate) fn runs(query: &mut Query<'_>, now: Timestamp) -> RunQuery {
-    let states = State::ALL.map(State::name).join(", ");
+    let states = Vec::from_iter(ListedState::all().map(ListedState::name)).join(", ");
     let states = query.values("state", &format!("one of {ALL_STATES}, {states}"), |state| {
-        if state == ALL_STATES { Some(None) } else { State::named(state).map(Some) }
+        if state == ALL_STATES { Some(None) } else { ListedState::named(state).map(Some) }
     });
     let every = states.contains(&None);
-    let states: Vec<State> = states.into_iter().flatten().collect();
+    let states: Vec<ListedState> = states.into_iter().flatten().collect();
     let reasons = Vec::from_iter(Reason::every().map(Reason::name)).join(", ");
     let before = |text: &str| parse_age(text).map(|age| now.minus(age));
     const EXPECTED_DURATION: &str = "a duration such as 90 min or 1 d 2 h";
@@ -36,7 +35,7 @@ pub(crate) fn runs(query: &mut Query<'_>, now: Timestamp) -> RunQuery {
     let until = query.value("until", &format!("{EXPECTED_DATE}, and not before \u{201c}from\u{201d}"), not_before);
     let mut runs = RunQuery::default();
     runs.filter = RunFilter {
-        states: if every || !states.is_empty() { states } else { open_states() },
+        states: open_states(),
         saga: query.text("saga"),
         version: query.value("version", "a number such as 2", parse_version),
         tenant: query.text("tenant"),
@@ -49,6 +48,9 @@ pub(crate) fn runs(query: &mut Query<'_>, now: Timestamp) -> RunQuery {
         created_before: query.value("older", EXPECTED_DURATION, before).into_iter().chain(until).min(),
         still_since: query.value("still", EXPECTED_DURATION, before),
     };
+    if every || !states.is_empty() {
+        runs = runs.in_states(states);
+    }
     labels.into_iter().fold(runs, RunQuery::label)
 }
 
@@ -77,7 +79,7 @@ pub(crate) fn form(query: &Fields) -> Markup {
     html! {
         form.filter data-filter {
             // Drop an invalid state, because the user cannot correct it in a hidden field.
-            @for state in query.all("state").filter(|state| *state == ALL_STATES || State::named(state).is_some()) { input type="hidden" name="state" value=(state); }
+            @for state in query.all("state").filter(|state| *state == ALL_STATES || ListedState::named(state).is_some()) { input type="hidden" name="state" value=(state); }
             @if let Some(by) = query.get("by") { input type="hidden" name="by" value=(by); }
             (text_field(query, "text", "Text"))
             (text_field(query, "saga", "Saga"))
@@ -110,6 +112,7 @@ pub(crate) fn form(query: &Fields) -> Markup {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use saga_core::decide::State;
 
     #[test]
     fn ended_runs_are_hidden_by_default() {

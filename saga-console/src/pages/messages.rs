@@ -1,15 +1,15 @@
 //! Outbox messages that could not be delivered, with forms to retry or skip them.
 
 use crate::components::{self, FormError};
-use crate::context::RequestContext;
+use crate::context::{FormPlan, RequestContext};
 use crate::display;
 use crate::error::{PageError, PageResult};
 use crate::fields::Fields;
 use crate::query::pagination_only;
 use maud::{Markup, html};
 use saga_core::Timestamp;
-use saga_core::operator::{OperatorAction, UndeliveredPlace};
-use saga_core::store::UndeliveredRow;
+use saga_core::operator::{MessageDetails, OperatorAction, UndeliveredPlace};
+use saga_operator::text::message_state;
 
 pub(crate) async fn list(context: RequestContext) -> PageResult {
     page(&context, None).await
@@ -23,6 +23,13 @@ async fn page(context: &RequestContext, form_error: Option<FormError>) -> PageRe
         let UndeliveredPlace { dead_since, written, message } = UndeliveredPlace::of(message);
         format!("{}/{}/{message}", dead_since.map_or_else(String::new, |at| at.0.to_string()), written.0)
     });
+    let mut plans = Vec::new();
+    for row in &messages {
+        let skip = context.plan(OperatorAction::SkipMessage { message: row.message }).await?;
+        let retry = context.plan(OperatorAction::RetryMessage { message: row.message }).await?;
+        plans.push((retry, skip));
+    }
+    let messages = operator.message_details(messages).await?;
     let now = context.operator.client().now().await?;
     let content = html! {
         div.title {
@@ -33,8 +40,8 @@ async fn page(context: &RequestContext, form_error: Option<FormError>) -> PageRe
         section #messages data-live {
             @if messages.is_empty() { p.empty { "There are no undelivered messages." } }
             @else { table.lines {
-                thead { tr { th { "Written" } th { "Topic" } th { "Message key" } th { "Attempts" } th { "Error" } th { "State" } th { "Decision" } } }
-                tbody { @for message in &messages { (row(context, message, now)) } }
+                thead { tr { th { "Written" } th { "Topic" } th { "Message key" } th { "Run" } th { "Attempts" } th { "Error" } th { "State" } th { "Decision" } } }
+                tbody { @for (message, plans) in messages.iter().zip(&plans) { (row(context, message, plans, now)) } }
             } }
             (page_links)
         }
@@ -53,41 +60,52 @@ fn parse_cursor(text: &str) -> Option<UndeliveredPlace> {
     Some(UndeliveredPlace { dead_since, written, message: parts.next()?.parse().ok()? })
 }
 
-fn row(context: &RequestContext, message: &UndeliveredRow, now: Timestamp) -> Markup {
+fn row(context: &RequestContext, details: &MessageDetails, plans: &(FormPlan, FormPlan), now: Timestamp) -> Markup {
+    let message = &details.row;
     html! {
         tr data-row {
             td.age data-label="Written" { (display::age(message.written, now)) }
             td.what title=(message.message) { (message.topic) }
             td data-label="Message key" { (message.key) }
+            td.run data-label="Run" {
+                @match (details.run, &details.run_key) {
+                    (Some(run), Some(key)) => a href=(context.run_url(run)) { (key) },
+                    (Some(_), None) => small { "purged" },
+                    (None, _) => small { "unknown" },
+                }
+                (display::tenant(details.tenant.as_deref().unwrap_or_default()))
+            }
             td.number data-label="Attempts" { (message.attempts) }
             td.long title=(message.error) { (message.error) }
-            td { @match message.dead_since {
-                None => { "Being retried" }
-                Some(at) => {
-                    span.state.review { "dead letter" } " for " (display::age(at, now))
-                    @if message.holds_key { "; blocks later messages with its key" }
-                }
-            } }
-            td data-label="Decision" { (decision_form(context, message)) }
+            td.wrap { @if message.dead_since.is_some() { span.state.review { "dead letter" } " " } (message_state(message, now)) }
+            td.wrap data-label="Decision" { (decision_forms(context, details, plans)) }
         }
     }
 }
 
-fn decision_form(context: &RequestContext, message: &UndeliveredRow) -> Markup {
-    if let Some(reason) = context.forbidden(&OperatorAction::RetryMessage { message: message.message }) {
-        return html! { small { (reason) } };
-    }
+fn decision_forms(context: &RequestContext, details: &MessageDetails, (retry, skip): &(FormPlan, FormPlan)) -> Markup {
+    let hidden = |plan: &FormPlan| {
+        html! {
+            (components::form_key())
+            (components::plan_field(&plan.token))
+            input type="hidden" name="message" value=(details.row.message);
+        }
+    };
     html! {
         details {
-            summary { "Retry or skip" }
-            p { (message.error) }
-            form method="post" action=(context.url("/messages")) {
-                (components::form_key())
-                input type="hidden" name="message" value=(message.message);
-                (components::reason_field("Reason (required to skip)", false, None))
-                button type="submit" name="action" value="retry" { "Retry" }
-                " "
-                button.danger type="submit" name="action" value="skip" { "Skip: never deliver it" }
+            summary { @if retry.refusal.is_some() { "Show the message" } @else { "Retry or skip" } }
+            p { (details.row.error) }
+            div { (components::value(context, &details.body)) }
+            @if let Some(reason) = &retry.refusal { small { (reason) } } @else {
+                form method="post" action=(context.url("/messages")) {
+                    (hidden(retry))
+                    button type="submit" name="action" value="retry" { "Retry" }
+                }
+                form method="post" action=(context.url("/messages")) {
+                    (hidden(skip))
+                    (components::reason_field("Reason for skipping it", true, None))
+                    button.danger type="submit" name="action" value="skip" { "Skip: never deliver it" }
+                }
             }
         }
     }

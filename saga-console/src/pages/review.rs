@@ -1,8 +1,10 @@
 //! The page of one review: the evidence, warnings and notes next to the decision forms.
 
-use super::decision_forms::{ReviewForms, decisions, undo_plan};
+use super::decision_forms::{ReviewForms, decisions};
+use super::review_plans::ReviewPlans;
 use super::reviews::{status_badge, title};
 use super::steps::{failure, phase};
+use super::undo_preview::UndoPreview;
 use crate::components::{self, FormError};
 use crate::context::RequestContext;
 use crate::display;
@@ -10,11 +12,8 @@ use crate::error::{PageError, PageResult};
 use crate::extractors::ReviewPath;
 use crate::fields::Fields;
 use maud::{Markup, html};
-use saga_core::decide::Planned;
 use saga_core::journal::{Action, Reason};
-use saga_core::operator::{
-    Amounts, CarriedOut, HistoryEntry, OperatorAction, ReviewView, RunDetails, RunPage, StepFacts, StepPage,
-};
+use saga_core::operator::{Amounts, CarriedOut, HistoryEntry, ReviewView, RunDetails, RunPage, StepFacts, StepPage};
 use saga_core::store::audit::Recorded;
 use saga_core::{RunId, Timestamp};
 use saga_operator::text::duration;
@@ -30,12 +29,12 @@ pub(crate) async fn page(
     review: u32,
     form_error: Option<FormError>,
 ) -> PageResult {
+    let plans = ReviewPlans::of(context, run, review).await?;
     let RunDetails { page: run_page, amounts, mut step_facts, .. } = context.operator.run_details(run, false).await?;
     let Some(view) = run_page.questions.iter().find(|view| view.review == review) else {
         return Err(PageError::not_found("review"));
     };
-    // An unreadable journal has no preview. The review itself explains the problem.
-    let plan = context.operator.preview(run).await.unwrap_or_default();
+    let plan = UndoPreview::of(context, run).await;
     let now = context.operator.client().now().await?;
     let carried_out = match context.query.number("seen") {
         Some(seen) => Some(context.operator.carried_out(run, review, seen).await?),
@@ -46,13 +45,6 @@ pub(crate) async fn page(
     let facts = view.call.and_then(|call| step_facts.remove(&call)).unwrap_or_default();
     let run_amounts = Some(amounts).filter(|amounts| !amounts.is_empty());
     let failed = context.operator.last_failed_decision(&run_page, review).await?;
-    let (mut approval, mut withdrawal) = (None, None);
-    if let Some(proposed) = &view.proposed {
-        let approve = OperatorAction::Approve { run, review, proposed_at: proposed.at, seen: None };
-        approval = context.operator.plan(approve).await?.refusal;
-        withdrawal =
-            context.operator.plan(OperatorAction::Withdraw { run, review, seen_proposal: None }).await?.refusal;
-    }
     let cancelled = run_page.status.cancel_requested && !run_page.status.state.is_terminal();
     let submitted = form_error.as_ref().map(|form_error| form_error.submitted.clone()).unwrap_or_default();
     let output = context.operator.expected_output(run, review).await?;
@@ -62,12 +54,11 @@ pub(crate) async fn page(
         review: view,
         step,
         plan: &plan,
-        cancelled,
+        status: &run_page.status,
         output: output.as_ref(),
         form: form.as_ref(),
         submitted: &submitted,
-        approval,
-        withdrawal,
+        plans,
     };
     // If `version` changes while the user is editing a form, `console.js` shows a warning.
     let proposed = view.proposed.as_ref().map_or(0, |proposed| proposed.at.0);
@@ -100,7 +91,7 @@ fn warnings(
     context: &RequestContext,
     run_page: &RunPage,
     view: &ReviewView,
-    plan: &[Planned],
+    plan: &UndoPreview,
     failed: Option<&HistoryEntry>,
     now: Timestamp,
 ) -> Markup {
@@ -115,7 +106,7 @@ fn warnings(
                     None => "This run is being cancelled."
                 }
                 " Once this review is decided, the run undoes its effects."
-                (undo_plan(plan))
+                (plan.in_order())
             }
         }
         @if let Some(failed) = failed.filter(|_| is_open) { p.notice.warn { "A decision failed " (display::age(failed.at, now)) " ago: " (failed.words) } }

@@ -2,23 +2,27 @@
 
 use super::decision_forms::confirmation;
 use super::review::{page, redirect_url};
+use super::review_plans::decision;
 use crate::components::{FormError, redirect, submit};
 use crate::context::RequestContext;
 use crate::error::PageResult;
 use crate::extractors::ReviewPath;
 use crate::fields::Fields;
 use crate::value_form;
+use saga_core::RunId;
 use saga_core::journal::{Action, Decision};
 use saga_core::operator::{ActionOutcome, OperatorAction, Refusal, is_sensitive};
-use saga_core::{Payload, RunId};
 
 pub(crate) async fn decide(context: RequestContext, ReviewPath(run, review): ReviewPath, form: Fields) -> PageResult {
-    let Some(decision) = decision(&form) else {
+    let action = form.get("action").and_then(Action::named);
+    let Some(decision) = action.and_then(|action| decision(action, form.get("output"), form.get("owner"))) else {
         let form_error =
             FormError::invalid("Nothing was done: choose a decision, and fill in all of its fields.", form);
         return page(&context, run, review, Some(form_error)).await;
     };
     let action = decision.action();
+    let leaves_access =
+        matches!(&decision, Decision::Escalate { owner } if !context.operator.access().allows_owner(owner));
     let reviews = context.operator.run(run, false).await?.questions;
     let confirmation = reviews
         .iter()
@@ -28,6 +32,10 @@ pub(crate) async fn decide(context: RequestContext, ReviewPath(run, review): Rev
     let seen = seen(&form)?;
     let outcome =
         submit(&context, &OperatorAction::Decide { run, review, decision, seen }, confirmation, &form).await?;
+    if leaves_access && outcome.is_ok() {
+        // The review's page may no longer exist for this user.
+        return Ok(redirect(&context.reviews_url()));
+    }
     respond(&context, run, review, outcome, seen).await
 }
 
@@ -44,7 +52,8 @@ pub(crate) async fn answer(
 
 pub(crate) async fn approve(context: RequestContext, ReviewPath(run, review): ReviewPath, form: Fields) -> PageResult {
     let seen = seen(&form)?;
-    let action = OperatorAction::Approve { run, review, proposed_at: form.proposed_at(), seen };
+    let output = form.get("output").map(str::to_owned);
+    let action = OperatorAction::Approve { run, review, proposed_at: form.proposed_at(), seen, output };
     respond(&context, run, review, submit(&context, &action, Some("agree"), &form).await?, seen).await
 }
 
@@ -100,17 +109,4 @@ async fn respond(
 /// Parses the journal length that the page showed.
 fn seen(form: &Fields) -> PageResult<Option<u64>> {
     form.seen("the length of the run's journal")
-}
-
-fn decision(form: &Fields) -> Option<Decision> {
-    Some(match Action::named(form.get("action")?)? {
-        Action::Retry => Decision::Retry,
-        Action::Verify => Decision::Verify,
-        Action::Compensate => Decision::Compensate,
-        Action::MarkApplied => Decision::MarkApplied { output: Payload::from_bytes(form.get("output")?.as_bytes()) },
-        Action::MarkNotApplied => Decision::MarkNotApplied,
-        Action::MarkUndone => Decision::MarkUndone,
-        Action::Escalate => Decision::Escalate { owner: form.get("owner")?.to_owned() },
-        Action::Abandon => Decision::Abandon,
-    })
 }

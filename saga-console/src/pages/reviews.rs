@@ -11,7 +11,7 @@ use axum::response::IntoResponse;
 use maud::{Markup, html};
 use saga_core::journal::{Amount, Reason};
 use saga_core::operator::{Answer, ReviewView, Right};
-use saga_core::store::ReviewFilter;
+use saga_core::store::{ReviewFilter, ReviewQuery};
 use saga_core::{RunId, Timestamp};
 use std::collections::BTreeMap;
 
@@ -29,8 +29,8 @@ pub(crate) async fn list(context: RequestContext) -> PageResult {
         return proposals(&context, review_filter, &form).await;
     }
     let (operator, cloned_filter) = (&context.operator, || review_filter.clone());
-    let by_cursor = |(run, review), limit| operator.reviews_after(cloned_filter(), run, review, limit);
-    let mut reviews = pagination.fetch(by_cursor, |page| operator.reviews(cloned_filter(), page)).await?;
+    let by_cursor = |(run, review), limit| operator.query_reviews_after(cloned_filter(), run, review, limit);
+    let mut reviews = pagination.fetch(by_cursor, |page| operator.query_reviews(cloned_filter(), page)).await?;
     let page_links = components::paginate(&context, &mut reviews, |review| format!("{}/{}", review.run, review.review));
     let now = context.operator.client().now().await?;
     let amounts = operator.amounts_in_review(&reviews).await?;
@@ -55,14 +55,15 @@ pub(crate) async fn list(context: RequestContext) -> PageResult {
 }
 
 /// Lists the decisions, answers and rewinds that others have proposed.
-async fn proposals(context: &RequestContext, review_filter: ReviewFilter, form: &Markup) -> PageResult {
+async fn proposals(context: &RequestContext, review_filter: ReviewQuery, form: &Markup) -> PageResult {
     let operator = &context.operator;
-    let rewinds = operator.rewinds_awaiting_approval(&review_filter).await?;
+    let mut rewinds = operator.rewinds_awaiting_approval(&review_filter.filter).await?;
+    rewinds.retain(|(row, _)| review_filter.access.allows_tenant(&row.tenant));
     let notices: Vec<Markup> = rewinds
         .iter()
         .map(|(row, preview)| rewind::notice(context, preview, &format!("{} {}", row.definition.saga, row.key)))
         .collect();
-    let mut reviews = operator.reviews_awaiting_approval(review_filter, PAGE_SIZE + 1).await?;
+    let mut reviews = operator.query_reviews_awaiting_approval(review_filter, PAGE_SIZE + 1).await?;
     let has_more = reviews.len() > PAGE_SIZE as usize;
     reviews.truncate(PAGE_SIZE as usize);
     let (amounts, now) = (operator.amounts_in_review(&reviews).await?, operator.client().now().await?);
@@ -87,6 +88,7 @@ fn form(context: &RequestContext) -> Markup {
         form.filter data-filter {
             (components::select(query, "reason", "Reason", "any", Reason::every().map(|reason| (reason.name(), display::reason(reason)))))
             (components::text_field(query, "saga", "Saga"))
+            (components::text_field(query, "tenant", "Tenant"))
             (components::text_field(query, "owner", "Owner"))
             (components::text_field(query, "assignee", "Assigned to"))
             label.tick { input type="checkbox" name="settled" value="yes" checked[is_set("settled")]; span { "Include settled" } }
@@ -125,7 +127,7 @@ fn cells(context: &RequestContext, review: &ReviewView, now: Timestamp) -> Marku
         td.what {
             a href=(context.review_url(review.run, review.review)) { (title(review)) }
         }
-        td.run { (review.saga) " " span.key title=(review.key) { (review.key) } }
+        td.run { (review.saga) " " span.key title=(review.key) { (review.key) } (display::tenant(&review.tenant)) }
         td.long title=(last.message) {
             @if let Some(reference) = &last.reference { code title="The remote service's reference" { (reference) } " " }
             (last.message)
@@ -161,16 +163,17 @@ pub(crate) fn status_badge(review: &ReviewView) -> Markup {
 }
 
 /// Parses the review filter.
-pub(crate) fn filter(query: &mut Query<'_>) -> ReviewFilter {
+pub(crate) fn filter(query: &mut Query<'_>) -> ReviewQuery {
     let reasons = Vec::from_iter(Reason::every().map(Reason::name)).join(", ");
-    ReviewFilter {
+    let filter = ReviewFilter {
         settled: query.value("settled", "yes or no", yes_or_no).unwrap_or_default(),
         run: None,
         saga: query.text("saga"),
         owner: query.text("owner"),
         reason: query.value("reason", &format!("one of {reasons}"), Reason::named),
         assignee: query.text("assignee"),
-    }
+    };
+    query.text("tenant").into_iter().fold(filter.into(), ReviewQuery::tenant)
 }
 
 /// Parses the pagination cursor: `run/review`.

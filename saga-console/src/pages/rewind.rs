@@ -1,6 +1,7 @@
 //! Rewinding a run to a step. The form is offered only below a preview, and an approver sees the same preview.
 
-use super::decision_forms::{approval_refusal, planned_undo};
+use super::decision_forms::approval_refusal;
+use super::undo_preview::UndoPreview;
 use crate::components::{self, FormError};
 use crate::context::RequestContext;
 use crate::display;
@@ -9,9 +10,9 @@ use crate::extractors::RunPath;
 use crate::fields::Fields;
 use crate::query::Query;
 use maud::{Markup, html};
-use saga_core::journal::Amount;
-use saga_core::operator::{ActionOutcome, OperatorAction, Refusal, RewindPreview, RunDetails, SeenRewind};
+use saga_core::operator::{ActionOutcome, ActionPlan, OperatorAction, RewindPreview, SeenRewind};
 use saga_core::{CallNumber, RunId, Timestamp};
+use saga_operator::text::undo_for_rewind;
 
 pub(crate) const TITLE: &str = "Rewind to a step";
 const CONFIRMATION: &str = "go back";
@@ -46,12 +47,12 @@ async fn page(
     form_error: Option<FormError>,
 ) -> PageResult {
     let operator = &context.operator;
-    let RunDetails { page, step_facts: facts, .. } = operator.run_details(run, false).await?;
+    let page = operator.run(run, false).await?;
     let (steps, now) = (operator.rewind_targets(run).await?, operator.client().now().await?);
     let preview = match to {
         Some(to) => {
             let plan = operator.plan(OperatorAction::Rewind { run, to, seen: SeenRewind::default() }).await?;
-            Some((operator.preview_rewind(run, to).await?, plan.refusal))
+            Some((operator.preview_rewind(run, to).await?, plan, UndoPreview::of(context, run).await))
         }
         None => None,
     };
@@ -65,7 +66,7 @@ async fn page(
             a href=(link(context, run, *call)) aria-current=[(to == Some(*call)).then_some("true")] { small { "call " (call.0) } " " (step) }
         } }
         @match &preview {
-            Some((preview, refusal)) => (preview_form(context, preview, refusal.as_ref(), |call| facts.get(&call)?.amount.clone(), submitted, now)),
+            Some((preview, plan, effects)) => (preview_form(context, preview, plan, effects, submitted, now)),
             None => p.hint { "Choose a step to see what would be undone. This changes nothing yet." }
         }
     };
@@ -75,8 +76,8 @@ async fn page(
 fn preview_form(
     context: &RequestContext,
     preview: &RewindPreview,
-    refusal: Option<&Refusal>,
-    amount: impl Fn(CallNumber) -> Option<Amount>,
+    plan: &ActionPlan,
+    effects: &UndoPreview,
     submitted: Option<&str>,
     now: Timestamp,
 ) -> Markup {
@@ -89,7 +90,7 @@ fn preview_form(
         form.sheet #back method="post" action=(context.url(format_args!("/runs/{}/back", preview.run))) {
             h2 { "Preview: rewind to " (preview.step) }
             @if preview.plan.is_empty() { p { "There is nothing to undo." } }
-            @else { ol.plan { @for planned in &preview.plan { li { (planned_undo(planned)) @if let Some(amount) = amount(planned.call) { ": " (amount) } } } } }
+            @else { (effects.list(&preview.plan, undo_for_rewind)) }
             @if !preview.amounts.is_empty() {
                 p { "Total undone, including child runs: " @for (index, sum) in preview.amounts.iter().enumerate() { @if index > 0 { ", " } (sum) } "." }
             }
@@ -97,12 +98,13 @@ fn preview_form(
             @if let Some(proposal) = &preview.proposed {
                 div.proposal { b { (proposal.by) } " proposed this " (display::age(proposal.at, now)) " ago: " (components::quote(&proposal.why)) }
             }
-            @match refusal {
+            @match &plan.refusal {
                 Some(refusal) if preview.two_people => (approval_refusal(refusal)),
                 Some(refusal) => p.hint { (refusal) }
                 None => {
                     @if preview.two_people { p.hint { "A second person must approve." } input type="hidden" name="two_people" value="yes"; }
                     (components::form_key())
+                    (components::plan_field(&plan.token))
                     input type="hidden" name="to" value=(preview.to.0);
                     input type="hidden" name="seen" value=(preview.calls);
                     input type="hidden" name="proposed" value=(proposed_at);

@@ -11,6 +11,7 @@ pub(crate) async fn show(context: RequestContext) -> Markup {
         div.title { h1 { "Your permissions" } }
         dl.facts {
             dt { "You are" } dd { (principal.actor.name) " (" code { (principal.actor.id) } "), " (principal.role) }
+            dt { "Access" } dd { (context.operator.access()) }
             dt { "Logged in from" } dd { (principal.origin) }
             dt { "Inputs and results" } dd {
                 @if principal.payloads { "You can read them, except values that are declared secret." }

@@ -1,6 +1,6 @@
 //! The page of one run: its state, steps, actions, audit records and journal.
 
-use super::decision_forms::undo_plan;
+use super::undo_preview::UndoPreview;
 use super::{amounts, diagram, reviews, rewind, steps, timeline};
 use crate::components::{self, FormError, action_link, disabled_action};
 use crate::context::RequestContext;
@@ -8,7 +8,6 @@ use crate::display;
 use crate::error::PageResult;
 use crate::extractors::RunPath;
 use maud::{Markup, html};
-use saga_core::decide::Planned;
 use saga_core::operator::{HistoryEntry, OperatorAction, RunDetails, RunPage, SeenRewind};
 use saga_core::store::ReviewFilter;
 use saga_core::{CallNumber, RunId, Timestamp};
@@ -33,8 +32,7 @@ pub(crate) async fn page(context: &RequestContext, run: RunId, form_error: Optio
     let now = context.operator.client().now().await?;
     let status = &page.status;
     let cancel_refusal = context.refusal(OperatorAction::Cancel { run }).await?;
-    let plan =
-        if cancel_refusal.is_none() { context.operator.preview(run).await.unwrap_or_default() } else { Vec::new() };
+    let plan = if cancel_refusal.is_none() { UndoPreview::of(context, run).await } else { UndoPreview::default() };
     let title = format!("{} {}", status.saga, status.key);
     // An ended run does not change, so its page is not polled.
     let is_open = !status.state.is_terminal();
@@ -171,7 +169,7 @@ fn open_run_actions(
 fn general_actions(
     context: &RequestContext,
     page: &RunPage,
-    plan: &[Planned],
+    plan: &UndoPreview,
     cancel_refusal: Option<String>,
     form_error: Option<&FormError>,
 ) -> Markup {
@@ -190,7 +188,7 @@ fn general_actions(
                     summary { b { "Cancel the run" } small { "The run stops and undoes its effects" } }
                     form method="post" action=(url("cancel")) {
                         (components::form_key())
-                        (undo_plan(plan))
+                        (plan.in_order())
                         p.hint { (saga_operator::text::LATER_EFFECTS) }
                         input type="hidden" name="what" value="cancel";
                         (components::reason_field("Reason", true, cancel.and_then(|submitted| submitted.get("why"))))

@@ -21,6 +21,8 @@ pub(crate) fn routes() -> Router<ConsoleState> {
 }
 
 async fn cancel(context: RequestContext, RunPath(run): RunPath, form: Fields) -> PageResult {
+    // A busy run makes new effects faster than a person can confirm them, so the form can waive its plan.
+    let form = if form.has("anyway") { form.with("plan", None) } else { form };
     perform(&context, run, OperatorAction::Cancel { run }, Some("cancel"), &form).await
 }
 

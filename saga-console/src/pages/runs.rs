@@ -9,9 +9,8 @@ use crate::query::Query;
 use crate::{components, display, layout};
 use axum::response::IntoResponse;
 use maud::{Markup, html};
-use saga_core::decide::State;
 use saga_core::operator::{Amounts, BatchAction, OperatorAction};
-use saga_core::store::RunQuery;
+use saga_core::store::ListedState;
 use saga_core::{RunId, Status, Timestamp};
 use saga_operator::text::stall_or_error;
 use std::collections::BTreeMap;
@@ -25,9 +24,7 @@ pub(crate) async fn list(context: RequestContext) -> PageResult {
         Ok(parsed) => parsed,
         Err(invalid) => return Ok(invalid.page(&context, "Runs", &filter::form(query))),
     };
-    let mut any_state = run_query.clone();
-    any_state.filter.states.clear();
-    let counts = context.operator.count_runs(any_state).await?;
+    let counts = context.operator.count_listed(run_query.clone().in_states([])).await?;
     let (operator, all) = (&context.operator, || run_query.clone());
     let by_cursor = |run, limit| operator.query_runs_after(all(), run, limit);
     let mut runs = pagination.fetch(by_cursor, |page| operator.query_runs(all(), page)).await?;
@@ -50,7 +47,7 @@ pub(crate) async fn list(context: RequestContext) -> PageResult {
             }
         }
         (components::collapsible_filter(query, &filter::form(query)))
-        div #counts data-live { (states(&context, &counts, &run_query)) (totals) }
+        div #counts data-live { (states(&context, &counts)) (totals) }
         section #runs data-live {
             @if runs.is_empty() {
                 p.empty {
@@ -82,23 +79,19 @@ fn state_url(context: &RequestContext, state: Option<&str>) -> String {
 }
 
 /// Renders the number of runs in each state, as links.
-fn states(context: &RequestContext, counts: &[(State, u64)], run_query: &RunQuery) -> Markup {
-    let to = |state: Option<&str>| state_url(context, state);
-    let count_in = |state: State| counts.iter().find(|(other, _)| *other == state).map_or(0, |(_, count)| *count);
-    let open = saga_core::operator::open_states();
-    let (all_open, all): (u64, u64) =
-        (open.iter().map(|state| count_in(*state)).sum(), counts.iter().map(|(_, n)| n).sum());
-    let aria_current = |is_current: bool| is_current.then_some("true");
+fn states(context: &RequestContext, counts: &[(ListedState, u64)]) -> Markup {
+    let count = |is_counted: &dyn Fn(ListedState) -> bool| -> u64 {
+        counts.iter().filter(|(state, _)| is_counted(*state)).map(|(_, count)| count).sum()
+    };
+    let chip = |state: Option<&str>, label: Markup, count: u64| {
+        let is_current = context.query.all("state").eq(state);
+        html! { a href=(state_url(context, state)) aria-current=[is_current.then_some("true")] .none[count == 0] { (label) " " b { (count) } } }
+    };
     html! {
         nav.counts aria-label="States" {
-            a href=(to(None)) aria-current=[aria_current(run_query.filter.states == open)] { "open " b { (all_open) } }
-            @for state in State::ALL {
-                @let count = count_in(state);
-                a href=(to(Some(state.name()))) aria-current=[aria_current(run_query.filter.states == [state])] .none[count == 0] {
-                    (display::state(state)) " " b { (count) }
-                }
-            }
-            a href=(to(Some(ALL_STATES))) aria-current=[aria_current(run_query.filter.states.is_empty())] { "all " b { (all) } }
+            (chip(None, html! { "open" }, count(&|state| !state.is_terminal())))
+            @for state in ListedState::all() { (chip(Some(state.name()), display::state(state), count(&|other| other == state))) }
+            (chip(Some(ALL_STATES), html! { "all" }, count(&|_| true)))
         }
     }
 }
@@ -120,7 +113,7 @@ fn render_table(
     html! {
         table.lines {
             thead { tr {
-                @if selectable { th.box aria-label="Selected" {} }
+                @if selectable { th.box { span.unseen { "Selected" } } }
                 th { "Started" } th { "Run key" } th { "Saga" } th { "State" } th { "At step" } th { "Why it waits or failed" } th { "Updated" }
                 @if !run_amounts.is_empty() { th.sum { "Amounts" } }
             } }
@@ -138,9 +131,9 @@ fn cells(context: &RequestContext, run: &Status, now: Timestamp) -> Markup {
     html! {
         td.age data-label="Started" { (display::age(run.created, now)) }
         td.what { a href=(context.run_url(run.run)) title=(run.key) { (run.key) } }
-        td {
+        td.saga {
             (run.saga) small { " v" (run.version) }
-            @if !run.tenant.is_empty() { small { " for " (run.tenant) } }
+            (display::tenant(&run.tenant))
         }
         td { (display::run_state(run)) @if run.cancel_requested && !run.state.is_terminal() { small { " cancelling" } } }
         td data-label="At step" { (run.step.as_deref().unwrap_or_default()) }

@@ -2,7 +2,7 @@
 
 use super::{diagram, runs};
 use crate::components::{self, FormError};
-use crate::context::RequestContext;
+use crate::context::{FormPlan, RequestContext};
 use crate::error::{PageError, PageResult};
 use crate::extractors::SagaPath;
 use crate::fields::{Fields, encode_segment};
@@ -75,11 +75,13 @@ async fn page(context: &RequestContext, saga: &str, version: u32, form_error: Op
     if definitions.is_empty() {
         return Err(PageError::not_found("saga"));
     }
+    let (pause, resume) = (pause_action(saga, version, true), pause_action(saga, version, false));
+    let (pause, resume) = (context.plan(pause).await?, context.plan(resume).await?);
     let overview = context.operator.overview().await?;
     let paused = find_pause(&overview.paused, saga, version);
     let (title, now) = (format!("{saga} v{version}"), overview.now);
     let start_url = format!("{}/start", link(context, saga, version));
-    let refusal = context.refusal(pause_action(saga, version, paused.is_none())).await?;
+    let plan = if paused.is_some() { resume } else { pause };
     let content = html! {
         p.crumbs { a href=(context.url("/sagas")) { "Sagas" } }
         div.title { h1 { (title) } p { a href=(runs::saga_url(context, saga, version)) { "Its open runs" } } }
@@ -89,7 +91,7 @@ async fn page(context: &RequestContext, saga: &str, version: u32, form_error: Op
             @if let Some(paused) = paused {
                 p.notice.warn { "Paused by " (paused.by) " " (display::age(paused.at, now)) " ago: " (paused.why) ". Workers do not claim its runs." }
             }
-            (pause_form(context, saga, version, paused.is_some(), refusal, form_error.as_ref()))
+            (pause_form(context, saga, version, paused.is_some(), plan, form_error.as_ref()))
         }
         @for (row, stored) in &definitions {
             section {
@@ -109,7 +111,7 @@ fn pause_form(
     saga: &str,
     version: u32,
     is_paused: bool,
-    refusal: Option<String>,
+    FormPlan { refusal, token }: FormPlan,
     form_error: Option<&FormError>,
 ) -> Markup {
     let name = if is_paused { "Resume the saga" } else { "Pause the saga" };
@@ -124,6 +126,7 @@ fn pause_form(
             }
             form method="post" action=(context.url(if is_paused { "/sagas/resume" } else { "/sagas/pause" })) {
                 (components::form_key())
+                (components::plan_field(&token))
                 input type="hidden" name="saga" value=(saga);
                 input type="hidden" name="version" value=(version);
                 @if !is_paused { (components::reason_field("Reason", true, form_error.and_then(|form_error| form_error.submitted.get("why")))) (components::confirmation_field("pause")) }

@@ -21,7 +21,7 @@ pub(crate) async fn show(context: RequestContext) -> PageResult<Markup> {
     let content = html! {
         div.title { h1 { "Search" } p { "Search by label value, run ID, run key, step key, remote reference, or text in the key or the last error." } }
         section #found {
-            @if found.runs.is_empty() { p.empty { "Nothing found for \u{201c}" bdi { (text) } "\u{201d}. A label must match exactly, and only exists on sagas that declare it." } }
+            @if found.runs.is_empty() { p.empty { "Nothing found for \u{201c}" bdi { (text) } "\u{201d}. A label must match as a whole. Archived and purged runs are not searched." } }
             @else { (runs::table(&context, &found.runs, now).await?) }
         }
         @if let Some(since) = found.since {

@@ -1,6 +1,7 @@
 //! Operator actions as data. Each action defines its required permission and its audit record.
 
 use super::legacy::{REWIND, WITHDRAW_REWIND};
+use crate::role::decision_operation;
 use crate::{Effect, Right, is_sensitive};
 use saga_model::exchange::cut;
 use saga_model::journal::{Action, Decision, Discrepancy, ReviewKind};
@@ -37,6 +38,9 @@ pub enum OperatorAction {
     WithdrawRewind { run: RunId, to: CallNumber, seen_proposal: Option<Timestamp> },
     /// Sends a signal, even if the run is not waiting for it yet. `value` is JSON.
     Signal { run: RunId, signal: String, value: String },
+    /// Sends a request, which is a signal that the run answers. `value` is JSON. See
+    /// [`Operator::wait_for_answer`](crate::Operator::wait_for_answer).
+    Ask { run: RunId, request: String, value: String },
     /// Adds a permanent note to a run or to one of its reviews. The reason is the text of the note.
     Note { run: RunId, review: Option<u32> },
     /// Starts a run of a registered saga.
@@ -50,8 +54,9 @@ pub enum OperatorAction {
     Decide { run: RunId, review: u32, decision: Decision, seen: Option<u64> },
     /// Answers a review that asks for a signal. `value` is JSON, as [`Form::fill`](crate::Form::fill) returns it.
     Answer { run: RunId, review: u32, value: String },
-    /// Approves the decision that another person proposed at [`proposed_at`](crate::Proposed::at).
-    Approve { run: RunId, review: u32, proposed_at: Timestamp, seen: Option<u64> },
+    /// Approves the decision that another person proposed at [`proposed_at`](crate::Proposed::at). If the proposal
+    /// has a step's output that is redacted, the approver must enter the same value in `output`, as JSON.
+    Approve { run: RunId, review: u32, proposed_at: Timestamp, seen: Option<u64>, output: Option<String> },
     /// Withdraws a proposed decision. Only an approver may withdraw another person's proposal. `seen_proposal` is
     /// [`Proposed::at`](crate::Proposed::at).
     Withdraw { run: RunId, review: u32, seen_proposal: Option<Timestamp> },
@@ -99,6 +104,7 @@ impl OperatorAction {
             Self::Start(_) | Self::Restart { .. } | Self::Dispute { .. } => Right::Act,
             Self::RetryMessage { .. } | Self::StopBatch { .. } => Right::Act,
             Self::Rewind { .. } | Self::Signal { .. } | Self::Answer { .. } | Self::SkipMessage { .. } => Right::Decide,
+            Self::Ask { .. } => Right::Decide,
             Self::Decide { decision, .. } => Right::of(decision.action()),
             Self::Approve { .. } => Right::Approve,
             Self::PauseSaga { .. } | Self::ResumeSaga { .. } => Right::Pause,
@@ -115,6 +121,34 @@ impl OperatorAction {
         }
     }
 
+    /// Names the action in the message of a refusal, as a verb phrase.
+    pub(super) fn operation(&self) -> String {
+        match self {
+            Self::Cancel { .. } => "cancel runs",
+            Self::PauseRun { .. } | Self::ResumeRun { .. } => "pause or resume runs",
+            Self::Rewind { .. } => "rewind runs",
+            Self::Withdraw { .. } | Self::WithdrawRewind { .. } => "withdraw proposals",
+            Self::Signal { .. } | Self::Ask { .. } => "send signals",
+            Self::Note { .. } => "add notes",
+            Self::Start(_) | Self::Restart { .. } => "start runs",
+            Self::Decide { decision, .. } => decision_operation(decision.action()),
+            Self::Answer { .. } => "answer reviews",
+            Self::Approve { .. } => Right::Approve.description(),
+            Self::Assign { .. } => "assign reviews",
+            Self::Dispute { .. } => "open reviews about discrepancies",
+            Self::PauseSaga { .. } | Self::ResumeSaga { .. } => "pause and resume sagas",
+            #[cfg(feature = "schedules")]
+            Self::ChangeSchedule { change, .. } => return format!("{} schedules", change.verb()),
+            Self::RetryMessage { .. } => "retry messages",
+            Self::SkipMessage { .. } => "skip messages",
+            Self::CreateBatch { action, .. } => action.offered().map_or("cancel runs", decision_operation),
+            Self::StopBatch { .. } => "stop batches",
+            Self::Purge { .. } | Self::Archive { .. } => "archive or purge ended runs",
+            Self::Export { .. } => "export runs",
+        }
+        .to_owned()
+    }
+
     /// Returns whether the action is refused without a reason.
     pub fn requires_reason(&self) -> bool {
         match self {
@@ -124,6 +158,23 @@ impl OperatorAction {
             Self::StopBatch { .. } | Self::Export { .. } => false,
             _ => true,
         }
+    }
+
+    /// Returns whether the action has one decisive write, with which the receipt of an idempotency key can be stored.
+    pub(super) fn takes_key(&self) -> bool {
+        matches!(
+            self,
+            Self::Start(_)
+                | Self::Cancel { .. }
+                | Self::Signal { .. }
+                | Self::Ask { .. }
+                | Self::Note { .. }
+                | Self::Decide { .. }
+                | Self::Answer { .. }
+                | Self::Approve { .. }
+                | Self::Withdraw { .. }
+                | Self::Assign { .. }
+        )
     }
 
     /// Fills in the parts of the audit record that do not depend on the state. The action names are stored, so they
@@ -148,6 +199,7 @@ impl OperatorAction {
             Self::Rewind { run, to, .. } => of_run(REWIND, run, format!("to call {to}")),
             Self::WithdrawRewind { run, to, .. } => of_run(WITHDRAW_REWIND, run, format!("to call {to}")),
             Self::Signal { run, signal, .. } => of_run("send", run, cut(signal)),
+            Self::Ask { run, request, .. } => of_run("ask", run, cut(request)),
             Self::Note { run, review } => AuditRecord { review: *review, ..of_run("note", run, none) },
             Self::Start(start) => {
                 let saga = limits::name("a saga", &start.saga).is_ok().then(|| start.saga.clone());

@@ -19,7 +19,8 @@ impl Adopter for Operator {
             let id = run.run;
             let record = AuditRecord { detail: evidence, ..self.principal.audit_record("adopt", Some(id), reason) };
             let unexplained = reason.trim().is_empty().then_some(Refusal::ReasonRequired);
-            if let Some(refusal) = self.require(Right::Adopt).err().or(unexplained) {
+            let allowed = self.require(Right::Adopt).and_then(|()| self.check_new_run(&run.tenant, &run.owner));
+            if let Some(refusal) = allowed.err().or(unexplained) {
                 return Ok(Err(self.record_refusal(record, refusal).await?.into()));
             }
             let written = self.write(Change::Begin(Box::new(run)), record).await?;

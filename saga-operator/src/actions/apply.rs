@@ -2,7 +2,8 @@
 
 use super::action::OperatorAction;
 use super::attempt::{Attempt, Mode, Stop};
-use super::plan::{ActionOutcome, ActionPlan, PlanDetails};
+use super::plan::{ActionOutcome, ActionPlan};
+use super::receipts::IdempotencyKey;
 use crate::refusal::Checked;
 use crate::{Operator, Refusal};
 use saga_engine::ClientError;
@@ -11,17 +12,29 @@ use saga_store::limits;
 use std::sync::Arc;
 use uuid::Uuid;
 
+/// Conditions for [`Operator::perform_if`]. The default has none.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Conditions {
+    /// The [`token`](ActionPlan::token) of the plan that was shown. If the plan has changed since, the result is
+    /// [`Refusal::Stale`].
+    pub plan: Option<String>,
+    /// If an accepted request has used this key in the last 24 hours, its outcome is returned and nothing is done. A
+    /// refused request does not use up its key.
+    ///
+    /// Starts, cancels, signals, requests, notes and actions on reviews can have a key.
+    pub key: Option<IdempotencyKey>,
+}
+
 impl Operator {
-    /// Checks only the principal's role. Use it to offer a form for an action whose values are not known yet.
+    /// Checks only what does not depend on the state: the principal's role, and its access for an action on the whole
+    /// store. Use it to offer a form for an action whose values are not known yet.
     ///
     /// # Errors
-    /// Returns [`Refusal::Forbidden`] if the role lacks the action's permission.
+    /// Returns [`Refusal::Forbidden`] or [`Refusal::OutsideAccess`].
     pub fn authorize(&self, action: &OperatorAction) -> Result<(), Refusal> {
-        #[cfg(feature = "schedules")]
-        if let OperatorAction::ChangeSchedule { change, .. } = action {
-            return self.principal.role.require(action.right(), &format!("{} schedules", change.verb()));
-        }
-        self.require(action.right())
+        self.principal.role.require(action.right(), &action.operation())?;
+        self.check_store_wide(action)
     }
 
     /// Like [`Operator::authorize`], but audits a refusal. Use it for a request that is too incomplete to perform.
@@ -45,7 +58,7 @@ impl Operator {
             Err(Stop::Refused(refusal) | Stop::Final(refusal)) => Some(refusal),
             Err(Stop::Failed(error)) => return Err(error),
         };
-        Ok(ActionPlan { action, refusal, details: attempt.details, used: Arc::default() })
+        Ok(ActionPlan { action, refusal, token: attempt.token(), details: attempt.details, used: Arc::default() })
     }
 
     /// Carries out a plan, and audits the action or its refusal. If the action marks an effect as applied, not applied
@@ -75,6 +88,34 @@ impl Operator {
         self.execute(action, self.attempt(Mode::Perform, action, reason)).await
     }
 
+    /// Like [`Operator::perform`], for a caller in another process than the one that showed the plan, such as a web form
+    /// or an HTTP client.
+    ///
+    /// # Errors
+    /// Fails like [`Operator::apply`], or if there is a key and the store cannot keep operator state.
+    pub async fn perform_if(
+        &self,
+        action: &OperatorAction,
+        reason: &str,
+        conditions: &Conditions,
+    ) -> Result<Result<ActionOutcome, Refusal>, ClientError> {
+        let mut attempt = self.attempt(Mode::Perform, action, reason);
+        (attempt.shown_token, attempt.key) = (conditions.plan.as_deref(), conditions.key.as_ref());
+        let Some(key) = attempt.key else { return self.execute(action, attempt).await };
+        if !action.takes_key() {
+            return Ok(Err(Refusal::InvalidInput("this action cannot have an idempotency key".to_owned())));
+        }
+        if let Some(first) = self.replay(key).await? {
+            return Ok(first);
+        }
+        self.expire_receipts(key).await;
+        Ok(match self.execute(action, attempt).await? {
+            // A concurrent request with the same key may have caused the refusal.
+            Err(refusal) => self.replay(key).await?.unwrap_or(Err(refusal)),
+            accepted => accepted,
+        })
+    }
+
     pub(super) async fn perform_in_batch(
         &self,
         action: &OperatorAction,
@@ -88,7 +129,7 @@ impl Operator {
 
     fn attempt<'a>(&self, mode: Mode<'a>, action: &OperatorAction, reason: &str) -> Attempt<'a> {
         let record = action.describe(self.principal.audit_record("", None, reason));
-        Attempt { mode, record, details: PlanDetails::default() }
+        Attempt::new(mode, record)
     }
 
     async fn execute(&self, action: &OperatorAction, mut attempt: Attempt<'_>) -> Checked<ActionOutcome> {
@@ -96,7 +137,7 @@ impl Operator {
             Ok(outcome) => Ok(Ok(outcome)),
             Err(Stop::Refused(refusal)) => {
                 // Truncate an oversized reason. Otherwise the store would also reject the audit record of the refusal.
-                if matches!(attempt.mode, Mode::Apply(_)) && attempt.reason().len() > limits::LONGEST_NOTE {
+                if attempt.reason().len() > limits::LONGEST_NOTE {
                     attempt.record.why = cut(attempt.reason());
                 }
                 self.record_refusal(attempt.record, refusal).await.map(Err)

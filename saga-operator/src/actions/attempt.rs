@@ -4,12 +4,16 @@
 //! function and stops at `proceed`, so a plan cannot drift from the action.
 
 use super::plan::{ActionOutcome, ActionPlan, PlanDetails};
+use super::receipts::{Accepted, IdempotencyKey};
 use crate::{Operator, Refusal};
 use saga_engine::{ClientError, storage::codec};
 use saga_model::decide::Command;
+use saga_model::payload::hex;
 use saga_model::run::{RunId, Timestamp};
 use saga_store::audit::AuditRecord;
-use saga_store::{Change, Changed, InboxKind, InboxPost, Refused, StateChange, StoreError, limits};
+use saga_store::{Change, Changed, InboxKind, InboxPost, Refused, ReviewChange, StateChange, StoreError, limits};
+use serde::Serialize;
+use sha2::{Digest, Sha256};
 
 #[derive(Clone, Copy)]
 pub(super) enum Mode<'a> {
@@ -26,6 +30,11 @@ pub(super) struct Attempt<'a> {
     /// The audit record so far, which is also used for a refusal.
     pub(super) record: AuditRecord,
     pub(super) details: PlanDetails,
+    /// Further state that the plan's token covers.
+    shown: Sha256,
+    /// The token of the plan that the caller has shown.
+    pub(super) shown_token: Option<&'a str>,
+    pub(super) key: Option<&'a IdempotencyKey>,
 }
 
 /// The reason why an action's function returns early.
@@ -45,21 +54,55 @@ pub(super) type Step<T = ActionOutcome> = Result<T, Stop>;
 /// The result of a write. The store has already audited the write, even if it was refused.
 pub(super) type Written = Result<Result<Timestamp, Refused>, ClientError>;
 
-impl Attempt<'_> {
+impl<'a> Attempt<'a> {
+    pub(super) fn new(mode: Mode<'a>, record: AuditRecord) -> Attempt<'a> {
+        let subject = (record.action.clone(), record.run, record.review);
+        let mut attempt = Attempt {
+            mode,
+            record,
+            details: PlanDetails::default(),
+            shown: Sha256::new(),
+            shown_token: None,
+            key: None,
+        };
+        attempt.cover(&subject);
+        attempt
+    }
+
+    /// Returns whether anybody will look at the plan's token. If not, state that only the token covers need not be read.
+    pub(super) fn needs_token(&self) -> bool {
+        matches!(self.mode, Mode::Plan) || self.shown_token.is_some()
+    }
+
+    /// Adds state to the plan's token. Call it before checking the values that the operator entered, because a form
+    /// gets its token from a plan without values.
+    pub(super) fn cover(&mut self, state: &impl Serialize) {
+        self.shown.update(serde_json::to_vec(state).unwrap_or_default());
+    }
+
+    pub(super) fn token(&self) -> String {
+        let details = serde_json::to_vec(&self.details).unwrap_or_default();
+        hex(&self.shown.clone().chain_update(details).finalize()[..16])
+    }
+
     /// Marks the end of the checks. Returns the audit record for the write, or stops if nothing may be written.
     /// An action calls this only once, because the call uses up the plan.
     pub(super) fn proceed(&self) -> Step<AuditRecord> {
+        let stale =
+            || Refusal::Stale("the state has changed since this was planned: check it and try again".to_owned());
+        // The store compares `seen` with the journal's length, within the transaction of the write.
+        let as_planned =
+            || AuditRecord { seen: self.record.seen.or(self.details.journal_length), ..self.record.clone() };
         match self.mode {
             Mode::Plan => limits::deed(&self.record).map_or_else(refuse, |()| Err(Stop::Planned)),
-            Mode::Apply(plan) if plan.refusal.is_some() || plan.details != self.details => refuse(Refusal::Stale(
-                "the state has changed since this was planned: check it and try again".to_owned(),
-            )),
+            Mode::Apply(plan) if plan.refusal.is_some() || plan.details != self.details => refuse(stale()),
             Mode::Apply(plan) if !plan.use_up() => refuse(Refusal::AlreadyApplied),
-            // The store compares `seen` with the journal's length, within the transaction of the write.
-            Mode::Apply(_) => {
-                Ok(AuditRecord { seen: self.record.seen.or(self.details.journal_length), ..self.record.clone() })
-            }
-            Mode::Perform => Ok(self.record.clone()),
+            Mode::Apply(_) => Ok(as_planned()),
+            Mode::Perform => match self.shown_token {
+                Some(shown) if shown != self.token() => refuse(stale()),
+                Some(_) => Ok(as_planned()),
+                None => Ok(self.record.clone()),
+            },
         }
     }
 
@@ -113,7 +156,36 @@ pub(super) fn completed_at(changed: Result<Changed, Refused>) -> Result<Timestam
 
 impl Operator {
     pub(super) async fn write(&self, change: Change, record: AuditRecord) -> Written {
-        Ok(completed_at(self.client.store.act(change, record).await?))
+        Ok(completed_at(self.client.unrestricted().store.act(change, record).await?))
+    }
+
+    /// Makes the decisive write of an action, together with the receipt of its idempotency key, if it has one.
+    pub(super) async fn write_decisive(
+        &self,
+        attempt: &Attempt<'_>,
+        change: Change,
+        record: AuditRecord,
+        outcome: Accepted,
+    ) -> Written {
+        let Some(key) = attempt.key else { return self.write(change, record).await };
+        Ok(completed_at(self.receipts()?.act_with_state(change, self.receipt(key, outcome).await?, record).await?))
+    }
+
+    /// Like [`Operator::write_decisive`], for a change that the store makes to a review directly.
+    pub(super) async fn write_review(
+        &self,
+        attempt: &Attempt<'_>,
+        run: RunId,
+        change: ReviewChange,
+        record: AuditRecord,
+    ) -> Written {
+        Ok(completed_at(match attempt.key {
+            Some(key) => {
+                let receipt = self.receipt(key, Accepted::Done).await?;
+                self.receipts()?.change_review_with_state(run, change, receipt, record).await?
+            }
+            None => self.client.store.change_review(run, change, record).await?,
+        }))
     }
 
     pub(super) async fn commit(&self, change: Change, record: AuditRecord) -> Step<Timestamp> {
@@ -137,12 +209,13 @@ impl Operator {
 
     /// Calls [`Attempt::proceed`], and then commits `change`.
     pub(super) async fn finish(&self, attempt: &Attempt<'_>, change: Change) -> Step {
-        Ok(ActionOutcome::Done { at: self.commit(change, attempt.proceed()?).await? })
+        let written = self.write_decisive(attempt, change, attempt.proceed()?, Accepted::Done).await?;
+        Ok(ActionOutcome::Done { at: written.map_err(Stop::by_store)? })
     }
 
     /// Audits a refusal and returns it. If the store rejects the audit record, returns the store's refusal instead.
     pub(super) async fn record_refusal(&self, record: AuditRecord, refusal: Refusal) -> Result<Refusal, ClientError> {
-        let recorded = self.client.store.act(Change::Refuse(refusal.to_string()), record).await?;
+        let recorded = self.client.unrestricted().store.act(Change::Refuse(refusal.to_string()), record).await?;
         Ok(recorded.err().map_or(refusal, Refusal::Store))
     }
 

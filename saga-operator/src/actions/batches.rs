@@ -207,7 +207,7 @@ impl Operator {
         let row = self.batch(batch).await?.ok_or_else(missing)?;
         // Check the permission up front. Otherwise each run would get an audited refusal, and count as handled.
         let action = self.admit_batch(&row).await?.map_err(|refusal| Refused::Rejected(refusal.to_string()))?;
-        let handled = self.handled_runs(batch).await?;
+        let handled = self.unrestricted().handled_runs(batch).await?;
         let (of, mut done) = (row.frozen.items.len(), handled.len());
         let mut polled = None::<Instant>;
         for &(run, review) in row.frozen.items.iter().filter(|(run, _)| !handled.contains(run)) {

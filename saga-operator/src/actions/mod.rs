@@ -1,8 +1,9 @@
 //! Everything that operators change.
 //!
-//! To add an action, add a variant to `OperatorAction`, and define its permission (`Right`) and its audit record. Then
+//! To add an action, add a variant to `OperatorAction`, and define its permission (`Right`), its access and its audit record. Then
 //! call a new function from `dispatch`. That function runs its checks, calls `Attempt::proceed`, and then writes.
 
+mod access;
 mod action;
 mod adoption;
 mod apply;
@@ -13,6 +14,7 @@ mod events;
 mod legacy;
 mod pauses;
 mod plan;
+mod receipts;
 mod reports;
 mod reviews;
 mod rewind;
@@ -27,8 +29,10 @@ mod tests;
 #[cfg(feature = "text")]
 pub(crate) use action::decision_name;
 pub use action::{BatchAction, NewStart, OperatorAction, SeenRewind};
+pub use apply::Conditions;
 pub use batches::Progress;
 pub use plan::{ActionOutcome, ActionPlan, PlanDetails};
+pub use receipts::{IdempotencyKey, KEY_RETENTION};
 pub use reports::Report;
 pub use start::Restart;
 
@@ -39,7 +43,7 @@ use saga_store::MessageAction;
 use std::pin::Pin;
 
 impl Operator {
-    /// Checks the role and the reason, and calls the function of the action.
+    /// Checks the role, the reason and the access, and calls the function of the action.
     ///
     /// Boxed, so that callers do not embed and recompile the futures of all actions.
     fn dispatch<'a>(
@@ -53,45 +57,48 @@ impl Operator {
             if !matches!(attempt.mode, Mode::Plan) {
                 check_reason(action, attempt.reason())?;
             }
+            self.check_access(action).await?;
+            let whole = self.unrestricted();
             match action {
-                A::Cancel { run } => self.cancel_run(attempt, *run).await,
-                A::PauseRun { run } => self.pause_family(attempt, *run).await,
-                A::ResumeRun { run } => self.resume_family(attempt, *run).await,
-                A::Rewind { run, to, seen } => self.rewind_run(attempt, *run, *to, *seen).await,
+                A::Cancel { run } => whole.cancel_run(attempt, *run).await,
+                A::PauseRun { run } => whole.pause_family(attempt, *run).await,
+                A::ResumeRun { run } => whole.resume_family(attempt, *run).await,
+                A::Rewind { run, to, seen } => whole.rewind_run(attempt, *run, *to, *seen).await,
                 A::WithdrawRewind { run, to, seen_proposal } => {
-                    self.withdraw_rewind_proposal(attempt, *run, *to, *seen_proposal).await
+                    whole.withdraw_rewind_proposal(attempt, *run, *to, *seen_proposal).await
                 }
-                A::Signal { run, signal, value } => self.send_signal(attempt, *run, signal, value).await,
-                A::Note { run, .. } => self.add_note(attempt, *run).await,
-                A::Start(start) => self.start_run(attempt, start).await,
+                A::Signal { run, signal, value } => whole.send_signal(attempt, *run, signal, value).await,
+                A::Ask { run, request, value } => whole.send_request(attempt, *run, request, value).await,
+                A::Note { run, .. } => whole.add_note(attempt, *run).await,
+                A::Start(start) => whole.start_run(attempt, start).await,
                 A::Restart { run, input, key, seen_restarts } => {
-                    self.restart_run(attempt, *run, input, key.as_deref(), *seen_restarts).await
+                    whole.restart_run(attempt, *run, input, key.as_deref(), *seen_restarts).await
                 }
                 A::Decide { run, review, decision, .. } => {
-                    self.decide_review(attempt, *run, *review, decision.clone()).await
+                    whole.decide_review(attempt, *run, *review, decision.clone()).await
                 }
-                A::Answer { run, review, value } => self.answer_review(attempt, *run, *review, value).await,
-                A::Approve { run, review, proposed_at, .. } => {
-                    self.approve_proposal(attempt, *run, *review, *proposed_at).await
+                A::Answer { run, review, value } => whole.answer_review(attempt, *run, *review, value).await,
+                A::Approve { run, review, proposed_at, output, .. } => {
+                    whole.approve_proposal(attempt, *run, *review, *proposed_at, output.as_deref()).await
                 }
                 A::Withdraw { run, review, seen_proposal } => {
-                    self.withdraw_proposal(attempt, *run, *review, *seen_proposal).await
+                    whole.withdraw_proposal(attempt, *run, *review, *seen_proposal).await
                 }
                 A::Assign { run, review, to, seen_assignee } => {
-                    self.assign_review(attempt, *run, *review, to.clone(), seen_assignee.as_ref()).await
+                    whole.assign_review(attempt, *run, *review, to.clone(), seen_assignee.as_ref()).await
                 }
-                A::Dispute { effect, kind, message } => self.open_dispute(attempt, effect, *kind, message).await,
-                A::PauseSaga { saga, version } => self.pause_saga(attempt, saga, *version).await,
-                A::ResumeSaga { saga, version } => self.resume_saga(attempt, saga, *version).await,
+                A::Dispute { effect, kind, message } => whole.open_dispute(attempt, effect, *kind, message).await,
+                A::PauseSaga { saga, version } => whole.pause_saga(attempt, saga, *version).await,
+                A::ResumeSaga { saga, version } => whole.resume_saga(attempt, saga, *version).await,
                 #[cfg(feature = "schedules")]
-                A::ChangeSchedule { name, change } => self.update_schedule(attempt, name, *change).await,
-                A::RetryMessage { message } => self.settle_message(attempt, *message, MessageAction::Retry).await,
-                A::SkipMessage { message } => self.settle_message(attempt, *message, MessageAction::Skip).await,
-                A::CreateBatch { action, items } => self.store_batch(attempt, action, items).await,
-                A::StopBatch { batch } => self.mark_batch_stopped(attempt, *batch).await,
-                A::Purge { ended_for } => self.purge_runs(attempt, *ended_for).await,
-                A::Archive { runs, .. } => self.remove_runs(attempt, runs).await,
-                A::Export { .. } => self.audit_export(attempt).await,
+                A::ChangeSchedule { name, change } => whole.update_schedule(attempt, name, *change).await,
+                A::RetryMessage { message } => whole.settle_message(attempt, *message, MessageAction::Retry).await,
+                A::SkipMessage { message } => whole.settle_message(attempt, *message, MessageAction::Skip).await,
+                A::CreateBatch { action, items } => whole.store_batch(attempt, action, items).await,
+                A::StopBatch { batch } => whole.mark_batch_stopped(attempt, *batch).await,
+                A::Purge { ended_for } => whole.purge_runs(attempt, *ended_for).await,
+                A::Archive { runs, .. } => whole.remove_runs(attempt, runs).await,
+                A::Export { .. } => whole.audit_export(attempt).await,
             }
         })
     }

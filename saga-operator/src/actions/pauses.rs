@@ -34,7 +34,7 @@ impl Operator {
         Ok(self.engine().pauses(run).await?.into_iter().find(|cause| cause.is_request_for(run)))
     }
 
-    pub(super) async fn resume_family(&self, attempt: &Attempt<'_>, run: RunId) -> Step {
+    pub(super) async fn resume_family(&self, attempt: &mut Attempt<'_>, run: RunId) -> Step {
         self.require_open(run).await?;
         let causes = self.client.resumable(run).await?;
         if let Some(message) = self.resume_refusal(run).await? {
@@ -43,6 +43,7 @@ impl Operator {
         if causes.is_empty() {
             return refuse(Refusal::InvalidState("the run is not paused".to_owned()));
         }
+        attempt.cover(&causes);
         let mut family_causes = causes.clone();
         family_causes.retain(|cause| matches!(cause, PauseCause::MissingEffect { .. }));
         let directive = match causes.iter().all(|cause| cause.is_request_for(run)) {
@@ -95,10 +96,10 @@ impl Operator {
             let open = ReviewFilter { run: Some(owner), reason: Some(Reason::Discrepancy), ..Default::default() };
             let rows = self.client.review_rows(open).await?;
             let missing = rows.iter().find(|row| row.last.code.as_deref() == Some(Discrepancy::OnlyHere.name()));
-            if let Some(review) = missing.map(|row| row.review) {
-                let location = if owner == run { String::new() } else { format!(" of run {owner}") };
+            if missing.is_some() {
+                let location = if owner == run { String::new() } else { format!(" in run {owner}") };
                 return Ok(Some(format!(
-                    "the remote service lacks one of its effects: settle review {review}{location} first, or cancel the run"
+                    "the remote service lacks one of its effects: settle the review about it{location} first, or cancel the run"
                 )));
             }
         }

@@ -23,6 +23,10 @@ pub struct ActionPlan {
     pub refusal: Option<Refusal>,
     /// The state that the plan depends on. It may be incomplete if the action is refused.
     pub details: PlanDetails,
+    /// A digest of everything that determines what the action does, except the values that the operator enters. A form
+    /// or a client passes it back in [`Conditions::plan`](crate::Conditions::plan). It also covers the effects that a
+    /// cancel would undo, which [`Operator::apply`](crate::Operator::apply) does not compare.
+    pub token: String,
     /// Set before the first write. An in-memory flag suffices, because a plan cannot be sent to another process.
     pub(super) used: Arc<AtomicBool>,
 }
@@ -88,6 +92,8 @@ pub enum ActionOutcome {
     Proposed { at: Timestamp },
     /// This run was started.
     Started { run: RunId, at: Timestamp },
+    /// The request with this ID is in the run's inbox.
+    Asked { request: Uuid, at: Timestamp },
     /// This batch was stored.
     BatchCreated { batch: Uuid, at: Timestamp },
     /// These runs were removed.
@@ -96,10 +102,12 @@ pub enum ActionOutcome {
 
 impl From<ActionOutcome> for Answer {
     fn from(outcome: ActionOutcome) -> Answer {
-        use ActionOutcome::{BatchCreated, Done, Proposed, Removed, Started};
+        use ActionOutcome::{Asked, BatchCreated, Done, Proposed, Removed, Started};
         match outcome {
             Proposed { at } => Answer::Proposed { at },
-            Done { at } | Started { at, .. } | BatchCreated { at, .. } | Removed { at, .. } => Answer::Done { at },
+            Done { at } | Asked { at, .. } | Started { at, .. } | BatchCreated { at, .. } | Removed { at, .. } => {
+                Answer::Done { at }
+            }
         }
     }
 }

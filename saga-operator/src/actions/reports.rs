@@ -131,6 +131,12 @@ impl Operator {
                     .await?;
                 return Ok(Reported::UnknownKey);
             };
+            if self.access().owners().is_some()
+                && let Some(row) = self.client.store.run(run.id).await?
+                && let Err(refusal) = self.require_owner("report on a run", &row.owner)
+            {
+                return self.refuse_report(record, refusal).await;
+            }
             let report = EffectReport {
                 call,
                 applied: applied.clone(),
@@ -144,7 +150,7 @@ impl Operator {
             let promise = definition.as_ref().and_then(|definition| definition.step(step));
             let is_idempotent = promise.is_some_and(|promise| promise.idempotency != Idempotency::NotIdempotent);
             let verdict = if is_abandoned_in_doubt(run, call) {
-                judge_abandoned(&report, self.call_in_parent(run).await?.as_ref())
+                judge_abandoned(&report, self.unrestricted().call_in_parent(run).await?.as_ref())
             } else {
                 judge(run, state, &report, is_idempotent)
             };
@@ -154,7 +160,9 @@ impl Operator {
                 Verdict::Agrees if !state.is_being_neutralised() || state.undone.is_some() || run.ended().is_some() => {
                     return Ok(Reported::Agrees);
                 }
-                Verdict::Contradicts(kind) => return self.review_contradiction(run, &report, kind, record).await,
+                Verdict::Contradicts(kind) => {
+                    return self.unrestricted().review_contradiction(run, &report, kind, record).await;
+                }
                 _ if applied.is_some() && self.client.lacks_codec(run.id).await? => {
                     return self.refuse_report(record, Refusal::CodecRequired).await;
                 }

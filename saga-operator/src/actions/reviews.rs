@@ -1,21 +1,22 @@
 //! Deciding and assigning reviews, and the proposals of decisions that need two people.
 
 use super::action::{decision_detail, decision_name};
-use super::attempt::{Attempt, Step, Stop, completed_at, refuse};
+use super::attempt::{Attempt, Step, Stop, refuse};
 use super::plan::ActionOutcome;
+use super::receipts::Accepted;
 use crate::client::if_readable;
 use crate::role::joint_name;
 use crate::rules::family::Member;
 use crate::rules::validation::check_owner;
-use crate::views::open_proposal;
-use crate::{Operator, Refusal, Right};
+use crate::views::{open_proposal, shows_proposed_output};
+use crate::{Operator, Refusal, Right, is_sensitive};
 use saga_engine::{ClientError, client::quarantine, storage::codec};
 use saga_model::decide::Command;
 use saga_model::journal::{Action, Decision, QUARANTINE_REVIEW, ReviewKind, Run, Settlement};
 use saga_model::payload::Payload;
 use saga_model::run::{RunId, Timestamp};
 use saga_store::audit::AuditRecord;
-use saga_store::{Change, InboxKind, ListedReview, Proposal, Refused, ReviewChange, limits, rules};
+use saga_store::{Change, InboxKind, ListedReview, Proposal, Refused, ReviewChange, limits};
 
 /// The maximum number of tries to submit a decision about a quarantined run whose inbox keeps changing.
 const MAX_TRIES: u32 = 5;
@@ -36,6 +37,8 @@ impl Operator {
         if !row.review.actions.contains(&action) {
             return refuse(Refused::NotOffered { run, review, action });
         }
+        self.cover_review(attempt, &row, action).await?;
+        attempt.details.proposes = self.client.needs_two(&row, action).await?;
         check_owner(&decision)?;
         if action == Action::Retry {
             self.client.check_retry(run, row.review.call, row.review.reason).await??;
@@ -47,9 +50,6 @@ impl Operator {
         if action == Action::Abandon {
             attempt.record.detail.push_str(&self.describe_effects_left(run).await?);
         }
-        attempt.details.journal_length = Some(row.length).filter(|_| !ReviewKind::of(review).is_non_blocking());
-        attempt.details.proposal = row.proposal.as_ref().map(|proposal| proposal.at);
-        attempt.details.proposes = self.client.needs_two(&row, action).await?;
         if attempt.details.proposes {
             return self.propose_decision(attempt, &row, decision).await;
         }
@@ -68,6 +68,42 @@ impl Operator {
         Ok(outcome)
     }
 
+    /// Adds the state that a decision about this review depends on to the plan.
+    async fn cover_review(&self, attempt: &mut Attempt<'_>, row: &ListedReview, action: Action) -> Step<()> {
+        let (run, is_blocking) = (row.review.run, !ReviewKind::of(row.review.review).is_non_blocking());
+        attempt.details.journal_length = is_blocking.then_some(row.length);
+        attempt.details.proposal = row.proposal.as_ref().map(|proposal| proposal.at);
+        // After a rewind, another review can have the same number.
+        attempt.cover(&row.review.opened.0);
+        if attempt.needs_token() && is_blocking && is_sensitive(action) {
+            attempt.cover(&self.client.store.run(run).await?.map(|row| row.cancel_requested));
+            self.cover_effects(attempt, run).await?;
+        }
+        Ok(())
+    }
+
+    /// Checks that the approver has seen the proposed output, or has entered the same one.
+    async fn confirm_output(&self, row: &ListedReview, proposed: &Payload, entered: Option<&str>) -> Step<()> {
+        if !self.principal.payloads {
+            return refuse(Refusal::PayloadAccessRequired);
+        }
+        let mut proposed = proposed.clone();
+        if self.encoding().decode(&mut proposed).is_err() || proposed.plain().is_err() {
+            return refuse(Refusal::InvalidState(
+                "the proposed value is encoded, and cannot be shown because the codec is not set here".to_owned(),
+            ));
+        }
+        let definition = self.client.definition(&row.definition).await?;
+        match entered.map(|text| Payload::from_bytes(text.trim().as_bytes())) {
+            Some(entered) if entered.same_value(&proposed) => Ok(()),
+            Some(_) => {
+                refuse(Refusal::InvalidInput("the result that you entered differs from the proposed one".to_owned()))
+            }
+            None if shows_proposed_output(definition.as_deref(), row.review.step.as_deref()) => Ok(()),
+            None => refuse(Refusal::OutputRequired),
+        }
+    }
+
     async fn propose_decision(&self, attempt: &Attempt<'_>, row: &ListedReview, decision: Decision) -> Step {
         let (run, review, action) = (row.review.run, row.review.review, decision.action());
         if let Some(own) = row.proposal.as_ref().filter(|proposal| self.is_self(&proposal.by)) {
@@ -75,13 +111,18 @@ impl Operator {
                 format!("you have proposed {} already: withdraw that first, to propose something else", own.action);
             return refuse(Refusal::InvalidState(message));
         }
-        rules::propose(run, review, row.proposal.as_ref()).or_else(refuse)?;
+        if let Some(Proposal { by, at, action, .. }) = row.proposal.clone() {
+            let what = format!("a proposal: {}", decision_name(review, action).replace('_', " "));
+            return refuse(Refusal::AlreadyDone { by, at, what });
+        }
         let record = AuditRecord { action: "propose".to_owned(), ..attempt.proceed()? };
         let mut command = Command::Decide { review, decision, by: self.id(), note: record.why.clone() };
         let body = codec::encode_command(&mut command, self.encoding()).map_err(ClientError::from)?;
         // The store sets the time.
         let proposal = Proposal { by: self.id(), at: Timestamp(0), action, note: record.why.clone(), body };
-        Ok(ActionOutcome::Proposed { at: self.commit(Change::Propose { run, review, proposal }, record).await? })
+        let written =
+            self.write_decisive(attempt, Change::Propose { run, review, proposal }, record, Accepted::Proposed).await?;
+        Ok(ActionOutcome::Proposed { at: written.map_err(Stop::by_store)? })
     }
 
     pub(super) async fn answer_review(&self, attempt: &mut Attempt<'_>, run: RunId, review: u32, value: &str) -> Step {
@@ -98,6 +139,7 @@ impl Operator {
         run: RunId,
         review: u32,
         proposed_at: Timestamp,
+        entered: Option<&str>,
     ) -> Step {
         let row = self.client.review(run, review).await?;
         row.iter().try_for_each(check_undecided)?;
@@ -117,8 +159,9 @@ impl Operator {
                 "the proposal cannot be read: withdraw it and propose it again".to_owned(),
             ));
         };
-        if matches!(decision, Decision::MarkApplied { .. }) && !self.principal.payloads {
-            return refuse(Refusal::PayloadAccessRequired);
+        self.cover_review(attempt, row, decision.action()).await?;
+        if let Decision::MarkApplied { output } = &decision {
+            self.confirm_output(row, output, entered).await?;
         }
         // An earlier version of this library may have stored the proposal without this check.
         if let Err(invalid) = self.client.check_output(row, &decision).await? {
@@ -127,8 +170,6 @@ impl Operator {
             )));
         }
         attempt.record.detail = format!("{}, proposed by {by} at {at}: {note}", decision_detail(review, &decision));
-        attempt.details.journal_length = Some(row.length).filter(|_| !ReviewKind::of(review).is_non_blocking());
-        attempt.details.proposal = Some(*at);
         self.submit_decision(attempt, row, &decision, &joint_name(by, &self.id()), note).await
     }
 
@@ -198,7 +239,7 @@ impl Operator {
                     by: by.to_owned(),
                 },
             };
-            let written = completed_at(self.client.store.change_review(run, change, attempt.proceed()?).await?);
+            let written = self.write_review(attempt, run, change, attempt.proceed()?).await?;
             return self.explain(written, run, review).await;
         }
         // Progress in other branches does not affect a non-blocking review, so it ignores `seen`.
@@ -221,7 +262,8 @@ impl Operator {
             };
             let command =
                 Command::Decide { review, decision: decision.clone(), by: by.to_owned(), note: note.to_owned() };
-            match self.write(Change::Post(self.inbox_post(attempt, run, kind, command, note)?), record.clone()).await? {
+            let post = Change::Post(self.inbox_post(attempt, run, kind, command, note)?);
+            match self.write_decisive(attempt, post, record.clone(), Accepted::Done).await? {
                 // The quarantined run received an inbox item while the decision was being prepared. Prepare it again.
                 Err(Refused::InboxMoved { .. }) if tries < MAX_TRIES => tries += 1,
                 written => {

@@ -33,6 +33,8 @@ impl Operator {
         if seen.proposal.is_some_and(|at| at != attempt.details.proposal) {
             return refuse(Refusal::Stale("the proposal has changed since the preview: check it again".to_owned()));
         }
+        attempt.cover(&(&preview.plan, &preview.amounts, preview.two_people));
+        attempt.details.proposes = preview.two_people && preview.proposed.is_none();
         let (by, why) = match &preview.proposed {
             None if preview.two_people => return self.propose_rewind(attempt, &preview, &state).await,
             None => (self.id(), attempt.reason().to_owned()),
@@ -49,8 +51,7 @@ impl Operator {
         Ok(ActionOutcome::Done { at: self.commit_with_state(post, state, record).await? })
     }
 
-    async fn propose_rewind(&self, attempt: &mut Attempt<'_>, preview: &RewindPreview, state: &ProposalState) -> Step {
-        attempt.details.proposes = true;
+    async fn propose_rewind(&self, attempt: &Attempt<'_>, preview: &RewindPreview, state: &ProposalState) -> Step {
         let record = AuditRecord { action: PROPOSE_REWIND.to_owned(), ..attempt.proceed()? };
         let now = self.client.now().await?;
         let proposal = RewindProposal { by: self.id(), at: now, why: record.why.clone() };

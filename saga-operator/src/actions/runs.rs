@@ -1,13 +1,19 @@
-//! Cancelling a run, sending it a signal, and adding a note.
+//! Cancelling a run, sending it a signal or a request, and adding a note.
 
-use super::attempt::{Attempt, Step, refuse};
+use super::attempt::{Attempt, Step, Stop, refuse};
+use super::plan::ActionOutcome;
+use super::receipts::Accepted;
+use crate::client::if_readable;
 use crate::refusal::Checked;
 use crate::rules::validation::check_value;
+use crate::views::request_id;
 use crate::{Operator, Refusal};
+use saga_engine::ClientError;
 use saga_model::decide::{Command, State};
 use saga_model::payload::Payload;
 use saga_model::run::RunId;
-use saga_store::{Change, InboxKind, Refused, RunRow};
+use saga_store::{Change, InboxKind, InboxPost, Refused, RunRow};
+use uuid::Uuid;
 
 impl Operator {
     /// Returns the run, or a refusal if it is missing or has ended. The refusal names an endless saga's current turn.
@@ -23,8 +29,18 @@ impl Operator {
         }
     }
 
-    pub(super) async fn cancel_run(&self, attempt: &Attempt<'_>, run: RunId) -> Step {
-        let (row, reason) = (self.require_open(run).await?, attempt.reason());
+    /// Adds the effects of a run and of its descendants to the plan's token.
+    pub(super) async fn cover_effects(&self, attempt: &mut Attempt<'_>, run: RunId) -> Step<()> {
+        if attempt.needs_token() {
+            attempt.cover(&if_readable(self.effect_tree(run).await)?);
+        }
+        Ok(())
+    }
+
+    pub(super) async fn cancel_run(&self, attempt: &mut Attempt<'_>, run: RunId) -> Step {
+        let row = self.require_open(run).await?;
+        self.cover_effects(attempt, run).await?;
+        let reason = attempt.reason();
         if let Some(post) = self.engine().cancel_for_paused_unwind(&row, &self.id(), reason).await? {
             return self.finish(attempt, Change::Post(post)).await;
         }
@@ -73,10 +89,36 @@ impl Operator {
 
     pub(super) async fn send_signal(&self, attempt: &Attempt<'_>, run: RunId, signal: &str, value: &str) -> Step {
         self.check_signal(run, signal, value).await??;
+        self.finish(attempt, Change::Post(self.signal_post(attempt, run, signal, value)?)).await
+    }
+
+    pub(super) async fn send_request(&self, attempt: &Attempt<'_>, run: RunId, name: &str, value: &str) -> Step {
+        self.check_signal(run, name, value).await??;
+        if !self.client.values_of(run).await?.signal_notes.get(name).is_some_and(|notes| notes.is_request) {
+            return refuse(Refusal::NotFound(format!(
+                "no worker has registered `{name}` as a request: send it as a signal"
+            )));
+        }
+        if self.client.store.deduplication().is_none() {
+            return refuse(Refusal::InvalidState("this store cannot look up a request by its ID".to_owned()));
+        }
+        let request = Uuid::now_v7();
+        let post = InboxPost { once: Some(request_id(request)), ..self.signal_post(attempt, run, name, value)? };
+        let written =
+            self.write_decisive(attempt, Change::Post(post), attempt.proceed()?, Accepted::Asked(request)).await?;
+        Ok(ActionOutcome::Asked { request, at: written.map_err(Stop::by_store)? })
+    }
+
+    fn signal_post(
+        &self,
+        attempt: &Attempt<'_>,
+        run: RunId,
+        signal: &str,
+        value: &str,
+    ) -> Result<InboxPost, ClientError> {
         let command =
             Command::Signal { name: signal.to_owned(), payload: Payload::from_bytes(value.trim().as_bytes()) };
-        let kind = InboxKind::Signal { name: signal.to_owned() };
-        self.finish(attempt, Change::Post(self.inbox_post(attempt, run, kind, command, attempt.reason())?)).await
+        self.inbox_post(attempt, run, InboxKind::Signal { name: signal.to_owned() }, command, attempt.reason())
     }
 
     pub(super) async fn add_note(&self, attempt: &Attempt<'_>, run: RunId) -> Step {

@@ -97,7 +97,7 @@ impl Operator {
         why: &str,
         seen: Option<u64>,
     ) -> Result<Answer, ClientError> {
-        self.answer_to(A::Approve { run, review, proposed_at: proposed, seen }, why).await
+        self.answer_to(A::Approve { run, review, proposed_at: proposed, seen, output: None }, why).await
     }
 
     /// Performs [`OperatorAction::Withdraw`].

@@ -4,6 +4,7 @@ use super::action::NewStart;
 use super::attempt::{Attempt, Step, Stop, refuse};
 use super::legacy::RestartLink;
 use super::plan::ActionOutcome;
+use super::receipts::Accepted;
 use crate::refusal::Checked;
 use crate::{Form, Operator, Refusal};
 use saga_engine::storage::encoding::Encoding;
@@ -107,9 +108,19 @@ impl Operator {
         Ok(None)
     }
 
-    async fn choose_definition(&self, saga: &str, version: Option<u32>) -> Checked<DefinitionRow> {
+    /// Returns the definition that a start would use. See [`NewStart::version`].
+    #[doc(hidden)]
+    pub async fn definition_to_start(
+        &self,
+        saga: &str,
+        version: Option<u32>,
+    ) -> Result<Option<DefinitionRow>, ClientError> {
+        Ok(self.choose_definition(saga, version).await?.ok())
+    }
+
+    pub(super) async fn choose_definition(&self, saga: &str, version: Option<u32>) -> Checked<DefinitionRow> {
         let known: Vec<DefinitionRow> =
-            self.client.store.machines().await?.into_iter().map(|row| row.definition).collect();
+            self.client.unrestricted().store.machines().await?.into_iter().map(|row| row.definition).collect();
         let workers = self.client.store.workers().await?;
         let is_running = |row: &DefinitionRow| workers.iter().any(|worker| worker.definitions.contains(row));
         let matching =
@@ -152,7 +163,7 @@ impl Operator {
         let deadline = started["deadline"].as_u64().map(Duration::from_micros);
         let owner = self.client.definition(&definition).await?.map(|known| known.owner.clone()).unwrap_or_default();
         let spec = RunSpec { run, definition, owner, deadline, tenant: start.tenant.clone(), key, input: &start.input };
-        self.create_run(spec, record).await
+        self.create_run(attempt, spec, record).await
     }
 
     pub(super) async fn restart_run(
@@ -189,7 +200,7 @@ impl Operator {
         let record = AuditRecord { detail: RestartLink::To(run).encode(), ..attempt.proceed()? };
         let spec =
             RunSpec { run, definition: row.definition, owner: row.owner, deadline, tenant: row.tenant, key, input };
-        let created = self.create_run(spec, record.clone()).await;
+        let created = self.create_run(attempt, spec, record.clone()).await;
         if created.is_ok() {
             let backlink = AuditRecord { run: Some(run), detail: RestartLink::From(old).encode(), ..record };
             drop(self.write(Change::Record, backlink).await?);
@@ -211,9 +222,10 @@ impl Operator {
         })
     }
 
-    async fn create_run(&self, spec: RunSpec<'_>, record: AuditRecord) -> Step {
+    async fn create_run(&self, attempt: &Attempt<'_>, spec: RunSpec<'_>, record: AuditRecord) -> Step {
         let run = spec.run;
-        match self.write(Change::Begin(Box::new(spec.into_new_run(self.encoding())?)), record).await? {
+        let begin = Change::Begin(Box::new(spec.into_new_run(self.encoding())?));
+        match self.write_decisive(attempt, begin, record, Accepted::Started(run)).await? {
             Ok(at) => Ok(ActionOutcome::Started { run, at }),
             Err(Refused::KeyTaken { key, run, .. }) => Err(Stop::Final(self.key_taken(&key, run).await?)),
             Err(refused) => Err(Stop::by_store(refused)),

@@ -37,10 +37,12 @@ impl Operator {
         self.finish(attempt, Change::Pause { saga: saga.to_owned(), version }).await
     }
 
-    pub(super) async fn resume_saga(&self, attempt: &Attempt<'_>, saga: &str, version: u32) -> Step {
-        if !self.client.store.paused().await?.iter().any(|pause| pause.saga == saga && pause.version == version) {
+    pub(super) async fn resume_saga(&self, attempt: &mut Attempt<'_>, saga: &str, version: u32) -> Step {
+        let paused = self.client.store.paused().await?;
+        let Some(pause) = paused.iter().find(|pause| pause.saga == saga && pause.version == version) else {
             return refuse(Refusal::InvalidState(format!("{saga} v{version} is not paused")));
-        }
+        };
+        attempt.cover(&pause.at.0);
         self.finish(attempt, Change::Resume { saga: saga.to_owned(), version }).await
     }
 
@@ -51,23 +53,31 @@ impl Operator {
         name: &str,
         change: saga_model::schedule::ScheduleAction,
     ) -> Step {
-        let stop = |error: ClientError| match error {
-            ClientError::Schedule { .. } => Refusal::InvalidState(saga_model::exchange::cut(&error.to_string())).into(),
-            error => Stop::Failed(error),
-        };
         limits::deed(&attempt.record).or_else(refuse)?;
-        let row = saga_engine::client::schedules::stored::existing(&*self.client.store, name).await.map_err(stop)?;
+        let row = self.find_schedule(name).await?;
         let (by, reason, now) = (self.id(), attempt.reason().to_owned(), self.client.now().await?);
-        let after = self.engine().preview_schedule_action(&row, change, (&by, &reason), now).await.map_err(stop)?;
+        let after =
+            self.engine().preview_schedule_action(&row, change, (&by, &reason), now).await.map_err(schedule_refusal)?;
+        // The declaration and the pause. The rest of the stored plan changes whenever a run starts.
+        let plan = serde_json::from_str::<saga_model::schedule::plan::Plan>(&row.plan).ok();
+        attempt.cover(&plan.map(|plan| (plan.declared, plan.paused)));
         attempt.details.schedule_times = after.map_or(0, |after| after.plan.added);
         let changed = self.engine().change_schedule(name, change, (&by, &reason), Some(attempt.proceed()?)).await;
-        Ok(ActionOutcome::Done { at: changed.map_err(stop)? })
+        Ok(ActionOutcome::Done { at: changed.map_err(schedule_refusal)? })
     }
 
-    pub(super) async fn settle_message(&self, attempt: &Attempt<'_>, message: Uuid, action: MessageAction) -> Step {
+    #[cfg(feature = "schedules")]
+    pub(super) async fn find_schedule(&self, name: &str) -> Step<saga_store::ScheduleRow> {
+        saga_engine::client::schedules::stored::existing(&*self.client.store, name).await.map_err(schedule_refusal)
+    }
+
+    pub(super) async fn settle_message(&self, attempt: &mut Attempt<'_>, message: Uuid, action: MessageAction) -> Step {
         // Only a plan needs this lookup, to predict the refusal. The store makes the same check when it writes.
-        if !matches!(attempt.mode, Mode::Perform) && self.client.store.undelivered_message(message).await?.is_none() {
-            return refuse(saga_store::rules::no_such_message(message));
+        if !matches!(attempt.mode, Mode::Perform) || attempt.needs_token() {
+            let Some(row) = self.client.store.undelivered_message(message).await? else {
+                return refuse(saga_store::rules::no_such_message(message));
+            };
+            attempt.cover(&row.dead_since.map(|at| at.0));
         }
         let changed = self.client.store.settle_message(message, action, attempt.proceed()?).await?;
         Ok(ActionOutcome::Done { at: completed_at(changed).map_err(Stop::by_store)? })
@@ -98,6 +108,14 @@ impl Operator {
             return refuse(Refusal::PayloadAccessRequired);
         }
         self.finish(attempt, Change::Record).await
+    }
+}
+
+#[cfg(feature = "schedules")]
+fn schedule_refusal(error: ClientError) -> Stop {
+    match error {
+        ClientError::Schedule { .. } => Refusal::InvalidState(saga_model::exchange::cut(&error.to_string())).into(),
+        error => Stop::Failed(error),
     }
 }
 

@@ -42,8 +42,12 @@ impl OperatorClient {
     /// decision about the whole run needs a second person if any step of the family does.
     pub(crate) async fn needs_two(&self, row: &ListedReview, action: Action) -> Result<bool, ClientError> {
         let review = &row.review;
-        let Some(definition) = self.definition(&row.definition).await?.filter(|_| is_sensitive(action)) else {
+        if !is_sensitive(action) {
             return Ok(false);
+        }
+        let Some(definition) = self.definition(&row.definition).await? else {
+            // A definition that is stored but cannot be parsed may declare `approval`.
+            return Ok(self.description(&row.definition).await?.is_some());
         };
         let step = review.step.as_ref().filter(|_| action != Action::Abandon);
         let affected = || definition.steps.iter().filter(|promise| step.is_none_or(|step| *step == promise.step));

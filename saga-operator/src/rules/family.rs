@@ -8,7 +8,7 @@ use saga_model::decide::{Plan, Planned, preview};
 use saga_model::definition::{StoredDefinition, Values};
 use saga_model::journal::{Run, RunPhase};
 use saga_model::run::{CallNumber, RunId};
-use saga_store::{Refused, rules};
+use saga_store::{Refused, RunRow, rules};
 use std::collections::VecDeque;
 use std::sync::Arc;
 
@@ -84,7 +84,8 @@ impl OperatorClient {
         })
     }
 
-    /// Loads the children that the `wanted` calls of a run have started, and all their descendants.
+    /// Loads the children that the `wanted` calls of a run have started, and all their descendants. It ignores the
+    /// access, because a child of another owner counts for previews and the two-person rule too.
     pub(crate) async fn descendants(
         &self,
         run: &Run,
@@ -98,7 +99,7 @@ impl OperatorClient {
         let mut queue: VecDeque<_> = children(run).into_iter().filter(|(call, _)| wanted(*call)).collect();
         let mut found = Descendants::default();
         while let Some((call, child)) = queue.pop_front() {
-            match if_readable(self.member(child).await)? {
+            match if_readable(self.unrestricted().member(child).await)? {
                 Some(member) => {
                     queue.extend(children(&member.run).into_iter().map(|(_, grandchild)| (call, grandchild)));
                     found.members.push((call, member));
@@ -111,13 +112,21 @@ impl OperatorClient {
 
     /// Returns the open turn of the endless saga that this ended turn belongs to.
     pub(crate) async fn current_turn(&self, earlier: RunId) -> Result<Option<RunId>, ClientError> {
+        Ok(self.latest_turn(earlier).await?.filter(|latest| !latest.state.is_terminal()).map(|latest| latest.run))
+    }
+
+    /// Returns the turn that now has the key of this turn's saga, which may be the run itself.
+    pub(crate) async fn latest_turn(&self, earlier: RunId) -> Result<Option<RunRow>, ClientError> {
         let Some(row) = self.store.run(earlier).await? else { return Ok(None) };
-        let current = self.store.find(&row.tenant, rules::original_key(&row.key, earlier)).await?;
-        let Some(current) = current.filter(|current| !current.state.is_terminal()) else { return Ok(None) };
-        let firsts = (self.client.first_turn_of(earlier).await?, self.client.first_turn_of(current.run).await?);
+        let key = rules::original_key(&row.key, earlier);
+        if key == row.key {
+            return Ok(Some(row));
+        }
+        let Some(latest) = self.store.find(&row.tenant, key).await? else { return Ok(None) };
+        let firsts = (self.client.first_turn_of(earlier).await?, self.client.first_turn_of(latest.run).await?);
         let is_another_saga =
-            current.definition.saga != row.definition.saga || matches!(firsts, (Some(a), Some(b)) if a != b);
-        Ok((!is_another_saga).then_some(current.run))
+            latest.definition.saga != row.definition.saga || matches!(firsts, (Some(a), Some(b)) if a != b);
+        Ok((!is_another_saga).then_some(latest))
     }
 
     /// Loads a run, or returns `None` if it was removed from the store.

@@ -6,8 +6,12 @@ mod wording;
 
 pub use csv::csv_row;
 pub use humantime::parse_duration;
+pub use saga_model::escape::{escape_controls, escape_json};
 pub use time::{age, duration, period_end, period_start};
-pub use wording::{DecisionText, decision, decision_name, stall_or_error, stall_reason, step_contract, undo};
+pub use wording::{
+    DecisionText, PlanLine, decision, decision_name, message_state, plan_lines, review_name, stall_or_error,
+    stall_reason, step_contract, undo, undo_for_rewind,
+};
 
 use saga_store::audit::AuditEntry;
 

@@ -1,11 +1,13 @@
 //! Descriptions of decisions, undo plans and step contracts.
 
-use crate::ReviewView;
+use crate::{PlannedEffect, ReviewView};
 use saga_engine::Status;
 use saga_model::contract::{Idempotency, Reversibility};
-use saga_model::decide::Plan;
+use saga_model::decide::{Plan, Planned};
 use saga_model::definition::Promise;
-use saga_model::journal::{Action, Reason};
+use saga_model::journal::{Action, Amount, QUARANTINE_REVIEW, Reason, ReviewKind};
+use saga_model::run::{CallNumber, Timestamp};
+use saga_store::UndeliveredRow;
 
 /// The wording of a decision.
 #[derive(Debug, Clone, Copy)]
@@ -17,8 +19,9 @@ pub struct DecisionText {
     pub description: &'static str,
 }
 
-/// Describes a decision about a review. `is_cancelled` is whether the run is being cancelled.
-pub fn decision(review: &ReviewView, action: Action, is_cancelled: bool) -> DecisionText {
+/// Describes a decision about a review of this run.
+pub fn decision(review: &ReviewView, action: Action, run: &Status) -> DecisionText {
+    let is_cancelled = run.cancel_requested && !run.state.is_terminal();
     let (is_about_run, is_about_undo) =
         (review.call.is_none(), matches!(review.reason, Reason::UndoFailed | Reason::UndoRefused));
     let (label, description) = match action {
@@ -49,9 +52,13 @@ pub fn decision(review: &ReviewView, action: Action, is_cancelled: bool) -> Deci
             "It is not applied",
             "The effect does not exist. The run was cancelled: it undoes its other effects, and ends.",
         ),
+        Action::MarkNotApplied if run.past_pivot => (
+            "It is not applied",
+            "The effect does not exist. If an earlier step cannot be undone, the run sends this step again. Otherwise the saga sees it as failed.",
+        ),
         Action::MarkNotApplied => (
             "It is not applied",
-            "The effect does not exist. The saga sees the step as failed, and may undo earlier steps. Past its pivot, the run retries the step.",
+            "The effect does not exist. The saga sees the step as failed, and may undo earlier steps.",
         ),
         Action::MarkUndone => ("It was undone by hand", "The effect no longer exists."),
         Action::Escalate => ("Escalate", "Passes the review to another owner. It stays open."),
@@ -77,6 +84,66 @@ pub fn undo(plan: Plan) -> String {
         Plan::NotKnown => "may be there (outcome unknown): no worker has registered whether it can be undone",
     }
     .to_owned()
+}
+
+/// Like [`undo`], for a rewind, after which the run calls the step again.
+pub fn undo_for_rewind(plan: Plan) -> String {
+    if plan == Plan::Keep { "is not undone, and is sent again".to_owned() } else { undo(plan) }
+}
+
+/// One effect in the preview of an undo.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct PlanLine {
+    /// The call of the run itself that the effect belongs to.
+    pub call: CallNumber,
+    /// The name of the step.
+    pub step: String,
+    /// The text that directly follows the name, such as `, 24.00 EUR, is undone`.
+    pub text: String,
+    /// For a child: the effects that are undone in it and in its descendants.
+    pub children: Vec<PlanLine>,
+}
+
+/// Describes a plan. `effects` supplies the amounts and the effects of children, and `undo` the wording.
+pub fn plan_lines(plan: &[Planned], effects: &[PlannedEffect], undo: fn(Plan) -> String) -> Vec<PlanLine> {
+    let line = |call, planned: &Planned, amount: Option<&Amount>| {
+        let amount = amount.map_or_else(String::new, |amount| format!(", {amount},"));
+        PlanLine {
+            call,
+            step: planned.step.clone(),
+            text: format!("{amount} {}", undo(planned.plan)),
+            children: Vec::new(),
+        }
+    };
+    let describe = |planned: &Planned| {
+        let under = || effects.iter().filter(|effect| effect.under == planned.call);
+        let same = under().find(|effect| (&effect.planned.step, effect.planned.plan) == (&planned.step, planned.plan));
+        let mut own = line(planned.call, planned, same.and_then(|effect| effect.amount.as_ref()));
+        if let Plan::UndoChild { .. } = planned.plan {
+            // The plan itself lists the effects that children keep.
+            let is_undone = |plan| !matches!(plan, Plan::Keep | Plan::UndoChild { .. });
+            let undone = under().filter(|effect| effect.is_in_child && is_undone(effect.planned.plan));
+            own.children = undone.map(|effect| line(planned.call, &effect.planned, effect.amount.as_ref())).collect();
+        }
+        own
+    };
+    plan.iter().map(describe).collect()
+}
+
+/// Names a review in a sentence. Only the reviews about steps have a number that means something to people.
+pub fn review_name(review: u32) -> String {
+    let has_number = review != QUARANTINE_REVIEW && !ReviewKind::of(review).is_non_blocking();
+    if has_number { format!("review {review}") } else { "the review".to_owned() }
+}
+
+/// Describes the state of an undelivered message.
+pub fn message_state(message: &UndeliveredRow, now: Timestamp) -> String {
+    match (message.dead_since.map(|at| super::time::age(now, at)), message.holds_key) {
+        (None, _) => "a relay tries again".to_owned(),
+        (Some(age), true) => format!("not delivered for {age}; later messages for {} wait", message.key),
+        (Some(age), false) => format!("not delivered for {age}"),
+    }
 }
 
 /// Summarizes the contract that a step declares.

@@ -29,7 +29,7 @@ pub struct StepFacts {
 impl Operator {
     /// Returns the saga name and the value metadata of each registered definition.
     pub(crate) async fn all_values(&self) -> Result<Vec<(String, Values)>, ClientError> {
-        let rows = self.client.store.machines().await?.into_iter();
+        let rows = self.client.unrestricted().store.machines().await?.into_iter();
         Ok(rows.filter_map(|row| Some((row.definition.saga, Values::read(&row.machine)?))).collect())
     }
 
@@ -60,10 +60,8 @@ impl Operator {
     /// Returns the amounts of the given runs. Runs without amounts are omitted.
     pub async fn amounts_of(&self, runs: &[Status]) -> Result<BTreeMap<RunId, Amounts>, ClientError> {
         let (sagas, store) = (self.sagas_with_amounts().await?, &*self.client.store);
-        let mut rows = Vec::new();
-        for run in runs.iter().filter(|run| sagas.contains(&run.saga) && can_have_amounts(run.state)) {
-            rows.extend(store.run(run.run).await?);
-        }
+        let wanted = runs.iter().filter(|run| sagas.contains(&run.saga) && can_have_amounts(run.state));
+        let rows = store.runs_by_id(wanted.map(|run| run.run).collect()).await?;
         let mut found: BTreeMap<RunId, Amounts> = BTreeMap::new();
         for rows in rows.chunks(codec::LOAD_BATCH) {
             for run in codec::load_many(store, self.encoding(), rows).await?.iter().flatten() {
@@ -71,6 +69,21 @@ impl Operator {
             }
         }
         found.retain(|_, amounts| !amounts.is_empty());
+        Ok(found)
+    }
+
+    /// Returns the labels of the given runs, each as `name=value`. Runs without labels may be omitted.
+    #[doc(hidden)]
+    pub async fn labels_of(&self, runs: &[Status]) -> Result<BTreeMap<RunId, Vec<String>>, ClientError> {
+        let (values, store, mut found) = (self.all_values().await?, &*self.client.store, BTreeMap::new());
+        let has_labels =
+            |run: &&Status| values.iter().any(|(saga, values)| *saga == run.saga && !values.labels.is_empty());
+        let rows = store.runs_by_id(runs.iter().filter(has_labels).map(|run| run.run).collect()).await?;
+        for rows in rows.chunks(codec::LOAD_BATCH) {
+            for run in codec::load_many(store, self.encoding(), rows).await?.iter().flatten() {
+                found.insert(run.id, run.labels.iter().map(|(name, value)| format!("{name}={value}")).collect());
+            }
+        }
         Ok(found)
     }
 

@@ -5,8 +5,8 @@ use saga_engine::{ClientError, Status, client::status::StatusContext};
 use saga_model::run::{RunId, Timestamp};
 use saga_store::limits::LONGEST_BATCH;
 use saga_store::{
-    BatchRow, ListedReview, Page, Quarantined, Refused, ReviewFilter, RunFilter, RunQuery, RunRow, UndeliveredRow,
-    after, rules,
+    BatchRow, ListedReview, Page, Quarantined, Refused, ReviewFilter, ReviewQuery, RunFilter, RunQuery, RunRow,
+    UndeliveredRow, after, rules,
 };
 use uuid::Uuid;
 
@@ -86,12 +86,26 @@ impl Operator {
         review: u32,
         limit: u32,
     ) -> Result<Vec<ReviewView>, ClientError> {
+        self.query_reviews_after(filter.into(), run, review, limit).await
+    }
+
+    /// Like [`Operator::reviews`], with the further conditions of a query.
+    pub async fn query_reviews(&self, query: ReviewQuery, page: Page) -> Result<Vec<ReviewView>, ClientError> {
+        self.review_views(self.client.store.query_reviews(query, page).await?).await
+    }
+
+    /// Like [`Operator::reviews_after`], with the further conditions of a query.
+    pub async fn query_reviews_after(
+        &self,
+        mut query: ReviewQuery,
+        run: RunId,
+        review: u32,
+        limit: u32,
+    ) -> Result<Vec<ReviewView>, ClientError> {
         let last = self.client.review(run, review).await?;
         let last = last.ok_or_else(|| Refused::Rejected(format!("run {run} has no review {review}")))?;
-        let key = |row: &ListedReview| row.review.sort_key();
-        let store = &self.client.store;
-        let rows = after(|page| store.questions(filter.clone(), page), key, &key(&last), limit).await?;
-        self.review_views(rows).await
+        query.after = Some(last.review.sort_key());
+        self.query_reviews(query, Page::first(limit)).await
     }
 
     /// Lists up to `limit` open reviews with another person's proposal, oldest first.
@@ -100,15 +114,25 @@ impl Operator {
         filter: ReviewFilter,
         limit: u32,
     ) -> Result<Vec<ReviewView>, ClientError> {
-        let (filter, mut page) = (ReviewFilter { settled: false, ..filter }, Page::first(LONGEST_BATCH));
+        self.query_reviews_awaiting_approval(filter.into(), limit).await
+    }
+
+    /// Like [`Operator::reviews_awaiting_approval`], with the further conditions of a query.
+    #[doc(hidden)]
+    pub async fn query_reviews_awaiting_approval(
+        &self,
+        mut query: ReviewQuery,
+        limit: u32,
+    ) -> Result<Vec<ReviewView>, ClientError> {
+        query.filter.settled = false;
         let is_of_another =
             |row: &ListedReview| row.proposal.as_ref().is_some_and(|proposal| !self.is_self(&proposal.by));
         let mut found: Vec<ListedReview> = Vec::new();
         while found.len() < limit as usize
-            && let rows = self.client.store.questions(filter.clone(), page).await?
-            && !rows.is_empty()
+            && let rows = self.client.store.query_reviews(query.clone(), Page::first(LONGEST_BATCH)).await?
+            && let Some(last) = rows.last()
         {
-            page.skip += rows.len() as u64;
+            query.after = Some(last.review.sort_key());
             found.extend(rows.into_iter().filter(is_of_another));
         }
         found.truncate(limit as usize);

@@ -8,13 +8,17 @@ mod export;
 mod forms;
 mod history;
 mod lists;
+mod messages;
 mod overview;
+mod results;
 mod reviews;
 mod rewind;
 mod run;
 #[cfg(feature = "schedules")]
 mod schedules;
 mod search;
+#[cfg(feature = "text")]
+mod tables;
 
 pub use amounts::StepFacts;
 pub use audit::AuditVerifier;
@@ -23,10 +27,15 @@ pub use export::{Export, KeepReason, ended_before};
 pub use forms::Expected;
 pub use history::{AttemptView, HistoryEntry};
 pub use lists::UndeliveredPlace;
+pub use messages::MessageDetails;
 pub use overview::Overview;
-pub(crate) use reviews::open_proposal;
-pub use reviews::{Consequences, Offer, Proposed, ReviewView};
+pub use results::RequestState;
+pub(crate) use results::request_id;
+pub use reviews::{Consequences, Offer, PlannedEffect, Proposed, ReviewView};
+pub(crate) use reviews::{open_proposal, shows_proposed_output};
 pub(crate) use rewind::{PendingRewind, RewindTarget};
 pub use rewind::{RewindPreview, RewindProposal};
 pub use run::{RunPage, StepPage};
 pub use search::SearchResult;
+#[cfg(feature = "text")]
+pub use tables::{Table, plain_number};

@@ -5,7 +5,8 @@ use saga_engine::ClientError;
 use saga_model::decide::State;
 use saga_model::definition::StoredDefinition;
 use saga_model::run::Timestamp;
-use saga_store::{DescriptionRow, Health, Page, PausedRow, ReviewFilter, RunFilter, RunQuery, WorkerRow};
+use saga_store::{DescriptionRow, Health, ListedState, Page, PausedRow, ReviewFilter, RunFilter, RunQuery, WorkerRow};
+use std::collections::HashMap;
 use std::sync::Arc;
 
 /// A summary of the store and its workers.
@@ -44,6 +45,28 @@ impl Operator {
     /// Like [`Operator::count`], with conditions on labels.
     pub async fn count_runs(&self, query: RunQuery) -> Result<Vec<(State, u64)>, ClientError> {
         Ok(self.client.store.count_runs(query).await?)
+    }
+
+    /// Like [`Operator::count_runs`], but counts paused and quarantined runs apart from their stored states.
+    pub async fn count_listed(&self, query: RunQuery) -> Result<Vec<(ListedState, u64)>, ClientError> {
+        let stored = self.count_runs(query.clone()).await?;
+        let mut counts: HashMap<ListedState, u64> =
+            stored.iter().map(|(state, count)| ((*state).into(), *count)).collect();
+        let open: Vec<State> = stored.iter().map(|(state, _)| *state).filter(|state| !state.is_terminal()).collect();
+        for held in [ListedState::Paused, ListedState::Quarantined] {
+            if open.is_empty() || !query.listed.is_empty() && !query.listed.contains(&held) {
+                continue;
+            }
+            let mut of_held = query.clone();
+            (of_held.listed, of_held.filter.states) = (vec![held], open.clone());
+            for (state, count) in self.count_runs(of_held).await? {
+                counts.entry(state.into()).and_modify(|rest| *rest = rest.saturating_sub(count));
+                *counts.entry(held).or_default() += count;
+            }
+        }
+        Ok(ListedState::all()
+            .filter_map(|state| Some((state, *counts.get(&state).filter(|count| **count > 0)?)))
+            .collect())
     }
 
     /// Counts the runs that match the filter.

@@ -1,12 +1,13 @@
 //! Reviews, with the decisions that they offer to a principal and the consequences of each.
 
-use super::history::{PREVIEW_BYTES, PayloadFilter, readable};
+use super::history::{PayloadFilter, readable};
+use crate::role::decision_operation;
 use crate::{Answer, CarriedOut, Operator, Right, is_sensitive};
 use saga_engine::authoring::FailureReport;
 use saga_engine::{ClientError, client::step_view::MASK, storage::codec};
 use saga_model::decide::{Command, Plan, Planned};
 use saga_model::definition::StoredDefinition;
-use saga_model::journal::{Action, Decision, Entry, Reason, ReviewKind, Settlement};
+use saga_model::journal::{Action, Amount, Decision, Entry, Reason, ReviewKind, Settlement};
 use saga_model::run::{CallNumber, RunId, Timestamp};
 use saga_store::{ListedReview, Proposal, ReviewRow, limits};
 use serde::Serialize;
@@ -100,8 +101,8 @@ pub struct Proposed {
     pub at: Timestamp,
     /// The reason that the proposer gave.
     pub why: String,
-    /// For [`Action::MarkApplied`], the step's output as JSON text, masked and truncated as needed. An approval
-    /// confirms this output too.
+    /// For [`Action::MarkApplied`], the step's output as JSON text, masked as needed. An approval confirms this
+    /// output too.
     pub output: Option<String>,
 }
 
@@ -124,7 +125,48 @@ pub(crate) fn open_proposal(row: &ListedReview) -> Option<&Proposal> {
     row.proposal.as_ref().filter(|_| settled.is_none() || !ReviewKind::of(*review).is_non_blocking())
 }
 
+/// Returns whether an approver is shown the value that a proposal gives for this step or signal.
+pub(crate) fn shows_proposed_output(definition: Option<&StoredDefinition>, step: Option<&str>) -> bool {
+    // A name that matches no step is a signal. A signal's value is never masked, because the approver must read it.
+    step.zip(definition).is_some_and(|(step, known)| known.step(step).is_none_or(|promise| promise.shows("output")))
+}
+
+/// An effect that undoing a run would affect. See [`Operator::effect_tree`].
+#[derive(Debug, Clone, PartialEq, Serialize)]
+#[non_exhaustive]
+pub struct PlannedEffect {
+    /// The call of the run itself that the effect belongs to. For an effect in a descendant, it is the child's call.
+    pub under: CallNumber,
+    /// Whether the effect is in a descendant.
+    pub is_in_child: bool,
+    /// The effect, and what undoing would do to it.
+    pub planned: Planned,
+    /// The value of the effect, if its step declares one.
+    pub amount: Option<Amount>,
+}
+
 impl Operator {
+    /// Like [`Operator::preview`], but with the amounts, and with all effects of the run's descendants.
+    ///
+    /// # Errors
+    /// Fails like [`Operator::preview`].
+    pub async fn effect_tree(&self, run: RunId) -> Result<Vec<PlannedEffect>, ClientError> {
+        let top = self.client.member(run).await?;
+        let own = top.plan();
+        let descendants =
+            self.client.descendants(&top.run, |call| own.iter().any(|planned| planned.call == call)).await?;
+        let below = descendants.members.iter().map(|(call, member)| (Some(*call), member));
+        let effects = std::iter::once((None, &top)).chain(below).flat_map(|(under, member)| {
+            member.plan().into_iter().map(move |planned| PlannedEffect {
+                under: under.unwrap_or(planned.call),
+                is_in_child: under.is_some(),
+                amount: member.run.amount(planned.call).cloned(),
+                planned,
+            })
+        });
+        Ok(effects.collect())
+    }
+
     /// Returns what undoing the whole run would do to each effect, in order. An effect that a child would keep is
     /// listed under the call of that child.
     ///
@@ -182,11 +224,19 @@ impl Operator {
             }
             (None, None) => None,
         };
+        let forbidden = |action| {
+            self.principal
+                .role
+                .require(Right::of(action), decision_operation(action))
+                .err()
+                .map(|refusal| refusal.to_string())
+        };
+        let foreign = self.require_owner("act on a review", &review.owner).err().map(|refusal| refusal.to_string());
         let offer = |action: &Action| Offer {
             action: *action,
             sensitive: is_sensitive(*action),
             two_people: need_two.contains(action),
-            refused: decided.as_ref().map(Answer::to_string).or_else(|| self.may_not(Right::of(*action))),
+            refused: decided.as_ref().map(Answer::to_string).or_else(|| forbidden(*action)).or(foreign.clone()),
         };
         let offers = if review.settled.is_some() { Vec::new() } else { review.actions.iter().map(offer).collect() };
         ReviewView {
@@ -221,11 +271,9 @@ impl Operator {
         else {
             return None;
         };
-        // A name that matches no step is a signal. A signal's value is never masked, because the approver must read it.
-        let is_visible = step
-            .zip(definition)
-            .is_some_and(|(step, known)| known.step(step).is_none_or(|promise| promise.shows("output")));
-        let filter = PayloadFilter { definition, payloads: self.principal.payloads, max_bytes: PREVIEW_BYTES };
+        let is_visible = shows_proposed_output(definition, step);
+        // The value is not truncated, because an approval confirms all of it.
+        let filter = PayloadFilter { definition, payloads: self.principal.payloads, max_bytes: usize::MAX };
         let is_decoded = self.encoding().decode(&mut output).is_ok();
         Some(filter.text(if is_visible && is_decoded { readable(&output) } else { MASK.to_owned() }))
     }

@@ -3,7 +3,7 @@
 use crate::{Operator, open_states};
 use saga_engine::{ClientError, Status};
 use saga_model::run::{RunId, Timestamp};
-use saga_store::{Page, RunFilter, RunQuery, RunRow};
+use saga_store::{LabelFilter, Page, RunFilter, RunQuery, RunRow};
 use serde::Serialize;
 use std::collections::BTreeSet;
 
@@ -27,7 +27,8 @@ pub struct SearchResult {
 
 impl Operator {
     /// Searches open and ended runs by ID, key, label, the idempotency key of a step, or the remote reference in a
-    /// review. Also searches for the text within each run's key, last error and stall reason.
+    /// review. Also searches for the text within each run's key, last error and stall reason. A label also
+    /// matches if each of its words is in lower case, in upper case or capitalized.
     pub async fn search(&self, text: &str) -> Result<SearchResult, ClientError> {
         let (store, text) = (&self.client.store, text.trim());
         let mut found: Vec<RunRow> = Vec::new();
@@ -39,8 +40,9 @@ impl Operator {
             // A condition such as `customer=C-17`, or the value of any label.
             let labels: BTreeSet<String> =
                 self.all_values().await?.into_iter().flat_map(|(_, values)| values.labels).collect();
-            let conditions = labels.iter().map(|label| format!("{label}={text}")).chain([text.to_owned()]);
-            for condition in conditions.filter_map(|condition| condition.parse().ok()) {
+            let values = labels.iter().map(|label| (label.as_str(), text)).chain(text.split_once('='));
+            let conditions = values.filter_map(|(label, value)| LabelFilter::in_common_cases(label, value));
+            for condition in conditions.chain(text.parse().ok().filter(|_| text.contains(['<', '>']))) {
                 let mut query = RunQuery::default();
                 query.labels.push(condition);
                 found.extend(store.query_runs(query, Page::first(MAX_RESULTS)).await?);
@@ -77,6 +79,10 @@ impl Operator {
             return Ok(Some(run));
         }
         let mut found = store.find(tenant, name).await?;
+        // A principal with only one tenant need not name it.
+        if let Some(only) = self.only_tenant().filter(|_| found.is_none() && tenant.is_empty()) {
+            found = store.find(only, name).await?;
+        }
         // Lists print keys as `tenant/key`.
         if let Some((tenant, key)) = name.split_once('/').filter(|_| found.is_none() && tenant.is_empty()) {
             found = store.find(tenant, key).await?;
@@ -90,6 +96,18 @@ impl Operator {
             found = store.run(key.target.run).await?;
         }
         Ok(found.map(|row| row.run))
+    }
+
+    /// Returns the principal's tenant, if its access is limited to exactly one.
+    #[doc(hidden)]
+    pub fn only_tenant(&self) -> Option<&str> {
+        self.access().tenants().filter(|tenants| tenants.len() == 1)?.first().map(String::as_str)
+    }
+
+    /// Returns up to 10 runs that have this key, of any tenant. Use it to explain why a lookup found nothing.
+    #[doc(hidden)]
+    pub async fn runs_with_key(&self, key: &str) -> Result<Vec<Status>, ClientError> {
+        self.runs(RunFilter { key: Some(key.to_owned()), ..RunFilter::default() }, Page::first(10)).await
     }
 
     /// Like [`Operator::run_named`] without a tenant, but also accepts the ID of a purged run, whose audit records

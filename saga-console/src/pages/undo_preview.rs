@@ -1,0 +1,52 @@
+//! Lists of the effects that a cancel, a decision or a rewind affects, with their amounts and those of children.
+
+use crate::context::RequestContext;
+use maud::{Markup, html};
+use saga_core::RunId;
+use saga_core::decide::{Plan, Planned};
+use saga_core::operator::PlannedEffect;
+use saga_operator::text;
+
+/// What undoing a whole run would do.
+#[derive(Debug, Default)]
+pub(crate) struct UndoPreview {
+    pub(crate) plan: Vec<Planned>,
+    effects: Vec<PlannedEffect>,
+}
+
+impl UndoPreview {
+    /// An unreadable journal has an empty preview. The page reports the damage elsewhere.
+    pub(crate) async fn of(context: &RequestContext, run: RunId) -> UndoPreview {
+        let plan = context.operator.preview(run).await.unwrap_or_default();
+        UndoPreview { plan, effects: context.operator.effect_tree(run).await.unwrap_or_default() }
+    }
+
+    /// Renders the plan for unwinding the whole run.
+    pub(crate) fn in_order(&self) -> Markup {
+        html! {
+            @if self.plan.is_empty() { p.hint { "There is nothing to undo." } }
+            @else { p.hint { "The run's effects are undone in this order:" } (self.list(&self.plan, text::undo)) }
+        }
+    }
+
+    /// Renders the effects that remain if the run is abandoned.
+    pub(crate) fn remaining(&self) -> Markup {
+        html! {
+            @if self.plan.is_empty() { p.hint { "No effects remain." } }
+            @else {
+                p.hint { "These effects, certain or possible, remain and will not be undone:" }
+                (self.list(&self.plan, |_| "remains".to_owned()))
+            }
+        }
+    }
+
+    /// Renders a part of the plan. `undo` describes what happens to an effect.
+    pub(crate) fn list(&self, plan: &[Planned], undo: fn(Plan) -> String) -> Markup {
+        html! {
+            ol.plan { @for line in text::plan_lines(plan, &self.effects, undo) { li {
+                b { (line.step) } (line.text)
+                @if !line.children.is_empty() { ul { @for child in &line.children { li { b { (child.step) } (child.text) } } } }
+            } } }
+        }
+    }
+}

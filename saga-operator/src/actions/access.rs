@@ -1,0 +1,123 @@
+//! Checks that an action stays within the principal's [`Access`](crate::Access).
+//!
+//! A run that the principal cannot see gets the same refusal as one that does not exist. After this check, the action
+//! uses the whole store, because it must see the run's whole family to be safe.
+
+use super::action::OperatorAction;
+use super::attempt::{Step, refuse};
+use crate::{Operator, Refusal, require_whole_store};
+use saga_model::journal::Reason;
+use saga_model::run::RunId;
+use saga_store::{Refused, ReviewFilter, RunRow, rules};
+
+impl Operator {
+    /// Returns the refusal for an operation that the principal's access does not cover.
+    pub(crate) fn outside_access(&self, operation: impl Into<String>) -> Refusal {
+        Refusal::OutsideAccess { access: self.access().clone(), operation: operation.into() }
+    }
+
+    /// Refuses the actions that affect all tenants, unless the principal has access to the whole store.
+    pub(super) fn check_store_wide(&self, action: &OperatorAction) -> Result<(), Refusal> {
+        match action {
+            OperatorAction::PauseSaga { .. } | OperatorAction::ResumeSaga { .. } => {
+                require_whole_store(self.access(), "pause or resume a saga")
+            }
+            OperatorAction::Purge { .. } => require_whole_store(self.access(), "purge runs"),
+            _ => Ok(()),
+        }
+    }
+
+    /// Checks that a new run would have an allowed tenant and owner.
+    pub(super) fn check_new_run(&self, tenant: &str, owner: &str) -> Result<(), Refusal> {
+        match tenant {
+            _ if self.access().allows_tenant(tenant) => self.require_owner("start a run", owner),
+            "" => Err(self.outside_access("start a run without a tenant")),
+            _ => Err(self.outside_access("start a run for that tenant")),
+        }
+    }
+
+    pub(crate) fn require_owner(&self, operation: &str, owner: &str) -> Result<(), Refusal> {
+        match self.access().allows_owner(owner) {
+            true => Ok(()),
+            false => Err(self.outside_access(format!("{operation} that belongs to {owner}"))),
+        }
+    }
+
+    /// The match has no wildcard, so that a new action does not compile until its access is defined.
+    pub(super) async fn check_access(&self, action: &OperatorAction) -> Step<()> {
+        use OperatorAction as A;
+        if !self.access().is_limited() {
+            return Ok(());
+        }
+        match action {
+            A::Cancel { run }
+            | A::PauseRun { run }
+            | A::ResumeRun { run }
+            | A::Rewind { run, .. }
+            | A::WithdrawRewind { run, .. }
+            | A::Restart { run, .. } => self.require_own_run(*run).await,
+            A::Dispute { effect, .. } => self.require_own_run(effect.run).await,
+            A::Signal { run, signal, .. } | A::Ask { run, request: signal, .. } => {
+                self.require_own_run(*run).await?;
+                // The signal would answer a review that asks for it.
+                let asking = ReviewFilter { run: Some(*run), reason: Some(Reason::AnswerWanted), ..Default::default() };
+                let reviews = self.client.review_rows(asking).await?;
+                let mut asking = reviews.iter().filter(|review| review.step.as_ref() == Some(signal));
+                Ok(asking.try_for_each(|review| self.require_owner("answer a review", &review.owner))?)
+            }
+            A::Note { run, .. } => self.require_visible(*run).await.map(drop),
+            A::Decide { run, review, .. }
+            | A::Answer { run, review, .. }
+            | A::Approve { run, review, .. }
+            | A::Withdraw { run, review, .. }
+            | A::Assign { run, review, .. } => {
+                self.require_visible(*run).await?;
+                let Some(row) = self.client.review(*run, *review).await? else {
+                    return refuse(Refused::ReviewNotOpen { run: *run, review: *review });
+                };
+                Ok(self.require_owner("act on a review", &row.review.owner)?)
+            }
+            A::Start(start) => {
+                let definition = self.unrestricted().choose_definition(&start.saga, start.version).await??;
+                let known = self.client.definition(&definition).await?;
+                Ok(self.check_new_run(&start.tenant, known.as_ref().map_or("", |known| &known.owner))?)
+            }
+            #[cfg(feature = "schedules")]
+            A::ChangeSchedule { name, .. } => self.find_schedule(name).await.map(drop),
+            A::RetryMessage { message } | A::SkipMessage { message } => {
+                match self.client.store.message_contents(vec![*message], 0).await?.pop().and_then(|found| found.run) {
+                    Some(run) => self.require_own_run(run).await,
+                    None => refuse(rules::no_such_message(*message)),
+                }
+            }
+            // Each item is checked again when the batch reaches it.
+            A::CreateBatch { items, .. } => {
+                for (run, _) in items {
+                    self.require_visible(*run).await?;
+                }
+                Ok(())
+            }
+            A::StopBatch { batch } => match self.batch(*batch).await? {
+                Some(_) => Ok(()),
+                None => refuse(rules::no_such_batch(*batch)),
+            },
+            A::Archive { runs, .. } => {
+                for run in runs {
+                    self.require_own_run(*run).await?;
+                }
+                Ok(())
+            }
+            // The export's cursor reads through the limited store.
+            A::Export { .. } => Ok(()),
+            A::PauseSaga { .. } | A::ResumeSaga { .. } | A::Purge { .. } => Ok(self.check_store_wide(action)?),
+        }
+    }
+
+    async fn require_visible(&self, run: RunId) -> Step<RunRow> {
+        self.client.store.run(run).await?.map_or_else(|| refuse(Refused::NoSuchRun(run)), Ok)
+    }
+
+    async fn require_own_run(&self, run: RunId) -> Step<()> {
+        Ok(self.require_owner("act on a run", &self.require_visible(run).await?.owner)?)
+    }
+}

@@ -1,0 +1,150 @@
+//! [`OperatorStore`] for [`LimitedStore`]. It has no warnings, because those can name any tenant.
+
+use super::{LimitedStore, read_only};
+use saga_model::decide::State;
+use saga_model::run::{RunId, Timestamp};
+use saga_store::audit::{AuditEntry, AuditFilter, AuditRecord};
+use saga_store::limits::LONGEST_BATCH;
+use saga_store::{
+    BatchRow, Change, Changed, DescriptionRow, ListedReview, MessageContent, OperatorStore, Page, Refused,
+    ReviewFilter, ReviewQuery, RunFilter, RunQuery, Store, StoreError, StoreFuture, UndeliveredRow, filtered,
+};
+use std::collections::{BTreeSet, HashSet};
+use uuid::Uuid;
+
+impl LimitedStore {
+    /// A batch is visible if some of its runs still exist, and all of those are allowed. Its creator keeps seeing it
+    /// after it has escalated reviews to other owners.
+    async fn allows_batch(&self, batch: &BatchRow) -> Result<bool, StoreError> {
+        let mut has_runs = false;
+        for items in batch.frozen.items.chunks(LONGEST_BATCH as usize) {
+            for row in self.whole.runs_by_id(items.iter().map(|(run, _)| *run).collect()).await? {
+                let is_own = batch.by == self.actor && self.access.allows_tenant(&row.tenant);
+                if !is_own && !self.allows(&row).await? {
+                    return Ok(false);
+                }
+                has_runs = true;
+            }
+        }
+        Ok(has_runs)
+    }
+
+    async fn retain_batches(&self, batches: Vec<BatchRow>) -> Result<Vec<BatchRow>, StoreError> {
+        let mut allowed = Vec::new();
+        for batch in batches {
+            if self.allows_batch(&batch).await? {
+                allowed.push(batch);
+            }
+        }
+        Ok(allowed)
+    }
+
+    /// Keeps the records about a visible run or batch. The tenant of a purged run is unknown, so its records are hidden.
+    async fn retain_records(&self, mut entries: Vec<AuditEntry>) -> Result<Vec<AuditEntry>, StoreError> {
+        let records = || entries.iter().map(|entry| &entry.recorded.deed);
+        let runs = self.visible(records().filter_map(|record| record.run).collect()).await?;
+        let named: BTreeSet<Uuid> =
+            records().filter_map(|record| record.batch.filter(|_| record.run.is_none())).collect();
+        let mut batches = BTreeSet::new();
+        for batch in named {
+            batches.extend(self.batch(batch).await?.map(|_| batch));
+        }
+        entries.retain(|entry| match (entry.recorded.deed.run, entry.recorded.deed.batch) {
+            (Some(run), _) => runs.contains(&run),
+            (None, batch) => batch.is_some_and(|batch| batches.contains(&batch)),
+        });
+        Ok(entries)
+    }
+
+    async fn retain_messages(&self, mut rows: Vec<UndeliveredRow>) -> Result<Vec<UndeliveredRow>, StoreError> {
+        let contents = self.message_contents(rows.iter().map(|row| row.message).collect(), 0).await?;
+        let visible: HashSet<Uuid> = contents.iter().map(|content| content.message).collect();
+        rows.retain(|row| visible.contains(&row.message));
+        Ok(rows)
+    }
+}
+
+impl OperatorStore for LimitedStore {
+    fn count(&self, filter: RunFilter) -> StoreFuture<'_, Vec<(State, u64)>> {
+        self.count_runs(filter.into())
+    }
+
+    fn count_runs(&self, query: RunQuery) -> StoreFuture<'_, Vec<(State, u64)>> {
+        self.whole.count_runs(self.limit(query))
+    }
+
+    fn questions(&self, filter: ReviewFilter, page: Page) -> StoreFuture<'_, Vec<ListedReview>> {
+        self.query_reviews(filter.into(), page)
+    }
+
+    fn query_reviews(&self, mut query: ReviewQuery, page: Page) -> StoreFuture<'_, Vec<ListedReview>> {
+        Box::pin(async move {
+            match query.filter.run {
+                // A visible run shows all of its reviews, because another owner's review may be what it waits for.
+                Some(run) if self.is_visible(run).await? => {}
+                Some(_) => return Ok(Vec::new()),
+                None => query.access = query.access.within(&self.access),
+            }
+            self.whole.query_reviews(query, page).await
+        })
+    }
+
+    fn audit(&self, filter: AuditFilter, mut after: u64, limit: u32) -> StoreFuture<'_, Vec<AuditEntry>> {
+        Box::pin(async move {
+            let (mut found, limit) = (Vec::new(), limit.min(LONGEST_BATCH) as usize);
+            while found.len() < limit
+                && let page = self.whole.audit(filter.clone(), after, LONGEST_BATCH).await?
+                && let Some(last) = page.last()
+            {
+                after = last.recorded.number;
+                found.extend(self.retain_records(page).await?);
+            }
+            found.truncate(limit);
+            Ok(found)
+        })
+    }
+
+    fn machines(&self) -> StoreFuture<'_, Vec<DescriptionRow>> {
+        Box::pin(async move {
+            let (mut rows, open) = (self.whole.machines().await?, self.open_runs(Timestamp(0)).await?);
+            for row in &mut rows {
+                row.open = open.iter().filter(|runs| runs.definition == row.definition).map(|runs| runs.open).sum();
+            }
+            Ok(rows)
+        })
+    }
+
+    fn batches(&self, page: Page) -> StoreFuture<'_, Vec<BatchRow>> {
+        let keep = |rows| -> StoreFuture<'_, _> { Box::pin(self.retain_batches(rows)) };
+        Box::pin(filtered(|page| self.whole.batches(page), keep, page))
+    }
+
+    fn batch(&self, batch: Uuid) -> StoreFuture<'_, Option<BatchRow>> {
+        Box::pin(async move { Ok(self.retain_batches(Vec::from_iter(self.whole.batch(batch).await?)).await?.pop()) })
+    }
+
+    fn undelivered_messages(&self, page: Page) -> StoreFuture<'_, Vec<UndeliveredRow>> {
+        let keep = |rows| -> StoreFuture<'_, _> { Box::pin(self.retain_messages(rows)) };
+        Box::pin(filtered(|page| self.whole.undelivered_messages(page), keep, page))
+    }
+
+    fn undelivered_message(&self, message: Uuid) -> StoreFuture<'_, Option<UndeliveredRow>> {
+        Box::pin(async move {
+            Ok(self.retain_messages(Vec::from_iter(self.whole.undelivered_message(message).await?)).await?.pop())
+        })
+    }
+
+    fn message_contents(&self, messages: Vec<Uuid>, max_bytes: u32) -> StoreFuture<'_, Vec<MessageContent>> {
+        Box::pin(async move {
+            self.retain(self.whole.message_contents(messages, max_bytes).await?, |content| content.run).await
+        })
+    }
+
+    fn removable(&self, runs: Vec<RunId>) -> StoreFuture<'_, Vec<RunId>> {
+        Box::pin(async move { self.retain(self.whole.removable(runs).await?, |run| Some(*run)).await })
+    }
+
+    read_only! {
+        act(Change, AuditRecord) -> Result<Changed, Refused>;
+    }
+}

@@ -1,0 +1,107 @@
+//! Waiting for the end of a run, for its answer to a request, and for a worker to carry out a decision.
+
+use super::history::{PayloadFilter, readable};
+use crate::{CarriedOut, Operator, ReviewView};
+use saga_engine::client::step_view::MASK;
+use saga_engine::{ClientError, Status};
+use saga_model::run::RunId;
+use saga_store::{DefinitionRow, Refused};
+use std::time::Duration;
+use tokio::time::Instant;
+use uuid::Uuid;
+
+/// The state of a request that [`OperatorAction::Ask`](crate::OperatorAction::Ask) sent.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum RequestState {
+    /// The run has not answered yet.
+    Pending,
+    /// The answer as JSON text, masked as needed.
+    Answered(String),
+    /// The run will never answer, for this reason.
+    Unanswered(String),
+}
+
+/// Returns the deduplication ID under which a request is stored in the inbox.
+pub(crate) fn request_id(request: Uuid) -> String {
+    format!("request {request}")
+}
+
+impl Operator {
+    /// Waits up to `timeout` for a worker to carry out a decision. `review` must have been read before the decision.
+    pub async fn wait_until_carried_out(
+        &self,
+        review: &ReviewView,
+        timeout: Duration,
+    ) -> Result<CarriedOut, ClientError> {
+        let (deadline, mut interval) = (Instant::now() + timeout, Duration::from_millis(10));
+        loop {
+            let carried_out = self.carried_out(review.run, review.review, review.length).await?;
+            if carried_out != CarriedOut::NotYet || Instant::now() >= deadline {
+                return Ok(carried_out);
+            }
+            tokio::time::sleep(interval).await;
+            interval = (interval * 2).min(Duration::from_millis(200));
+        }
+    }
+
+    /// Returns the names of the signals of a saga that are requests.
+    #[doc(hidden)]
+    pub async fn request_names(&self, definition: &DefinitionRow) -> Result<Vec<String>, ClientError> {
+        let notes = self.client.values(definition).await?.unwrap_or_default().signal_notes;
+        Ok(notes.into_iter().filter(|(_, notes)| notes.is_request).map(|(name, _)| name).collect())
+    }
+
+    /// Returns the newest turn of the endless saga that `run` is a turn of. Any other run is returned as it is.
+    pub async fn latest_turn(&self, run: RunId) -> Result<RunId, ClientError> {
+        Ok(self.client.latest_turn(run).await?.map_or(run, |row| row.run))
+    }
+
+    /// Waits up to `timeout` for a run to end, and returns its status, whether it has ended or not. For an endless
+    /// saga, it follows the turns.
+    ///
+    /// # Errors
+    /// Fails if the run does not exist or the store is unavailable.
+    pub async fn wait_for_end(&self, mut run: RunId, timeout: Duration) -> Result<Status, ClientError> {
+        let deadline = Instant::now() + timeout;
+        loop {
+            // Check the access before waiting on the whole store.
+            let row = self.client.store.run(run).await?.ok_or(Refused::NoSuchRun(run))?;
+            if row.state.is_terminal() {
+                let latest = self.client.latest_turn(run).await?.unwrap_or(row);
+                if latest.state.is_terminal() {
+                    return Status::of(&*self.client.store, latest).await;
+                }
+                run = latest.run;
+            } else if !self.client.unrestricted().client.ends_before(run, deadline).await? {
+                return Status::of(&*self.client.store, self.client.store.run(run).await?.unwrap_or(row)).await;
+            }
+        }
+    }
+
+    /// Waits up to `timeout` for the answer to a request. Returns `None` if the run has no such request.
+    ///
+    /// # Errors
+    /// Fails if the run does not exist or the store is unavailable.
+    pub async fn wait_for_answer(
+        &self,
+        run: RunId,
+        request: Uuid,
+        timeout: Duration,
+    ) -> Result<Option<RequestState>, ClientError> {
+        let (deadline, whole) = (Instant::now() + timeout, self.client.unrestricted());
+        let definition = self.client.definition(&self.client.definition_row(run).await?).await?;
+        let Some(sent) = whole.store.deduplication() else { return Ok(None) };
+        let Some((turn, item)) = sent.sent_once(run, &request_id(request)).await? else { return Ok(None) };
+        let (definition, payloads) = (definition.as_deref(), self.principal.payloads);
+        Ok(Some(match whole.client.answer_before(turn, item.number, deadline).await? {
+            None => RequestState::Pending,
+            Some(Err(reason)) => RequestState::Unanswered(reason.to_owned()),
+            Some(Ok(answer)) => {
+                let text =
+                    if definition.is_none_or(|known| known.redacts) { MASK.to_owned() } else { readable(&answer) };
+                RequestState::Answered(PayloadFilter { definition, payloads, max_bytes: usize::MAX }.text(text))
+            }
+        }))
+    }
+}
