@@ -1,5 +1,6 @@
 //! Command-line arguments. The doc comments in this module and its children are the `--help` texts.
 
+mod console;
 mod dates;
 mod outbox;
 mod reconcile;
@@ -8,6 +9,7 @@ mod run_control;
 mod schedule;
 mod selectors;
 
+pub(crate) use console::{Console, Token};
 pub(crate) use outbox::OutboxCommand;
 pub(crate) use reconcile::Reconcile;
 pub(crate) use retention::{Archive, Import, Journal};
@@ -16,15 +18,15 @@ pub(crate) use schedule::{ScheduleArgs, ScheduleCommand};
 pub(crate) use selectors::{AuditFilterArgs, ReasonArg, ReviewSelector, RunAction, RunFilterArgs, RunSelector};
 
 use crate::screen::Format;
-use clap::{Parser, Subcommand, ValueEnum};
+use clap::parser::ValueSource;
+use clap::{CommandFactory, FromArgMatches, Parser, Subcommand, ValueEnum};
 use clap_complete::Shell;
-use saga_console::Proxy;
 use saga_core::RunId;
 use saga_core::journal::Reason;
-use saga_core::operator::{OperatorClient, Role};
+use saga_core::operator::{Access, OperatorClient, Role};
 use saga_operator::text::parse_duration;
 use selectors::{reason, rename_until_flag, review_cursor, role, version};
-use std::net::SocketAddr;
+use std::ffi::OsString;
 use std::path::PathBuf;
 use std::time::Duration;
 use uuid::Uuid;
@@ -69,6 +71,15 @@ pub(crate) struct Arguments {
     /// The role to act in. Anyone who can open the store can choose any role, so this prevents mistakes, not abuse
     #[arg(long, global = true, env = "SAGA_ROLE", default_value = "admin", value_parser = role)]
     pub(crate) role: Role,
+    /// Whether `role` was given, and is not the default.
+    #[arg(skip)]
+    pub(crate) has_role: bool,
+    /// Limits the access to the runs of this tenant; can be repeated. An empty name stands for runs without a tenant
+    #[arg(long, global = true, value_name = "NAME")]
+    pub(crate) only_tenant: Vec<String>,
+    /// Limits the access to the runs and reviews of this owner; can be repeated
+    #[arg(long, global = true, value_name = "NAME")]
+    pub(crate) only_owner: Vec<String>,
     /// Skips the confirmation prompt. Commands that prompt need this flag when there is no terminal
     #[arg(long, short, global = true)]
     pub(crate) yes: bool,
@@ -79,6 +90,28 @@ pub(crate) struct Arguments {
     pub(crate) prepare: Option<Prepare>,
     #[command(subcommand)]
     pub(crate) command: Command,
+}
+
+impl Arguments {
+    /// Parses a command line, whose first argument is the program name.
+    pub(crate) fn from_line(line: Vec<OsString>) -> Result<Arguments, clap::Error> {
+        let matches = Arguments::command().try_get_matches_from(line)?;
+        let arguments =
+            Arguments::from_arg_matches(&matches).map_err(|error| error.format(&mut Arguments::command()))?;
+        Ok(Arguments { has_role: matches.value_source("role") != Some(ValueSource::DefaultValue), ..arguments })
+    }
+
+    /// Returns the limits of `--only-tenant` and `--only-owner`.
+    pub(crate) fn access(&self) -> Access {
+        let mut access = Access::all();
+        if !self.only_tenant.is_empty() {
+            access = access.with_tenants(&self.only_tenant);
+        }
+        if !self.only_owner.is_empty() {
+            access = access.with_owners(&self.only_owner);
+        }
+        access
+    }
 }
 
 /// A hook that configures the operator client before its first use.
@@ -113,28 +146,10 @@ pub(crate) enum Command {
     #[command(subcommand)]
     Store(StoreCommand),
     /// Serves the web console until you stop it
-    Console {
-        /// The address to listen on. If other machines can reach it, put a TLS proxy in front of it
-        #[arg(long, default_value = "127.0.0.1:8787")]
-        listen: SocketAddr,
-        /// A file of the people who may log in, as a JSON array of the objects that `saga token` prints. Without it,
-        /// only you can log in, with a token that is valid until this command exits
-        #[arg(long, value_name = "FILE")]
-        people: Option<PathBuf>,
-        /// The address or network of a TLS proxy whose X-Forwarded-For header is trusted, for example 127.0.0.1 or
-        /// 10.0.0.0/8; can be repeated
-        #[arg(long, value_name = "ADDRESS")]
-        proxy: Vec<Proxy>,
-    },
-    /// Creates a console token for the person in `--as` with the role in `--role`
-    Token {
-        /// The display name in the console; defaults to the name in `--as`
-        #[arg(long)]
-        name: Option<String>,
-        /// Allows the person to read the inputs and results of runs
-        #[arg(long)]
-        payloads: bool,
-    },
+    Console(Console),
+    /// Creates a token for the person in `--as` with the role in `--role`, which is required here. `--only-tenant` and
+    /// `--only-owner` limit the token
+    Token(Token),
     /// Prints the completion script for a shell
     Completions {
         /// The shell to generate the script for
@@ -508,7 +523,6 @@ pub(crate) enum StoreCommand {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use clap::CommandFactory;
 
     #[test]
     fn every_command_has_its_own_help() {

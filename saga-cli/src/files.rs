@@ -1,6 +1,8 @@
 //! Reads input files in UTF-8, or in the Unicode encodings that Windows tools write.
 
 use crate::exit::Exit;
+use saga_operator::text::decode_file as decode;
+pub(crate) use saga_operator::text::decode_utf16 as utf16;
 use std::fs::File;
 use std::io::Read;
 use std::path::Path;
@@ -23,33 +25,6 @@ pub(crate) fn text(path: &Path) -> Result<String, Exit> {
 /// Returns the value of a flag, or the contents of the file if the value is `@FILE`.
 pub(crate) fn inline_or_file(value: &str) -> Result<String, Exit> {
     value.strip_prefix('@').map_or_else(|| Ok(value.to_owned()), |file| text(file.as_ref()))
-}
-
-fn decode(bytes: &[u8]) -> Result<String, String> {
-    match bytes {
-        [0xff, 0xfe, text @ ..] => utf16(text, u16::from_le_bytes),
-        [0xfe, 0xff, text @ ..] => utf16(text, u16::from_be_bytes),
-        // JSON starts with an ASCII character, so a zero in the first two bytes means UTF-16 without a BOM.
-        [first, 0, ..] if *first != 0 => utf16(bytes, u16::from_le_bytes),
-        [0, second, ..] if *second != 0 => utf16(bytes, u16::from_be_bytes),
-        _ => {
-            let text = bytes.strip_prefix(b"\xef\xbb\xbf").unwrap_or(bytes);
-            let text = std::str::from_utf8(text).map_err(|error| {
-                let line = 1 + text[..error.valid_up_to()].iter().filter(|byte| **byte == b'\n').count();
-                format!(
-                    "line {line} is not UTF-8; the file may be in Windows-1252 or another encoding: save it as UTF-8"
-                )
-            })?;
-            Ok(text.to_owned())
-        }
-    }
-}
-
-pub(crate) fn utf16(bytes: &[u8], unit: fn([u8; 2]) -> u16) -> Result<String, String> {
-    let (pairs, rest) = bytes.as_chunks::<2>();
-    let units: Vec<u16> = pairs.iter().copied().map(unit).collect();
-    let text = String::from_utf16(&units).ok().filter(|_| rest.is_empty());
-    text.ok_or_else(|| "the file looks like UTF-16, but is truncated or damaged: save it as UTF-8".to_owned())
 }
 
 #[cfg(test)]

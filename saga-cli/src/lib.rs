@@ -30,7 +30,6 @@ mod form;
 mod screen;
 
 use arguments::{Arguments, Prepare};
-use clap::Parser;
 use saga_core::operator::OperatorClient;
 use std::ffi::OsString;
 use std::process::ExitCode;
@@ -47,7 +46,7 @@ pub fn run(
 
 /// Kept non-generic so that the commands' futures are compiled once, not in every program that calls [`run`].
 fn run_with(arguments: Vec<OsString>, prepare: Prepare) -> ExitCode {
-    let mut arguments = match Arguments::try_parse_from(arguments) {
+    let mut arguments = match Arguments::from_line(arguments) {
         Ok(arguments) => arguments,
         Err(error) => {
             // Printing fails only if the output is closed.

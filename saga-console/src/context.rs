@@ -48,6 +48,11 @@ impl RequestContext {
         self.url(format_args!("/runs/{run}/questions/{review}"))
     }
 
+    /// Returns the ID and name of each user whom a review can be assigned to, or nothing if the users are unknown.
+    pub(crate) fn people(&self) -> Vec<(String, String)> {
+        (self.state.people)(self.operator.access())
+    }
+
     /// Returns the reason why a button for this action is disabled, if it is.
     pub(crate) async fn refusal(&self, action: OperatorAction) -> Result<Option<String>, ClientError> {
         match self.operator.plan(action).await {

@@ -43,4 +43,4 @@ mod submissions;
 mod value_form;
 
 pub use routes::Console;
-pub use serve::{NotAProxy, NotPeople, People, Person, Proxy, Served, fresh_token};
+pub use serve::{NotAProxy, NotPeople, People, PeopleFile, PeopleFileError, Person, Proxy, Served, fresh_token};

@@ -6,7 +6,7 @@ use crate::pages::{
     amounts, audit, batches, download, failures, health, messages, restart, review, review_actions, reviews, rewind,
     rights, run, run_actions, runs, sagas, schedules, search, signal, start,
 };
-use crate::state::{ConsoleState, Logout};
+use crate::state::{Colleagues, ConsoleState, Logout};
 use crate::submissions::Submissions;
 use crate::{layout, middleware};
 use axum::Router;
@@ -51,7 +51,7 @@ impl Console {
             previews: BatchPreviews::default(),
             running: RunningBatches::default(),
             submissions: Submissions::default(),
-            people: Arc::default(),
+            people: Arc::new(|_| Vec::new()),
         })
     }
 
@@ -69,7 +69,7 @@ impl Console {
     }
 
     /// Adds a logout button, and the IDs and names of the users who can log in.
-    pub(crate) fn with_login(self, people: Arc<[(String, String)]>) -> Console {
+    pub(crate) fn with_login(self, people: Arc<Colleagues>) -> Console {
         Console(ConsoleState { logout: Some(Logout::BuiltIn), people, ..self.0 })
     }
 

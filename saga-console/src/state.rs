@@ -3,10 +3,13 @@
 use crate::batch_state::{BatchPreviews, RunningBatches};
 use crate::submissions::Submissions;
 use axum::http::request::Parts;
-use saga_core::operator::{Identity, OperatorClient};
+use saga_core::operator::{Access, Identity, OperatorClient};
 use std::sync::Arc;
 
 pub(crate) type Authenticate = dyn Fn(&Parts) -> Option<Identity> + Send + Sync;
+
+/// Returns the ID and name of each user who can log in, as far as a user with this access may know them.
+pub(crate) type Colleagues = dyn Fn(&Access) -> Vec<(String, String)> + Send + Sync;
 
 /// The control that logs a user out.
 #[derive(Clone)]
@@ -27,6 +30,6 @@ pub(crate) struct ConsoleState {
     pub(crate) previews: BatchPreviews,
     pub(crate) running: RunningBatches,
     pub(crate) submissions: Submissions,
-    /// The ID and name of each user who can log in. Empty if the host application handles authentication.
-    pub(crate) people: Arc<[(String, String)]>,
+    /// Returns nobody if the host application or an identity provider handles authentication.
+    pub(crate) people: Arc<Colleagues>,
 }

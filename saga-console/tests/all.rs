@@ -12,6 +12,7 @@ mod lists;
 mod login;
 mod mounting;
 mod pause_and_rewind;
+mod people_file;
 mod reviews;
 mod safety;
 mod scene;

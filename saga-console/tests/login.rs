@@ -14,16 +14,16 @@ fn app(shop: &shop::TestShop, is_open: bool) -> (Router, String) {
     (Served::new(shop.client.clone(), People::new(vec![anna]).unwrap()).router(is_open), token)
 }
 
-async fn page(app: &Router, path: &str, cookie: &str) -> TestResponse {
+pub async fn page(app: &Router, path: &str, cookie: &str) -> TestResponse {
     send(app, Request::get(path).header("cookie", format!("other=1; {cookie}")).body(Body::empty()).unwrap()).await
 }
 
-async fn post(app: &Router, path: &str, cookie: &str, form: &str) -> TestResponse {
+pub async fn post(app: &Router, path: &str, cookie: &str, form: &str) -> TestResponse {
     let request = Request::post(path).header("sec-fetch-site", "same-origin").header("cookie", cookie);
     send(app, request.body(Body::from(form.to_owned())).unwrap()).await
 }
 
-fn cookie(response: &TestResponse) -> String {
+pub fn cookie(response: &TestResponse) -> String {
     response.headers["set-cookie"].to_str().unwrap().split(';').next().unwrap().to_owned()
 }
 
@@ -49,7 +49,7 @@ async fn login_returns_to_the_requested_page_and_logout_ends_the_session() {
     );
     let run = shop.engine.start(shop::reminder("a".to_owned())).await.unwrap().run();
     post(&app, &format!("/runs/{run}/note"), &session, "why=hello").await.location();
-    assert_eq!(shop.audit_records().await[0].deed.actor.id, "anna");
+    assert_eq!(shop.audit_records().await[1].deed.actor.id, "anna");
     post(&app, "/logout", &session, "").await.location();
     assert!(page(&app, "/rights", &session).await.location().starts_with("/login"), "the old cookie must be invalid");
     assert_eq!(post(&app, &format!("/runs/{run}/note"), &session, "why=x").await.status, StatusCode::UNAUTHORIZED);
@@ -138,5 +138,5 @@ async fn audit_records_have_the_client_address_behind_a_proxy() {
     let (_, cookie) = log_in.split_once("set-cookie: ").unwrap();
     assert!(cookie.lines().next().unwrap().contains("; Secure"), "{log_in}");
     send(&format!("/runs/{run}/note"), cookie.split(';').next().unwrap(), "why=hello").await;
-    assert_eq!(shop.audit_records().await[0].deed.origin, "console, 192.0.2.7");
+    assert_eq!(shop.audit_records().await[1].deed.origin, "console, 192.0.2.7");
 }

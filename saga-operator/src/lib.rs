@@ -31,7 +31,7 @@ pub use actions::{
 pub use answer::{Answer, CarriedOut, Reported};
 pub use client::{Operator, OperatorClient};
 pub use refusal::Refusal;
-pub use role::{Principal, Right, Role, is_joint_name, is_sensitive, open_states};
+pub use role::{Principal, Right, Role, is_joint_name, is_same_person, is_sensitive, open_states};
 pub use saga_engine::client::amounts::{Amounts, Sums, can_have_amounts};
 pub use saga_model::shape::form::{Field, FieldError, FieldKind, Form};
 pub use views::{

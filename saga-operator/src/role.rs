@@ -54,7 +54,7 @@ pub fn is_joint_name(name: &str) -> bool {
 ///
 /// People often type IDs by hand, so this ignores surrounding whitespace, invisible characters, case, and Unicode
 /// normalization. Otherwise one person could approve their own proposal under a second spelling.
-pub(crate) fn is_same_person(one: &str, other: &str) -> bool {
+pub fn is_same_person(one: &str, other: &str) -> bool {
     caseless::compatibility_caseless_match_str(visible(one).trim(), visible(other).trim())
 }
 

@@ -43,10 +43,8 @@ pub(crate) async fn perform(arguments: Arguments) -> Result<(), Exit> {
         Command::Reconcile(command) => reconcile::perform(&arguments, command, screen).await,
         Command::Schedule(command) => schedule::perform(&arguments, command, screen).await,
         Command::Store(command) => store::perform(&arguments, command, screen).await,
-        Command::Console { listen, people, proxy } => {
-            console::serve(&arguments, *listen, people.as_deref(), proxy, screen).await
-        }
-        Command::Token { name, payloads } => console::token(&arguments, name.as_deref(), *payloads, screen),
+        Command::Console(command) => console::serve(&arguments, command, screen).await,
+        Command::Token(command) => console::token(&arguments, command, screen),
         Command::Completions { shell } => {
             let mut text = Vec::new();
             clap_complete::generate(*shell, &mut Arguments::command(), "saga", &mut text);

@@ -242,7 +242,7 @@ fn assignment_and_notes(forms: &ReviewForms<'_>) -> Markup {
                     (hidden_fields)
                     @if let Some(to) = to { input type="hidden" name="anyway" value=(to); }
                     input name="to" required value=[to] placeholder="User ID" aria-label="User ID of the assignee" autocomplete="off" list="people";
-                    datalist id="people" { @for (id, name) in context.state.people.iter() { option value=(id) { (name) } } }
+                    datalist id="people" { @for (id, name) in context.people() { option value=(id) { (name) } } }
                     button type="submit" { "Assign" }
                 }
                 form.note method="post" action=(forms.url("note")) {

@@ -65,7 +65,8 @@ pub(crate) async fn assign(context: RequestContext, ReviewPath(run, review): Rev
     let to = form.get("to");
     let seen_assignee = form.has("was").then(|| form.get("was").map(str::to_owned));
     let action = OperatorAction::Assign { run, review, to: to.map(str::to_owned), seen_assignee };
-    let is_known = |to: &str| context.state.people.iter().any(|(id, _)| id == to) || context.state.people.is_empty();
+    let people = context.people();
+    let is_known = |to: &str| people.iter().any(|(id, _)| id == to) || people.is_empty();
     if let Some(to) = to.filter(|to| form.has("was") && !is_known(to) && form.get("anyway") != Some(to))
         && !matches!(context.operator.plan(action.clone()).await?.refusal, Some(Refusal::Stale(_)))
     {

@@ -1,11 +1,12 @@
 //! The users who can log in. The list holds only token digests, so reading it does not let anyone log in.
 
-use saga_core::operator::Role;
-use serde::{Deserialize, Serialize};
+use saga_core::operator::{Access, Identity, Principal, Role};
+use saga_core::store::audit::{Actor, ActorKind};
+use saga_operator::is_same_person;
+use serde::{Deserialize, Deserializer, Serialize};
 use sha2::{Digest, Sha256};
 use std::collections::BTreeSet;
 use std::fmt;
-use std::sync::Arc;
 use uuid::Uuid;
 
 /// A person who may log in.
@@ -27,7 +28,59 @@ pub struct Person {
 
 /// The people who may log in.
 #[derive(Debug, Clone, Default)]
-pub struct People(Vec<Person>);
+pub struct People(Vec<Entry>);
+
+/// A person, with the settings that the released [`Person`] has no fields for.
+#[derive(Debug, Clone)]
+pub(super) struct Entry {
+    pub(super) person: Person,
+    access: Access,
+    is_program: bool,
+}
+
+/// The JSON form of an [`Entry`].
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields, expecting = "an object as printed by `saga token`")]
+struct EntryJson {
+    token: String,
+    id: String,
+    name: String,
+    role: Role,
+    #[serde(default)]
+    payloads: bool,
+    #[serde(default, deserialize_with = "not_null")]
+    tenants: Option<Vec<String>>,
+    #[serde(default, deserialize_with = "not_null")]
+    owners: Option<Vec<String>>,
+    #[serde(default)]
+    program: bool,
+}
+
+/// Rejects `null` for a limit. A template with a missing value would otherwise grant full access.
+pub(super) fn not_null<'de, D: Deserializer<'de>, T: Deserialize<'de>>(json: D) -> Result<Option<T>, D::Error> {
+    T::deserialize(json).map(Some)
+}
+
+/// Returns the access with these limits. `None` means no limit.
+pub(super) fn access(tenants: Option<Vec<String>>, owners: Option<Vec<String>>) -> Access {
+    let access = tenants.into_iter().fold(Access::all(), Access::with_tenants);
+    owners.into_iter().fold(access, Access::with_owners)
+}
+
+impl From<EntryJson> for Entry {
+    fn from(EntryJson { token, id, name, role, payloads, tenants, owners, program }: EntryJson) -> Entry {
+        let person = Person { token, id, name, role, payloads };
+        Entry { person, access: access(tenants, owners), is_program: program }
+    }
+}
+
+impl Entry {
+    pub(super) fn identity(&self, origin: &str) -> Identity {
+        let Person { id, name, role, payloads, .. } = self.person.clone();
+        let actor = Actor { id, name, kind: if self.is_program { ActorKind::Key } else { ActorKind::Person } };
+        Identity::new(Principal { actor, role, payloads, origin: origin.to_owned() }, self.access.clone())
+    }
+}
 
 /// The error for an invalid list of people.
 #[derive(Debug, thiserror::Error)]
@@ -44,6 +97,9 @@ pub enum NotPeople {
     /// Two people have the same ID or the same token.
     #[error("the ID or the token of {0} is in the list twice")]
     Twice(String),
+    /// No person has this ID.
+    #[error("nobody in the list has the ID {0}")]
+    Unknown(String),
 }
 
 impl fmt::Debug for Person {
@@ -53,16 +109,22 @@ impl fmt::Debug for Person {
 }
 
 impl People {
-    /// Validates a list of people.
+    /// Validates a list of people, who get access to all tenants and owners.
     ///
-    /// IDs are compared exactly here. Avoid IDs that differ only in case, such as `anna` and `Anna`: the operator API
-    /// treats them as one person, so they cannot approve each other's proposals.
+    /// IDs are compared exactly here. Avoid IDs that differ only in case, Unicode normalization or invisible characters,
+    /// such as `anna` and `Anna`: the operator API treats them as one person, so they cannot approve each other's
+    /// proposals. A warning is logged for each such pair.
     ///
     /// # Errors
     /// Returns an error if a token is not a digest, or if two people have the same ID or token.
     pub fn new(people: Vec<Person>) -> Result<People, NotPeople> {
+        let entries = people.into_iter().map(|person| Entry { person, access: Access::all(), is_program: false });
+        People::validate(entries.collect())
+    }
+
+    fn validate(entries: Vec<Entry>) -> Result<People, NotPeople> {
         let (mut ids, mut tokens) = (BTreeSet::new(), BTreeSet::new());
-        for person in &people {
+        for Entry { person, .. } in &entries {
             if person.token.len() != 64 || !person.token.bytes().all(|digit| matches!(digit, b'0'..=b'9' | b'a'..=b'f'))
             {
                 return Err(NotPeople::NoDigest(person.id.clone()));
@@ -71,34 +133,84 @@ impl People {
                 return Err(NotPeople::Twice(person.id.clone()));
             }
         }
-        Ok(People(people))
+        for (one, other) in same_persons(ids) {
+            tracing::warn!(
+                "the IDs {one:?} and {other:?} count as one person, so neither can approve the other's proposals"
+            );
+        }
+        Ok(People(entries))
     }
 
     /// Parses a JSON array of [`Person`] objects, or a single object as printed by `saga token`. A leading byte order
     /// mark is ignored.
+    ///
+    /// An object may also have the arrays `tenants` and `owners` (see [`People::with_access`]), and `"program": true`
+    /// (see [`People::with_program`]).
     ///
     /// # Errors
     /// Returns an error if the JSON has another shape, or if [`People::new`] rejects the list.
     pub fn read(json: &str) -> Result<People, NotPeople> {
         let json = json.trim_start_matches('\u{feff}').trim_start();
         let is_single = json.starts_with('{');
-        People::new(if is_single { vec![serde_json::from_str(json)?] } else { serde_json::from_str(json)? })
+        let entries: Vec<EntryJson> =
+            if is_single { vec![serde_json::from_str(json)?] } else { serde_json::from_str(json)? };
+        People::validate(entries.into_iter().map(Entry::from).collect())
     }
 
-    pub(super) fn with_token(&self, token: &str) -> Option<&Person> {
+    /// Limits the person with this ID to tenants or owners.
+    ///
+    /// # Errors
+    /// Returns an error if nobody has this ID.
+    pub fn with_access(mut self, id: &str, access: Access) -> Result<People, NotPeople> {
+        self.entry_mut(id)?.access = access;
+        Ok(self)
+    }
+
+    /// Declares that this ID belongs to a program. Its audit records then have [`ActorKind::Key`].
+    ///
+    /// # Errors
+    /// Returns an error if nobody has this ID.
+    pub fn with_program(mut self, id: &str) -> Result<People, NotPeople> {
+        self.entry_mut(id)?.is_program = true;
+        Ok(self)
+    }
+
+    fn entry_mut(&mut self, id: &str) -> Result<&mut Entry, NotPeople> {
+        self.0.iter_mut().find(|entry| entry.person.id == id).ok_or_else(|| NotPeople::Unknown(id.to_owned()))
+    }
+
+    pub(super) fn len(&self) -> usize {
+        self.0.len()
+    }
+
+    pub(super) fn with_token(&self, token: &str) -> Option<&Entry> {
         // Only digests are compared, so the timing reveals nothing about a token.
-        let digest = digest(token);
-        self.0.iter().find(|person| person.token == digest)
+        self.with_digest(&digest(token))
     }
 
-    /// Returns each person's ID and name.
-    pub(super) fn names(&self) -> Arc<[(String, String)]> {
-        self.0.iter().map(|person| (person.id.clone(), person.name.clone())).collect()
+    pub(super) fn with_digest(&self, digest: &str) -> Option<&Entry> {
+        self.0.iter().find(|entry| entry.person.token == digest)
     }
 
-    pub(super) fn with_id(&self, id: &str) -> Option<&Person> {
-        self.0.iter().find(|person| person.id == id)
+    /// Returns the ID and name of each person who shares a tenant with `access`. The staff of one tenant must not learn
+    /// the names of another's.
+    pub(super) fn colleagues(&self, access: &Access) -> Vec<(String, String)> {
+        let shares_tenant = |entry: &Entry| {
+            access.tenants().is_none_or(|own| own.iter().any(|tenant| entry.access.allows_tenant(tenant)))
+        };
+        let colleagues = self.0.iter().filter(|entry| shares_tenant(entry));
+        colleagues.map(|entry| (entry.person.id.clone(), entry.person.name.clone())).collect()
     }
+}
+
+/// Returns the pairs of IDs that the two-person rule treats as one person.
+fn same_persons(ids: BTreeSet<&String>) -> Vec<(&str, &str)> {
+    let ids: Vec<&str> = ids.into_iter().map(String::as_str).collect();
+    // The number of pairs is quadratic, so most of them must skip the slow Unicode comparison.
+    let may_match =
+        |one: &str, other: &str| !one.is_ascii() || !other.is_ascii() || one.trim().eq_ignore_ascii_case(other.trim());
+    let pairs = ids.iter().enumerate().flat_map(|(at, one)| ids[at + 1..].iter().map(move |other| (*one, *other)));
+    pairs.filter(|(one, other)| may_match(one, other) && is_same_person(one, other)).collect()
 }
 
 /// Generates a token, and returns it with its digest for [`Person::token`].
@@ -124,7 +236,7 @@ mod tests {
         let (token, digest) = fresh_token();
         let anna = |token: &str| format!(r#"{{"token":"{token}","id":"anna","name":"Anna","role":"operator"}}"#);
         let people = People::read(&format!("\u{feff}[{}]", anna(&digest))).unwrap();
-        assert!(people.with_token(&token).is_some_and(|person| person.id == "anna" && !person.payloads));
+        assert!(people.with_token(&token).is_some_and(|entry| entry.person.id == "anna" && !entry.person.payloads));
         assert!(people.with_token(&digest).is_none(), "a digest must not work as a token");
         assert!(matches!(People::read(&format!("[{}]", anna("secret"))), Err(NotPeople::NoDigest(_))));
         let twice = format!("[{},{}]", anna(&digest), anna(&fresh_token().1));

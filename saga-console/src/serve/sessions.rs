@@ -30,8 +30,15 @@ struct State {
     failures: HashMap<String, Vec<Instant>>,
 }
 
+/// The proof of identity that a session was opened with.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) enum Credential {
+    /// A token. The session is valid only while the list of people has this digest under this ID.
+    Token { id: String, digest: String },
+}
+
 struct Session {
-    person: String,
+    credential: Credential,
     created: Instant,
     last_used: Instant,
 }
@@ -48,23 +55,23 @@ impl Sessions {
     }
 
     /// Creates a session and returns its cookie value.
-    pub(super) fn create(&self, person: &str) -> String {
+    pub(super) fn create(&self, credential: Credential) -> String {
         let cookie = format!("{}{}", Uuid::new_v4().simple(), Uuid::new_v4().simple());
         let now = Instant::now();
         let mut state = self.state();
         state.sessions.retain(|_, session| !session.is_expired());
-        state.sessions.insert(digest(&cookie), Session { person: person.to_owned(), created: now, last_used: now });
+        state.sessions.insert(digest(&cookie), Session { credential, created: now, last_used: now });
         cookie
     }
 
-    /// Returns the ID of the session's user, unless it has expired. `is_activity` resets the idle timeout.
-    pub(super) fn person(&self, cookie: &str, is_activity: bool) -> Option<String> {
+    /// Returns the session's credential, unless it has expired. `is_activity` resets the idle timeout.
+    pub(super) fn credential(&self, cookie: &str, is_activity: bool) -> Option<Credential> {
         let mut state = self.state();
         let session = state.sessions.get_mut(&digest(cookie)).filter(|session| !session.is_expired())?;
         if is_activity {
             session.last_used = Instant::now();
         }
-        Some(session.person.clone())
+        Some(session.credential.clone())
     }
 
     pub(super) fn end(&self, cookie: &str) {
@@ -100,27 +107,31 @@ fn prefix(token: &str) -> String {
 mod tests {
     use super::*;
 
+    fn anna() -> Credential {
+        Credential::Token { id: "anna".to_owned(), digest: digest("token") }
+    }
+
     #[test]
     fn an_idle_session_expires_despite_polling() {
         let sessions = Sessions::default();
-        let cookie = sessions.create("anna");
+        let cookie = sessions.create(anna());
         let before = |duration: Duration| Instant::now().checked_sub(duration).unwrap();
         let idle =
             |duration| sessions.state().sessions.values_mut().for_each(|session| session.last_used = before(duration));
         idle(IDLE_TIMEOUT.mul_f32(0.9));
-        assert_eq!(sessions.person(&cookie, false).as_deref(), Some("anna"));
+        assert_eq!(sessions.credential(&cookie, false), Some(anna()));
         idle(IDLE_TIMEOUT.mul_f32(1.1));
-        assert_eq!(sessions.person(&cookie, true), None);
+        assert_eq!(sessions.credential(&cookie, true), None);
     }
 
     #[test]
     fn an_active_session_expires_after_twelve_hours() {
         let sessions = Sessions::default();
-        let cookie = sessions.create("anna");
+        let cookie = sessions.create(anna());
         let age = |duration| sessions.state().sessions.values_mut().for_each(|session| session.created -= duration);
         age(Duration::from_mins(12 * 60 - 1));
-        assert_eq!(sessions.person(&cookie, true).as_deref(), Some("anna"));
+        assert_eq!(sessions.credential(&cookie, true), Some(anna()));
         age(Duration::from_mins(2));
-        assert_eq!(sessions.person(&cookie, true), None);
+        assert_eq!(sessions.credential(&cookie, true), None);
     }
 }

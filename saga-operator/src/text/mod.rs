@@ -1,10 +1,12 @@
 //! The wording and the formats that the `saga` command and the console share.
 
 mod csv;
+mod files;
 mod time;
 mod wording;
 
 pub use csv::csv_row;
+pub use files::{decode_file, decode_utf16};
 pub use humantime::parse_duration;
 pub use time::{age, duration, period_end, period_start};
 pub use wording::{DecisionText, decision, decision_name, stall_or_error, stall_reason, step_contract, undo};
