@@ -21,7 +21,8 @@
 //! # }
 //! ```
 //!
-//! If you have no authentication of your own, use [`Served`], a standalone server with token login.
+//! If you have no authentication of your own, use [`Served`], a standalone server. Users log in to it
+//! with a token, through a proxy, or with OpenID Connect (feature `oidc`).
 
 mod batch_state;
 mod calendar;
@@ -43,4 +44,9 @@ mod submissions;
 mod value_form;
 
 pub use routes::Console;
-pub use serve::{NotAProxy, NotPeople, People, PeopleFile, PeopleFileError, Person, Proxy, Served, fresh_token};
+#[cfg(feature = "oidc")]
+pub use serve::Oidc;
+pub use serve::{
+    LoginConfigError, NotAProxy, NotPeople, People, PeopleFile, PeopleFileError, Person, Proxy, ProxyLogin, Served,
+    fresh_token,
+};

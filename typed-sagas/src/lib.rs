@@ -80,6 +80,7 @@
 //! | `testing` | the `testing` module, for unit tests and contract tests; `simulate` enables it too |
 //! | `simulate` | the `simulate` module, which tests a saga with faults and operator actions |
 //! | `console` | the `console` module, a web console for operators |
+//! | `console-oidc` | `console`, and login to it with OpenID Connect |
 //! | `webhook` | the `webhook` module, which announces reviews and receives providers' reports |
 //! | `webhook-axum` | an axum route for those reports |
 //! | `nats` | the `nats` module, which publishes outbox messages to NATS |

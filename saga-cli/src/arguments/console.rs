@@ -15,6 +15,16 @@ pub(crate) struct Console {
     /// command exits
     #[arg(long, value_name = "FILE")]
     pub(crate) people: Option<PathBuf>,
+    /// A JSON file that configures login with OpenID Connect. The client secret comes from `--oidc-secret-file`, or
+    /// from SAGA_OIDC_CLIENT_SECRET
+    #[arg(long, value_name = "FILE")]
+    pub(crate) oidc: Option<PathBuf>,
+    /// A file that contains the client secret for `--oidc`
+    #[arg(long, value_name = "FILE", requires = "oidc")]
+    pub(crate) oidc_secret_file: Option<PathBuf>,
+    /// A JSON file that configures login by the identity headers of a trusted proxy, such as oauth2-proxy
+    #[arg(long, value_name = "FILE")]
+    pub(crate) proxy_login: Option<PathBuf>,
     /// The address or network of a TLS proxy whose X-Forwarded-For header is trusted, for example 127.0.0.1 or
     /// 10.0.0.0/8; can be repeated
     #[arg(long, value_name = "ADDRESS")]

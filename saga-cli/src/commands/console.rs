@@ -4,34 +4,48 @@ use crate::arguments::{Arguments, Console, Token};
 use crate::connection::{actor_name, client};
 use crate::escape::escape_controls;
 use crate::exit::Exit;
+use crate::files;
 use crate::screen::{Format, Screen};
-use saga_console::{People, PeopleFile, Person, Served, fresh_token};
+use saga_console::{LoginConfigError, Oidc, People, PeopleFile, Person, ProxyLogin, Served, fresh_token};
 use saga_core::operator::{Access, Role};
 use serde::Serialize;
 use std::collections::BTreeSet;
+use std::path::Path;
 use tokio::net::TcpListener;
+
+/// The environment variable with the client secret. It has no flag, because other users can see command lines.
+const SECRET_VARIABLE: &str = "SAGA_OIDC_CLIENT_SECRET";
 
 /// Serves the console until Ctrl-C is pressed.
 pub(super) async fn serve(arguments: &Arguments, command: &Console, screen: Screen) -> Result<(), Exit> {
     let (listen, access) = (command.listen, arguments.access());
-    let (served, own_token) = match &command.people {
-        Some(_) if access.is_limited() => {
-            let message = "`--only-tenant` and `--only-owner` limit only your own token: with `--people`, put `tenants` \
-                           and `owners` into the file";
-            return Err(Exit::Usage(message.to_owned()));
-        }
-        Some(file) => {
-            let people = PeopleFile::open(file).map_err(|error| Exit::Usage(error.to_string()))?;
-            (Served::from_file(client(arguments).await?, people), None)
-        }
-        None => {
-            let (token, person) = person(arguments, None, true)?;
+    let is_shared = command.people.is_some() || command.oidc.is_some() || command.proxy_login.is_some();
+    if is_shared && access.is_limited() {
+        let message = "`--only-tenant` and `--only-owner` limit only your own token: to limit other people, put `tenants` \
+                       and `owners` into the file of `--people`, `--oidc` or `--proxy-login`";
+        return Err(Exit::Usage(message.to_owned()));
+    }
+    let file =
+        command.people.as_ref().map(PeopleFile::open).transpose().map_err(|error| Exit::Usage(error.to_string()))?;
+    let proxy_login = command.proxy_login.as_deref().map(|path| read_config(path, ProxyLogin::read)).transpose()?;
+    let oidc = oidc(command).await?;
+    let own_token = (!is_shared).then(|| person(arguments, None, true)).transpose()?;
+    let client = client(arguments).await?;
+    let mut served = match (file, &own_token) {
+        (Some(file), _) => Served::from_file(client, file),
+        (None, Some((_, person))) => {
             let people =
                 People::new(vec![person.clone()]).and_then(|people| people.with_access(&person.id, access.clone()));
-            let people = people.map_err(|error| Exit::Usage(error.to_string()))?;
-            (Served::new(client(arguments).await?, people), Some((token, person)))
+            Served::new(client, people.map_err(|error| Exit::Usage(error.to_string()))?)
         }
+        (None, None) => Served::new(client, People::default()),
     };
+    if let Some(oidc) = oidc {
+        served = served.with_oidc(oidc);
+    }
+    if let Some(proxy_login) = proxy_login {
+        served = served.with_proxy_login(proxy_login);
+    }
     let listener = TcpListener::bind(listen).await.map_err(|error| Exit::Failed(format!("{listen}: {error}")))?;
     // Scripts that pass port 0 need the actual address.
     screen.print(&format!("http://{}/", listener.local_addr()?))?;
@@ -47,6 +61,35 @@ pub(super) async fn serve(arguments: &Arguments, command: &Console, screen: Scre
         }
     };
     Ok(served.behind(command.proxy.iter().copied()).serve(listener, stop).await?)
+}
+
+fn read_config<T>(path: &Path, read: impl FnOnce(&str) -> Result<T, LoginConfigError>) -> Result<T, Exit> {
+    read(&files::text(path)?).map_err(|error| Exit::Usage(format!("{}: {error}", path.display())))
+}
+
+/// Reads the configuration of `--oidc`, and checks it against the provider.
+async fn oidc(command: &Console) -> Result<Option<Oidc>, Exit> {
+    let Some(path) = &command.oidc else { return Ok(None) };
+    let secret =
+        match (&command.oidc_secret_file, std::env::var(SECRET_VARIABLE).ok().filter(|secret| !secret.is_empty())) {
+            (Some(file), None) => files::text(file)?,
+            (None, Some(secret)) => secret,
+            _ => {
+                let message =
+                    format!("expected the client secret in exactly one of `--oidc-secret-file` and {SECRET_VARIABLE}");
+                return Err(Exit::Usage(message));
+            }
+        };
+    let oidc = read_config(path, |json| Oidc::read(json, secret.trim()))?;
+    match oidc.discover().await {
+        Ok(()) => {}
+        // Tokens are the way in while the provider is down, so the console must start.
+        Err(error) if command.people.is_some() => {
+            eprintln!("Single sign-on does not work yet: {}", escape_controls(&error.to_string()));
+        }
+        Err(error) => return Err(Exit::Failed(format!("{}: {error}", path.display()))),
+    }
+    Ok(Some(oidc))
 }
 
 /// An entry of the `--people` file. The optional fields are left out, so that earlier releases can read the others.

@@ -1,11 +1,12 @@
 //! Identifies the user of each request, and handles token login and logout.
 
 use super::cookies;
-use super::pages::{self, Denied};
+use super::pages::{self, Denied, Methods};
 use super::people::People;
 use super::people_file::PeopleFile;
 use super::proxy::{Proxy, client_address};
-use super::sessions::{Credential, Sessions};
+use super::proxy_login::ProxyLogin;
+use super::sessions::{Credential, MAX_LIFETIME, Sessions};
 use crate::context::base_path;
 use crate::fields::Fields;
 use axum::Router;
@@ -16,14 +17,16 @@ use axum::http::request::Parts;
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Redirect, Response};
 use axum::routing::{get, post};
-use maud::Markup;
 use saga_core::operator::{Identity, OperatorClient};
 use std::sync::Arc;
+use std::time::Duration;
 
 /// The state that all kinds of login share.
 pub(super) struct Login {
     pub(super) client: OperatorClient,
     pub(super) people: PeopleFile,
+    pub(super) proxy_login: Option<ProxyLogin>,
+    pub(super) methods: Methods,
     pub(super) sessions: Sessions,
     pub(super) proxies: Vec<Proxy>,
     /// Whether other machines can reach the server. If so, cookies are marked `Secure`.
@@ -46,7 +49,18 @@ pub(super) async fn identify(State(login): State<Arc<Login>>, request: Request, 
         return next.run(request).await;
     }
     let (mut parts, body) = request.into_parts();
-    match login.session_identity(&parts) {
+    // The headers take precedence, so that a person behind the proxy cannot act under a second ID.
+    let found = match login.proxy_for(&parts) {
+        Some(proxy) => match proxy.identity(&parts, login.origin(&parts)) {
+            Ok(identity) => proxy.audit_once(&identity, login.audit(&identity, "proxy")).await.map(|()| Some(identity)),
+            Err(reason) => {
+                login.log_refusal(&parts, "proxy", &reason);
+                return pages::no_access(&base_path(&parts), &reason, proxy.logout_url.as_deref());
+            }
+        },
+        None => login.session_identity(&parts),
+    };
+    match found {
         Ok(Some(identity)) => drop(parts.extensions.insert(Identified(identity))),
         Ok(None) => {}
         Err(denied) => return denied.page(&base_path(&parts)),
@@ -65,6 +79,17 @@ impl Login {
             .map_or_else(|| "console".to_owned(), |address| format!("console, {address}"))
     }
 
+    /// Returns the proxy login, if the request has its headers.
+    fn proxy_for(&self, request: &Parts) -> Option<&ProxyLogin> {
+        self.proxy_login.as_ref().filter(|proxy| proxy.is_claimed(request))
+    }
+
+    /// Renders the login page, with the reason why the last attempt failed.
+    pub(super) fn login_page(&self, request: &Parts, to: Option<&str>, denied: Option<&Denied>) -> Response {
+        let page = pages::login(&base_path(request), &self.methods, to, denied.map(|denied| denied.message.as_str()));
+        (denied.map_or(StatusCode::OK, |denied| denied.status), page).into_response()
+    }
+
     fn people(&self) -> Result<Arc<People>, Denied> {
         self.people.current().ok_or_else(|| {
             Denied::unavailable(
@@ -80,6 +105,11 @@ impl Login {
         let is_poll = request.headers.contains_key("x-by-itself");
         match self.sessions.credential(cookie, !is_poll) {
             None => Ok(None),
+            #[cfg(feature = "oidc")]
+            Some(Credential::Provider { mut identity, .. }) => {
+                identity.principal.origin = self.origin(request);
+                Ok(Some(*identity))
+            }
             Some(Credential::Token { id, digest }) => {
                 let people = self.people()?;
                 let entry = people.with_digest(&digest).filter(|entry| entry.person.id == id);
@@ -115,11 +145,11 @@ impl Login {
     }
 
     /// Replaces the request's session with a new one, and returns the `Set-Cookie` value.
-    pub(super) fn open_session(&self, request: &Parts, credential: Credential) -> String {
+    pub(super) fn open_session(&self, request: &Parts, credential: Credential, lifetime: Duration) -> String {
         if let Some(old) = cookies::session(&request.headers) {
             self.sessions.end(old);
         }
-        cookies::for_session(&request.headers, &self.sessions.create(credential), self.is_open)
+        cookies::for_session(&request.headers, &self.sessions.create(credential, lifetime), self.is_open)
     }
 
     async fn check_token(&self, request: &Parts, token: &str) -> Result<Credential, Denied> {
@@ -149,28 +179,37 @@ pub(super) fn destination(base_path: &str, to: Option<&str>) -> String {
     to.map_or_else(|| format!("{base_path}/"), str::to_owned)
 }
 
-async fn login_form(request: Parts) -> Markup {
+async fn login_form(State(login): State<Arc<Login>>, request: Parts) -> Response {
     let query = Fields::parse(request.uri.query().unwrap_or_default().as_bytes());
-    pages::login(&base_path(&request), query.get("to"), None)
+    if login.proxy_for(&request).is_some() {
+        return Redirect::to(&destination(&base_path(&request), query.get("to"))).into_response();
+    }
+    login.login_page(&request, query.get("to"), None)
 }
 
 async fn log_in(State(login): State<Arc<Login>>, request: Request) -> Response {
     let (parts, body) = request.into_parts();
     // A login form holds only a token and a path. A larger body is treated as empty.
     let body: Bytes = axum::body::to_bytes(body, 16 * 1_024).await.unwrap_or_default();
-    let (form, base) = (Fields::parse(&body), base_path(&parts));
+    let form = Fields::parse(&body);
     match login.check_token(&parts, form.get("token").unwrap_or_default()).await {
         Ok(credential) => {
-            cookies::set(Redirect::to(&destination(&base, form.get("to"))), &login.open_session(&parts, credential))
+            let response = Redirect::to(&destination(&base_path(&parts), form.get("to")));
+            cookies::set(response, &login.open_session(&parts, credential, MAX_LIFETIME))
         }
-        Err(denied) => (denied.status, pages::login(&base, form.get("to"), Some(&denied.message))).into_response(),
+        Err(denied) => login.login_page(&parts, form.get("to"), Some(&denied)),
     }
 }
 
 async fn log_out(State(login): State<Arc<Login>>, request: Parts) -> Response {
-    if let Some(session) = cookies::session(&request.headers) {
-        login.sessions.end(session);
-    }
-    let response = Redirect::to(&format!("{}/login", base_path(&request)));
+    let base = base_path(&request);
+    let ended = cookies::session(&request.headers).and_then(|session| login.sessions.end(session));
+    let response = match (login.proxy_for(&request), ended.and_then(Credential::logout_url)) {
+        // `form-action 'self'` would block a redirect that leads to another origin.
+        (Some(ProxyLogin { logout_url: Some(url), .. }), _) => pages::forward(&base, "Logging out", url),
+        (Some(_), _) => pages::still_logged_in(&base).into_response(),
+        (None, Some(url)) => pages::logged_out(&base, &url).into_response(),
+        (None, None) => Redirect::to(&format!("{base}/login")).into_response(),
+    };
     cookies::set(response, &cookies::for_session(&request.headers, "", login.is_open))
 }

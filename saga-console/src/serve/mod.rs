@@ -1,16 +1,26 @@
-//! The standalone server: token login and session cookies around the console.
+//! The standalone server: logins and session cookies around the console.
 
 mod cookies;
 mod login;
+mod mapping;
+#[cfg(feature = "oidc")]
+mod oidc;
+#[cfg(feature = "oidc")]
+mod oidc_routes;
 mod pages;
 mod people;
 mod people_file;
 mod proxy;
+mod proxy_login;
 mod sessions;
 
+pub use mapping::LoginConfigError;
+#[cfg(feature = "oidc")]
+pub use oidc::Oidc;
 pub use people::{NotPeople, People, Person, fresh_token};
 pub use people_file::{PeopleFile, PeopleFileError};
 pub use proxy::{NotAProxy, Proxy};
+pub use proxy_login::ProxyLogin;
 
 use crate::Console;
 use crate::context::base_path;
@@ -22,6 +32,7 @@ use axum::http::{Method, StatusCode, header};
 use axum::middleware::{Next, from_fn, from_fn_with_state};
 use axum::response::{IntoResponse, Redirect, Response};
 use login::Login;
+use pages::Methods;
 use saga_core::operator::{Access, OperatorClient};
 use sessions::Sessions;
 use std::fmt;
@@ -30,11 +41,16 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use tokio::net::TcpListener;
 
-/// The web console as a standalone server with token login.
+/// The web console as a standalone server. Users log in with a token, with OpenID Connect, or through a proxy.
+///
+/// Every login is audited. Refused logins are only logged, with `tracing`.
 pub struct Served {
     client: OperatorClient,
     people: PeopleFile,
     proxies: Vec<Proxy>,
+    proxy_login: Option<ProxyLogin>,
+    #[cfg(feature = "oidc")]
+    oidc: Option<Oidc>,
 }
 
 impl fmt::Debug for Served {
@@ -44,14 +60,37 @@ impl fmt::Debug for Served {
 }
 
 impl Served {
-    /// Creates a server at which `people` can log in.
+    /// Creates a server at which `people` can log in. For single sign-on alone, pass [`People::default`].
     pub fn new(client: OperatorClient, people: People) -> Served {
         Served::from_file(client, PeopleFile::fixed(people))
     }
 
     /// Creates a server at which the people in a file can log in. Changes to the file also apply to open sessions.
     pub fn from_file(client: OperatorClient, people: PeopleFile) -> Served {
-        Served { client, people, proxies: Vec::new() }
+        Served {
+            client,
+            people,
+            proxies: Vec::new(),
+            proxy_login: None,
+            #[cfg(feature = "oidc")]
+            oidc: None,
+        }
+    }
+
+    /// Lets users log in with an OpenID Connect provider.
+    #[cfg(feature = "oidc")]
+    #[must_use]
+    pub fn with_oidc(self, oidc: Oidc) -> Served {
+        Served { oidc: Some(oidc), ..self }
+    }
+
+    /// Accepts the identity headers of a proxy. That proxy is also trusted as by [`Served::behind`].
+    ///
+    /// The check needs the TCP peer's address. If you serve [`Served::router`] yourself, use
+    /// [`Router::into_make_service_with_connect_info`], or all headers are refused.
+    #[must_use]
+    pub fn with_proxy_login(self, proxy_login: ProxyLogin) -> Served {
+        Served { proxy_login: Some(proxy_login), ..self }
     }
 
     /// Sets the trusted reverse proxies that terminate TLS for the console. The client address is then taken from their
@@ -79,20 +118,29 @@ impl Served {
     ///
     /// The router can be mounted under any path, with [`Router::nest_service`].
     pub fn router(self, is_open: bool) -> Router {
-        let is_open = is_open || !self.proxies.is_empty();
-        let Served { client, people, proxies } = self;
-        let login = Arc::new(Login {
-            client: client.clone(),
-            people: people.clone(),
-            sessions: Sessions::default(),
-            proxies,
-            is_open,
-        });
-        let colleagues =
-            move |access: &Access| people.current().map(|people| people.colleagues(access)).unwrap_or_default();
-        let console = Console::with_identity(client, login::identity).with_login(Arc::new(colleagues));
-        let console = console.router().layer(from_fn_with_state(login.clone(), login::identify));
-        console.merge(login::routes(login)).layer(from_fn(middleware::protect)).layer(from_fn(redirect_to_login))
+        let Served { client, people, mut proxies, proxy_login, .. } = self;
+        proxies.extend(proxy_login.iter().flat_map(|login| &login.proxies));
+        #[cfg(feature = "oidc")]
+        // The URL is absolute, because the attempt's cookie must be set on the host that the provider returns to.
+        let oidc_url = self.oidc.as_ref().map(|oidc| format!("{}{}", oidc.console_url, oidc::START_PATH));
+        #[cfg(not(feature = "oidc"))]
+        let oidc_url: Option<String> = None;
+        let is_open = is_open || !proxies.is_empty() || oidc_url.as_ref().is_some_and(|url| url.starts_with("https:"));
+        let has_sso = oidc_url.is_some() || proxy_login.is_some();
+        let methods = Methods { has_tokens: !has_sso || !people.is_unused(), oidc_url };
+        // With single sign-on, the console does not know everybody who can log in.
+        let known = (!has_sso).then(|| people.clone());
+        let colleagues = move |access: &Access| {
+            known.as_ref().and_then(PeopleFile::current).map(|people| people.colleagues(access)).unwrap_or_default()
+        };
+        let console = Console::with_identity(client.clone(), login::identity).with_login(Arc::new(colleagues));
+        let login =
+            Arc::new(Login { client, people, proxy_login, methods, sessions: Sessions::default(), proxies, is_open });
+        let routes = login::routes(login.clone());
+        #[cfg(feature = "oidc")]
+        let routes = self.oidc.map(|oidc| oidc_routes::routes(login.clone(), oidc)).unwrap_or_default().merge(routes);
+        let console = console.router().layer(from_fn_with_state(login, login::identify));
+        console.merge(routes).layer(from_fn(middleware::protect)).layer(from_fn(redirect_to_login))
     }
 }
 

@@ -75,6 +75,11 @@ impl PeopleFile {
         PeopleFile(Source::Fixed(Arc::new(people)))
     }
 
+    /// Returns whether the list is empty and cannot change.
+    pub(super) fn is_unused(&self) -> bool {
+        matches!(&self.0, Source::Fixed(people) if people.len() == 0)
+    }
+
     /// Returns the people who are in the file now, or `None` if it is missing or invalid.
     pub(super) fn current(&self) -> Option<Arc<People>> {
         let (path, version) = match &self.0 {

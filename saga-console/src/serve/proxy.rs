@@ -48,6 +48,11 @@ impl fmt::Display for Proxy {
 }
 
 impl Proxy {
+    /// Returns whether this network contains every address.
+    pub(super) fn is_everybody(&self) -> bool {
+        self.bits == 0
+    }
+
     fn contains(&self, address: IpAddr) -> bool {
         // Compare only the prefix. For `/0` the shift overflows, and every address matches.
         match (self.address, address.to_canonical()) {
@@ -60,6 +65,12 @@ impl Proxy {
             _ => false,
         }
     }
+}
+
+/// Returns whether the TCP peer is one of these proxies. An unknown peer is not.
+pub(super) fn is_trusted_peer(request: &Parts, proxies: &[Proxy]) -> bool {
+    let peer = request.extensions.get::<ConnectInfo<SocketAddr>>();
+    peer.is_some_and(|ConnectInfo(peer)| proxies.iter().any(|proxy| proxy.contains(peer.ip())))
 }
 
 /// Returns the client's address. Starts at the peer and walks `X-Forwarded-For` from right to left, until it reaches an

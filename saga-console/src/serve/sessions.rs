@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 use uuid::Uuid;
 
 /// The maximum lifetime of a session.
-const MAX_LIFETIME: Duration = Duration::from_secs(12 * 3_600);
+pub(super) const MAX_LIFETIME: Duration = Duration::from_secs(12 * 3_600);
 /// The time after which an unused session expires.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(3_600);
 /// The number of failed logins allowed per token prefix within [`WINDOW`]. Limiting by prefix, and not by address,
@@ -35,17 +35,32 @@ struct State {
 pub(super) enum Credential {
     /// A token. The session is valid only while the list of people has this digest under this ID.
     Token { id: String, digest: String },
+    /// A login at the OpenID provider. `logout_url` ends the provider's own session.
+    #[cfg(feature = "oidc")]
+    Provider { identity: Box<saga_core::operator::Identity>, logout_url: Option<String> },
+}
+
+impl Credential {
+    /// Returns the page that ends the session at the identity provider, if there is one.
+    pub(super) fn logout_url(self) -> Option<String> {
+        match self {
+            Credential::Token { .. } => None,
+            #[cfg(feature = "oidc")]
+            Credential::Provider { logout_url, .. } => logout_url,
+        }
+    }
 }
 
 struct Session {
     credential: Credential,
+    lifetime: Duration,
     created: Instant,
     last_used: Instant,
 }
 
 impl Session {
     fn is_expired(&self) -> bool {
-        self.created.elapsed() > MAX_LIFETIME || self.last_used.elapsed() > IDLE_TIMEOUT
+        self.created.elapsed() > self.lifetime || self.last_used.elapsed() > IDLE_TIMEOUT
     }
 }
 
@@ -55,12 +70,12 @@ impl Sessions {
     }
 
     /// Creates a session and returns its cookie value.
-    pub(super) fn create(&self, credential: Credential) -> String {
+    pub(super) fn create(&self, credential: Credential, lifetime: Duration) -> String {
         let cookie = format!("{}{}", Uuid::new_v4().simple(), Uuid::new_v4().simple());
         let now = Instant::now();
         let mut state = self.state();
         state.sessions.retain(|_, session| !session.is_expired());
-        state.sessions.insert(digest(&cookie), Session { credential, created: now, last_used: now });
+        state.sessions.insert(digest(&cookie), Session { credential, lifetime, created: now, last_used: now });
         cookie
     }
 
@@ -74,8 +89,9 @@ impl Sessions {
         Some(session.credential.clone())
     }
 
-    pub(super) fn end(&self, cookie: &str) {
-        self.state().sessions.remove(&digest(cookie));
+    /// Ends a session, and returns its credential.
+    pub(super) fn end(&self, cookie: &str) -> Option<Credential> {
+        self.state().sessions.remove(&digest(cookie)).map(|session| session.credential)
     }
 
     pub(super) fn may_try(&self, token: &str) -> bool {
@@ -114,7 +130,7 @@ mod tests {
     #[test]
     fn an_idle_session_expires_despite_polling() {
         let sessions = Sessions::default();
-        let cookie = sessions.create(anna());
+        let cookie = sessions.create(anna(), MAX_LIFETIME);
         let before = |duration: Duration| Instant::now().checked_sub(duration).unwrap();
         let idle =
             |duration| sessions.state().sessions.values_mut().for_each(|session| session.last_used = before(duration));
@@ -127,7 +143,7 @@ mod tests {
     #[test]
     fn an_active_session_expires_after_twelve_hours() {
         let sessions = Sessions::default();
-        let cookie = sessions.create(anna());
+        let cookie = sessions.create(anna(), MAX_LIFETIME);
         let age = |duration| sessions.state().sessions.values_mut().for_each(|session| session.created -= duration);
         age(Duration::from_mins(12 * 60 - 1));
         assert_eq!(sessions.credential(&cookie, true), Some(anna()));

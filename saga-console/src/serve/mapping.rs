@@ -1,0 +1,153 @@
+//! Maps the claims of an OpenID provider, or the headers of a proxy, to an identity. Anything doubtful is refused.
+
+use super::people::{access, not_null};
+use saga_core::operator::{Identity, Principal, Role};
+use saga_core::store::audit::{Actor, ActorKind};
+use serde::Deserialize;
+use serde::de::DeserializeOwned;
+
+/// The maximum length of an ID or a name, in bytes. OpenID Connect has the same limit for `sub`.
+const MAX_LENGTH: usize = 255;
+
+/// The error for an invalid configuration of single sign-on, or for a provider that does not match it.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[error("{0}")]
+#[non_exhaustive]
+pub struct LoginConfigError(pub(super) String);
+
+pub(super) fn parse_config<T: DeserializeOwned>(json: &str) -> Result<T, LoginConfigError> {
+    serde_json::from_str(json.trim_start_matches('\u{feff}')).map_err(|error| LoginConfigError(error.to_string()))
+}
+
+/// The claims or the headers of one user.
+pub(super) trait Attributes {
+    /// The word for an attribute in messages.
+    const NOUN: &str;
+
+    /// Returns an attribute that has at most one value, or the reason why it is malformed.
+    fn one(&self, name: &str) -> Result<Option<String>, String>;
+
+    /// Returns the values of an attribute, or the reason why it is malformed. A missing attribute has no values.
+    fn all(&self, name: &str) -> Result<Vec<String>, String>;
+}
+
+/// The `mapping` object of a configuration. `id`, `name` and `groups` are names of attributes.
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields, expecting = "an object with `id`, `groups` and `roles`")]
+pub(super) struct Mapping {
+    pub(super) id: String,
+    pub(super) name: Option<String>,
+    groups: String,
+    roles: Roles,
+    /// The groups that may read payloads.
+    #[serde(default)]
+    payloads: Vec<String>,
+    #[serde(default, deserialize_with = "not_null")]
+    tenants: Option<Limit>,
+    #[serde(default, deserialize_with = "not_null")]
+    owners: Option<Limit>,
+}
+
+/// The groups that have each role.
+#[derive(Debug, Default, Deserialize)]
+#[serde(default, deny_unknown_fields, expecting = r#"the groups of each role, such as {"operator": ["support"]}"#)]
+struct Roles {
+    viewer: Vec<String>,
+    operator: Vec<String>,
+    approver: Vec<String>,
+    admin: Vec<String>,
+}
+
+/// The source of a user's tenants or owners.
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields, expecting = r#"an object such as {"from": "groups", "prefix": "tenant:"}"#)]
+struct Limit {
+    /// The name of the attribute.
+    from: String,
+    /// Only values with this prefix count, and the prefix is removed.
+    #[serde(default)]
+    prefix: String,
+    /// The groups that are not limited.
+    #[serde(default)]
+    unlimited: Vec<String>,
+}
+
+impl Roles {
+    fn highest_first(&self) -> [(Role, &[String]); 4] {
+        let Roles { viewer, operator, approver, admin } = self;
+        [(Role::Admin, admin), (Role::Approver, approver), (Role::Operator, operator), (Role::Viewer, viewer)]
+    }
+}
+
+impl Mapping {
+    fn limits(&self) -> impl Iterator<Item = &Limit> {
+        self.tenants.iter().chain(&self.owners)
+    }
+
+    /// Returns the names of all attributes that the mapping reads.
+    pub(super) fn attributes(&self) -> impl Iterator<Item = &String> {
+        [&self.id, &self.groups].into_iter().chain(&self.name).chain(self.limits().map(|limit| &limit.from))
+    }
+
+    /// Returns all groups that the mapping names.
+    pub(super) fn groups(&self) -> impl Iterator<Item = &String> {
+        let roles = self.roles.highest_first().into_iter().flat_map(|(_, groups)| groups);
+        roles.chain(&self.payloads).chain(self.limits().flat_map(|limit| &limit.unlimited))
+    }
+
+    pub(super) fn validate(&self) -> Result<(), LoginConfigError> {
+        let problem = if self.roles.highest_first().iter().all(|(_, groups)| groups.is_empty()) {
+            r#"`mapping.roles` lets nobody in: expected the groups of at least one role, such as {"operator": ["support"]}"#
+        } else if self.attributes().chain(self.groups()).any(|name| name.trim().is_empty()) {
+            "`mapping` has an empty string: expected the name of a claim, a header or a group"
+        } else {
+            return Ok(());
+        };
+        Err(LoginConfigError(problem.to_owned()))
+    }
+
+    /// Returns the user's identity, or the reason for a refusal. The user may read the reason.
+    pub(super) fn identity<A: Attributes>(&self, user: &A, origin: String) -> Result<Identity, String> {
+        let noun = A::NOUN;
+        let id = text(user, &self.id)?
+            .ok_or_else(|| format!("The {noun} `{}`, which identifies you, is missing.", self.id))?;
+        let name = self.name.as_ref().map(|name| text(user, name)).transpose()?.flatten().unwrap_or_else(|| id.clone());
+        let groups = user.all(&self.groups)?;
+        let is_member = |wanted: &[String]| wanted.iter().any(|group| groups.contains(group));
+        let Some((role, _)) = self.roles.highest_first().into_iter().find(|(_, wanted)| is_member(wanted)) else {
+            let cause = if groups.is_empty() { "is missing or empty" } else { "has no group with a role" };
+            return Err(format!(
+                "The account {name} has no role in this console: its {noun} `{}` {cause}.",
+                self.groups
+            ));
+        };
+        let allowed = |limit: &Option<Limit>, what: &str| {
+            let Some(limit) = limit.as_ref().filter(|limit| !is_member(&limit.unlimited)) else { return Ok(None) };
+            let values = user.all(&limit.from)?;
+            // An empty name would grant access to the runs without a tenant.
+            let names =
+                values.iter().filter_map(|value| value.strip_prefix(&limit.prefix)).filter(|name| !name.is_empty());
+            let names: Vec<String> = names.map(str::to_owned).collect();
+            if names.is_empty() {
+                return Err(format!(
+                    "The account {name} has access to no {what}: its {noun} `{}` names none.",
+                    limit.from
+                ));
+            }
+            Ok(Some(names))
+        };
+        let access = access(allowed(&self.tenants, "tenant")?, allowed(&self.owners, "owner")?);
+        let actor = Actor { id, name, kind: ActorKind::Person };
+        Ok(Identity::new(Principal { actor, role, payloads: is_member(&self.payloads), origin }, access))
+    }
+}
+
+/// Returns an ID or a name, unless it is missing or blank.
+fn text<A: Attributes>(user: &A, name: &str) -> Result<Option<String>, String> {
+    match user.one(name)? {
+        Some(text) if text.len() > MAX_LENGTH || text.contains(char::is_control) => {
+            Err(format!("The {} `{name}` must have at most {MAX_LENGTH} bytes, and no control characters.", A::NOUN))
+        }
+        text => Ok(text.filter(|text| !text.trim().is_empty())),
+    }
+}

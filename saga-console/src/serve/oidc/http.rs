@@ -1,0 +1,78 @@
+//! The HTTP client for the provider. It follows no redirects, and limits the time and the size of a response.
+
+use axum::body::Bytes;
+use http_body_util::{BodyExt, Full, Limited};
+use hyper_rustls::HttpsConnectorBuilder;
+use hyper_util::client::legacy::Client;
+use hyper_util::rt::TokioExecutor;
+use openidconnect::url::{Host, Url};
+use openidconnect::{AsyncHttpClient, HttpRequest, HttpResponse};
+use std::error::Error;
+use std::io;
+use std::pin::Pin;
+use std::time::Duration;
+
+/// The time limit of one request, including its response body.
+const TIMEOUT: Duration = Duration::from_secs(10);
+/// The size limit of a response body.
+const MAX_BYTES: usize = 1 << 20;
+
+/// Returns whether secrets may be sent to this URL: it is HTTPS, or HTTP on a loopback address.
+pub(super) fn is_protected(url: &Url) -> bool {
+    let is_loopback = match url.host() {
+        Some(Host::Domain(name)) => name == "localhost",
+        Some(Host::Ipv4(address)) => address.is_loopback(),
+        Some(Host::Ipv6(address)) => address.is_loopback(),
+        None => false,
+    };
+    url.scheme() == "https" || (url.scheme() == "http" && is_loopback)
+}
+
+/// Joins the messages of an error and its causes. The outer messages of `openidconnect` say little.
+pub(super) fn describe(error: &(dyn Error + 'static)) -> String {
+    let causes = std::iter::successors(Some(error), |&error| error.source()).take(8);
+    causes.map(ToString::to_string).collect::<Vec<_>>().join(": ")
+}
+
+/// Opens a connection for each request, because logins are too rare for a pool.
+pub(super) struct Http;
+
+impl<'c> AsyncHttpClient<'c> for Http {
+    type Error = io::Error;
+    type Future = Pin<Box<dyn Future<Output = io::Result<HttpResponse>> + Send>>;
+
+    fn call(&'c self, request: HttpRequest) -> Self::Future {
+        Box::pin(async move {
+            let uri = request.uri().to_string();
+            let reason = match tokio::time::timeout(TIMEOUT, send(request)).await {
+                Ok(Ok(response)) => return Ok(response),
+                Ok(Err(error)) => describe(&*error),
+                Err(_) => format!("no response within {} seconds", TIMEOUT.as_secs()),
+            };
+            Err(io::Error::other(format!("{uri}: {reason}")))
+        })
+    }
+}
+
+async fn send(mut request: HttpRequest) -> Result<HttpResponse, Box<dyn Error + Send + Sync>> {
+    let url = Url::parse(&request.uri().to_string())?;
+    if !is_protected(&url) {
+        return Err("expected an https URL".into());
+    }
+    // Some firewalls reject a request without this header.
+    request.headers_mut().insert("user-agent", "saga-console".parse()?);
+    let (client, request) = (Client::builder(TokioExecutor::new()), request.map(Full::<Bytes>::from));
+    let response = if url.scheme() == "https" {
+        #[allow(deprecated, reason = "`ring` lacks post-quantum key exchange, but is the workspace's TLS provider")]
+        let provider = rustls::crypto::ring::default_provider();
+        // Loading the system's certificates reads many files.
+        let tls =
+            tokio::task::spawn_blocking(|| HttpsConnectorBuilder::new().with_provider_and_platform_verifier(provider));
+        let connector = tls.await??.https_only().enable_http1().build();
+        client.build(connector).request(request)
+    } else {
+        client.build_http().request(request)
+    };
+    let (head, body) = response.await?.into_parts();
+    Ok(HttpResponse::from_parts(head, Limited::new(body, MAX_BYTES).collect().await?.to_bytes().into()))
+}
