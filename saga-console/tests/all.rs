@@ -2,6 +2,9 @@
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, missing_docs, unreachable_pub, reason = "test code")]
 
 mod browser;
+#[cfg(feature = "oidc")]
+mod browser_oidc;
+mod browser_proxy;
 mod chromium;
 mod duplicate_forms;
 mod events;
@@ -13,6 +16,8 @@ mod login;
 mod mounting;
 mod pause_and_rewind;
 mod people_file;
+#[cfg(feature = "oidc")]
+mod provider;
 mod reviews;
 mod safety;
 mod scene;

@@ -368,7 +368,7 @@ fn quick_tests(workspace: &Workspace) -> Result<Count, Failed> {
     let slow: Vec<String> = SLOW_PACKAGES.iter().map(|package| format!("package({package})")).collect();
     command.args([
         "-E",
-        &format!("not (kind(test) & ({})) & not test(/^(alerts|browser|localstripe)::/)", slow.join(" | ")),
+        &format!("not (kind(test) & ({})) & not test(/^(alerts|browser[a-z_]*|localstripe)::/)", slow.join(" | ")),
     ]);
     require_at_least(workspace, MIN_QUICK_TESTS, run_nextest(&workspace.target, command)?)
 }

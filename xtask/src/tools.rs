@@ -98,7 +98,7 @@ pub(crate) fn programs(workspace: &Workspace) -> Result<()> {
     let mut checked = workspace.members.iter().filter(|(name, _)| is_checked(name));
     let starts_postgres =
         checked.any(|(_, folder)| read(&folder.join("Cargo.toml")).is_ok_and(|text| text.contains("saga-cluster")));
-    let starts_browser = ["saga-console", "approval", "partial-recovery"].into_iter().any(is_checked);
+    let starts_browser = ["saga-console", "saga-cli", "approval", "partial-recovery"].into_iter().any(is_checked);
     let starts_pooler = ["saga-postgres", "saga-crash", "saga-faults"].into_iter().any(is_checked);
     let programs: [(bool, Program); 7] = [
         (starts_postgres, POSTGRES),
@@ -110,7 +110,36 @@ pub(crate) fn programs(workspace: &Workspace) -> Result<()> {
         (starts_browser, ("chromium-driver", || is_on_path("chromedriver"))),
     ];
     install(&programs.into_iter().filter_map(|(needed, program)| needed.then_some(program)).collect::<Vec<_>>())?;
+    if is_checked("saga-console") || is_checked("saga-cli") {
+        npm_packages(workspace)?;
+    }
     if is_checked("saga-testing") { localstripe(workspace) } else { Ok(()) }
+}
+
+/// Installs the OpenID provider and axe-core from npm, where the browser tests look for them.
+fn npm_packages(workspace: &Workspace) -> Result<()> {
+    install(&[("nodejs", || is_on_path("node"))])?;
+    let (source, folder) = (workspace.root.join("saga-console/tests/npm"), workspace.tools().join("npm"));
+    let wanted = read(&source.join("package-lock.json"))?;
+    // npm writes this file last, so that an interrupted installation is repeated.
+    let marker = folder.join("node_modules/.package-lock.json");
+    if marker.exists() && read(&folder.join("package-lock.json")).is_ok_and(|installed| installed == wanted) {
+        return Ok(());
+    }
+    install(&[("npm", || is_on_path("npm"))])?;
+    let prepare = || {
+        if marker.exists() {
+            std::fs::remove_file(&marker)?;
+        }
+        std::fs::create_dir_all(&folder)?;
+        let copy = |name| std::fs::copy(source.join(name), folder.join(name)).map(drop);
+        copy("package.json").and_then(|()| copy("package-lock.json"))
+    };
+    prepare().map_err(|error| format!("cannot write to {}: {error}", folder.display()))?;
+    let mut npm = Command::new("npm");
+    npm.args(["ci", "--include=dev", "--ignore-scripts", "--no-audit", "--no-fund", "--loglevel=error"])
+        .current_dir(&folder);
+    run_command(npm)
 }
 
 /// Installs localstripe from PyPI into a virtual environment, where the tests of `saga-testing` look for it.

@@ -35,7 +35,7 @@ impl TwoShards {
         let file = self.folder.path().join("shards.json");
         let arguments: Vec<&str> = ["--shards", file.to_str().unwrap()].into_iter().chain(line.split(' ')).collect();
         let (code, printed, errors) = Cli { store: String::new() }.run(&arguments);
-        (code, if code == 0 { printed } else { printed + &errors })
+        (code, if code == 0 { printed } else { printed + errors.as_str() })
     }
 
     fn json(&self, line: &str) -> Value {

@@ -69,7 +69,7 @@ impl Cli {
     pub(crate) fn expect_exit(&self, code: i32, line: &str) -> String {
         let (exit_code, printed, errors) = self.run(&line.split(' ').collect::<Vec<_>>());
         assert_eq!(exit_code, code, "{line}: {printed}{errors}");
-        printed + &errors
+        printed + errors.as_str()
     }
 
     /// Like [`Cli::expect_exit`], and asserts that the output contains every fragment.

@@ -6,7 +6,7 @@ mod launch;
 use launch::{Launched, launch};
 use saga_faults::wait_until;
 use serde_json::{Value, json};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use thirtyfour::{By, WebDriver};
 
 pub struct Browser {
@@ -18,6 +18,20 @@ pub struct Browser {
 pub async fn browser(console: String) -> Browser {
     let (driver, launched) = launch().await;
     Browser { driver, _launched: launched, console }
+}
+
+/// Returns the folder in which the packages of `tests/npm` are installed.
+pub fn npm_folder() -> PathBuf {
+    let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).with_file_name("tools").join("npm");
+    let installed = std::fs::read_to_string(folder.join("package-lock.json"));
+    assert!(
+        installed.is_ok_and(|lock| lock == include_str!("../npm/package-lock.json"))
+            && folder.join("node_modules/.package-lock.json").exists(),
+        "the npm packages are missing or outdated: run `cargo xtask test -p saga-console`, or install them yourself:\n  \
+         mkdir -p {0} && cp saga-console/tests/npm/package*.json {0} && npm ci --ignore-scripts --prefix {0}",
+        folder.display()
+    );
+    folder
 }
 
 impl Browser {
@@ -80,6 +94,29 @@ impl Browser {
             )
             .await;
         assert_eq!(unlabelled, json!([]), "{path}");
+    }
+
+    /// Asserts that axe-core finds no violation on the current page.
+    pub async fn assert_accessible(&self, what: &str) {
+        // The content security policy forbids inline scripts, but does not apply to the DevTools protocol.
+        if self.run("return 'axe' in window").await == false {
+            let axe = std::fs::read_to_string(npm_folder().join("node_modules/axe-core/axe.min.js")).unwrap();
+            self.driver.cdp().send_raw("Runtime.evaluate", json!({"expression": axe})).await.unwrap();
+        }
+        let check = "return axe.run(document, {resultTypes: ['violations']}).then(({violations}) => violations.flatMap(
+            (rule) => rule.nodes.map((node) => `${rule.id}: ${node.html}\\n${node.failureSummary}`)).join('\\n\\n'))";
+        let violations = self.run(check).await;
+        assert!(violations == "", "axe-core reports for {what}:\n{}", violations.as_str().unwrap_or_default());
+    }
+
+    /// Checks that the current page is usable and accessible, wide in the light theme and narrow in the dark one.
+    pub async fn check_page(&self, name: &str) {
+        for (width, dark) in [(390, true), (1280, false)] {
+            self.set_viewport(width, HEIGHT, dark).await;
+            self.assert_usable(name).await;
+            self.assert_accessible(name).await;
+            self.take_screenshot(name, width, dark).await;
+        }
     }
 
     /// Saves a screenshot of the whole page, if `SAGA_CONSOLE_PICTURES` is set.
