@@ -1,7 +1,7 @@
 //! Login with OpenID Connect, in a real browser and against a real provider.
 
 use crate::chromium::{Browser, browser};
-use crate::login::page;
+use crate::login::{page, skip_time};
 use crate::people_file::entry;
 use crate::provider::{SECRET, log_in_at_provider, provider};
 use crate::shop::{TestShop, reminder, shop};
@@ -9,7 +9,6 @@ use axum::Router;
 use axum::http::StatusCode;
 use saga_console::{Oidc, People, Served};
 use saga_core::store::audit::AuditRecord;
-use saga_faults::wait_until;
 use serde_json::{Value, json};
 use std::time::Duration;
 use tokio::net::TcpListener;
@@ -113,7 +112,7 @@ async fn claims_decide_who_gets_in_and_with_which_access() {
     assert!(records.iter().all(|record| record.origin == "console, 127.0.0.1"), "{records:?}");
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[tokio::test]
 async fn a_mounted_console_follows_key_rotation_and_rejects_faulty_responses() {
     let (shop, (listener, host)) = (shop().await, listen().await);
     let console = format!("{host}/ops");
@@ -121,7 +120,7 @@ async fn a_mounted_console_follows_key_rotation_and_rejects_faulty_responses() {
     anna["team"] = json!("payments");
     let mut provider = provider(&console, json!({"u-1": anna})).await;
     provider.config["userinfo"] = json!(true);
-    provider.config["session_lifetime"] = json!("5s");
+    provider.config["session_lifetime"] = json!("30m");
     provider.config["mapping"]["owners"] = json!({"from": "team"});
     let app = Router::new().nest_service("/ops", served(&shop, People::default(), &provider.config).router(false));
     tokio::spawn(axum::serve(listener, app).into_future());
@@ -134,17 +133,18 @@ async fn a_mounted_console_follows_key_rotation_and_rejects_faulty_responses() {
         assert!(!is_logged_in(&browser).await, "{mode}");
     }
     assert_eq!(browser.run("return document.querySelector('[name=token]')").await, Value::Null);
-    for (logins, mode) in [(1, "normal"), (2, "rotate")] {
+    for mode in ["normal", "rotate"] {
         provider.set_mode(mode).await;
-        log_in_at_provider(&browser, "/rights", "u-1").await;
-        wait_until!(records(&shop).await.len() == logins, seconds = 20, "no login in the mode {mode}");
-        wait_until!(
-            browser.run("return !location.pathname.includes('/oidc') && location.pathname.startsWith('/ops/')").await
-                == true
-        );
+        log_in_at_provider(&browser, "/runs", "u-1").await;
+        browser.wait_for_text("Anna Berg").await;
+        assert_eq!(browser.run("return location.pathname").await, "/ops/runs", "{mode}");
     }
     assert_eq!(records(&shop).await[1].detail, "by OpenID Connect; tenant acme; owner payments");
-    wait_until!(!is_logged_in(&browser).await, seconds = 30, "the session outlives `session_lifetime`");
+    for expected in [true, false] {
+        skip_time(Duration::from_mins(16)).await;
+        assert_eq!(is_logged_in(&browser).await, expected, "a session lasts 30 minutes, even if it is used");
+    }
+    browser.driver.clone().quit().await.unwrap();
 }
 
 #[tokio::test]
@@ -172,9 +172,7 @@ async fn a_response_is_accepted_only_from_the_browser_that_started_the_login() {
     }
     let wrong_code = page(&app, &format!("/login/oidc/callback?state={state}&code=wrong"), &cookie).await;
     assert!(wrong_code.text.contains(FAILED), "{}", wrong_code.text);
-    tokio::time::pause();
-    tokio::time::advance(Duration::from_secs(601)).await;
-    tokio::time::resume();
+    skip_time(Duration::from_secs(601)).await;
     assert!(callback(&state, &cookie).await.text.contains("This login has expired"));
     assert_eq!(records(&shop).await, []);
 }

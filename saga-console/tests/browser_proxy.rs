@@ -1,6 +1,7 @@
 //! Login by the identity headers of a proxy.
 
 use crate::chromium::browser;
+use crate::login::skip_time;
 use crate::shop::{TestResponse, TestShop, reminder, send, shop};
 use axum::Router;
 use axum::body::Body;
@@ -159,9 +160,7 @@ async fn a_login_is_audited_once_per_person_period_and_permissions() {
     visit(&[("user", "j\u{f6}rg".as_bytes()), GROUPS]).await;
     let promoted = [ANNA, ("groups", b"support,tenant:acme,tenant:globex")];
     for hours in [0, 11, 2] {
-        tokio::time::pause();
-        tokio::time::advance(Duration::from_secs(hours * 3_600)).await;
-        tokio::time::resume();
+        skip_time(Duration::from_hours(hours)).await;
         visit(&promoted).await;
     }
     let promoted = "anna operator by proxy; tenants acme, globex; all owners";

@@ -27,6 +27,13 @@ pub fn cookie(response: &TestResponse) -> String {
     response.headers["set-cookie"].to_str().unwrap().split(';').next().unwrap().to_owned()
 }
 
+/// Moves the runtime's clock forward, and lets it run on.
+pub async fn skip_time(duration: std::time::Duration) {
+    tokio::time::pause();
+    tokio::time::advance(duration).await;
+    tokio::time::resume();
+}
+
 #[tokio::test]
 async fn login_returns_to_the_requested_page_and_logout_ends_the_session() {
     let shop = shop().await;

@@ -50,9 +50,9 @@ pub(super) async fn serve(arguments: &Arguments, command: &Console, screen: Scre
     // Scripts that pass port 0 need the actual address.
     screen.print(&format!("http://{}/", listener.local_addr()?))?;
     if let Some((token, person)) = own_token {
-        // Scripts take the token from the end of the first line.
-        eprintln!("Log in with this token, which is valid until you stop this command: {token}");
-        eprintln!("{}", describe(&person, &access));
+        // One line that ends with the token, because scripts take its last word.
+        let description = describe(&person, &access);
+        eprintln!("{description} Log in with this token, which is valid until you stop this command: {token}");
     }
     let stop = async {
         // If the signal handler cannot be installed, serve until the process is killed.

@@ -110,14 +110,14 @@ impl Mapping {
     pub(super) fn identity<A: Attributes>(&self, user: &A, origin: String) -> Result<Identity, String> {
         let noun = A::NOUN;
         let id = text(user, &self.id)?
-            .ok_or_else(|| format!("The {noun} `{}`, which identifies you, is missing.", self.id))?;
+            .ok_or_else(|| format!("The {noun} \u{201c}{}\u{201d}, which identifies you, is missing.", self.id))?;
         let name = self.name.as_ref().map(|name| text(user, name)).transpose()?.flatten().unwrap_or_else(|| id.clone());
         let groups = user.all(&self.groups)?;
         let is_member = |wanted: &[String]| wanted.iter().any(|group| groups.contains(group));
         let Some((role, _)) = self.roles.highest_first().into_iter().find(|(_, wanted)| is_member(wanted)) else {
             let cause = if groups.is_empty() { "is missing or empty" } else { "has no group with a role" };
             return Err(format!(
-                "The account {name} has no role in this console: its {noun} `{}` {cause}.",
+                "The account {name} has no role in this console: its {noun} \u{201c}{}\u{201d} {cause}.",
                 self.groups
             ));
         };
@@ -130,7 +130,7 @@ impl Mapping {
             let names: Vec<String> = names.map(str::to_owned).collect();
             if names.is_empty() {
                 return Err(format!(
-                    "The account {name} has access to no {what}: its {noun} `{}` names none.",
+                    "The account {name} has access to no {what}: its {noun} \u{201c}{}\u{201d} names none.",
                     limit.from
                 ));
             }
@@ -145,9 +145,10 @@ impl Mapping {
 /// Returns an ID or a name, unless it is missing or blank.
 fn text<A: Attributes>(user: &A, name: &str) -> Result<Option<String>, String> {
     match user.one(name)? {
-        Some(text) if text.len() > MAX_LENGTH || text.contains(char::is_control) => {
-            Err(format!("The {} `{name}` must have at most {MAX_LENGTH} bytes, and no control characters.", A::NOUN))
-        }
+        Some(text) if text.len() > MAX_LENGTH || text.contains(char::is_control) => Err(format!(
+            "The {} \u{201c}{name}\u{201d} must have at most {MAX_LENGTH} bytes, and no control characters.",
+            A::NOUN
+        )),
         text => Ok(text.filter(|text| !text.trim().is_empty())),
     }
 }

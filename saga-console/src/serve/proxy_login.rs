@@ -97,12 +97,12 @@ impl ProxyLogin {
     /// Returns the identity in the headers, or the reason for a refusal.
     pub(super) fn identity(&self, request: &Parts, origin: String) -> Result<Identity, String> {
         if !is_trusted_peer(request, &self.proxies) {
-            return Err(format!("The header `{}` did not come from a trusted proxy.", self.mapping.id));
+            return Err(format!("The header \u{201c}{}\u{201d} did not come from a trusted proxy.", self.mapping.id));
         }
         let headers = Headers { headers: &request.headers, separator: self.separator };
         // A proxy that appends to the client's header would produce a list.
         if headers.one(&self.mapping.id)?.is_some_and(|id| id.contains(',')) {
-            return Err(format!("The header `{}` must have one ID, without a comma.", self.mapping.id));
+            return Err(format!("The header \u{201c}{}\u{201d} must have one ID, without a comma.", self.mapping.id));
         }
         self.mapping.identity(&headers, origin)
     }
@@ -150,10 +150,11 @@ impl Attributes for Headers<'_> {
         let Some(value) = values.next() else { return Ok(None) };
         // One of the two may come from the client.
         if values.next().is_some() {
-            return Err(format!("The header `{name}` must occur only once."));
+            return Err(format!("The header \u{201c}{name}\u{201d} must occur only once."));
         }
         let text = std::str::from_utf8(value.as_bytes()).ok().filter(|text| !text.contains(char::is_control));
-        let text = text.ok_or_else(|| format!("The header `{name}` must be UTF-8, without control characters."))?;
+        let text = text
+            .ok_or_else(|| format!("The header \u{201c}{name}\u{201d} must be UTF-8, without control characters."))?;
         Ok(Some(text.trim().to_owned()))
     }
 

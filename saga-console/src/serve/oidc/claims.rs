@@ -33,7 +33,7 @@ impl Attributes for Claims {
 
     fn one(&self, name: &str) -> Result<Option<String>, String> {
         self.get(name)
-            .map(|value| text(value).ok_or_else(|| format!("The claim `{name}` must be a string.")))
+            .map(|value| text(value).ok_or_else(|| format!("The claim \u{201c}{name}\u{201d} must be a string.")))
             .transpose()
     }
 
@@ -42,6 +42,6 @@ impl Attributes for Claims {
             Some(Value::Array(values)) => values.iter().map(text).collect(),
             value => value.into_iter().map(text).collect::<Option<_>>(),
         };
-        values.ok_or_else(|| format!("The claim `{name}` must be a string or a list of strings."))
+        values.ok_or_else(|| format!("The claim \u{201c}{name}\u{201d} must be a string or a list of strings."))
     }
 }
