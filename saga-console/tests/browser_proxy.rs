@@ -1,7 +1,8 @@
 //! Login by the identity headers of a proxy.
 
 use crate::chromium::browser;
-use crate::login::skip_time;
+use crate::login::{post, skip_time};
+use crate::people_file::entry;
 use crate::shop::{TestResponse, TestShop, reminder, send, shop};
 use axum::Router;
 use axum::body::Body;
@@ -166,6 +167,26 @@ async fn a_login_is_audited_once_per_person_period_and_permissions() {
     let promoted = "anna operator by proxy; tenants acme, globex; all owners";
     let viewers = ["anna", "j\u{f6}rg"].map(|id| format!("{id} viewer by proxy; tenant acme; all owners"));
     assert_eq!(logins(&shop).await, [&viewers[0], &viewers[1], promoted, promoted]);
+}
+
+#[tokio::test]
+async fn nobody_gets_in_while_logins_cannot_be_audited() {
+    let shop = shop().await;
+    let (token, bert) = entry("bert", "viewer", json!({}));
+    let served = Served::new(shop.client.clone(), People::read(&bert.to_string()).unwrap());
+    let app = served.with_proxy_login(ProxyLogin::read(&config().to_string()).unwrap()).router(false);
+    let log_in = async || {
+        let by_token = post(&app, "/login", "", &format!("token={token}")).await;
+        [by_token.status, request(&app, "/rights", PROXY, &[ANNA, GROUPS]).await.status]
+    };
+    let database = rusqlite::Connection::open(shop.folder.path().join("shop.db")).unwrap();
+    database
+        .execute_batch("CREATE TRIGGER fault BEFORE INSERT ON saga_audit BEGIN SELECT raise(ABORT, 'full'); END")
+        .unwrap();
+    assert_eq!(log_in().await, [StatusCode::SERVICE_UNAVAILABLE; 2]);
+    database.execute_batch("DROP TRIGGER fault").unwrap();
+    assert_eq!(log_in().await, [StatusCode::SEE_OTHER, StatusCode::OK]);
+    assert_eq!(logins(&shop).await.len(), 2);
 }
 
 #[test]
