@@ -57,6 +57,11 @@ impl RequestContext {
         self.url(format_args!("/runs/{run}/questions/{review}"))
     }
 
+    /// Returns the ID and name of each user whom a review can be assigned to, or nothing if the users are unknown.
+    pub(crate) fn people(&self) -> Vec<(String, String)> {
+        (self.state.people)(self.operator.access())
+    }
+
     /// Plans the action of a form.
     pub(crate) async fn plan(&self, action: OperatorAction) -> Result<FormPlan, ClientError> {
         match self.operator.plan(action).await {

@@ -25,14 +25,13 @@ pub mod text;
 mod views;
 
 pub use actions::{
-    ActionOutcome, ActionPlan, BatchAction, NewStart, OperatorAction, PlanDetails, Progress, Report, Restart,
-    SeenRewind,
+    ActionOutcome, ActionPlan, BatchAction, Conditions, IdempotencyKey, NewStart, OperatorAction, PlanDetails,
+    Progress, Report, Restart, SeenRewind,
 };
-pub use actions::{Conditions, IdempotencyKey, KEY_RETENTION};
 pub use answer::{Answer, CarriedOut, Reported};
 pub use client::{Operator, OperatorClient};
 pub use refusal::{Refusal, require_whole_store};
-pub use role::{Identity, Principal, Right, Role, is_joint_name, is_sensitive, open_states};
+pub use role::{Identity, Principal, Right, Role, is_joint_name, is_same_person, is_sensitive, open_states};
 pub use saga_engine::client::amounts::{Amounts, Sums, can_have_amounts};
 pub use saga_model::shape::form::{Field, FieldError, FieldKind, Form};
 pub use saga_store::Access;

@@ -32,7 +32,7 @@ pub use action::{BatchAction, NewStart, OperatorAction, SeenRewind};
 pub use apply::Conditions;
 pub use batches::Progress;
 pub use plan::{ActionOutcome, ActionPlan, PlanDetails};
-pub use receipts::{IdempotencyKey, KEY_RETENTION};
+pub use receipts::IdempotencyKey;
 pub use reports::Report;
 pub use start::Restart;
 

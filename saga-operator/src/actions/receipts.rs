@@ -13,7 +13,7 @@ use std::time::Duration;
 use uuid::Uuid;
 
 /// The minimum time for which a key is remembered.
-pub const KEY_RETENTION: Duration = Duration::from_hours(24);
+const KEY_RETENTION: Duration = Duration::from_hours(24);
 
 /// The number of receipts that each keyed request examines for expiry. With 8, expired receipts settle at about an
 /// eighth of all receipts.
