@@ -113,6 +113,9 @@ pub trait SagaType: Sized + 'static {
     /// The names of the labels.
     #[doc(hidden)]
     const LABEL_NAMES: &'static [&'static str] = &[];
+    /// The parameters that reach nothing but inputs of steps. Each input is an index into `STEPS`, and a position.
+    #[doc(hidden)]
+    const INPUT_USES: &'static [(&'static str, &'static [(usize, usize)])] = &[];
     /// The saga's `alone` key. Only one run at a time executes for each value of the key.
     #[doc(hidden)]
     const ALONE: Option<super::Alone> = None;

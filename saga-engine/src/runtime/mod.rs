@@ -4,6 +4,7 @@
 pub mod body;
 pub(crate) mod completion;
 pub(crate) mod crash_throttle;
+mod input_uses;
 pub(crate) mod key_scans;
 pub(crate) mod leases;
 pub(crate) mod limit_queue;

@@ -1,12 +1,13 @@
 //! The sagas that an engine has registered, possibly in several versions.
 
 use super::body::Body;
+use super::input_uses::InputUses;
 use crate::authoring::step_table::{AnyStep, BoundSteps, StepTable};
 use crate::authoring::{self, AfterUndo, Alone, Extras, Labels, RunsOn, SagaType, SignalShape, can_begin};
 use crate::storage::new_run;
 use saga_model::contract::{KeyMemory, Limit};
 use saga_model::decide::RetryDefaults;
-use saga_model::definition::{Definition, SignalNotes, StepNotes, StoredDefinition, Values};
+use saga_model::definition::{Definition, On, SignalNotes, StepNotes, StoredDefinition, Values};
 use saga_model::exchange::DecodeError;
 use saga_model::journal::{Entry, Run};
 use saga_model::journaled::Journaled;
@@ -27,6 +28,7 @@ pub(crate) struct RegisteredSaga {
     pub(crate) after_undo: Option<AfterUndo>,
     pub(crate) labels: Option<Labels>,
     label_names: &'static [&'static str],
+    input_uses: InputUses,
     pub(crate) alone: Option<Alone>,
     /// Whether `alone` comes from a later version of the saga.
     pub(crate) inherits_alone: bool,
@@ -67,6 +69,7 @@ impl RegisteredSaga {
             asked: asked(&signals),
             signals,
             label_names: S::LABEL_NAMES,
+            input_uses: InputUses { parameters: S::INPUT_USES, steps: S::STEPS },
             alone: S::ALONE,
             inherits_alone: false,
             saga: TypeId::of::<S>(),
@@ -291,6 +294,17 @@ impl Registry {
             parameters: input.iter().map(|(name, _)| name.clone()).collect(),
             labels: saga.label_names.iter().map(|&name| name.to_owned()).collect(),
             is_coded: false,
+            success_edges: (0..)
+                .zip(saga.definition.edges)
+                .filter(|(_, edge)| edge.on == On::Done)
+                .map(|(index, _)| index)
+                .collect(),
+            // The body of the earlier version may have passed its parameters elsewhere.
+            unredacted_parameters: if saga.is_continued() {
+                BTreeSet::new()
+            } else {
+                saga.input_uses.unredacted(saga.definition)
+            },
             continued_by: saga.is_continued().then_some(saga.definition.version),
             signal_notes: saga.signals.iter().map(signal_notes).collect(),
             step_notes: saga.steps.extras.iter().map(step_notes).collect(),

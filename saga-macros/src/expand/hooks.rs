@@ -1,8 +1,8 @@
 //! Expands the properties that are computed from the inputs, outside the function: `after_undo`, `labels`, `alone` and
 //! `worth`.
 
-use super::inputs;
 use super::text::option;
+use super::{input_uses, inputs};
 use crate::model::{Parameter, Passed, SagaModel, StepModel, krate_span};
 use proc_macro2::TokenStream;
 use quote::{ToTokens, quote, quote_spanned};
@@ -11,7 +11,7 @@ use syn::spanned::Spanned;
 
 /// Generates the `SagaType` constants for these properties.
 pub(super) fn constants(saga: &SagaModel) -> TokenStream {
-    [after_undo(saga), labels(saga), alone(saga)].into_iter().flatten().collect()
+    [after_undo(saga), labels(saga), alone(saga), input_uses::constant(saga)].into_iter().flatten().collect()
 }
 
 fn alone(saga: &SagaModel) -> Option<TokenStream> {

@@ -3,6 +3,7 @@
 mod broken;
 mod continues;
 mod hooks;
+mod input_uses;
 mod inputs;
 mod main;
 mod notes;

@@ -190,7 +190,8 @@ impl Definition {
     }
 
     /// Finds a step of this saga or of a descendant that redacts one of `names`. Returns the step and that name.
-    const fn redactor_of(&self, names: &[&str]) -> Option<(&'static str, &'static str)> {
+    #[doc(hidden)]
+    pub const fn redactor_of(&self, names: &[&str]) -> Option<(&'static str, &'static str)> {
         let mut node = 0;
         while node < self.nodes.len() {
             match self.nodes[node].kind {

@@ -39,7 +39,11 @@ pub struct Chain<T: 'static> {
 }
 
 impl<T: Copy> Chain<T> {
-    const fn get(self, mut index: usize) -> T {
+    /// Returns the item at `index`.
+    ///
+    /// # Panics
+    /// Panics if the chain is shorter.
+    pub const fn get(self, mut index: usize) -> T {
         let mut list = self;
         while let Some(rest) = list.rest
             && index >= list.here.len()

@@ -50,6 +50,12 @@ pub struct Values {
     /// The steps that declare `approval`, and the children that have such a step themselves or in a descendant.
     #[serde(default)]
     pub approvals: BTreeSet<String>,
+    /// The indices of the edges that only a successful step takes. A stored edge does not tell this.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub success_edges: BTreeSet<usize>,
+    /// The parameters that provably never reach a redacted input of a step. Empty if the saga redacts nothing.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub unredacted_parameters: BTreeSet<String>,
     /// The highest saga version that `continues` this version and has written this metadata, if any.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub continued_by: Option<u32>,
@@ -111,6 +117,8 @@ impl Values {
         values.lasting.extend(later.lasting);
         values.staying_in_children.extend(later.staying_in_children);
         values.approvals.extend(later.approvals);
+        // The graph is that of the later version, whose body may also redact other values.
+        (values.success_edges, values.unredacted_parameters) = (later.success_edges, BTreeSet::new());
         Values { continued_by: later.continued_by, ..values }.beside(&serde_json::from_str(stored).ok()?)
     }
 
