@@ -13,6 +13,7 @@ mod access;
 mod actions;
 mod answer;
 mod client;
+pub mod json;
 mod legacy;
 mod refusal;
 mod role;
@@ -39,3 +40,6 @@ pub use views::{
     HistoryEntry, KeepReason, Offer, Overview, Proposed, ReviewView, RewindPreview, RewindProposal, RunPage,
     SearchResult, StepFacts, StepPage, UndeliveredPlace, details, ended_before,
 };
+#[cfg(feature = "schedules")]
+pub use views::{HoldUp, RequestedRun, ScheduleView};
+pub use views::{RunView, diagram, timeline};

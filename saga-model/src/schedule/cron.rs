@@ -93,6 +93,14 @@ impl Cron {
         std::iter::successors(next(instant), move |time| next(time.instant()))
     }
 
+    /// Describes the expression in English, such as `At 02:30, on Monday (Europe/Berlin)`.
+    pub fn in_words(&self) -> String {
+        match self.calendar() {
+            Ok(calendar) => format!("{} ({})", calendar.pattern.describe().trim_end_matches('.'), self.zone),
+            Err(_) => self.to_string(),
+        }
+    }
+
     /// Parses the bounds of a period: `2026-03-01`, `2026-03-01 14:30`, or RFC 3339. A time without an offset or a
     /// `[zone]` is in the schedule's zone, and a date includes the whole day.
     pub fn period(&self, from: &str, to: &str) -> Result<(Timestamp, Timestamp), CronError> {

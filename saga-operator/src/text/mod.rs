@@ -1,13 +1,19 @@
 //! The wording and the formats that the `saga` command and the console share.
 
 mod csv;
+#[cfg(feature = "schedules")]
+mod schedules;
 mod time;
 mod wording;
 
 pub use csv::csv_row;
 pub use humantime::parse_duration;
+#[cfg(feature = "schedules")]
+pub use schedules::{DELETE_SCHEDULE, missed, overlap};
 pub use time::{age, duration, period_end, period_start};
-pub use wording::{DecisionText, decision, decision_name, stall_or_error, stall_reason, step_contract, undo};
+pub use wording::{
+    DecisionText, audit_action, decision, decision_name, stall_or_error, stall_reason, step_contract, undo,
+};
 
 use saga_store::audit::AuditEntry;
 

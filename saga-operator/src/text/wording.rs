@@ -6,6 +6,7 @@ use saga_model::contract::{Idempotency, Reversibility};
 use saga_model::decide::Plan;
 use saga_model::definition::Promise;
 use saga_model::journal::{Action, Reason};
+use saga_store::audit::AuditRecord;
 
 /// The wording of a decision.
 #[derive(Debug, Clone, Copy)]
@@ -98,10 +99,28 @@ pub fn step_contract(promise: &Promise) -> String {
     format!("{reversibility}{verifiable}, {idempotency}{two_people}")
 }
 
-/// Returns the reason why a run is not progressing. For a quarantined run, this differs from `Status::why`, which keeps
-/// an older wording because programs rely on it.
+/// Returns the reason why a run is not progressing. For a quarantined run and a completed child, this differs from
+/// `Status::why`, which keeps an older wording because programs rely on it.
 pub fn stall_reason(status: &Status) -> Option<String> {
-    status.quarantined.as_ref().map(|cause| format!("quarantined: {cause}")).or_else(|| status.why.clone())
+    let reworded = |why: &String| match why.strip_prefix("is completed, and ends with its parent") {
+        Some(parent) => format!("done; can still be undone by its parent{parent}"),
+        None => why.clone(),
+    };
+    status
+        .quarantined
+        .as_ref()
+        .map(|cause| format!("quarantined: {cause}"))
+        .or_else(|| status.why.as_ref().map(reworded))
+}
+
+/// Like [`AuditRecord::in_words`], but names the step of a rewind without the call numbers that its record stores.
+pub fn audit_action(record: &AuditRecord) -> String {
+    let text = record.in_words();
+    let reworded = text.split_once("back to call ").and_then(|(action, target)| {
+        let (step, rest) = target.split_once(" (")?.1.split_once("), of ")?;
+        Some(format!("{action}back to {step}{}", rest.split_once(" calls")?.1))
+    });
+    reworded.unwrap_or(text)
 }
 
 /// Like [`stall_reason`], but falls back to the run's last error.

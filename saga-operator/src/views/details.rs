@@ -2,12 +2,15 @@
 //! type of this module.
 
 use super::amounts::{StepFacts, step_facts};
-use super::history::PREVIEW_BYTES;
+use super::history::{PREVIEW_BYTES, PayloadFilter};
 use super::run::RunPage;
 use crate::{Amounts, Operator};
+use saga_engine::client::step_view::MASK;
 use saga_engine::{ClientError, storage::codec};
-use saga_model::journal::Entry;
+use saga_model::definition::Values;
+use saga_model::journal::{Entry, Run};
 use saga_model::run::{CallNumber, RunId};
+use saga_store::StoredEntry;
 use serde::Serialize;
 use std::collections::BTreeMap;
 use std::fmt;
@@ -64,13 +67,33 @@ impl fmt::Display for Relation {
 impl Operator {
     /// Like [`Operator::run`], but adds amounts and links without reading the journal again.
     ///
+    /// If the saga redacts a value, [`Operator::run`] masks the whole input. This method shows the parameters that
+    /// provably never reach a redacted value, and replaces each of the others with the string `"[redacted]"`.
+    ///
     /// # Errors
     /// Fails if the run does not exist or the store is unavailable.
     pub async fn run_details(&self, run: RunId, whole: bool) -> Result<RunDetails, ClientError> {
         let (page, folded, entries) = self.load_run(run, whole).await?;
+        self.details_of(page, folded.as_ref(), &entries, whole).await
+    }
+
+    pub(super) async fn details_of(
+        &self,
+        mut page: RunPage,
+        folded: Option<&Run>,
+        entries: &[StoredEntry],
+        whole: bool,
+    ) -> Result<RunDetails, ClientError> {
+        let run = page.status.run;
+        let metadata = self.client.values_of(run).await?;
+        if let Some(input) = folded.and_then(|run| partly_redacted_input(run, &metadata)) {
+            let max_bytes = if whole { usize::MAX } else { PREVIEW_BYTES };
+            page.inputs =
+                Some(PayloadFilter { definition: None, payloads: self.principal.payloads, max_bytes }.text(input));
+        }
         let mut amounts = Amounts::default();
         folded.iter().for_each(|run| amounts.add(run));
-        let step_facts = step_facts(&self.client.values_of(run).await?, run, folded.as_ref(), &page.steps);
+        let step_facts = step_facts(&metadata, run, folded, &page.steps);
         // Decode each entry by itself, so that a damaged journal still shows its links.
         let (mut trace_id, mut related) = (None, Vec::new());
         for entry in entries.iter().filter_map(|stored| codec::decode(stored, self.encoding()).ok()) {
@@ -89,6 +112,20 @@ impl Operator {
         let is_truncated = !whole && values(&page).any(|text| text.len() > PREVIEW_BYTES);
         Ok(RunDetails { page, amounts, step_facts, trace_id, related, shows_input, is_truncated })
     }
+}
+
+/// Returns the input with its possibly secret parameters masked, or `None` if that applies to all or to none of them.
+fn partly_redacted_input(run: &Run, metadata: &Values) -> Option<String> {
+    // A parent may pass on a value that one of its own steps redacts.
+    if metadata.unredacted_parameters.is_empty() || run.parent.is_some() || run.turn > 1 {
+        return None;
+    }
+    let (input, mask) = (run.inputs.plain().ok().map(|_| run.inputs.text())?, format!("\"{MASK}\""));
+    let field = |(name, value): (String, &str)| {
+        let value = if metadata.unredacted_parameters.contains(&name) { value } else { &mask };
+        format!("{}:{value}", serde_json::Value::String(name))
+    };
+    Some(format!("{{{}}}", crate::json::fields(&input)?.into_iter().map(field).collect::<Vec<_>>().join(",")))
 }
 
 fn values(page: &RunPage) -> impl Iterator<Item = &String> {

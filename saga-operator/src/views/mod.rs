@@ -3,18 +3,24 @@
 mod amounts;
 mod audit;
 pub mod details;
+pub mod diagram;
 mod effects;
 mod export;
 mod forms;
 mod history;
+#[cfg(feature = "schedules")]
+mod hold_up;
 mod lists;
 mod overview;
 mod reviews;
 mod rewind;
 mod run;
+mod run_view;
 #[cfg(feature = "schedules")]
 mod schedules;
 mod search;
+mod sentences;
+pub mod timeline;
 
 pub use amounts::StepFacts;
 pub use audit::AuditVerifier;
@@ -22,6 +28,8 @@ pub use effects::{Effect, EffectDetails, EffectState, Effects};
 pub use export::{Export, KeepReason, ended_before};
 pub use forms::Expected;
 pub use history::{AttemptView, HistoryEntry};
+#[cfg(feature = "schedules")]
+pub use hold_up::{HoldUp, RequestedRun, ScheduleView};
 pub use lists::UndeliveredPlace;
 pub use overview::Overview;
 pub(crate) use reviews::open_proposal;
@@ -29,4 +37,5 @@ pub use reviews::{Consequences, Offer, Proposed, ReviewView};
 pub(crate) use rewind::{PendingRewind, RewindTarget};
 pub use rewind::{RewindPreview, RewindProposal};
 pub use run::{RunPage, StepPage};
+pub use run_view::RunView;
 pub use search::SearchResult;

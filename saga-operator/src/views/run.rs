@@ -192,7 +192,7 @@ fn steps(run: &Run, entries: &[StoredEntry], encoding: &Encoding, filter: Payloa
     step_view::steps(run, filter.definition).into_iter().map(page).collect()
 }
 
-async fn journal(store: &dyn Store, run: RunId) -> Result<Vec<StoredEntry>, ClientError> {
+pub(super) async fn journal(store: &dyn Store, run: RunId) -> Result<Vec<StoredEntry>, ClientError> {
     let mut entries: Vec<StoredEntry> = Vec::new();
     loop {
         let after = entries.last().map_or(0, |last| last.sequence);

@@ -3,8 +3,11 @@
 use crate::Operator;
 use saga_engine::ClientError;
 use saga_engine::client::schedules::ScheduleStatus;
-use saga_engine::client::schedules::status::OVERDUE;
 use saga_engine::client::schedules::stored::existing;
+use saga_store::limits::LONGEST_BATCH;
+
+/// The maximum number of schedules that the warnings name.
+const MAX_WARNINGS: usize = 100;
 
 impl Operator {
     /// Lists up to `limit` schedules whose names sort after `after`. Pass `""` for the first page.
@@ -27,14 +30,22 @@ impl Operator {
         ScheduleStatus::of(store, existing(store, name).await?, store.now().await?).await
     }
 
-    /// Describes the schedules that should start runs but do not. Each is either overdue or about to be retried.
+    /// Describes the schedules that should start runs but do not.
     pub(crate) async fn stuck_schedules(&self) -> Result<Vec<String>, ClientError> {
-        let Some(table) = self.client.store.schedules() else { return Ok(Vec::new()) };
-        let (now, mut stuck) = (self.client.now().await?, Vec::new());
-        for row in table.due_schedules(None, now.plus(OVERDUE), 100).await? {
-            let ScheduleStatus { name, problem, .. } = ScheduleStatus::of(&*self.client.store, row, now).await?;
-            stuck.extend(problem.map(|problem| format!("schedule `{name}`: {problem}")));
+        let (mut stuck, mut after) = (Vec::new(), String::new());
+        loop {
+            let page = self.schedules(&after, LONGEST_BATCH).await?;
+            let is_last = page.len() < LONGEST_BATCH as usize;
+            for status in page {
+                after.clone_from(&status.name);
+                let view = self.schedule_view(status).await?;
+                let held_up = view.held_up.as_ref().filter(|held_up| held_up.needs_attention).map(|_| view.to_string());
+                stuck.extend(held_up.or(view.status.problem).map(|problem| format!("schedule `{after}`: {problem}")));
+            }
+            if is_last || stuck.len() >= MAX_WARNINGS {
+                stuck.truncate(MAX_WARNINGS);
+                return Ok(stuck);
+            }
         }
-        Ok(stuck)
     }
 }

@@ -34,9 +34,7 @@ async fn a_schedule_without_a_compatible_worker_reports_it_and_catches_up() {
     let engine = Engine::builder(store, ()).saga::<second::report>().start().await.unwrap();
     sleep(minutes(1)).await;
     assert!(
-        state().await.ends_with(
-            "v2 cannot read the input: the journaled inputs have no `region`; 3 occurrences wait for their runs"
-        ),
+        state().await.ends_with("v2 cannot read the input: the journaled inputs have no `region`; 3 runs are overdue"),
         "{}",
         state().await
     );

@@ -88,7 +88,7 @@ impl ScheduleStatus {
         Ok(ScheduleAction::Backfill { from, to })
     }
 
-    /// Returns a short description, such as `active` or `paused by anna: stock; 2 occurrences wait for their runs`.
+    /// Returns a short description, such as `active` or `paused by anna: stock; 2 runs are overdue`.
     pub fn in_words(&self) -> String {
         let state = match (&self.problem, &self.paused) {
             (Some(problem), _) => format!("stuck: {problem}"),
@@ -96,11 +96,17 @@ impl ScheduleStatus {
             (None, None) if self.next.is_empty() => "past its last occurrence".to_owned(),
             (None, None) => "active".to_owned(),
         };
+        self.overdue_in_words().map_or_else(|| state.clone(), |overdue| format!("{state}; {overdue}"))
+    }
+
+    /// Describes the backlog, if there is one.
+    #[doc(hidden)]
+    pub fn overdue_in_words(&self) -> Option<String> {
         match self.backlog {
-            0 => state,
-            1 => format!("{state}; 1 occurrence waits for its run"),
-            Self::LONGEST_COUNT => format!("{state}; at least {} occurrences wait for their runs", self.backlog),
-            count => format!("{state}; {count} occurrences wait for their runs"),
+            0 => None,
+            1 => Some("1 run is overdue".to_owned()),
+            Self::LONGEST_COUNT => Some(format!("at least {} runs are overdue", self.backlog)),
+            count => Some(format!("{count} runs are overdue")),
         }
     }
 }

@@ -1,0 +1,306 @@
+//! A nondeterministic model of a body that makes the calls of a journal.
+//!
+//! A body receives results one at a time, in journal order, and runs until it makes its next calls. The model does the
+//! same. It cannot evaluate conditions, so it takes every edge, and a path dies when it disagrees with the journal.
+
+use super::calls::{Call, Exit, Operation};
+use super::graph::{Graph, Role};
+
+/// Identifies one execution of a fork: the number of calls made before it, and its node.
+type FrameId = (usize, usize);
+
+/// The next action of a branch, or of the body itself.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Action {
+    Leave(usize, Exit),
+    Follow(usize),
+    /// The body has returned at this node.
+    Return(usize),
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct Thread {
+    action: Action,
+    frame: Option<FrameId>,
+}
+
+/// A fork whose branches have not all ended.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct Frame {
+    id: FrameId,
+    parent: Option<FrameId>,
+    /// The next branch to start, while the fork is starting its branches.
+    starting: Option<usize>,
+    /// Whether another item may start when one ends.
+    has_items: bool,
+    live: usize,
+    /// The edge by which the first failed branch left.
+    failure: Option<usize>,
+}
+
+/// A state of the body. The fields that usually differ come first, so that comparisons are cheap.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct State {
+    /// The number of calls made.
+    pub(super) made: usize,
+    /// The number of results received.
+    received: usize,
+    running: Option<Thread>,
+    frames: Vec<Frame>,
+    /// The threads that wait for a result, sorted by call.
+    blocked: Vec<(usize, Thread)>,
+}
+
+impl State {
+    pub(super) fn start() -> State {
+        let running = Some(Thread { action: Action::Leave(0, Exit::Any), frame: None });
+        State { made: 0, received: 0, running, frames: Vec::new(), blocked: Vec::new() }
+    }
+
+    /// Returns a number that no transition decreases.
+    pub(super) fn progress(&self) -> usize {
+        self.made + self.received
+    }
+
+    /// Returns the relative cost of copying this state.
+    pub(super) fn cost(&self) -> usize {
+        16 + (self.frames.len() + self.blocked.len()) / 8
+    }
+
+    /// Returns the node at which the body has returned, if it has.
+    pub(super) fn end(&self) -> Option<usize> {
+        if let Action::Return(node) = self.running?.action { Some(node) } else { None }
+    }
+
+    fn frame(&mut self, id: FrameId) -> Option<&mut Frame> {
+        self.frames.iter_mut().rev().find(|frame| frame.id == id)
+    }
+
+    fn with(mut self, action: Action, frame: Option<FrameId>) -> State {
+        self.running = Some(Thread { action, frame });
+        self
+    }
+}
+
+/// The observable part of a transition: the edge that it follows, and the call that it makes at the edge's target.
+#[derive(Debug, Clone, Copy, Default)]
+pub(super) struct Event {
+    pub(super) edge: Option<usize>,
+    pub(super) call: Option<usize>,
+}
+
+type Transitions = Vec<(Event, State)>;
+
+pub(super) struct Machine<'a> {
+    graph: &'a Graph<'a>,
+    calls: &'a [Call<'a>],
+    /// The calls that have a result, in the order of their results.
+    results: Vec<(u64, usize)>,
+    /// Whether the turn ended with `again`.
+    began_again: bool,
+    /// Whether to assume that a fork's first items all start before one of them has a result. This is nearly always
+    /// true, and avoids trying every possible limit of an `all!`.
+    pub(super) assumes_prompt_starts: bool,
+}
+
+impl<'a> Machine<'a> {
+    pub(super) fn new(graph: &'a Graph<'a>, calls: &'a [Call<'a>], began_again: bool) -> Machine<'a> {
+        let mut results: Vec<(u64, usize)> =
+            calls.iter().enumerate().filter_map(|(index, call)| Some((call.settled?, index))).collect();
+        results.sort_unstable();
+        Machine { graph, calls, results, began_again, assumes_prompt_starts: false }
+    }
+
+    pub(super) fn transitions(&self, mut state: State) -> Transitions {
+        match state.running.take() {
+            Some(Thread { action: Action::Leave(node, exit), frame }) => {
+                let edges = self.graph.next[node].iter().filter(|edge| match exit {
+                    Exit::Any => true,
+                    Exit::Done => !self.graph.edges[**edge].refused,
+                    Exit::Refused => !self.graph.success_edges.contains(edge),
+                });
+                silent(edges.map(|edge| state.clone().with(Action::Follow(*edge), frame)))
+            }
+            Some(Thread { action: Action::Follow(edge), frame }) => self.follow(state, edge, frame),
+            Some(Thread { action: Action::Return(_), .. }) => Vec::new(),
+            None => match state.frames.iter().rposition(|frame| frame.starting.is_some() || frame.live == 0) {
+                Some(index) => silent(self.start_or_join(state, index)),
+                None => silent(self.receive(state)),
+            },
+        }
+    }
+
+    fn follow(&self, mut state: State, edge: usize, frame: Option<FrameId>) -> Transitions {
+        let (node, passes) = (self.graph.target(edge), Event { edge: Some(edge), call: None });
+        if let Some(id @ (_, fork)) = frame
+            && self.graph.forks.get(&fork).is_some_and(|known| !(fork + 1..known.joined).contains(&node))
+        {
+            return silent(self.end_branch(state, id, Some(edge)));
+        }
+        let onward = Action::Leave(node, Exit::Any);
+        let states = match (self.graph.roles[node], frame) {
+            (role, _) if role.is_call() => return self.call(state, edge, frame),
+            (Role::AfterUndo, _) => Vec::new(),
+            (Role::Again, _) if !self.began_again => Vec::new(),
+            (Role::End(_), _) if self.began_again && self.graph.roles[self.graph.source(edge)] != Role::Again => {
+                Vec::new()
+            }
+            (Role::End(_), _) => vec![state.with(Action::Return(node), None)],
+            (Role::BranchEnd, Some(id)) => self.end_branch(state, id, None),
+            (Role::BlockFailed, _) => self.withdraw(state, Thread { action: onward, frame }, false),
+            (Role::Fork, _) => {
+                let id = (state.made, node);
+                state.frames.push(Frame {
+                    id,
+                    parent: frame,
+                    starting: Some(0),
+                    has_items: true,
+                    live: 0,
+                    failure: None,
+                });
+                vec![state]
+            }
+            _ => vec![state.with(onward, frame)],
+        };
+        states.into_iter().map(|state| (passes, state)).collect()
+    }
+
+    fn call(&self, mut state: State, edge: usize, frame: Option<FrameId>) -> Transitions {
+        let (node, mut next) = (self.graph.target(edge), Vec::new());
+        let role = self.graph.roles[node];
+        // One `undo` has a further node for each step whose evidence the undone step consumed.
+        if let (Role::Undo(_), Role::Undo(Some(step))) = (self.graph.roles[self.graph.source(edge)], role)
+            && self.calls[..state.made].iter().any(|call| call.is_consumed && call.fits(Role::Step(step)))
+        {
+            let passes = Event { edge: Some(edge), call: None };
+            next.push((passes, state.clone().with(Action::Leave(node, Exit::Done), frame)));
+        }
+        if let Some(call) = self.calls.get(state.made).filter(|call| call.fits(role)) {
+            let event = match call.operation {
+                Operation::NeverBegan => Event::default(),
+                _ => Event { edge: Some(edge), call: Some(state.made) },
+            };
+            state.blocked.push((state.made, Thread { action: Action::Leave(node, call.exit), frame }));
+            state.made += 1;
+            next.push((event, state));
+        }
+        next
+    }
+
+    /// Gives the next result to the thread that waits for it.
+    fn receive(&self, mut state: State) -> Option<State> {
+        let (settled, call) = *self.results.get(state.received)?;
+        // The next call would be made after this result, so the journal must have them in that order.
+        if self.calls.get(state.made).is_some_and(|next| next.started <= settled) {
+            return None;
+        }
+        state.received += 1;
+        if let Ok(index) = state.blocked.binary_search_by_key(&call, |(call, _)| *call) {
+            state.running = Some(state.blocked.remove(index).1);
+        }
+        Some(state)
+    }
+
+    /// Starts the next branch of a frame, or continues after its last branch has ended.
+    fn start_or_join(&self, mut state: State, index: usize) -> Vec<State> {
+        let frame = state.frames[index];
+        let Some(fork) = self.graph.forks.get(&frame.id.1) else { return Vec::new() };
+        let Some(branch) = frame.starting else { return self.close(state, frame.id, frame.failure) };
+        let mut next = Vec::new();
+        if fork.is_per_item {
+            if !self.assumes_prompt_starts || !self.has_a_result_since(frame.id.0, state.made) {
+                next = self.start_branch(&state, frame.id, &fork.branches[0]);
+            }
+        } else if let Some(edges) = fork.branches.get(branch) {
+            state.frames[index].starting = Some(branch + 1);
+            return self.start_branch(&state, frame.id, edges);
+        } else if fork.is_race {
+            // A last branch without any node wins at once.
+            let is_shortcut = |edge: &usize| fork.branches.iter().all(|edges| edges.contains(edge));
+            let shortcuts: Vec<usize> = fork.branches[0].iter().copied().filter(is_shortcut).collect();
+            next = self.start_branch(&state, frame.id, &shortcuts);
+        }
+        state.frames[index].starting = None;
+        next.push(state);
+        next
+    }
+
+    /// Returns whether one of the calls from `first` on had to be waited for, and ended before call `next` started.
+    fn has_a_result_since(&self, first: usize, next: usize) -> bool {
+        let started = self.calls.get(next).map_or(u64::MAX, |call| call.started);
+        let ended_before = |call: &Call<'_>| call.settled.is_some_and(|at| call.started < at && at < started);
+        self.calls[first..next].iter().any(ended_before)
+    }
+
+    fn start_branch(&self, state: &State, id: FrameId, edges: &[usize]) -> Vec<State> {
+        let start = |edge: &usize| {
+            let mut state = state.clone();
+            state.frame(id)?.live += 1;
+            Some(state.with(Action::Follow(*edge), Some(id)))
+        };
+        edges.iter().filter_map(start).collect()
+    }
+
+    /// Ends a branch. `failure` is the edge by which it leaves the fork, if it has failed.
+    fn end_branch(&self, mut state: State, id: FrameId, failure: Option<usize>) -> Vec<State> {
+        let (Some(fork), mut next) = (self.graph.forks.get(&id.1), Vec::new()) else { return Vec::new() };
+        if fork.is_race {
+            next = self.close(state.clone(), id, failure);
+            // A per-item race is either a `first!`, or an `all!` that only a failure decides.
+            if failure.is_some() || !fork.is_per_item {
+                return next;
+            }
+        }
+        let Some(frame) = state.frame(id) else { return next };
+        (frame.live, frame.failure) = (frame.live.saturating_sub(1), frame.failure.or(failure));
+        if fork.is_per_item && frame.starting.is_none() && frame.has_items {
+            next.extend(self.start_branch(&state, id, &fork.branches[0]));
+            state.frame(id).into_iter().for_each(|frame| frame.has_items = false);
+        }
+        next.push(state);
+        next
+    }
+
+    /// Removes a frame with all threads in it, and continues after its fork.
+    fn close(&self, mut state: State, id: FrameId, failure: Option<usize>) -> Vec<State> {
+        let (Some(fork), Some(&mut Frame { parent, .. })) = (self.graph.forks.get(&id.1), state.frame(id)) else {
+            return Vec::new();
+        };
+        let mut closed = vec![Some(id)];
+        state.frames.retain(|frame| {
+            let is_inside = closed.contains(&frame.parent);
+            closed.extend(is_inside.then_some(Some(frame.id)));
+            !is_inside && frame.id != id
+        });
+        let losers: Vec<usize> =
+            state.blocked.extract_if(.., |(_, thread)| closed.contains(&thread.frame)).map(|(call, _)| call).collect();
+        let joining = self.graph.next[fork.joined - 1].first().copied();
+        let Some(edge) = failure.or(joining).filter(|_| losers.iter().all(|call| self.calls[*call].has_lost)) else {
+            return Vec::new();
+        };
+        let thread = Thread { action: Action::Follow(edge), frame: parent };
+        if fork.is_race {
+            self.withdraw(state, thread, !losers.is_empty())
+        } else {
+            vec![state.with(thread.action, parent)]
+        }
+    }
+
+    /// Continues with `thread`, possibly after a call that undoes withdrawn calls.
+    fn withdraw(&self, state: State, thread: Thread, is_required: bool) -> Vec<State> {
+        let mut next = Vec::new();
+        let is_withdrawal = |call: &Call<'_>| matches!(call.operation, Operation::Withdrawal | Operation::NeverBegan);
+        if self.calls.get(state.made).is_some_and(is_withdrawal) {
+            let mut waiting = state.clone();
+            waiting.blocked.push((state.made, thread));
+            waiting.made += 1;
+            next.push(waiting);
+        }
+        next.extend((!is_required).then(|| state.with(thread.action, thread.frame)));
+        next
+    }
+}
+
+fn silent(states: impl IntoIterator<Item = State>) -> Transitions {
+    states.into_iter().map(|state| (Event::default(), state)).collect()
+}

@@ -1,0 +1,162 @@
+//! The diagram of a saga, and the position of a run in it.
+//!
+//! A journal names each call, but not its node. `paths` therefore finds every path through the graph that explains the
+//! journal. A node or an edge counts as passed only if all those paths pass it.
+
+mod calls;
+mod graph;
+mod machine;
+mod marks;
+mod paths;
+
+pub use marks::{Here, Mark, Visit};
+
+use graph::{Graph, Role};
+use paths::Agreement;
+use saga_model::contract::Reversibility;
+use saga_model::definition::{Shape, StoredDefinition};
+use saga_model::journal::Run;
+use saga_store::StoredEntry;
+use std::collections::BTreeSet;
+
+/// The graph of a saga, prepared for drawing.
+#[derive(Debug, Clone)]
+#[non_exhaustive]
+pub struct Diagram {
+    /// The nodes, in source order. The first is the start.
+    pub nodes: Vec<Node>,
+    /// The edges between them.
+    pub edges: Vec<Edge>,
+    /// Whether the diagram is of a run whose path was found. If not, it marks only calls with a unique name.
+    pub is_traced: bool,
+}
+
+/// A node of a [`Diagram`].
+#[derive(Debug, Clone)]
+#[non_exhaustive]
+pub struct Node {
+    /// The kind of the node.
+    pub kind: Kind,
+    /// The label. For a step or child, this is its name.
+    pub text: String,
+    /// A short explanation, such as a step's reversibility; empty if there is none.
+    pub caption: &'static str,
+    /// The state of the run at this node.
+    pub mark: Mark,
+}
+
+/// The kind of a [`Node`].
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Kind {
+    /// The start of the body.
+    Start,
+    /// A step.
+    Step,
+    /// A child saga.
+    Child,
+    /// A sleep, or a wait for a signal.
+    Wait,
+    /// A condition, a loop, a value or a marker.
+    Control,
+    /// The point at which concurrent branches start or meet.
+    Gateway,
+    /// An end that may complete the run.
+    End,
+    /// An end at which the run is undone.
+    Refusal,
+}
+
+/// An edge of a [`Diagram`].
+#[derive(Debug, Clone)]
+#[non_exhaustive]
+pub struct Edge {
+    /// The index of the source node.
+    pub from: usize,
+    /// The index of the target node.
+    pub to: usize,
+    /// The label; empty if it has none.
+    pub label: String,
+    /// Whether the edge is taken when a step is refused.
+    pub is_refusal: bool,
+    /// Whether the journal proves that the run took it.
+    pub is_taken: bool,
+}
+
+impl Diagram {
+    /// Returns the diagram of a definition, without a run.
+    pub fn of(definition: &StoredDefinition) -> Diagram {
+        Diagram::build(definition, &Graph::of(definition, &BTreeSet::new()), &[], &Agreement::default())
+    }
+
+    pub(crate) fn of_run(
+        definition: &StoredDefinition,
+        success_edges: &BTreeSet<usize>,
+        run: &Run,
+        entries: &[StoredEntry],
+    ) -> Diagram {
+        let graph = Graph::of(definition, success_edges);
+        let (marks, agreement) = marks::marks(&graph, run, entries);
+        Diagram::build(definition, &graph, &marks, &agreement)
+    }
+
+    fn build(definition: &StoredDefinition, graph: &Graph<'_>, marks: &[Mark], agreement: &Agreement) -> Diagram {
+        // These nodes only structure the graph. Their incoming edges lead to their successor instead.
+        let successor = |node: usize| {
+            let is_hidden = node > 0 && matches!(graph.roles[node], Role::BranchEnd | Role::Race);
+            graph.next[node].first().filter(|_| is_hidden).map(|edge| graph.target(*edge))
+        };
+        let shown: Vec<usize> = (0..graph.roles.len()).filter(|node| successor(*node).is_none()).collect();
+        let node = |index: &usize| {
+            let (kind, text, caption) = describe(definition, graph, *index);
+            Node { kind, text: text.to_owned(), caption, mark: marks.get(*index).copied().unwrap_or_default() }
+        };
+        let edge = |index: &usize| {
+            let (stored, from, to) = (&graph.edges[*index], graph.source(*index), graph.target(*index));
+            let skips_items =
+                graph.roles[to] == Role::BranchEnd && graph.forks.get(&from).is_some_and(|fork| fork.is_per_item);
+            Some(Edge {
+                from: shown.binary_search(&from).ok()?,
+                to: shown.binary_search(&successor(to).unwrap_or(to)).ok()?,
+                label: if skips_items { "no items".to_owned() } else { stored.label.clone() },
+                is_refusal: stored.refused,
+                is_taken: agreement.edges.contains(index),
+            })
+        };
+        Diagram {
+            nodes: shown.iter().map(node).collect(),
+            edges: graph.next.iter().flatten().filter_map(edge).collect(),
+            is_traced: agreement.is_traced,
+        }
+    }
+}
+
+fn describe<'a>(definition: &'a StoredDefinition, graph: &Graph<'_>, node: usize) -> (Kind, &'a str, &'static str) {
+    let text = definition.nodes[node].text.as_str();
+    match graph.roles[node] {
+        _ if node == 0 => (Kind::Start, text, ""),
+        Role::Step(name) => {
+            let caption = definition.step(name).map_or("", |contract| match contract.reversibility {
+                Reversibility::Compensable { .. } => "can be undone",
+                Reversibility::Kept => "may remain",
+                Reversibility::Irreversible => "irreversible",
+                Reversibility::ReadOnly => "read-only",
+            });
+            (Kind::Step, text, caption)
+        }
+        Role::Child(_) => (Kind::Child, text, "child saga"),
+        Role::Signal(_) | Role::Sleep => (Kind::Wait, text, ""),
+        Role::Fork => match graph.forks.get(&node).map(|fork| (fork.is_per_item, fork.is_race)) {
+            Some((true, true)) => (Kind::Gateway, "for each item", "losers are undone"),
+            Some((true, false)) => (Kind::Gateway, "for each item", ""),
+            Some((false, true)) => (Kind::Gateway, "race", "losers are undone"),
+            _ => (Kind::Gateway, "in parallel", ""),
+        },
+        Role::Joined => match graph.forks.values().find(|fork| fork.joined == node && fork.is_race) {
+            Some(race) => (Kind::Gateway, if race.is_per_item { "done" } else { "first done" }, ""),
+            None => (Kind::Gateway, text, ""),
+        },
+        Role::End(Shape::Refused) => (Kind::Refusal, text, ""),
+        Role::End(_) => (Kind::End, text, ""),
+        _ => (Kind::Control, text, ""),
+    }
+}

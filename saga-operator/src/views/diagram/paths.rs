@@ -1,0 +1,153 @@
+//! Finds all paths through a graph that explain a journal, and the facts on which they agree.
+
+use super::calls::{Call, Operation};
+use super::graph::{Graph, Role};
+use super::machine::{Event, Machine, State};
+use saga_model::definition::Shape;
+use saga_model::run::CallNumber;
+use std::collections::{BTreeMap, BTreeSet};
+use std::rc::Rc;
+
+/// The limit on the summed [`State::cost`] of one search. It allows about 200,000 small states.
+const BUDGET: usize = 3_200_000;
+
+/// How the body ended, according to the journal.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Ending {
+    /// The body has not returned, or was stopped.
+    Open,
+    Completed,
+    Refused,
+    BeganAgain,
+}
+
+/// The facts that hold on every path that explains the journal.
+#[derive(Debug, Default)]
+pub(super) struct Agreement {
+    pub(super) nodes: BTreeSet<usize>,
+    pub(super) edges: BTreeSet<usize>,
+    /// The nodes at which each call may have been made.
+    pub(super) places: BTreeMap<CallNumber, BTreeSet<usize>>,
+    /// Whether a path was found. If not, only the calls whose name occurs once in the graph are placed.
+    pub(super) is_traced: bool,
+}
+
+/// The explored states, each with the transitions that lead to it.
+#[derive(Default)]
+struct Search {
+    sources: Vec<Vec<(usize, Event)>>,
+    /// The states in which all calls are made, each with the node at which the body has returned.
+    complete: Vec<(usize, Option<usize>)>,
+}
+
+pub(super) fn agreement(graph: &Graph<'_>, calls: &[Call<'_>], ending: Ending) -> Agreement {
+    let mut machine = Machine::new(graph, calls, ending == Ending::BeganAgain);
+    let search = (!graph.roles.is_empty()).then(|| {
+        explore(&machine, calls.len()).or_else(|| {
+            machine.assumes_prompt_starts = true;
+            explore(&machine, calls.len())
+        })
+    });
+    let Some(search) = search.flatten().filter(|search| !search.complete.is_empty()) else {
+        return by_name(graph, calls);
+    };
+    let is_the_end = |node: usize| match (ending, graph.roles[node]) {
+        (Ending::Open, _) => false,
+        (Ending::Refused, role) => role != Role::End(Shape::Completed),
+        (Ending::Completed | Ending::BeganAgain, role) => role != Role::End(Shape::Refused),
+    };
+    let mut last: Vec<usize> =
+        search.complete.iter().filter(|(_, end)| end.is_some_and(is_the_end)).map(|(state, _)| *state).collect();
+    if last.is_empty() {
+        last = search.complete.iter().map(|(state, _)| *state).collect();
+    }
+    common(graph, calls, &search, &last)
+}
+
+/// Explores all reachable states. Returns `None` if that exceeds the budget.
+fn explore(machine: &Machine<'_>, calls: usize) -> Option<Search> {
+    let mut search = Search { sources: vec![Vec::new()], complete: Vec::new() };
+    // Progress never decreases, so the states of a finished level are not needed again.
+    let mut levels = BTreeMap::from([(0, BTreeMap::from([(State::start(), 0)]))]);
+    let mut budget = BUDGET;
+    while let Some((level, mut known)) = levels.pop_first() {
+        let mut pending: Vec<(State, usize)> = known.iter().map(|(state, id)| (state.clone(), *id)).collect();
+        while let Some((state, from)) = pending.pop() {
+            budget = budget.checked_sub(state.cost())?;
+            if state.made == calls {
+                search.complete.push((from, state.end()));
+            }
+            for (event, next) in machine.transitions(state) {
+                let is_same_level = next.progress() == level;
+                let known = if is_same_level { &mut known } else { levels.entry(next.progress()).or_default() };
+                let id = *known.entry(next).or_insert_with_key(|next| {
+                    pending.extend(is_same_level.then(|| (next.clone(), search.sources.len())));
+                    search.sources.push(Vec::new());
+                    search.sources.len() - 1
+                });
+                search.sources[id].push((from, event));
+            }
+        }
+    }
+    Some(search)
+}
+
+/// Intersects all paths from the start to the states in `last`.
+fn common(graph: &Graph<'_>, calls: &[Call<'_>], search: &Search, last: &[usize]) -> Agreement {
+    let mut agreement = Agreement { is_traced: true, ..Agreement::default() };
+    let (mut live, mut pending): (BTreeSet<usize>, _) = (last.iter().copied().collect(), last.to_vec());
+    while let Some(state) = pending.pop() {
+        for (from, event) in &search.sources[state] {
+            if let (Some(edge), Some(call)) = (event.edge, event.call) {
+                agreement.places.entry(calls[call].number).or_default().insert(graph.target(edge));
+            }
+            pending.extend(live.insert(*from).then_some(*from));
+        }
+    }
+    // For each state, the nodes and edges on all paths to it. A loop without calls needs more than one round.
+    let mut passed: Vec<Option<Passed>> = vec![None; search.sources.len()];
+    passed[0] = Some(Rc::new((BTreeSet::from([0]), BTreeSet::new())));
+    let mut has_changed = true;
+    while std::mem::take(&mut has_changed) {
+        for &state in live.iter().filter(|state| **state != 0) {
+            let arrivals = search.sources[state].iter();
+            let new =
+                intersection(arrivals.filter_map(|(from, event)| Some(after(graph, passed[*from].clone()?, *event))));
+            let size = |passed: &Option<Passed>| passed.as_ref().map(|passed| passed.0.len() + passed.1.len());
+            has_changed |= size(&new) != size(&passed[state]);
+            passed[state] = new;
+        }
+    }
+    let everywhere = intersection(last.iter().filter_map(|state| passed[*state].clone()));
+    (agreement.nodes, agreement.edges) = Rc::unwrap_or_clone(everywhere.unwrap_or_default());
+    agreement
+}
+
+/// Nodes and edges. Most transitions add nothing, so states share their sets.
+type Passed = Rc<(BTreeSet<usize>, BTreeSet<usize>)>;
+
+fn after(graph: &Graph<'_>, mut passed: Passed, event: Event) -> Passed {
+    if let Some(edge) = event.edge.filter(|edge| !passed.1.contains(edge)) {
+        let (nodes, edges) = Rc::make_mut(&mut passed);
+        nodes.insert(graph.target(edge));
+        edges.insert(edge);
+    }
+    passed
+}
+
+fn intersection(all: impl Iterator<Item = Passed>) -> Option<Passed> {
+    all.reduce(
+        |one, other| if Rc::ptr_eq(&one, &other) { one } else { Rc::new((&one.0 & &other.0, &one.1 & &other.1)) },
+    )
+}
+
+/// Places each call at all nodes with its name.
+fn by_name(graph: &Graph<'_>, calls: &[Call<'_>]) -> Agreement {
+    let mut agreement = Agreement { nodes: BTreeSet::from([0]), ..Agreement::default() };
+    for call in calls.iter().filter(|call| matches!(call.operation, Operation::Node(_))) {
+        let places: BTreeSet<usize> = (0..graph.roles.len()).filter(|node| call.fits(graph.roles[*node])).collect();
+        agreement.nodes.extend(places.first().filter(|_| places.len() == 1));
+        agreement.places.insert(call.number, places);
+    }
+    agreement
+}
