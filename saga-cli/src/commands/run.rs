@@ -13,7 +13,7 @@ use saga_core::operator::{Operator, OperatorAction, RunDetails, StepFacts, StepP
 use saga_core::store::Page;
 use saga_core::store::audit::Recorded;
 use saga_core::{KeyForm, RunId, Timestamp};
-use saga_operator::text::{age, stall_reason, step_contract};
+use saga_operator::text::{age, audit_action, stall_reason, step_contract};
 use serde::Serialize;
 
 pub(super) async fn perform(arguments: &Arguments, command: &RunCommand, screen: Screen) -> Result<(), Exit> {
@@ -75,9 +75,14 @@ pub(super) async fn perform(arguments: &Arguments, command: &RunCommand, screen:
             let operator = reader(*payloads).await?;
             let selector =
                 &RunSelector { run: name.clone().unwrap_or_default(), tenant: tenant.clone().unwrap_or_default() };
-            let page = operator.run(find_run(&operator, selector).await?, true).await?;
+            let run = find_run(&operator, selector).await?;
+            // Programs depend on the wording in the JSON output.
+            let history = match screen.format.is_json() {
+                true => operator.run(run, true).await?.moments,
+                false => operator.readable_history(run).await?,
+            };
             let names = ["#", "AT", "STEP", "WHAT HAPPENED", "VALUE"];
-            screen.list(&page.moments, &names, "the journal has no entries", |entry| {
+            screen.list(&history, &names, "the journal has no entries", |entry| {
                 let value = screen.cell(entry.payload.as_deref().unwrap_or_default(), 200);
                 let step = entry.step.clone().unwrap_or_default();
                 vec![entry.sequence.to_string(), entry.at.to_string(), step, screen.cell(&entry.words, 200), value]
@@ -217,7 +222,7 @@ fn describe_run(details: &RunDetails, payloads: bool, now: Timestamp) -> String 
 fn describe_record(recorded: &Recorded) -> String {
     let record = &recorded.deed;
     let refused = recorded.refused.as_ref().map_or_else(String::new, |reason| format!(" (refused: {reason})"));
-    let action = match record.in_words() {
+    let action = match audit_action(record) {
         note if note.is_empty() => "note".to_owned(),
         action => action,
     };

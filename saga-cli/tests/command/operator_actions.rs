@@ -165,7 +165,7 @@ async fn a_rewind_shows_its_undos_and_large_amounts_need_approval() {
     assert_eq!(saga.json_line("run back small --to charge --reason card --yes")["answer"], "done");
     wait_until!(bank.made("charge") == 3);
     assert_eq!(bank.count("pay_back"), 1);
-    saga.expect_output(0, "run journal small", &["anna takes the run back to call 0: card"]);
+    saga.expect_output(0, "run journal small", &["anna went back to "]);
 
     let back = "run back large --to charge --reason card";
     saga.expect_output(0, &format!("{back} --yes"), &["proposed"]);
