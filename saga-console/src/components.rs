@@ -158,10 +158,10 @@ pub(crate) fn quote(text: &str) -> Markup {
     }
 }
 
-/// Renders a JSON value, or a hint if the user may not read payloads.
+/// Renders a JSON value as fields, or a hint if the user may not read payloads.
 pub(crate) fn value(context: &RequestContext, text: &str) -> Markup {
     if context.operator.principal().payloads {
-        html! { code.value { (text) } }
+        crate::value::render(text)
     } else {
         html! { span.hint { "hidden: you may not read values" } }
     }

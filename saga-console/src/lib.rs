@@ -40,6 +40,7 @@ mod routes;
 mod serve;
 mod state;
 mod submissions;
+mod value;
 mod value_form;
 
 pub use routes::Console;

@@ -118,7 +118,7 @@ pub(crate) fn compact_list(records: &[&Recorded], now: Timestamp) -> Markup {
         ol.audit-records { @for recorded in records {
             @let record = &recorded.deed;
             li {
-                b title=(record.actor.id) { (record.actor.name) } ": " (record.in_words()) " "
+                b title=(record.actor.id) { (record.actor.name) } ": " (saga_operator::text::audit_action(record)) " "
                 @if !record.why.is_empty() { (components::quote(&record.why)) " " }
                 @if let Some(reason) = &recorded.refused { span.state.review { "refused" } " " small { (reason) " " } }
                 small { (display::age(recorded.at, now)) " ago" }

@@ -83,7 +83,7 @@ fn proposal(forms: &ReviewForms<'_>, proposed: &Proposed) -> Markup {
         div.proposal {
             p { b { (proposed.by) } " proposes: " b { (name) } ". " small { (description) } }
             (components::quote(&proposed.why))
-            @if let Some(output) = &proposed.output { p { @if forms.asks_for_answer() { "The answer is " } @else { "The step returned " } (components::value(forms.context, output)) } }
+            @if let Some(output) = &proposed.output { div.proposed-value { @if forms.asks_for_answer() { "The answer is " } @else { "The step returned " } (components::value(forms.context, output)) } }
             (forms.consequences(proposed.action))
             @match &forms.approval {
                 Some(refusal) => (approval_refusal(refusal)),

@@ -1,55 +1,74 @@
-//! The SVG diagram of a saga's definition, coloured by a run's progress. `graph_layout` computes the positions.
+//! The SVG diagram of a saga, with a run's position in it. `graph_layout` computes the coordinates.
 
-use super::graph_layout::{Edge, HEIGHT, lay_out};
-use super::steps::colour;
+use super::graph_layout::{Edge, HEIGHT, NodeBox, lay_out};
+use crate::context::RequestContext;
 use maud::{Markup, html};
-use saga_core::contract::Reversibility;
-use saga_core::decide::State;
-use saga_core::definition::{Shape, StoredDefinition, StoredEdge, StoredNode};
-use saga_core::operator::RunPage;
+use saga_operator::diagram::{self, Diagram, Here, Kind, Node, Visit};
 
 /// The number of characters after which an edge label is truncated.
 const MAX_LABEL_CHARS: usize = 24;
 
-/// Draws a definition. If a run is given, each step is coloured by the state of its effect.
-pub(crate) fn draw(definition: &StoredDefinition, run: Option<&RunPage>) -> Markup {
-    let widths: Vec<i32> = definition.nodes.iter().map(|node| width(&node.text, caption(definition, node))).collect();
-    let edge = |edge: &StoredEdge| Edge {
-        from: edge.from.into(),
-        to: edge.to.into(),
-        label_width: if edge.label.is_empty() { 0 } else { text_width(&truncate(&edge.label), 6) },
-        is_secondary: edge.refused || ends_undone(definition, edge),
+/// The width up to which a diagram shrinks to fit a narrow screen. A wider one scrolls, so that it stays readable.
+const MAX_SHRINKING_WIDTH: i32 = 500;
+
+/// Draws the diagram of a run, with its position in words and a key.
+pub(crate) fn draw_run(context: &RequestContext, diagram: &Diagram) -> Markup {
+    let at = |here: Here| {
+        let nodes = diagram.nodes.iter().filter(move |node| node.mark.here == Some(here));
+        nodes.map(|node| node.text.as_str()).collect::<Vec<_>>().join(", ")
     };
-    let edges: Vec<Edge> = definition.edges.iter().map(edge).collect();
-    let layout = lay_out(&widths, &edges);
-    let size = (layout.width, layout.height);
+    let places = [("Now at", at(Here::At)), ("Now after", at(Here::After)), ("Now at one of", at(Here::Perhaps))];
+    html! {
+        @for (relation, names) in places.iter().filter(|(_, names)| !names.is_empty()) { p.position { (relation) ": " b { (names) } } }
+        (draw(context, diagram))
+        p.hint.drawing-key {
+            @if diagram.is_traced { "Bold arrows are the path that the run took." }
+            @else { "The path of the run could not be determined. Only calls with a unique name are marked." }
+            @if diagram.nodes.iter().any(|node| node.mark.is_possible) { " The journal does not tell which of the nodes marked \u{201c}perhaps\u{201d} ran." }
+        }
+    }
+}
+
+pub(crate) fn draw(context: &RequestContext, diagram: &Diagram) -> Markup {
+    let widths: Vec<i32> = diagram.nodes.iter().map(|node| width(&node.text, &caption(node))).collect();
+    let edge = |edge: &diagram::Edge| Edge {
+        from: edge.from,
+        to: edge.to,
+        label_width: if edge.label.is_empty() { 0 } else { text_width(&truncate(&edge.label), 6) },
+        is_secondary: edge.is_refusal || diagram.nodes.get(edge.to).is_some_and(|node| node.kind == Kind::Refusal),
+    };
+    let layout = lay_out(&widths, &diagram.edges.iter().map(edge).collect::<Vec<_>>());
+    let mut edges: Vec<_> = diagram.edges.iter().zip(&layout.paths).collect();
+    edges.sort_by_key(|(edge, _)| edge.is_taken);
+    let has_run = diagram.nodes.iter().any(|node| node.mark.visit.is_some());
     let mut taken: Vec<(i32, i32, i32)> = Vec::new();
     html! {
-        div.drawing tabindex="0" role="group" aria-label="The definition" {
-            svg.diagram width=(size.0) height=(size.1) viewBox={ "0 0 " (size.0) " " (size.1) }
-                role="img" aria-label={ "The graph of " (definition.saga) } {
+        div.drawing tabindex="0" role="group" aria-label="The diagram of the saga" {
+            svg.diagram.of-run[has_run].shrinks[layout.width <= MAX_SHRINKING_WIDTH] width=(layout.width) height=(layout.height)
+                viewBox={ "0 0 " (layout.width) " " (layout.height) } {
                 defs {
-                    marker #arrow viewBox="0 0 8 8" refX="7" refY="4" markerWidth="7" markerHeight="7" orient="auto-start-reverse" {
-                        path d="M0 0 8 4 0 8z" {}
+                    @for id in ["arrow", "arrow-taken"] {
+                        marker id=(id) viewBox="0 0 8 8" refX="7" refY="4" markerUnits="userSpaceOnUse" markerWidth="9" markerHeight="9" orient="auto" {
+                            path d="M0 0 8 4 0 8z" {}
+                        }
                     }
                 }
-                @for (edge, line) in definition.edges.iter().zip(&layout.paths) {
+                @for (edge, line) in &edges {
                     @if let Some(path) = path(line) {
-                        path.edge.refused[edge.refused] d=(path) marker-end="url(#arrow)" {}
+                        path.edge.refused[edge.is_refusal].taken[edge.is_taken] d=(path)
+                            marker-end=(if edge.is_taken { "url(#arrow-taken)" } else { "url(#arrow)" }) {}
                     }
                 }
-                @for (edge, line) in definition.edges.iter().zip(&layout.paths) {
+                @for (edge, line) in &edges {
                     @if let (false, Some((x, y))) = (edge.label.is_empty(), line.get(1)) {
-                        @let at = place_label(&mut taken, *x, *y - 10, text_width(&truncate(&edge.label), 6));
+                        @let at = place_label(&mut taken, *x, *y - 14, text_width(&truncate(&edge.label), 6));
                         text.label x=(x) y=(at) { title { (edge.label) } (truncate(&edge.label)) }
                     }
                 }
-                @for (node, position) in definition.nodes.iter().zip(&layout.nodes) {
-                    @let caption = caption(definition, node);
-                    g class={ "node " (shape(node.shape)) " " (state_class(node, run)) } {
-                        rect x=(position.x - position.width / 2) y=(position.y) width=(position.width) height=(HEIGHT) rx=(radius(node.shape)) {}
-                        @if caption.is_empty() { text x=(position.x) y=(position.y + 25) { (node.text) } }
-                        @else { text x=(position.x) y=(position.y + 17) { (node.text) } text.under x=(position.x) y=(position.y + 32) { (caption) } }
+                @for (node, position) in diagram.nodes.iter().zip(&layout.nodes) {
+                    @match node.mark.child {
+                        Some(child) => a href=(context.run_url(child)) { (draw_node(node, *position)) },
+                        None => (draw_node(node, *position)),
                     }
                 }
             }
@@ -57,9 +76,77 @@ pub(crate) fn draw(definition: &StoredDefinition, run: Option<&RunPage>) -> Mark
     }
 }
 
-/// Returns whether an edge leads to the `Refused` end node, where all effects are undone.
-fn ends_undone(definition: &StoredDefinition, edge: &StoredEdge) -> bool {
-    definition.nodes.get(usize::from(edge.to)).is_some_and(|node| node.shape == Shape::Refused)
+fn draw_node(node: &Node, NodeBox { x, y, width }: NodeBox) -> Markup {
+    let (left, right, caption) = (x - width / 2, x + width / 2, caption(node));
+    let (kind, radius) = match node.kind {
+        Kind::Start => ("start", HEIGHT / 2),
+        Kind::Step => ("step", 6),
+        Kind::Child => ("child", 2),
+        Kind::Wait => ("wait", HEIGHT / 2),
+        Kind::Control => ("control", 6),
+        Kind::Gateway => ("gateway", 6),
+        Kind::End | Kind::Refusal => ("end", HEIGHT / 2),
+    };
+    let colour = match node.mark.visit {
+        Some(Visit::Reached) if node.kind == Kind::Refusal => "reached unwinding",
+        Some(visit) => style(visit).0,
+        None if node.mark.is_possible => "possible",
+        None => "unvisited",
+    };
+    let flag = node.mark.here.map(|here| match here {
+        Here::At => "NOW",
+        Here::After => "LAST",
+        Here::Perhaps => "NOW?",
+    });
+    html! {
+        g class={ "node " (kind) " " (colour) } aria-current=[node.mark.here.filter(|here| *here != Here::Perhaps).map(|_| "step")] {
+            @if flag.is_some() { rect.ring x=(left - 4) y=(y - 4) width=(width + 8) height=(HEIGHT + 8) rx=(radius + 4) {} }
+            @if matches!(node.kind, Kind::Gateway | Kind::Control) {
+                @let middle = y + HEIGHT / 2;
+                path.box d=(format!("M{left} {middle}L{} {y}H{}L{right} {middle}l-10 {}H{}z", left + 10, right - 10, HEIGHT / 2, left + 10)) {}
+            } @else { rect.box x=(left) y=(y) width=(width) height=(HEIGHT) rx=(radius) {} }
+            @if node.kind == Kind::Child { path.sides d=(format!("M{} {y}v{HEIGHT}M{} {y}v{HEIGHT}", left + 6, right - 6)) {} }
+            text.name x=(x) y=(y + if caption.is_empty() { 24 } else { 17 }) { (node.text) }
+            @if !caption.is_empty() { text.under x=(x) y=(y + 32) { (caption) } }
+            @if let Some(flag) = flag {
+                rect.flag x=(left - 8) y=(y - 11) width="38" height="14" rx="7" {}
+                text.flag x=(left + 11) y=(y - 1) { (flag) }
+            }
+        }
+    }
+}
+
+/// Returns the CSS class and the name of a visit.
+fn style(visit: Visit) -> (&'static str, &'static str) {
+    match visit {
+        Visit::Passed => ("completed", "\u{2713} done"),
+        Visit::Running => ("running", "running"),
+        Visit::Waiting => ("waiting", "waiting"),
+        Visit::InDoubt => ("review", "outcome unknown"),
+        Visit::InReview => ("review", "in review"),
+        Visit::Refused => ("abandoned", "\u{2715} refused"),
+        Visit::Undoing => ("unwinding", "being undone"),
+        Visit::Undone => ("unwinding", "\u{21a9} undone"),
+        Visit::TimedOut => ("completed", "\u{2713} timed out"),
+        Visit::Stopped => ("cancelled", "stopped"),
+        Visit::Rewound => ("cancelled", "rewound"),
+        Visit::Reached => ("reached completed", "ended here"),
+    }
+}
+
+/// Returns the line below a node's name: the state of the run there, or else the node's own caption.
+fn caption(node: &Node) -> String {
+    let state = match node.mark.visit {
+        Some(Visit::Passed) if !matches!(node.kind, Kind::Step | Kind::Child | Kind::Wait) => node.caption,
+        Some(Visit::Reached) if node.mark.here.is_some() => "its parent can undo it",
+        Some(visit) => style(visit).1,
+        None if node.mark.is_possible => "perhaps",
+        None => node.caption,
+    };
+    let kind = (node.kind == Kind::Child && state != node.caption).then(|| "child".to_owned());
+    let calls = (node.mark.calls > 1).then(|| format!("{} calls", node.mark.calls));
+    let parts = kind.into_iter().chain((!state.is_empty()).then(|| state.to_owned())).chain(calls);
+    parts.collect::<Vec<_>>().join(" \u{b7} ")
 }
 
 /// Moves a label up until it overlaps no other, reserves that position, and returns its `y`.
@@ -78,53 +165,12 @@ fn text_width(text: &str, char_width: i32) -> i32 {
 }
 
 fn width(text: &str, caption: &str) -> i32 {
-    (text_width(text, 7).max(text_width(caption, 6)) + 26).max(56)
+    (text_width(text, 7).max(text_width(caption, 6)) + 32).max(64)
 }
 
 fn truncate(text: &str) -> String {
     let short: String = text.chars().take(MAX_LABEL_CHARS).collect();
     if short.len() < text.len() { format!("{short}\u{2026}") } else { short }
-}
-
-/// Returns the caption below a step's name: its declared reversibility.
-fn caption(definition: &StoredDefinition, node: &StoredNode) -> &'static str {
-    if !matches!(node.shape, Shape::Step | Shape::Child) {
-        return "";
-    }
-    match definition.step(&node.text).map(|contract| contract.reversibility) {
-        Some(Reversibility::Compensable { .. }) => "can be undone",
-        Some(Reversibility::Kept) => "may remain",
-        Some(Reversibility::Irreversible) => "irreversible",
-        Some(Reversibility::ReadOnly) => "read-only",
-        None => "",
-    }
-}
-
-fn shape(shape: Shape) -> &'static str {
-    match shape {
-        Shape::Start => "start",
-        Shape::Step | Shape::Child => "step",
-        Shape::Wait => "wait",
-        Shape::Value | Shape::Branch => "branch",
-        Shape::Completed | Shape::Refused | Shape::Ended => "end",
-    }
-}
-
-fn radius(shape: Shape) -> i32 {
-    if matches!(shape, Shape::Step | Shape::Child | Shape::Branch | Shape::Value) { 6 } else { HEIGHT / 2 }
-}
-
-/// Returns the CSS class for a node's state in the run, or an empty string if the run has not reached it.
-fn state_class(node: &StoredNode, run: Option<&RunPage>) -> &'static str {
-    let Some(run) = run else { return "" };
-    match (node.shape, run.status.state) {
-        (Shape::Start, _) | (Shape::Completed, State::Completed) => "completed",
-        // End nodes other than `Completed` stay uncoloured, because the journal does not record which one was reached.
-        (Shape::Step | Shape::Child, _) => {
-            run.steps.iter().rev().find(|step| step.view.step == node.text).map_or("", |step| colour(step.view.state))
-        }
-        _ => "",
-    }
 }
 
 /// Returns SVG path data that runs straight through each layer and curves between layers.

@@ -21,7 +21,7 @@ pub(crate) struct Layout {
 
 /// The height of a node.
 pub(crate) const HEIGHT: i32 = 40;
-const VERTICAL_GAP: i32 = 44;
+const VERTICAL_GAP: i32 = 36;
 const HORIZONTAL_GAP: i32 = 22;
 const MARGIN: i32 = 12;
 

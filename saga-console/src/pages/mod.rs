@@ -26,4 +26,5 @@ pub(crate) mod search;
 pub(crate) mod signal;
 pub(crate) mod start;
 mod steps;
+mod time_axis;
 mod timeline;

@@ -12,6 +12,7 @@ use saga_core::decide::Planned;
 use saga_core::operator::{HistoryEntry, OperatorAction, RunDetails, RunPage, SeenRewind};
 use saga_core::store::ReviewFilter;
 use saga_core::{CallNumber, RunId, Timestamp};
+use saga_operator::RunView;
 use saga_operator::text::{duration, stall_reason};
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -28,9 +29,8 @@ pub(crate) async fn show(context: RequestContext, RunPath(run): RunPath) -> Page
 
 pub(crate) async fn page(context: &RequestContext, run: RunId, form_error: Option<FormError>) -> PageResult {
     let full_values = context.query.get("whole").is_some();
-    let details = context.operator.run_details(run, full_values).await?;
+    let RunView { details, diagram, timeline, now, .. } = context.operator.run_view(run, full_values).await?;
     let page = &details.page;
-    let now = context.operator.client().now().await?;
     let status = &page.status;
     let cancel_refusal = context.refusal(OperatorAction::Cancel { run }).await?;
     let plan =
@@ -63,16 +63,16 @@ pub(crate) async fn page(context: &RequestContext, run: RunId, form_error: Optio
         section #reviews data-live[is_open] {
             @if !page.questions.is_empty() { h2 { "Reviews" } (reviews::table(context, &page.questions, &BTreeMap::new(), now)) }
         }
-        section #steps data-live[is_open] {
-            h2 { "Steps" }
-            (steps::table(context, page, &details.step_facts, now))
-            @if details.is_truncated {
-                p { a href={ (context.run_url(run)) "?whole=yes" } { "Show long values in full" } }
+        div.run-layout {
+            section #time data-live[is_open] { h2 { "Timeline" } (timeline::draw(context, &timeline, now)) }
+            section #definition data-live[is_open] {
+                h2 { "Position" }
+                @match &diagram {
+                    Some(diagram) => (diagram::draw_run(context, diagram)),
+                    None => p.empty { "No worker has registered the definition of this saga." }
+                }
             }
-        }
-        div.two.wide {
-            div {
-                section #time data-live[is_open] { h2 { "Timeline" } (timeline::draw(page, now)) }
+            div.run-actions {
                 section #actions data-live[is_open] {
                     h2 { "Actions" }
                     @if is_open { (open_run_actions(context, page, has_signals, is_paused, toggle_refusal, form_error.as_ref())) }
@@ -85,12 +85,12 @@ pub(crate) async fn page(context: &RequestContext, run: RunId, form_error: Optio
                     }
                 }
             }
-            section #definition data-live[is_open] {
-                h2 { "Definition" }
-                @match &page.blueprint {
-                    Some(definition) => (diagram::draw(definition, Some(page))),
-                    None => p.empty { "No worker has registered the definition of this saga." }
-                }
+        }
+        section #steps data-live[is_open] {
+            h2 { "Steps" }
+            (steps::table(context, page, &details.step_facts, now))
+            @if details.is_truncated {
+                p { a href={ (context.run_url(run)) "?whole=yes" } { "Show long values in full" } }
             }
         }
         section #journal data-live[is_open] { (journal(context, page, run)) }
@@ -144,7 +144,7 @@ fn open_run_actions(
     let (path, name, description) = if is_paused {
         ("resume", "Resume the run", "The run continues where it stopped")
     } else {
-        ("pause", "Pause the run", "Attempts in flight finish, and no new ones start")
+        ("pause", "Pause the run", "Work in progress finishes, and nothing new starts")
     };
     let submitted =
         form_error.map(|form_error| &form_error.submitted).filter(|submitted| submitted.get("what") == Some(path));
@@ -243,7 +243,9 @@ fn journal_row(context: &RequestContext, entry: &HistoryEntry) -> Markup {
             div {
                 @if let Some(step) = &entry.step { b { (step) } " " }
                 (entry.words)
-                @if let Some(payload) = &entry.payload { " " (components::value(context, payload)) }
+                @if let Some(payload) = &entry.payload {
+                    " " @if context.operator.principal().payloads { (crate::value::raw(payload)) } @else { (components::value(context, payload)) }
+                }
             }
         }
     }

@@ -11,6 +11,7 @@ use maud::{Markup, html};
 use saga_core::definition::StoredDefinition;
 use saga_core::operator::{NewStart, OperatorAction};
 use saga_core::store::PausedRow;
+use saga_operator::diagram::Diagram;
 use saga_operator::text::{parse_version, step_contract};
 
 pub(crate) async fn list(context: RequestContext) -> PageResult<Markup> {
@@ -95,7 +96,7 @@ async fn page(context: &RequestContext, saga: &str, version: u32, form_error: Op
             section {
                 h2 { "Definition " code { (row.definition.fingerprint) } }
                 @match stored {
-                    Some(stored) => { (diagram::draw(stored, None)) (step_table(stored)) }
+                    Some(stored) => { (diagram::draw(context, &Diagram::of(stored))) (step_table(stored)) }
                     None => p.empty { "This definition was registered by a newer version of the library, and this console cannot read it." }
                 }
             }

@@ -5,11 +5,11 @@ use crate::context::RequestContext;
 use crate::error::{PageError, PageResult};
 use crate::fields::{Fields, encode_segment};
 use crate::layout;
-use axum::response::Response;
 use maud::{Markup, html};
-use saga_core::operator::OperatorAction;
+use saga_core::operator::{ActionOutcome, OperatorAction};
 use saga_core::schedule::ScheduleAction;
-use saga_core::{ClientError, ScheduleStatus};
+use saga_core::{ClientError, ScheduleStatus, Timestamp};
+use saga_operator::{HoldUp, RequestedRun, ScheduleView, text};
 
 /// Returns the URL of a schedule. The name is a query parameter, because a path cannot hold names such as `..`.
 fn link(context: &RequestContext, name: &str) -> String {
@@ -25,6 +25,10 @@ pub(crate) async fn list(context: RequestContext) -> PageResult<Markup> {
     let mut schedules = context.operator.schedules(raw_param(&context, "after"), PAGE_SIZE + 1).await?;
     let has_more = schedules.len() > PAGE_SIZE as usize;
     schedules.truncate(PAGE_SIZE as usize);
+    let mut views = Vec::new();
+    for schedule in &schedules {
+        views.push(context.operator.schedule_view(schedule.clone()).await?);
+    }
     let content = html! {
         div.title { h1 { "Schedules" } p { "Schedules start runs at set times. Times are shown in each schedule's time zone." } }
         section #schedules data-live {
@@ -32,14 +36,15 @@ pub(crate) async fn list(context: RequestContext) -> PageResult<Markup> {
                 p.empty { "There are no schedules. A program declares one with " code { "client.schedule(..)" } "." }
             } @else {
                 table.lines {
-                    thead { tr { th { "Schedule" } th { "Saga" } th { "Cron" } th { "Next" } th { "State" } } }
-                    tbody { @for schedule in &schedules {
+                    thead { tr { th { "Schedule" } th { "Saga" } th { "When" } th { "Next" } th { "State" } } }
+                    tbody { @for view in &views {
+                        @let schedule = &view.status;
                         tr data-row {
                             td.what { a href=(link(&context, &schedule.name)) { (schedule.name) } }
                             td data-label="Saga" { (schedule.saga) }
-                            td data-label="Cron" { @if let Some(cron) = &schedule.cron { code { (cron) } } }
+                            td.wraps data-label="When" { (times(schedule)) }
                             td data-label="Next" { (next(schedule)) }
-                            td data-label="State" { (schedule.in_words()) }
+                            td.wraps data-label="State" { (state(&context, view)) }
                         }
                     } }
                 }
@@ -50,6 +55,40 @@ pub(crate) async fn list(context: RequestContext) -> PageResult<Markup> {
         }
     };
     Ok(layout::page(&context, "Schedules", &content))
+}
+
+fn times(schedule: &ScheduleStatus) -> Markup {
+    html! { @if let Some(cron) = &schedule.cron { (cron.in_words()) br; small { code { (cron) } } } }
+}
+
+fn state(context: &RequestContext, view: &ScheduleView) -> Markup {
+    let Some(held_up) = &view.held_up else { return html! { (view) } };
+    html! {
+        @if held_up.needs_attention { span.state.review { "blocked" } " " }
+        (cause(context, held_up)) @if let Some(overdue) = view.status.overdue_in_words() { "; " (overdue) }
+    }
+}
+
+fn cause(context: &RequestContext, held_up: &HoldUp) -> Markup {
+    let Some(run) = held_up.run else { return html! { (held_up) } };
+    html! { "held up by " a.in-text href=(context.run_url(run)) { "run " (run) } ", which " (held_up.reason) }
+}
+
+/// Renders the state of the run that the user has just requested with "Run now", if any.
+async fn requested_run(context: &RequestContext, schedule: &ScheduleStatus) -> PageResult<Markup> {
+    let Some(at) = context.query.get("requested").and_then(|at| at.parse().ok()) else { return Ok(html! {}) };
+    Ok(match context.operator.requested_run(schedule, Timestamp(at)).await? {
+        RequestedRun::Started(run) => {
+            html! { p.notice.good role="status" { a.in-text href=(context.run_url(run)) { "The run" } " has started." } }
+        }
+        RequestedRun::Queued(_) if schedule.backlog == 0 => html! {},
+        RequestedRun::Queued(Some(held_up)) => {
+            html! { p.notice.warn role="status" { "The run is queued, and " (cause(context, &held_up)) "." } }
+        }
+        RequestedRun::Queued(None) => {
+            html! { p.notice role="status" { "The run is queued, and starts when a worker next polls." } }
+        }
+    })
 }
 
 fn next(schedule: &ScheduleStatus) -> Markup {
@@ -64,10 +103,12 @@ async fn schedule(context: &RequestContext) -> PageResult<ScheduleStatus> {
 }
 
 pub(crate) async fn show(context: RequestContext) -> PageResult {
-    Ok(page(&context, &schedule(&context).await?, None))
+    page(&context, &schedule(&context).await?, None).await
 }
 
-fn page(context: &RequestContext, schedule: &ScheduleStatus, form_error: Option<FormError>) -> Response {
+async fn page(context: &RequestContext, schedule: &ScheduleStatus, form_error: Option<FormError>) -> PageResult {
+    let view = context.operator.schedule_view(schedule.clone()).await?;
+    let requested = requested_run(context, schedule).await?;
     let submitted = form_error.as_ref().map(|error| error.submitted.clone()).unwrap_or_default();
     let form = |name: &str, sample: ScheduleAction, title: &str, hint: &str, fields: Markup| {
         let is_open = submitted.get("action") == Some(name);
@@ -87,11 +128,11 @@ fn page(context: &RequestContext, schedule: &ScheduleStatus, form_error: Option<
         (components::text_field(&submitted, "from", "From, such as 2026-03-01")) (components::text_field(&submitted, "to", "To, inclusive"))
         @if let Some(times) = submitted.get("times") { (components::confirmation_field(times)) }
     };
-    let any_backfill = ScheduleAction::Backfill { from: saga_core::Timestamp(0), to: saga_core::Timestamp(0) };
+    let any_backfill = ScheduleAction::Backfill { from: Timestamp(0), to: Timestamp(0) };
     let content = html! {
-        div.title { h1 { (schedule.name) } p { (schedule.in_words()) } }
+        div.title { h1 { (schedule.name) } }
         (components::form_error(form_error.as_ref()))
-        (facts(context, schedule))
+        div #status data-live { (requested) p.why { (state(context, &view)) } (facts(context, schedule)) }
         section {
             h2 { "Actions" }
             @if schedule.paused.is_some() {
@@ -99,23 +140,23 @@ fn page(context: &RequestContext, schedule: &ScheduleStatus, form_error: Option<
             } @else {
                 (form("pause", ScheduleAction::Pause, "Pause", "Runs that have already started continue.", html! {}))
             }
-            (form("run", ScheduleAction::RunNow, "Run now", "Starts one run for the current time.", html! {}))
+            (form("run", ScheduleAction::RunNow, "Run now", "Queues one run for the current time, ahead of any overdue runs.", html! {}))
             (form("backfill", any_backfill, "Backfill", "Starts the missing runs for a past period.", period))
-            (form("delete", ScheduleAction::Delete, "Delete", "Removes the schedule and its overdue runs. It is recreated when a program declares it again.", components::confirmation_field("delete")))
+            (form("delete", ScheduleAction::Delete, "Delete", text::DELETE_SCHEDULE, components::confirmation_field("delete")))
         }
     };
-    components::form_page(context, &schedule.name, &content, form_error)
+    Ok(components::form_page(context, &schedule.name, &content, form_error))
 }
 
 fn facts(context: &RequestContext, schedule: &ScheduleStatus) -> Markup {
     let runs = context.url(format!("/runs?state=all&text={}", encode_segment(&format!("{}@", schedule.name))));
     html! {
         dl.facts {
-            dt { "Saga" } dd { (schedule.saga) ", " a href=(runs) { "the runs of this schedule" } }
+            dt { "Saga" } dd { (schedule.saga) ", " a.in-text href=(runs) { "the runs of this schedule" } }
             @if !schedule.tenant.is_empty() { dt { "Tenant" } dd { (schedule.tenant) } }
-            @if let Some(cron) = &schedule.cron { dt { "Cron" } dd { code { (cron) } } }
-            dt { "Missed starts" } dd { (schedule.missed) }
-            dt { "If a run is still open" } dd { (schedule.overlap) }
+            @if schedule.cron.is_some() { dt { "When" } dd { (times(schedule)) } }
+            dt { "Missed times" } dd { (text::missed(schedule.missed)) }
+            dt { "Overlap" } dd { (text::overlap(schedule.overlap)) }
             @if let Some(run) = schedule.open_run { dt { "Open run" } dd { a href={ (context.url("/runs/")) (run) } { (run) } } }
             @if let Some(skipped) = &schedule.skipped { dt { "Last skipped" } dd { (skipped) } }
             dt { "Next" } dd { (next(schedule)) }
@@ -125,7 +166,7 @@ fn facts(context: &RequestContext, schedule: &ScheduleStatus) -> Markup {
 
 pub(crate) async fn change(context: RequestContext, form: Fields) -> PageResult {
     let (operator, schedule, reason) = (&context.operator, schedule(&context).await?, form.text("why"));
-    let reject = |error: FormError| Ok(page(&context, &schedule, Some(error)));
+    let reject = |error: FormError| page(&context, &schedule, Some(error));
     let action = match form.get("action") {
         Some("pause") => Ok(ScheduleAction::Pause),
         Some("resume") => Ok(ScheduleAction::Resume),
@@ -136,23 +177,27 @@ pub(crate) async fn change(context: RequestContext, form: Fields) -> PageResult 
     };
     let action = match action {
         Ok(action) => action,
-        Err(problem) => return reject(FormError::invalid(format!("Nothing was done: {problem}."), form)),
+        Err(problem) => return reject(FormError::invalid(format!("Nothing was done: {problem}."), form)).await,
     };
     let plan = operator.plan(OperatorAction::ChangeSchedule { name: schedule.name.clone(), change: action }).await?;
     match (action, plan.check(&reason).map(|()| plan.details.schedule_times.to_string())) {
         (ScheduleAction::Delete, Ok(_)) if !components::is_confirmed(&form, "delete") => {
-            return reject(FormError::unconfirmed("delete", form));
+            return reject(FormError::unconfirmed("delete", form)).await;
         }
         (ScheduleAction::Backfill { .. }, Ok(times)) if !components::is_confirmed(&form, &times) => {
             let message =
                 format!("The period has {times} scheduled times. Type this number to start the runs that are missing.");
-            return reject(FormError::invalid(message, form.with("times", Some(&times))));
+            return reject(FormError::invalid(message, form.with("times", Some(&times)))).await;
         }
         _ => {}
     }
-    if let Err(refusal) = operator.apply(&plan, &reason).await? {
-        return reject(FormError::refused(&context, &refusal, form));
-    }
-    let to = if action == ScheduleAction::Delete { context.url("/schedules") } else { link(&context, &schedule.name) };
+    let to = match (operator.apply(&plan, &reason).await?, action) {
+        (Err(refusal), _) => return reject(FormError::refused(&context, &refusal, form)).await,
+        (Ok(_), ScheduleAction::Delete) => context.url("/schedules"),
+        (Ok(ActionOutcome::Done { at }), ScheduleAction::RunNow) => {
+            format!("{}&requested={}", link(&context, &schedule.name), at.0)
+        }
+        (Ok(_), _) => link(&context, &schedule.name),
+    };
     Ok(components::redirect(&to))
 }

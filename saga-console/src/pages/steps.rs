@@ -27,7 +27,7 @@ pub(crate) fn table(
 }
 
 /// Returns the CSS class for the state of an effect.
-pub(crate) fn colour(state: &str) -> &'static str {
+fn colour(state: &str) -> &'static str {
     match state {
         "unknown" => "review",
         "attempting" | "running as a child" => "running",
@@ -67,9 +67,11 @@ fn row(context: &RequestContext, run: RunId, step: &StepPage, facts: Option<&Ste
                 } @else { @for attempt in &step.tries { (attempt_details(attempt, now)) } }
             }
             td.values {
-                @for (name, text) in &view.inputs { div { span { (name) } (components::value(context, text)) } }
-                @if let Some(output) = &view.output { div { span { "\u{2192}" } (components::value(context, output)) } }
-                div { span { "key" } code.value { (step.key) } }
+                dl.fields {
+                    @for (name, text) in &view.inputs { div { dt { (name) } dd { (components::value(context, text)) } } }
+                    @if let Some(output) = &view.output { div { dt { "\u{2192} result" } dd { (components::value(context, output)) } } }
+                    div { dt { "step key" } dd { code.value { (step.key) } } }
+                }
                 (other_key_forms(run, step))
             }
         }

@@ -1,158 +1,132 @@
-//! The SVG timeline of a run, with a row per step and a bar per attempt.
-//!
-//! Long idle periods are folded to a fixed width, so that seconds of work stay visible next to days of waiting.
+//! The timeline of a run. Each row is a line of text and a small SVG, so that text keeps its size on a phone.
 
+use super::time_axis::{Axis, offset};
+use crate::context::RequestContext;
+use crate::display;
 use maud::{Markup, html};
 use saga_core::Timestamp;
-use saga_core::journal::Phase;
-use saga_core::operator::{AttemptView, RunPage};
-use saga_operator::text::duration;
-use std::time::Duration;
+use saga_operator::timeline::{Activity, Period, Row};
+use std::collections::BTreeSet;
 
-const NAME_WIDTH: i32 = 130;
-const ACTIVE_WIDTH: i32 = 460;
-const FOLD_WIDTH: i32 = 78;
-const ROW_HEIGHT: i32 = 24;
-const TOP_MARGIN: i32 = 22;
+/// The numbers of first and last rows that are never collapsed.
+const FIRST_ROWS: usize = 6;
+const LAST_ROWS: usize = 24;
 
-/// Idle time longer than this is folded.
-const MAX_IDLE: Duration = Duration::from_secs(2);
+/// The number of open or failed rows that are shown in addition.
+const NOTABLE_ROWS: usize = 12;
 
-/// The maximum number of rows. A longer run shows only its last steps.
-const MAX_ROWS: usize = 60;
+/// The maximum number of rows in one collapsed group. Earlier ones are omitted.
+const MAX_COLLAPSED: usize = 500;
 
-/// An interval on the time axis, either drawn to scale or folded.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-struct Interval {
-    from: Timestamp,
-    to: Timestamp,
-    folded: bool,
-    x: i32,
-    width: i32,
-}
+/// The maximum number of periods in one row. Earlier ones are omitted.
+const MAX_PERIODS: usize = 100;
 
-pub(crate) fn draw(page: &RunPage, now: Timestamp) -> Markup {
-    let steps = page.steps.get(page.steps.len().saturating_sub(MAX_ROWS)..).unwrap_or_default();
-    let end = |attempt: &AttemptView| attempt.ended.unwrap_or(now);
-    let work: Vec<(Timestamp, Timestamp)> =
-        steps.iter().flat_map(|step| &step.tries).map(|attempt| (attempt.began, end(attempt))).collect();
-    if work.is_empty() {
-        return html! { p.empty { "There are no attempts yet." } };
+pub(crate) fn draw(context: &RequestContext, rows: &[Row], now: Timestamp) -> Markup {
+    let periods = || rows.iter().flat_map(|row| &row.periods);
+    if periods().next().is_none() {
+        return html! { p.empty { "Nothing has happened yet." } };
     }
-    let events: Vec<Timestamp> = page.moments.iter().map(|entry| entry.at).collect();
-    let intervals = intervals(&work, &events);
-    let width = intervals.last().map_or(NAME_WIDTH, |last| last.x + last.width) + 8;
-    let height = TOP_MARGIN + ROW_HEIGHT * i32::try_from(steps.len()).unwrap_or_default() + 4;
+    let axis = Axis::of(periods().flat_map(|period| [period.from, end(period, now)]).collect());
+    let (ticks, activities) = (axis.ticks(), periods().map(|period| period.activity).collect::<BTreeSet<_>>());
+    let folds = || axis.segments.iter().filter(|segment| segment.is_folded);
+    let grid = html! {
+        @for fold in folds() { rect.fold x=(percent(fold.x)) width=(percent(fold.width)) height="100%" {} }
+        @for (x, _) in &ticks { line x1=(percent(*x)) x2=(percent(*x)) y2="100%" {} }
+    };
+    let draw_rows = |rows: &[Row]| html! { @for row in rows { (draw_row(context, row, &axis, &grid, now)) } };
     html! {
-        div.drawing tabindex="0" role="group" aria-label="Timeline" {
-            svg.time width=(width) height=(height) viewBox={ "0 0 " (width) " " (height) }
-                role="img" aria-label="Attempts over time; idle time is folded" {
-                @for fold in intervals.iter().filter(|interval| interval.folded) {
-                    rect.fold x=(fold.x) y="0" width=(fold.width) height=(height) {}
-                    text.fold x=(fold.x + fold.width / 2) y="14" { (duration(fold.to.since(fold.from))) }
-                }
-                @for (row, step) in steps.iter().enumerate() {
-                    @let y = TOP_MARGIN + ROW_HEIGHT * i32::try_from(row).unwrap_or_default();
-                    line.row x1="0" x2=(width) y1=(y) y2=(y) {}
-                    text.name x="2" y=(y + 16) { title { (step.view.step) } (truncate(&step.view.step)) }
-                    @for attempt in &step.tries {
-                        @let (from, to) = (x_position(&intervals, attempt.began), x_position(&intervals, end(attempt)));
-                        rect class={ "bar " (colour(attempt)) } x=(from) y=(y + 5) width=((to - from).max(4)) height=(ROW_HEIGHT - 10) rx="2" {
-                            title {
-                                (phase_label(attempt.phase)) (attempt.attempt) ": " (attempt.outcome) ", "
-                                (duration(end(attempt).since(attempt.began)))
-                            }
-                        }
+        div.timeline {
+            div.axis {
+                small { "Since " (display::time(axis.start)) }
+                svg aria-hidden="true" {
+                    @for fold in folds() {
+                        rect.fold x=(percent(fold.x)) width=(percent(fold.width)) y="16" height="18" {}
+                        text.fold x=(percent(fold.x + fold.width / 2.0)) y="29" { (offset(fold.length())) }
+                    }
+                    @for (x, label) in &ticks {
+                        line x1=(percent(*x)) x2=(percent(*x)) y1="16" y2="100%" {}
+                        text.tick.first[*x < 5.0].last[*x > 92.0] x=(percent(*x)) y="11" { (label) }
                     }
                 }
+            }
+            @for (is_shown, group) in groups(rows) {
+                @if is_shown { (draw_rows(group)) } @else {
+                    @let omitted = group.len().saturating_sub(MAX_COLLAPSED);
+                    details {
+                        summary { (group.len()) " more rows" }
+                        @if omitted > 0 { p.hint { "The first " (omitted) " of them are only in the journal." } }
+                        (draw_rows(&group[omitted..]))
+                    }
+                }
+            }
+            p.key {
+                @for activity in activities { @let (class, name) = style(activity); span { i class=(class) {} (name) } }
+                @if folds().next().is_some() { span { i.fold {} "compressed time" } }
             }
         }
     }
 }
 
-fn phase_label(phase: Phase) -> &'static str {
-    match phase {
-        Phase::Forward => "attempt ",
-        Phase::Check => "check ",
-        Phase::Undo => "undo ",
-    }
+fn end(period: &Period, now: Timestamp) -> Timestamp {
+    period.to.unwrap_or(now).max(period.from)
 }
 
-fn colour(attempt: &AttemptView) -> &'static str {
-    match (attempt.phase, &attempt.failure) {
-        (_, Some(_)) => "review",
-        (Phase::Undo, None) => "cancelled",
-        (_, None) if attempt.ended.is_none() => "running",
-        (_, None) => "completed",
+/// Splits the rows into groups, each with whether it is shown or collapsed.
+fn groups(rows: &[Row]) -> Vec<(bool, &[Row])> {
+    let has_failed = |row: &Row| row.periods.iter().any(|period| period.activity == Activity::Failure);
+    let indices = |test: fn(&Row) -> bool| (0..rows.len()).filter(move |index| test(&rows[*index]));
+    let notable: BTreeSet<usize> = indices(Row::is_open).chain(indices(has_failed)).take(NOTABLE_ROWS).collect();
+    let is_shown = |index: usize| index < FIRST_ROWS || index + LAST_ROWS >= rows.len() || notable.contains(&index);
+    let (mut groups, mut first) = (Vec::new(), 0);
+    for next in (1..=rows.len()).filter(|next| *next == rows.len() || is_shown(*next) != is_shown(next - 1)) {
+        groups.push((is_shown(first) || next - first < 4, &rows[first..next]));
+        first = next;
     }
+    groups
 }
 
-fn truncate(text: &str) -> String {
-    if text.chars().count() <= 17 {
-        text.to_owned()
-    } else {
-        format!("{}\u{2026}", text.chars().take(16).collect::<String>())
-    }
-}
-
-/// Splits the time from the first event to the last into active intervals, drawn to scale, and folded idle ones.
-fn intervals(work: &[(Timestamp, Timestamp)], events: &[Timestamp]) -> Vec<Interval> {
-    let mut instants: Vec<Timestamp> =
-        work.iter().flat_map(|(from, to)| [*from, *to]).chain(events.iter().copied()).collect();
-    instants.sort_unstable();
-    instants.dedup();
-    let mut intervals: Vec<Interval> = Vec::new();
-    for pair in instants.windows(2) {
-        let (from, to) = (pair[0], pair[1]);
-        let folded = to.since(from) > MAX_IDLE && !work.iter().any(|(began, ended)| *began <= from && *ended >= to);
-        match intervals.last_mut() {
-            Some(last) if last.folded == folded => last.to = to,
-            _ => intervals.push(Interval { from, to, folded, x: 0, width: FOLD_WIDTH }),
-        }
-    }
-    let length = |interval: &Interval| i64::try_from(interval.to.since(interval.from).as_micros()).unwrap_or(i64::MAX);
-    let total =
-        intervals.iter().filter(|interval| !interval.folded).map(length).fold(0_i64, i64::saturating_add).max(1);
-    let mut x = NAME_WIDTH;
-    for interval in &mut intervals {
-        if !interval.folded {
-            let scaled = i128::from(length(interval)) * i128::from(ACTIVE_WIDTH) / i128::from(total);
-            interval.width = i32::try_from(scaled).unwrap_or(ACTIVE_WIDTH).max(6);
-        }
-        interval.x = x;
-        x += interval.width;
-    }
-    intervals
-}
-
-/// Returns the `x` coordinate of a timestamp.
-fn x_position(intervals: &[Interval], at: Timestamp) -> i32 {
-    let Some(interval) = intervals.iter().find(|interval| at <= interval.to) else {
-        return intervals.last().map_or(NAME_WIDTH, |last| last.x + last.width);
+fn draw_row(context: &RequestContext, row: &Row, axis: &Axis, grid: &Markup, now: Timestamp) -> Markup {
+    let length = |period: &Period| end(period, now).since(period.from);
+    let describe = |period: &Period| match (length(period), period.text.as_str()) {
+        (length, text) if length.is_zero() => text.to_owned(),
+        (length, text) => format!("{text}, {}", offset(length)),
     };
-    let length = interval.to.since(interval.from).as_micros().max(1);
-    let within = at.since(interval.from).as_micros() * u128::try_from(interval.width).unwrap_or_default() / length;
-    interval.x + i32::try_from(within).unwrap_or_default()
+    html! {
+        div class={ "lane depth-" (row.depth.min(3)) @if row.is_open() { " open" } } {
+            div.about {
+                @match row.child {
+                    Some(child) => a href=(context.run_url(child)) { (row.label) },
+                    None => span { (row.label) },
+                }
+                " " small { @if let Some(last) = row.periods.last() { (describe(last)) } }
+            }
+            svg aria-hidden="true" {
+                (grid)
+                @for period in &row.periods[row.periods.len().saturating_sub(MAX_PERIODS)..] {
+                    @let (from, to) = (axis.x(period.from), axis.x(end(period, now)));
+                    rect class={ "bar " (style(period.activity).0) } x=(percent(from)) width=(percent((to - from).max(0.3)))
+                        y="30%" height="40%" rx="2" { title { (describe(period)) } }
+                }
+                @if row.is_open() { circle.now cx=(percent(axis.x(now))) cy="50%" r="4" {} }
+            }
+        }
+    }
 }
 
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn idle_time_is_folded_and_active_time_keeps_its_scale() {
-        let second = |number: i64| Timestamp(number * 1_000_000);
-        let work = [(second(0), second(1)), (second(1), second(4)), (second(40_000), second(40_004))];
-        let intervals = intervals(&work, &[second(0), second(20_000)]);
-        assert_eq!(intervals.iter().map(|interval| interval.folded).collect::<Vec<_>>(), [false, true, false]);
-        assert_eq!(
-            (intervals[0].width, intervals[1].width, intervals[2].width),
-            (ACTIVE_WIDTH / 2, FOLD_WIDTH, ACTIVE_WIDTH / 2)
-        );
-        let at = |number| x_position(&intervals, second(number)) - NAME_WIDTH;
-        assert_eq!(
-            (at(0), at(1), at(4), at(40_000)),
-            (0, ACTIVE_WIDTH / 8, ACTIVE_WIDTH / 2, ACTIVE_WIDTH / 2 + FOLD_WIDTH)
-        );
+/// Returns the CSS class and the name of an activity.
+fn style(activity: Activity) -> (&'static str, &'static str) {
+    match activity {
+        Activity::Attempt => ("attempt", "attempt"),
+        Activity::Failure => ("failed", "failed attempt"),
+        Activity::Backoff => ("backoff", "backoff"),
+        Activity::Undo => ("undo", "undo"),
+        Activity::Wait => ("wait", "wait"),
+        Activity::Child => ("child", "child run"),
+        Activity::Review => ("in-review", "review"),
+        Activity::Pause => ("pause", "pause"),
     }
+}
+
+fn percent(value: f64) -> String {
+    format!("{value:.2}%")
 }
