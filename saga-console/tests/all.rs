@@ -16,11 +16,15 @@ mod login;
 mod mounting;
 mod pause_and_rewind;
 mod people_file;
+mod positions;
 #[cfg(feature = "oidc")]
 mod provider;
+mod redaction;
 mod reviews;
+mod run_page;
 mod safety;
 mod scene;
 mod schedules;
 mod search;
+mod shapes;
 mod shop;

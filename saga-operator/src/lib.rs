@@ -13,6 +13,7 @@
 mod actions;
 mod answer;
 mod client;
+pub mod json;
 mod legacy;
 mod limited_store;
 mod refusal;
@@ -40,5 +41,8 @@ pub use views::{
     HistoryEntry, KeepReason, MessageDetails, Offer, Overview, PlannedEffect, Proposed, RequestState, ReviewView,
     RewindPreview, RewindProposal, RunPage, SearchResult, StepFacts, StepPage, UndeliveredPlace, details, ended_before,
 };
+#[cfg(feature = "schedules")]
+pub use views::{HoldUp, RequestedRun, ScheduleView};
+pub use views::{RunView, diagram, timeline};
 #[cfg(feature = "text")]
 pub use views::{Table, plain_number};

@@ -27,5 +27,6 @@ pub(crate) mod search;
 pub(crate) mod signal;
 pub(crate) mod start;
 mod steps;
+mod time_axis;
 mod timeline;
 mod undo_preview;

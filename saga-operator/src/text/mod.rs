@@ -2,6 +2,8 @@
 
 mod csv;
 mod files;
+#[cfg(feature = "schedules")]
+mod schedules;
 mod time;
 mod wording;
 
@@ -9,10 +11,12 @@ pub use csv::csv_row;
 pub use files::{decode_file, decode_utf16};
 pub use humantime::parse_duration;
 pub use saga_model::escape::{escape_controls, escape_json};
+#[cfg(feature = "schedules")]
+pub use schedules::{DELETE_SCHEDULE, missed, overlap};
 pub use time::{age, duration, period_end, period_start};
 pub use wording::{
-    DecisionText, PlanLine, decision, decision_name, message_state, plan_lines, review_name, stall_or_error,
-    stall_reason, step_contract, undo, undo_for_rewind,
+    DecisionText, PlanLine, audit_action, decision, decision_name, message_state, plan_lines, review_name,
+    stall_or_error, stall_reason, step_contract, undo, undo_for_rewind,
 };
 
 use saga_store::audit::AuditEntry;

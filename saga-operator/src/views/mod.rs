@@ -3,10 +3,13 @@
 mod amounts;
 mod audit;
 pub mod details;
+pub mod diagram;
 mod effects;
 mod export;
 mod forms;
 mod history;
+#[cfg(feature = "schedules")]
+mod hold_up;
 mod lists;
 mod messages;
 mod overview;
@@ -14,11 +17,14 @@ mod results;
 mod reviews;
 mod rewind;
 mod run;
+mod run_view;
 #[cfg(feature = "schedules")]
 mod schedules;
 mod search;
+mod sentences;
 #[cfg(feature = "text")]
 mod tables;
+pub mod timeline;
 
 pub use amounts::StepFacts;
 pub use audit::AuditVerifier;
@@ -26,6 +32,8 @@ pub use effects::{Effect, EffectDetails, EffectState, Effects};
 pub use export::{Export, KeepReason, ended_before};
 pub use forms::Expected;
 pub use history::{AttemptView, HistoryEntry};
+#[cfg(feature = "schedules")]
+pub use hold_up::{HoldUp, RequestedRun, ScheduleView};
 pub use lists::UndeliveredPlace;
 pub use messages::MessageDetails;
 pub use overview::Overview;
@@ -36,6 +44,7 @@ pub(crate) use reviews::{open_proposal, shows_proposed_output};
 pub(crate) use rewind::{PendingRewind, RewindTarget};
 pub use rewind::{RewindPreview, RewindProposal};
 pub use run::{RunPage, StepPage};
+pub use run_view::RunView;
 pub use search::SearchResult;
 #[cfg(feature = "text")]
 pub use tables::{Table, plain_number};
