@@ -75,7 +75,12 @@ pub struct FieldError {
 }
 
 /// Paths and their doc comments, in declaration order.
-type Docs<'a> = &'a [(String, String)];
+pub(super) type Docs<'a> = &'a [(String, String)];
+
+/// Returns the doc comment for a path, if it has one.
+pub(super) fn help<'a>(docs: Docs<'a>, path: &str) -> Option<&'a str> {
+    docs.iter().find(|(known, text)| same_path(known, path) && !text.is_empty()).map(|(_, text)| text.as_str())
+}
 
 /// Compares paths while ignoring case and word separators, which is all that serde's `rename_all` changes.
 fn same_path(path: &str, other: &str) -> bool {

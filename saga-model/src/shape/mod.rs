@@ -6,6 +6,7 @@
 pub mod form;
 mod inference;
 mod probe;
+mod schema;
 mod strict;
 #[cfg(test)]
 mod tests;

@@ -6,7 +6,9 @@ use saga_model::definition::Values;
 use saga_model::journal::{CallState, ReviewKind, WaitKind, WaitName};
 use saga_model::run::RunId;
 use saga_model::shape::JsonShape;
+use saga_store::DefinitionRow;
 use serde::Serialize;
+use std::collections::BTreeMap;
 
 /// A hint about the value that an operator should enter.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
@@ -24,12 +26,34 @@ impl Expected {
     }
 }
 
+fn signal_docs<'a>(values: &'a Values, signal: &str) -> &'a [(String, String)] {
+    values.signal_notes.get(signal).map_or(&[], |notes| &notes.docs)
+}
+
 fn signal_form(values: &Values, signal: &str) -> Option<Form> {
-    let docs = values.signal_notes.get(signal).map_or(&[][..], |notes| &notes.docs);
-    Some(Form::new(signal, values.signals.as_ref()?.get(signal)?, docs))
+    Some(Form::new(signal, values.signals.as_ref()?.get(signal)?, signal_docs(values, signal)))
 }
 
 impl Operator {
+    /// Returns the JSON Schema (draft 2020-12, without `$ref`) of a saga's input. If no worker has registered the
+    /// input's type, the schema allows any object.
+    #[doc(hidden)]
+    pub async fn input_schema(&self, definition: &DefinitionRow) -> Result<serde_json::Value, ClientError> {
+        let input = self.client.values(definition).await?.map(|values| values.input);
+        Ok(input.unwrap_or_else(|| JsonShape::parameters([])).schema(&[]))
+    }
+
+    /// Returns the JSON Schema of each signal that a saga can wait for, by name.
+    #[doc(hidden)]
+    pub async fn signal_schemas(
+        &self,
+        definition: &DefinitionRow,
+    ) -> Result<BTreeMap<String, serde_json::Value>, ClientError> {
+        let values = self.client.values(definition).await?.unwrap_or_default();
+        let signals = values.signals.iter().flatten();
+        Ok(signals.map(|(name, shape)| (name.clone(), shape.schema(signal_docs(&values, name)))).collect())
+    }
+
     /// Returns a form for each signal that the saga of a run can wait for.
     ///
     /// # Errors
