@@ -131,11 +131,16 @@ pub(crate) fn read_line() -> Result<String, Exit> {
 
 /// Prompts for a line and returns it trimmed. Fails at the end of the input.
 pub(crate) fn prompt(label: &str) -> Result<String, Exit> {
+    Ok(prompt_untrimmed(label)?.trim().to_owned())
+}
+
+/// Like [`prompt`], but removes only the line ending.
+pub(crate) fn prompt_untrimmed(label: &str) -> Result<String, Exit> {
     eprint!("{}", escape_controls(label));
     let line = read_line()?;
     match line.len() {
         0 => Err(Exit::Refused("the input ended, so nothing was done".to_owned())),
-        _ => Ok(line.trim().to_owned()),
+        _ => Ok(line.trim_end_matches(['\r', '\n']).to_owned()),
     }
 }
 

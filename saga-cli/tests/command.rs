@@ -3,6 +3,7 @@
 mod audit;
 mod backup;
 mod batch;
+mod entered_values;
 mod input;
 mod labels;
 mod lists;

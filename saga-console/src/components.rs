@@ -19,6 +19,7 @@ pub(crate) const PAGE_SIZE: u32 = 50;
 #[derive(Debug, Clone)]
 pub(crate) struct FormError {
     pub(crate) status: StatusCode,
+    /// Empty if nothing is wrong, and the user is still filling in the form.
     pub(crate) message: String,
     pub(crate) submitted: Fields,
 }
@@ -44,6 +45,11 @@ impl FormError {
     /// Creates the error for invalid or incomplete input.
     pub(crate) fn invalid(message: impl Into<String>, submitted: Fields) -> FormError {
         FormError { status: StatusCode::UNPROCESSABLE_ENTITY, message: message.into(), submitted }
+    }
+
+    /// Shows a form again that the user has not finished yet.
+    pub(crate) fn unfinished(submitted: Fields) -> FormError {
+        FormError { status: StatusCode::OK, message: String::new(), submitted }
     }
 
     /// Creates the error for a missing or mistyped confirmation. See [`confirmation_field`].
@@ -81,7 +87,13 @@ pub(crate) fn redirect(url: &str) -> Response {
 
 /// Renders the error banner, if there is an error.
 pub(crate) fn form_error(form_error: Option<&FormError>) -> Markup {
-    html! { @if let Some(form_error) = form_error { p.notice.bad role="alert" { (form_error.message) } } }
+    html! {
+        @match form_error {
+            Some(FormError { message, .. }) if message.is_empty() => span hidden data-posted {},
+            Some(FormError { message, .. }) => p.notice.bad role="alert" { (message) },
+            None => {}
+        }
+    }
 }
 
 /// Truncates `rows` to one page and renders the links to the previous and the next page. The caller must fetch one

@@ -22,6 +22,16 @@ impl Fields {
         self.all(name).next()
     }
 
+    /// Returns the first value for `name`, exactly as it was sent.
+    pub(crate) fn untrimmed(&self, name: &str) -> Option<&str> {
+        self.0.iter().find(|(key, _)| key == name).map(|(_, text)| text.as_str())
+    }
+
+    /// Returns a copy with the names that `rename` returns. It removes a pair by returning `None`.
+    pub(crate) fn renamed(&self, rename: impl Fn(&str) -> Option<String>) -> Fields {
+        Fields(self.0.iter().filter_map(|(name, text)| Some((rename(name)?, text.clone()))).collect())
+    }
+
     /// Returns whether `name` is present, even with a blank value.
     pub(crate) fn has(&self, name: &str) -> bool {
         self.0.iter().any(|(key, _)| key == name)

@@ -7,7 +7,7 @@ use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use maud::{DOCTYPE, Markup, html};
 
-const STYLE: &str = include_str!("assets/console.css");
+const STYLE: &str = concat!(include_str!("assets/console.css"), include_str!("assets/value_form.css"));
 const SCRIPT: &str = include_str!("assets/console.js");
 const ICON: &str = include_str!("assets/icon.svg");
 

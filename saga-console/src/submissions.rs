@@ -1,8 +1,10 @@
 //! A bounded cache of recent form submissions and their outcomes.
 
 use crate::error::PageError;
+use crate::fields::Fields;
 use axum::body::Bytes;
 use axum::http::{HeaderValue, StatusCode};
+use saga_core::RunId;
 use std::collections::{HashMap, VecDeque};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Instant;
@@ -10,6 +12,8 @@ use tokio::sync::watch;
 
 /// The number of submissions to keep.
 const MAX_SUBMISSIONS: usize = 512;
+/// The number of answers to keep.
+const MAX_ANSWERS: usize = 64;
 /// The size of the largest response body that is cached.
 pub(crate) const MAX_CACHED_BYTES: usize = 256 * 1_024;
 
@@ -22,7 +26,12 @@ pub(crate) struct Submissions(Arc<Mutex<Cache>>);
 struct Cache {
     submissions: HashMap<FormDigest, watch::Receiver<Option<Submission>>>,
     order: VecDeque<FormDigest>,
+    /// The latest answers, so that a form can be refilled if a worker rejects its answer.
+    answers: VecDeque<(AnswerKey, Fields)>,
 }
+
+/// The ID of the person who answered, the run and the review.
+pub(crate) type AnswerKey = (String, RunId, u32);
 
 /// A hash of the principal, the URI and the body, which includes the form's one-time key.
 pub(crate) type FormDigest = [u8; 32];
@@ -65,6 +74,19 @@ impl Submissions {
             cache.submissions.remove(&oldest);
         }
         Ok(sender)
+    }
+
+    pub(crate) fn keep_answer(&self, key: AnswerKey, submitted: Fields) {
+        let answers = &mut self.cache().answers;
+        answers.retain(|(other, _)| *other != key);
+        if submitted.query_string().len() <= MAX_CACHED_BYTES {
+            answers.push_front((key, submitted));
+            answers.truncate(MAX_ANSWERS);
+        }
+    }
+
+    pub(crate) fn answer(&self, key: &AnswerKey) -> Option<Fields> {
+        self.cache().answers.iter().find(|(other, _)| other == key).map(|(_, submitted)| submitted.clone())
     }
 
     pub(crate) fn remove(&self, digest: FormDigest) {

@@ -4,6 +4,7 @@
 mod browser;
 mod chromium;
 mod duplicate_forms;
+mod entered_values;
 mod events;
 mod filters;
 mod generated_forms;

@@ -169,5 +169,5 @@ async fn a_value_that_the_worker_rejects_leaves_the_run_waiting() {
     post(&shop.app, "anna operator", &format!("/runs/{}/signal", run.run()), &form("0")).await.location();
     post(&shop.app, "anna operator", &format!("/runs/{}/signal", run.run()), &form("4")).await.location();
     wait_until!(run.status().await.unwrap().state.is_terminal(), seconds = 30, "{:?}", run.status().await);
-    assert_eq!(run.outcome().await.unwrap(), RunOutcome::Completed(Some(Table(4.try_into().unwrap()))));
+    assert_eq!(run.outcome().await.unwrap(), RunOutcome::Completed(Some(Table(4))));
 }

@@ -33,9 +33,9 @@ pub use client::{Operator, OperatorClient};
 pub use refusal::Refusal;
 pub use role::{Principal, Right, Role, is_joint_name, is_sensitive, open_states};
 pub use saga_engine::client::amounts::{Amounts, Sums, can_have_amounts};
-pub use saga_model::shape::form::{Field, FieldError, FieldKind, Form};
+pub use saga_model::shape::form::{self, Field, FieldError, FieldKind, Form};
 pub use views::{
     AttemptView, AuditVerifier, Consequences, Effect, EffectDetails, EffectState, Effects, Expected, Export,
     HistoryEntry, KeepReason, Offer, Overview, Proposed, ReviewView, RewindPreview, RewindProposal, RunPage,
-    SearchResult, StepFacts, StepPage, UndeliveredPlace, details, ended_before,
+    SearchResult, StartWarning, StepFacts, StepPage, UndeliveredPlace, details, ended_before,
 };

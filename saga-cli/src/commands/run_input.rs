@@ -52,6 +52,14 @@ struct DryRunDetails<'a> {
     two_people: bool,
 }
 
+#[derive(Serialize)]
+struct StartDetails<'a> {
+    #[serde(flatten)]
+    details: DryRunDetails<'a>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    warnings: Vec<String>,
+}
+
 /// Returns the review that asks for an answer. Falls back to the last decided review, so that a person who answers too
 /// late is told who answered first.
 async fn find_answer_review(operator: &Operator, selector: &ReviewSelector) -> Result<ReviewView, Exit> {
@@ -131,16 +139,25 @@ async fn send(
 
 async fn start(operator: &Operator, args: &Start, screen: Screen) -> Result<(), Exit> {
     let form = operator.start_form(&args.saga, args.version).await?.ok();
-    let action = |input: &str| {
+    let new_start = |input: &str| {
         let mut start = NewStart::new(&args.saga, input);
         (start.version, start.tenant, start.key) = (args.version, args.tenant.clone(), args.key.clone());
-        OperatorAction::Start(start)
+        start
     };
+    let action = |input: &str| OperatorAction::Start(new_start(input));
     let (value, reason) = read_value(operator, action, form.as_ref(), &args.value, &args.reason.text)?;
-    let mut request = Request::new(operator, action(&value), &reason, String::new()).await?.confirmed(Confirm::Yes, "");
+    let warnings = operator.start_warnings(&new_start(&value)).await?;
+    let warnings = Vec::from_iter(warnings.iter().map(ToString::to_string));
+    // `--yes` skips the confirmation, which has the warnings.
+    if screen.yes && !screen.dry_run {
+        warnings.iter().for_each(|warning| print_message(&format!("warning: {warning}")));
+    }
+    let request = Request::new(operator, action(&value), &reason, String::new()).await?;
+    let mut request = request.confirmed(Confirm::Yes, warnings.join("\n"));
     let version =
         request.plan.details.version.or(args.version).map_or_else(String::new, |version| format!(" v{version}"));
     let tenant = if args.tenant.is_empty() { String::new() } else { format!(" for the tenant `{}`", args.tenant) };
     request.intent = format!("start a run of {}{version}{tenant} with {value}", args.saga).into();
-    request.run_with(screen, DryRunDetails { value: &value, two_people: false }).await
+    let details = DryRunDetails { value: &value, two_people: false };
+    request.run_with(screen, StartDetails { details, warnings }).await
 }

@@ -102,8 +102,8 @@ if (matchMedia("(max-width: 60rem)").matches) {
   for (const filters of document.querySelectorAll(".filters:not([data-used])")) filters.open = false;
 }
 
-// Do not poll an error page: it is the response to a POST, and its URL may not support GET.
-const canPoll = !document.querySelector("main > .notice.bad[role=alert]");
+// Do not poll an error page or an unfinished form: it is the response to a POST, and its URL may not support GET.
+const canPoll = !document.querySelector("main > .notice.bad[role=alert], [data-posted]");
 function schedulePoll() {
   setTimeout(async () => { await refresh(); schedulePoll(); }, document.querySelector("[data-soon]") ? FAST_POLL_MS : POLL_MS);
 }

@@ -54,7 +54,10 @@ pub(crate) async fn page(
             context.operator.plan(OperatorAction::Withdraw { run, review, seen_proposal: None }).await?.refusal;
     }
     let cancelled = run_page.status.cancel_requested && !run_page.status.state.is_terminal();
-    let submitted = form_error.as_ref().map(|form_error| form_error.submitted.clone()).unwrap_or_default();
+    let own_answer = (context.operator.principal().actor.id.clone(), run, review);
+    let failed_answer = failed.and_then(|_| context.state.submissions.answer(&own_answer));
+    let submitted =
+        form_error.as_ref().map(|form_error| form_error.submitted.clone()).or(failed_answer).unwrap_or_default();
     let output = context.operator.expected_output(run, review).await?;
     let form = context.operator.answer_form(run, review).await?;
     let forms = ReviewForms {

@@ -39,6 +39,9 @@ pub(crate) async fn answer(
     let (form, seen) = (context.operator.answer_form(run, review).await?, seen(&submitted)?);
     let action = |value| OperatorAction::Answer { run, review, value };
     let outcome = value_form::submit(&context, action, form.as_ref(), &submitted).await?;
+    if outcome.is_ok() {
+        context.state.submissions.keep_answer((context.operator.principal().actor.id.clone(), run, review), submitted);
+    }
     respond(&context, run, review, outcome, seen).await
 }
 

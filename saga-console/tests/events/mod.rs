@@ -37,7 +37,15 @@ pub struct Discount {
 /// Which table do the guests get?
 #[derive(Debug, PartialEq, Serialize, Deserialize, Signal)]
 #[signal(ask = "hosts")]
-pub struct Table(pub std::num::NonZeroU8);
+#[serde(try_from = "u8")]
+pub struct Table(pub u8);
+
+impl TryFrom<u8> for Table {
+    type Error = &'static str;
+    fn try_from(number: u8) -> Result<Table, Self::Error> {
+        if number == 0 { Err("tables are numbered from 1") } else { Ok(Table(number)) }
+    }
+}
 
 #[saga(version = 1, owner = "events")]
 pub async fn seat(cx: &mut Saga) -> Result<Option<Table>, StepError<RemoteError>> {

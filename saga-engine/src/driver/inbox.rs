@@ -1,11 +1,16 @@
 //! The in-memory copy of a run's unconsumed inbox items.
 //!
-//! A signal that the body cannot deserialize does not block the run. It stays in the store and is skipped.
+//! A signal that the body cannot deserialize does not block the run. If a program sent it, it stays in the store
+//! and is skipped, because a worker with newer code may be able to read it. If an operator sent it, the journal records
+//! that it was discarded, so that the operator sees the failure and can send it again.
 
+use saga_model::decide::directive::Directive;
 use saga_model::decide::{BodyState, ChildReports, Command, Item};
 use saga_model::exchange::RequestKind;
 use saga_model::journal::{Entry, Run};
 use saga_model::run::{RunId, Timestamp};
+use saga_store::InboxItem;
+use std::collections::BTreeMap;
 
 #[derive(Debug, Default)]
 pub(super) struct Inbox {
@@ -16,6 +21,8 @@ pub(super) struct Inbox {
     pub(super) reports: ChildReports,
     /// For each signal that the body has waited for, the highest item number up to which all can be deserialized.
     readable: Vec<(&'static str, u64)>,
+    /// The operators who sent the signals among the items, by item number.
+    operators: BTreeMap<u64, String>,
     /// The highest item number read from the store.
     pub(super) seen: u64,
 }
@@ -31,11 +38,19 @@ impl Inbox {
         }
     }
 
+    /// Remembers the sender of a signal if it is an operator. Only operators give a reason for a signal.
+    pub(super) fn note_sender(&mut self, item: &Item, stored: &InboxItem) {
+        if item.signal().is_some() && !stored.note.is_empty() {
+            self.operators.insert(item.number, stored.by.clone());
+        }
+    }
+
     /// Removes the item that `entry` consumes, if any.
     pub(super) fn consume(&mut self, entry: &Entry) {
         match (entry, entry.inbox_item()) {
             (Entry::ChildReported { call, .. }, Some(number)) => self.reports.remove(*call, number),
             (_, Some(number)) => {
+                self.operators.remove(&number);
                 if let Some(position) = self.items.iter().position(|item| item.number == number) {
                     self.items.remove(position);
                     self.arrived.remove(position);
@@ -47,14 +62,16 @@ impl Inbox {
 
     /// Removes the items that `run` has consumed.
     pub(super) fn remove_taken(&mut self, run: &Run) {
-        self.retain(|item| !run.has_taken(item.number));
+        self.retain(|item, _| !run.has_taken(item.number));
+        self.operators.retain(|number, _| !run.has_taken(*number));
         self.reports.retain(|number| !run.has_taken(number));
     }
 
-    /// Removes the `items` that `keep` rejects. Calls `keep` once for each item.
-    fn retain(&mut self, keep: impl Fn(&Item) -> bool) {
+    /// Removes the `items` that `keep` rejects. Calls `keep` once for each item, with its arrival time.
+    fn retain(&mut self, mut keep: impl FnMut(&mut Item, Timestamp) -> bool) {
         let entries = self.items.drain(..).zip(self.arrived.drain(..));
-        (self.items, self.arrived) = entries.filter(|(item, _)| keep(item)).unzip();
+        (self.items, self.arrived) =
+            entries.filter_map(|(mut item, at)| keep(&mut item, at).then_some((item, at))).unzip();
     }
 
     pub(super) fn has_cancel(&self) -> bool {
@@ -73,7 +90,8 @@ impl Inbox {
         }
     }
 
-    /// Drops the signals that the body waits for but cannot deserialize. Each is checked once.
+    /// Drops the signals that the body waits for but cannot deserialize, or replaces them with a directive to discard
+    /// them. Each is checked once.
     pub(super) fn skip_unreadable(&mut self, run: RunId, body: &BodyState) {
         let BodyState::Pending(requests) = body else { return };
         if self.items.is_empty() || !requests.has_signal() {
@@ -85,15 +103,20 @@ impl Inbox {
             if self.items.last().is_none_or(|last| last.number <= checked) {
                 continue;
             }
-            self.retain(|item| match &item.command {
+            let mut operators = std::mem::take(&mut self.operators);
+            self.retain(|item, at| match &item.command {
                 Command::Signal { name: signal, payload } if item.number > checked && signal == name => {
                     let Err(error) = reads.0(payload) else { return true };
                     metrics::counter!("saga_signals_skipped_total", "signal" => *name).increment(1);
                     warn!(%run, signal = name, number = item.number, %error, "skipped a signal that the saga cannot deserialize: send it again with the expected type");
-                    false
+                    let discard = operators.remove(&item.number).map(|by| Directive::DiscardSignal { signal: signal.clone(), by, at });
+                    let Some(Ok(command)) = discard.map(|directive| directive.to_command()) else { return false };
+                    item.command = command;
+                    true
                 }
                 _ => true,
             });
+            self.operators = operators;
         }
     }
 }

@@ -152,6 +152,7 @@ impl RunDriver {
                 if item.directive() == Some(Directive::PermitGranted) {
                     self.note_permit_wakeup(stored.at);
                 }
+                self.inbox.note_sender(&item, &stored);
                 self.inbox.push(item, stored.at);
             }
             self.inbox.seen = stored.number;

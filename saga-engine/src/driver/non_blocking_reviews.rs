@@ -11,6 +11,7 @@ use crate::storage::reviews::{answer_wanted, discrepancy};
 use saga_model::contract::Class;
 use saga_model::decide::effect_reports;
 use saga_model::exchange::FailureReport;
+use saga_model::journal::describe;
 use saga_model::journal::{
     CallState, Discrepancy, Entry, Reason, ReviewKind, RunPhase, Settlement, StepStatus, WaitKind, WaitName,
 };
@@ -121,7 +122,7 @@ impl RunDriver {
         match signal.reads.0(answer) {
             Ok(chosen) if wait == signal.name || WaitName::encode(signal.name, chosen.as_deref()) == wait => None,
             Ok(_) => Some(format!("the run waits for {wait}, but the answer is for another wait")),
-            Err(error) => Some(error.to_string()),
+            Err(error) => Some(describe::rejected_value(&error)),
         }
     }
 }

@@ -6,7 +6,7 @@ use crate::authoring::step_table::AttemptInput;
 use crate::runtime::registry::RegisteredSaga;
 use crate::runtime::shared::Shared;
 use saga_model::exchange::{catch_panic, cut};
-use saga_model::journal::{Amount, Decision, Entry, ReviewKind};
+use saga_model::journal::{Amount, Decision, Entry, ReviewKind, describe};
 use saga_model::payload::{Payload, PayloadError};
 use saga_model::run::CallNumber;
 
@@ -50,7 +50,7 @@ impl RunDriver {
         };
         let mismatch = match ReviewKind::of(*review) {
             ReviewKind::Signal(call) => self.answer_mismatch(call, output),
-            _ => self.check_output(shared, output).err().map(|error| error.to_string()),
+            _ => self.check_output(shared, output).err().map(|error| describe::rejected_value(&error)),
         };
         let Some(why) = mismatch else { return entries };
         vec![Entry::DecisionRefused { review: *review, request: *request, by: by.clone(), why: cut(&why) }]

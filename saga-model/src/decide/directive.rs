@@ -71,6 +71,15 @@ pub enum Directive {
     Wake,
     /// A worker has obtained a permit for the limit that the run is waiting on.
     PermitGranted,
+    /// Stands for an operator's signal that the body cannot deserialize. A worker creates it in memory only.
+    DiscardSignal {
+        /// The name of the signal.
+        signal: String,
+        /// The operator who sent it.
+        by: String,
+        /// The time when it was sent.
+        at: Timestamp,
+    },
 }
 
 /// A remote service's report about an effect.

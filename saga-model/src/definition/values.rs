@@ -6,7 +6,9 @@
 use super::{Lasting, StoredDefinition};
 use crate::contract::KeyMemory;
 use crate::shape::JsonShape;
+use crate::shape::basic::BasicShape;
 use serde::{Deserialize, Serialize};
+use serde_json::value::RawValue;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
@@ -14,11 +16,13 @@ use std::time::Duration;
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 pub struct Values {
     /// The shape of the parameters, as one object.
+    #[serde(skip)]
     pub input: JsonShape,
     /// The shapes of the outputs of the steps and children, by name.
+    #[serde(skip)]
     pub outputs: BTreeMap<String, JsonShape>,
     /// The shapes of the signals, by name; `None` if an older version of this library wrote the metadata.
-    #[serde(default)]
+    #[serde(skip)]
     pub signals: Option<BTreeMap<String, JsonShape>>,
     /// The retention of idempotency keys, by step name.
     #[serde(default)]
@@ -85,13 +89,41 @@ pub struct StepNotes {
 struct Described<'a> {
     #[serde(flatten)]
     definition: &'a StoredDefinition,
-    values: &'a Values,
+    values: Stored<'a>,
+}
+
+/// The metadata as it is stored. It has each shape twice: in the basic form that the SQL functions and all releases
+/// read, and in the exact form under a key that they ignore.
+#[derive(Serialize)]
+struct Stored<'a> {
+    #[serde(flatten)]
+    basic: Shapes<BasicShape>,
+    #[serde(flatten)]
+    rest: &'a Values,
+    exact_shapes: Shapes<JsonShape>,
+}
+
+#[derive(Clone, Serialize, Deserialize)]
+struct Shapes<S> {
+    input: S,
+    outputs: BTreeMap<String, S>,
+    signals: Option<BTreeMap<String, S>>,
+}
+
+impl<S> Shapes<S> {
+    fn map<T>(self, convert: impl Fn(S) -> T) -> Shapes<T> {
+        let all =
+            |shapes: BTreeMap<String, S>| shapes.into_iter().map(|(name, shape)| (name, convert(shape))).collect();
+        Shapes { input: convert(self.input), outputs: all(self.outputs), signals: self.signals.map(all) }
+    }
 }
 
 impl Values {
     /// Serializes the definition and this metadata for the store. Returns `None` if serialization fails.
     pub fn beside(&self, definition: &StoredDefinition) -> Option<String> {
-        serde_json::to_string(&Described { definition, values: self }).ok()
+        let exact = Shapes { input: self.input.clone(), outputs: self.outputs.clone(), signals: self.signals.clone() };
+        let values = Stored { basic: exact.clone().map(|shape| (&shape).into()), rest: self, exact_shapes: exact };
+        serde_json::to_string(&Described { definition, values }).ok()
     }
 
     /// Merges the metadata `own` with `stored`, if a later saga version wrote `stored`. Otherwise returns `None`. Keeps
@@ -118,9 +150,20 @@ impl Values {
     /// the library does not know.
     pub fn read(json: &str) -> Option<Values> {
         #[derive(Deserialize)]
-        struct Known {
-            values: Values,
+        struct Known<'a> {
+            #[serde(borrow)]
+            values: &'a RawValue,
         }
-        serde_json::from_str(json).ok().map(|Known { values }| values)
+        #[derive(Deserialize)]
+        struct Exact {
+            exact_shapes: Shapes<JsonShape>,
+        }
+        let json = serde_json::from_str::<Known<'_>>(json).ok()?.values.get();
+        // An earlier release stores no exact shapes, and a later one may store formats that this one does not know.
+        let Shapes { input, outputs, signals } = match serde_json::from_str(json) {
+            Ok(Exact { exact_shapes }) => exact_shapes,
+            Err(_) => serde_json::from_str::<Shapes<BasicShape>>(json).ok()?.map(JsonShape::from),
+        };
+        Some(Values { input, outputs, signals, ..serde_json::from_str(json).ok()? })
     }
 }

@@ -4,9 +4,27 @@ use super::{
     By, Cause, ChildReport, Decision, Delay, End, Entry, Look, PauseCause, Phase, ReviewKind, ValueKind, WaitKind,
 };
 use crate::exchange::{FailureReport, StepErrorRecord};
+use crate::payload::PayloadError;
+use crate::run::Timestamp;
 
 /// The text between the operator's name and the review number in the description of `DecisionRefused`.
 pub const DECIDED_ABOUT: &str = " decided about question ";
+
+/// The reason why a worker rejects a value that an operator entered.
+pub const UNREADABLE_VALUE: &str = "the saga cannot read the value that was entered";
+
+/// Describes why a worker rejects an answer or a step's output that an operator entered.
+pub fn rejected_value(error: &PayloadError) -> String {
+    match error {
+        PayloadError::Decode { what, .. } => format!("{UNREADABLE_VALUE}: the type `{what}` rejects it"),
+        other => other.to_string(),
+    }
+}
+
+/// Describes an operator's signal that the saga could not deserialize. `at` is the time when it was sent.
+pub fn unreadable_signal(by: &str, signal: &str, at: Timestamp) -> String {
+    format!("the signal {signal} that {by} sent at {at} was discarded: {UNREADABLE_VALUE}")
+}
 
 /// Describes the result of a check.
 pub fn look(found: Look) -> &'static str {

@@ -3,14 +3,14 @@
 //! The result holds for every value of the type. Anything that cannot be established becomes [`JsonShape::Any`].
 
 use super::probe::{Kind, Origin, Outcome, Request, Segment};
-use super::{Fields, JsonShape};
-use std::collections::BTreeMap;
+use super::recognition::recognize;
+use super::{Format, JsonShape, Member, Presence, quoted};
 
 /// The maximum number of paths to probe in one type. The shapes of any further paths stay unknown.
 const MAX_PATHS: usize = 500;
 
 /// Sample strings for types that need a specific format.
-const SAMPLE_STRINGS: [&str; 8] = [
+const SAMPLE_STRINGS: [&str; 11] = [
     "...",
     "a",
     "2026-01-31T12:00:00Z",
@@ -19,10 +19,14 @@ const SAMPLE_STRINGS: [&str; 8] = [
     "67e55044-10b1-426f-9247-bb680e5fe0c8",
     "https://example.org/",
     "192.0.2.1",
+    "12.50",
+    "Monday",
+    "January",
 ];
 
 /// Crates whose types are trusted to reject an invalid string without panicking or other side effects.
-const TRUSTED_CRATES: [&str; 7] = ["uuid::", "chrono::", "time::", "jiff::", "url::", "rust_decimal::", "bigdecimal::"];
+const TRUSTED_CRATES: [&str; 8] =
+    ["serde_json::", "uuid::", "chrono::", "time::", "jiff::", "url::", "rust_decimal::", "bigdecimal::"];
 
 /// A function that probes a path. It returns what the type requests there, or whether the type accepts a JSON text.
 type Probe<'a> = &'a dyn Fn(&[Segment], Option<&str>) -> Outcome;
@@ -60,7 +64,7 @@ impl Explorer<'_> {
             inferred
         };
         match request.maybe {
-            Some(direct) => Inferred { shape: maybe(shape), sample: direct.then(|| "null".to_owned()) },
+            Some(direct) => Inferred { shape: shape.or_null(), sample: direct.then(|| "null".to_owned()) },
             None => Inferred { shape, sample },
         }
     }
@@ -81,6 +85,16 @@ impl Explorer<'_> {
     }
 
     fn infer_from(&mut self, request: &Request) -> Inferred {
+        // The example must work too, because type names are only a hint: another version of a crate may differ.
+        if let Some(format) = recognize(request).filter(|format| self.try_deserialize(&format.json_example()).is_ok()) {
+            let shape = match format {
+                Format::Whole { bits: bits @ ..=64, is_signed: false, .. } => {
+                    JsonShape::Integer(1, u64::MAX >> (64 - bits))
+                }
+                format => JsonShape::Formatted(format),
+            };
+            return Inferred { shape, sample: request.direct.then(|| format.json_example()) };
+        }
         let is_trusted = TRUSTED_CRATES.iter().any(|known| request.output_type.starts_with(known));
         let by_serde = request.origin == Origin::Serde;
         let shape = match request.kind {
@@ -93,14 +107,20 @@ impl Explorer<'_> {
             Kind::Any | Kind::Enum(_) => JsonShape::Any,
             Kind::Text => JsonShape::Text(None),
             Kind::Bool => JsonShape::Bool,
-            Kind::Integer(min, max) if by_serde => JsonShape::Integer(min, max),
+            Kind::Integer(min, max) if by_serde || request.visitor.starts_with("chrono::") => {
+                JsonShape::Integer(min, max)
+            }
             Kind::Integer(..) | Kind::Number => JsonShape::Number,
             Kind::Null | Kind::Nothing => JsonShape::Null,
             Kind::List if by_serde => JsonShape::List(Box::new(self.infer_at(Segment::Item(Vec::new())).shape)),
             Kind::List | Kind::Tuple(_) => JsonShape::List(Box::default()),
-            Kind::Map if by_serde => JsonShape::Map(Box::new(self.infer_at(Segment::Field("0")).shape)),
-            Kind::Map => JsonShape::Map(Box::default()),
-            Kind::Struct(_) => JsonShape::Object(Fields::default()),
+            Kind::Map if by_serde => {
+                let key = self.infer_at(Segment::Key);
+                let value = self.infer_at(key.sample.map_or(Segment::Field("0"), Segment::Value));
+                JsonShape::Map(Box::new(key.shape), Box::new(value.shape))
+            }
+            Kind::Map => JsonShape::Map(Box::default(), Box::default()),
+            Kind::Struct(_) => JsonShape::Object(Vec::new()),
         };
         let samples = ["1", "1.5", "true", "null", "[]", "{}"];
         let sample = samples
@@ -124,11 +144,15 @@ impl Explorer<'_> {
             let Some(sample) = sample else { break };
             samples.push(sample);
         }
-        let is_uniform = shapes.len() == length && shapes.windows(2).all(|pair| pair[0] == pair[1]);
-        let shape = match shapes.first().filter(|_| is_uniform && length > 4) {
-            Some(first) => JsonShape::List(Box::new(first.clone())),
-            None => JsonShape::Tuple(shapes),
+        shapes.resize(length, JsonShape::Any);
+        // The last fields of a tuple struct can have defaults.
+        let needs_last = || {
+            let shorter = samples.get(..length.saturating_sub(1)).map(|rest| format!("[{}]", rest.join(",")));
+            shorter
+                .is_some_and(|text| self.try_deserialize(&text).is_err_and(|error| error.starts_with("invalid length")))
         };
+        let is_exact = request.origin == Origin::Serde || needs_last();
+        let shape = if is_exact { JsonShape::Tuple(shapes) } else { JsonShape::Prefix(shapes) };
         let sample = (request.direct && samples.len() == length).then(|| format!("[{}]", samples.join(",")));
         Inferred { shape, sample: sample.filter(|text| self.try_deserialize(text).is_ok()) }
     }
@@ -140,7 +164,7 @@ impl Explorer<'_> {
         if !is_closed {
             return Inferred::default();
         }
-        let (mut variants, mut sample) = (BTreeMap::new(), None);
+        let (mut variants, mut sample) = (Vec::new(), None);
         for name in names {
             self.path.push(Segment::Variant(name));
             let is_bare =
@@ -152,78 +176,63 @@ impl Explorer<'_> {
                 Some(inferred) => inferred.sample.as_ref().map(|content| format!("{{{}:{content}}}", quoted(name))),
             };
             sample = sample.or(text);
-            variants.insert((*name).to_owned(), inferred.map(|inferred| inferred.shape));
+            variants.push(((*name).to_owned(), inferred.map(|inferred| inferred.shape)));
         }
         let sample = sample.filter(|text| request.direct && self.try_deserialize(text).is_ok());
         Inferred { shape: JsonShape::OneOf(variants), sample }
     }
 
-    fn fields(&mut self, names: &'static [&'static str], request: &Request) -> Inferred {
-        let (mut known, mut sampled, mut unsampled) = (BTreeMap::new(), Vec::<SampledField>::new(), Vec::new());
-        for name in names {
-            let Inferred { shape, sample } = self.infer_at(Segment::Field(name));
-            known.insert((*name).to_owned(), shape);
-            let Some(sample) = sample else {
-                unsampled.push(*name);
-                continue;
-            };
-            let field = SampledField { names: vec![name], sample };
-            let is_alias = |known: &&mut SampledField| {
-                self.try_deserialize(&object([&**known, &field]))
-                    .is_err_and(|message| message.starts_with("duplicate field"))
-            };
-            match sampled.iter_mut().find(is_alias) {
-                Some(known) => known.names.push(name),
-                None => sampled.push(field),
-            }
+    /// Returns what a field has in common with its aliases, and with no other field.
+    fn identity(&self, name: &'static str, request: &Request) -> String {
+        match (self.probe)(&[&self.path[..], &[Segment::Identity(name)]].concat(), None) {
+            Outcome::Identity(identity) if request.origin == Origin::Derive => identity,
+            _ => name.to_owned(),
         }
-        let missing = |text: &str| {
-            let message = self.try_deserialize(text).err()?;
-            Some(message.strip_prefix("missing field `")?.split_once('`')?.0.to_owned())
-        };
-        let mut required = Vec::new();
-        for (left_out, field) in sampled.iter().enumerate() {
-            let rest = sampled.iter().enumerate().filter(|(index, _)| *index != left_out).map(|(_, field)| field);
-            if let Some(name) = missing(&object(rest))
-                && field.names.contains(&name.as_str())
-            {
-                required.push(with_aliases(name, &field.names));
-            }
-        }
-        let all = object(&sampled);
-        // Of the fields without a sample, serde reports only the first as missing. Any of the others may be its alias.
-        if let Some(name) = missing(&all)
-            && unsampled.contains(&name.as_str())
-        {
-            required.push(with_aliases(name, &unsampled));
-        }
-        let sample = Some(all).filter(|text| request.direct && self.try_deserialize(text).is_ok());
-        Inferred { shape: JsonShape::Object(Fields { known, required }), sample }
     }
-}
 
-struct SampledField {
-    names: Vec<&'static str>,
-    sample: String,
-}
-
-fn object<'a>(fields: impl IntoIterator<Item = &'a SampledField>) -> String {
-    let field = |field: &SampledField| Some(format!("{}:{}", quoted(field.names.first()?), field.sample));
-    format!("{{{}}}", fields.into_iter().filter_map(field).collect::<Vec<_>>().join(","))
-}
-
-fn quoted(name: &str) -> String {
-    serde_json::Value::from(name).to_string()
-}
-
-fn with_aliases(name: String, all: &[&str]) -> Vec<String> {
-    let aliases = all.iter().filter(|other| **other != name).map(|other| (*other).to_owned()).collect::<Vec<_>>();
-    [vec![name], aliases].concat()
-}
-
-fn maybe(shape: JsonShape) -> JsonShape {
-    match shape {
-        JsonShape::Any => JsonShape::Any,
-        shape => JsonShape::Maybe(Box::new(shape)),
+    fn fields(&mut self, names: &'static [&'static str], request: &Request) -> Inferred {
+        let (mut members, mut samples, mut identities) = (Vec::<Member>::new(), Vec::new(), Vec::new());
+        for name in names {
+            let identity = self.identity(name, request);
+            if let Some(index) = identities.iter().position(|known| *known == identity) {
+                members[index].aliases.push((*name).to_owned());
+                continue;
+            }
+            let Inferred { mut shape, sample } = self.infer_at(Segment::Field(name));
+            if request.origin == Origin::Serde && name.starts_with("nanos") {
+                shape = JsonShape::Formatted(Format::Nanoseconds);
+            }
+            members.push(Member::required(*name, shape));
+            samples.push(sample.map(|sample| (format!("{}:{sample}", quoted(name)), sample == "null")));
+            identities.push(identity);
+        }
+        let object_without = |left_out: Option<usize>| {
+            let rest = samples.iter().enumerate().filter(|(index, _)| Some(*index) != left_out);
+            format!(
+                "{{{}}}",
+                Vec::from_iter(rest.filter_map(|(_, sample)| Some(sample.as_ref()?.0.as_str()))).join(",")
+            )
+        };
+        for (index, sample) in samples.iter().enumerate() {
+            let tried = self.try_deserialize(&object_without(Some(index)));
+            let missing = tried.as_ref().err().and_then(|error| error.strip_prefix("missing field `")?.split_once('`'));
+            let position = missing.and_then(|(name, _)| members.iter().position(|member| member.has_name(name)));
+            let member = &mut members[index];
+            // serde reports only the first missing field, so a required field without a sample hides all later ones.
+            member.presence = match (missing, position) {
+                (Some((name, _)), Some(position)) if position == index => {
+                    // The message has the field's own name, which need not precede its aliases in `names`.
+                    if let Some(alias) = member.aliases.iter_mut().find(|alias| *alias == name) {
+                        std::mem::swap(alias, &mut member.name);
+                    }
+                    Presence::Required
+                }
+                _ if tried.is_ok() || position > Some(index) => Presence::Optional,
+                _ if sample.as_ref().is_some_and(|(_, is_null)| *is_null) => Presence::Optional,
+                _ => Presence::Unknown,
+            };
+        }
+        let sample = Some(object_without(None)).filter(|text| request.direct && self.try_deserialize(text).is_ok());
+        Inferred { shape: JsonShape::Object(members), sample }
     }
 }

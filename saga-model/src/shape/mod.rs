@@ -3,20 +3,32 @@
 //! A shape validates operator input and describes what to enter instead. It never rejects a value that the type would
 //! accept: anything that cannot be inferred is [`JsonShape::Any`].
 
+pub(crate) mod basic;
+mod check;
+mod decimal;
 pub mod form;
+mod format;
+#[cfg(test)]
+mod format_tests;
 mod inference;
+mod node;
 mod probe;
+mod recognition;
 mod schema;
 mod strict;
+mod temporal;
 #[cfg(test)]
 mod tests;
 
+pub use check::Misfit;
+pub use format::Format;
+pub use temporal::{Dialect, Temporal};
+
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use serde_json::Value;
-use std::collections::BTreeMap;
 use std::fmt;
 
-/// The shape of a JSON value.
+/// The shape of a JSON value. The serde names are stored.
 #[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum JsonShape {
@@ -31,52 +43,73 @@ pub enum JsonShape {
     Number,
     /// An integer in this inclusive range.
     Integer(i64, u64),
-    /// A string, with an example if it needs a specific format, such as a date.
+    /// A string, with an example if it needs a format that this library cannot check.
     Text(Option<String>),
+    /// A value of a well-known type, such as a date.
+    Formatted(Format),
     /// `null`, or a value of this shape.
     Maybe(Box<JsonShape>),
     /// An array whose elements have this shape.
     List(Box<JsonShape>),
-    /// An array with one element for each shape.
+    /// An array of unknown length, whose first elements have these shapes.
+    Prefix(Vec<JsonShape>),
+    /// An array with exactly one element for each shape.
     Tuple(Vec<JsonShape>),
-    /// An object with arbitrary keys, whose values have this shape.
-    Map(Box<JsonShape>),
-    /// An object with named fields.
-    Object(Fields),
+    /// An object whose keys have the first shape, and whose values have the second.
+    Map(Box<JsonShape>, Box<JsonShape>),
+    /// An object with these fields. Unknown fields are ignored.
+    Object(Vec<Member>),
     /// An enum: the name of a unit variant, or an object that maps the name of a variant to its content.
-    OneOf(BTreeMap<String, Option<JsonShape>>),
+    OneOf(Vec<(String, Option<JsonShape>)>),
 }
 
-/// The fields of an object. Unknown fields are ignored.
-#[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
-pub struct Fields {
-    known: BTreeMap<String, JsonShape>,
-    /// The required fields. Each is a name followed by its aliases.
-    required: Vec<Vec<String>>,
+/// A field of an object.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct Member {
+    name: String,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    aliases: Vec<String>,
+    shape: JsonShape,
+    presence: Presence,
 }
 
-/// A mismatch between a JSON text and a shape. It never quotes the text.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Misfit {
-    /// The path of the field; empty for the whole value.
-    path: String,
-    /// A description of the expected value; `None` if the field is missing.
-    expected: Option<String>,
+/// Whether an object must have a field.
+#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+enum Presence {
+    Required,
+    Optional,
+    /// The field is not an `Option`, but inference could not tell whether it has a default.
+    Unknown,
 }
 
-impl Misfit {
-    fn expected(path: &str, shape: &JsonShape) -> Misfit {
-        Misfit { path: path.to_owned(), expected: Some(shape.to_string()) }
+impl Member {
+    fn required(name: impl Into<String>, shape: JsonShape) -> Member {
+        Member { name: name.into(), aliases: Vec::new(), shape, presence: Presence::Required }
     }
 
-    /// Returns the error message. `whole` is the name to use for the whole value.
-    pub fn words(&self, whole: &str) -> String {
-        match &self.expected {
-            None => format!("`{}` is missing", self.path),
-            Some(expected) if self.path.is_empty() => format!("{whole} must be {expected}"),
-            Some(expected) => format!("`{}` must be {expected}", self.path),
-        }
+    fn is_required(&self) -> bool {
+        self.presence == Presence::Required
     }
+
+    /// Returns the name, followed by the aliases.
+    fn names(&self) -> impl Iterator<Item = &String> {
+        [&self.name].into_iter().chain(&self.aliases)
+    }
+
+    fn has_name(&self, name: &str) -> bool {
+        self.names().any(|known| known == name)
+    }
+}
+
+/// Appends a name to a dot-separated path.
+fn join(path: &str, name: impl fmt::Display) -> String {
+    if path.is_empty() { name.to_string() } else { format!("{path}.{name}") }
+}
+
+/// Returns the text as a JSON string.
+fn quoted(text: &str) -> String {
+    Value::from(text).to_string()
 }
 
 impl JsonShape {
@@ -87,100 +120,43 @@ impl JsonShape {
 
     /// Returns the shape of an object that requires all of these fields.
     pub fn parameters(parameters: impl IntoIterator<Item = (String, JsonShape)>) -> JsonShape {
-        let known: BTreeMap<String, JsonShape> = parameters.into_iter().collect();
-        JsonShape::Object(Fields { required: known.keys().map(|name| vec![name.clone()]).collect(), known })
+        let mut members = Vec::from_iter(parameters.into_iter().map(|(name, shape)| Member::required(name, shape)));
+        members.sort_by(|one, other| one.name.cmp(&other.name));
+        JsonShape::Object(members)
     }
 
-    /// Validates a JSON text against the shape.
-    pub fn misfit(&self, text: &[u8]) -> Result<(), Misfit> {
-        // Invalid or too deeply nested JSON is left for the caller to reject.
-        serde_json::from_slice(text).map_or(Ok(()), |value| self.fits(&value, ""))
-    }
-
-    /// Returns the message for a mismatch, with a description of the whole value. `whole` is that value's name.
-    pub fn refusal(&self, text: &[u8], whole: &str) -> Option<String> {
-        let misfit = self.misfit(text).err()?;
-        let message = misfit.words(whole);
-        let is_whole = misfit.path.is_empty();
-        Some(if is_whole { message } else { format!("{message} in {whole}, which must be {self}") })
-    }
-
-    fn fits(&self, value: &Value, path: &str) -> Result<(), Misfit> {
-        let inner = |name: &str| if path.is_empty() { name.to_owned() } else { format!("{path}.{name}") };
-        match (self, value) {
-            (JsonShape::Any, _) | (JsonShape::Null | JsonShape::Maybe(_), Value::Null) => Ok(()),
-            (JsonShape::Bool, Value::Bool(_)) | (JsonShape::Text(_), Value::String(_)) => Ok(()),
-            (JsonShape::Number, Value::Number(_)) => Ok(()),
-            (JsonShape::Integer(min, max), Value::Number(number)) => {
-                let fits = number.as_u64().is_some_and(|number| number <= *max)
-                    || number.as_i64().is_some_and(|number| number < 0 && number >= *min);
-                if fits { Ok(()) } else { Err(Misfit::expected(path, self)) }
-            }
-            (JsonShape::Maybe(shape), value) => shape.fits(value, path).map_err(|misfit| {
-                if misfit.path == path && misfit.expected.is_some() { Misfit::expected(path, self) } else { misfit }
-            }),
-            (JsonShape::List(shape), Value::Array(list)) => {
-                let mut items = list.iter().enumerate();
-                items.try_for_each(|(index, item)| shape.fits(item, &inner(&index.to_string())))
-            }
-            (JsonShape::Tuple(shapes), Value::Array(list)) => {
-                let mut items = list.iter().zip(shapes).enumerate();
-                items.try_for_each(|(index, (item, shape))| shape.fits(item, &inner(&index.to_string())))
-            }
-            (JsonShape::Map(shape), Value::Object(map)) => {
-                map.iter().try_for_each(|(name, value)| shape.fits(value, &inner(name)))
-            }
-            // serde also accepts an array for a struct.
-            (JsonShape::Object(_), Value::Array(_)) => Ok(()),
-            (JsonShape::Object(Fields { known, required }), Value::Object(map)) => {
-                let missing = required.iter().find(|names| !names.iter().any(|name| map.contains_key(name)));
-                if let Some(name) = missing.and_then(|names| names.first()) {
-                    return Err(Misfit { path: inner(name), expected: None });
-                }
-                let given = map.iter().filter_map(|(name, value)| Some((name, value, known.get(name)?)));
-                given.into_iter().try_for_each(|(name, value, shape)| shape.fits(value, &inner(name)))
-            }
-            (JsonShape::OneOf(names), Value::String(name))
-                if matches!(names.get(name), Some(None | Some(JsonShape::Any))) =>
-            {
-                Ok(())
-            }
-            (JsonShape::OneOf(names), Value::Object(map)) if map.len() == 1 => {
-                let given = map.iter().next().and_then(|(name, value)| Some((name, value, names.get(name)?)));
-                match given {
-                    Some((name, value, shape)) => shape.as_ref().unwrap_or(&JsonShape::Null).fits(value, &inner(name)),
-                    None => Err(Misfit::expected(path, self)),
-                }
-            }
-            _ => Err(Misfit::expected(path, self)),
-        }
+    /// Returns the shape that also allows `null`.
+    fn or_null(self) -> JsonShape {
+        if self == JsonShape::Any { self } else { JsonShape::Maybe(Box::new(self)) }
     }
 
     /// Returns an example value of this shape.
     pub fn example(&self) -> Value {
+        let object = |name: &str, value| Value::Object([(name.to_owned(), value)].into_iter().collect());
         match self {
             JsonShape::Any | JsonShape::Null => Value::Null,
             JsonShape::Bool => true.into(),
             JsonShape::Number => 1.5.into(),
             JsonShape::Integer(_, max) => 17.min(*max).into(),
             JsonShape::Text(example) => example.as_deref().unwrap_or("...").into(),
+            JsonShape::Formatted(format) => serde_json::from_str(&format.json_example()).unwrap_or_default(),
             JsonShape::Maybe(shape) => shape.example(),
             JsonShape::List(shape) => vec![shape.example()].into(),
-            JsonShape::Tuple(shapes) => shapes.iter().map(JsonShape::example).collect(),
-            JsonShape::Map(shape) => Value::Object([("...".to_owned(), shape.example())].into_iter().collect()),
-            JsonShape::Object(Fields { known, required }) => {
-                let names = required.iter().filter_map(|names| names.first());
-                let field = |name: &String| (name.clone(), known.get(name).map_or(Value::Null, JsonShape::example));
-                Value::Object(names.map(field).collect())
+            JsonShape::Prefix(shapes) | JsonShape::Tuple(shapes) => shapes.iter().map(JsonShape::example).collect(),
+            JsonShape::Map(key, value) => match key.example() {
+                Value::Null => object("...", value.example()),
+                Value::String(key) => object(&key, value.example()),
+                key => object(&key.to_string(), value.example()),
+            },
+            JsonShape::Object(members) => {
+                let wanted = members.iter().filter(|member| member.presence != Presence::Optional);
+                Value::Object(wanted.map(|member| (member.name.clone(), member.shape.example())).collect())
             }
-            JsonShape::OneOf(names) => {
-                let first = names.iter().min_by_key(|(_, shape)| shape.is_some());
-                match first {
-                    Some((name, Some(shape))) => Value::Object([(name.clone(), shape.example())].into_iter().collect()),
-                    Some((name, None)) => name.as_str().into(),
-                    None => Value::Null,
-                }
-            }
+            JsonShape::OneOf(variants) => match variants.iter().min_by_key(|(name, shape)| (shape.is_some(), name)) {
+                Some((name, Some(shape))) => object(name, shape.example()),
+                Some((name, None)) => name.as_str().into(),
+                None => Value::Null,
+            },
         }
     }
 }
@@ -195,15 +171,19 @@ impl fmt::Display for JsonShape {
             JsonShape::Number => f.write_str("a number, such as `1.5`"),
             JsonShape::Integer(min, max) => write!(f, "a whole number from {min} to {max}, without quotes"),
             JsonShape::Text(_) => write!(f, "a quoted string, such as `{}`", self.example()),
+            JsonShape::Formatted(format) => f.write_str(&format.describe(&format!("`{}`", format.json_example()))),
             JsonShape::Maybe(shape) => write!(f, "{shape}, or `null`"),
-            JsonShape::List(_) | JsonShape::Tuple(_) => write!(f, "a list, such as `{}`", self.example()),
-            JsonShape::Map(_) | JsonShape::Object(_) => write!(f, "an object, such as `{}`", self.example()),
-            JsonShape::OneOf(names) => {
-                let describe = |(name, shape): (&String, &Option<JsonShape>)| match shape {
-                    None => format!("`{}`", Value::from(name.as_str())),
-                    Some(shape) => format!("`{{{}:{}}}`", Value::from(name.as_str()), shape.example()),
+            JsonShape::List(_) | JsonShape::Prefix(_) => write!(f, "a list, such as `{}`", self.example()),
+            JsonShape::Tuple(shapes) => write!(f, "a list of {}, such as `{}`", shapes.len(), self.example()),
+            JsonShape::Map(..) | JsonShape::Object(_) => write!(f, "an object, such as `{}`", self.example()),
+            JsonShape::OneOf(variants) => {
+                let describe = |(name, shape): &(String, Option<JsonShape>)| match shape {
+                    None => format!("`{}`", quoted(name)),
+                    Some(shape) => format!("`{{{}:{}}}`", quoted(name), shape.example()),
                 };
-                write!(f, "one of {}", names.iter().map(describe).collect::<Vec<_>>().join(", "))
+                let mut sorted = Vec::from_iter(variants);
+                sorted.sort_by_key(|(name, _)| name);
+                write!(f, "one of {}", sorted.into_iter().map(describe).collect::<Vec<_>>().join(", "))
             }
         }
     }

@@ -16,6 +16,12 @@ use std::fmt;
 pub(super) enum Segment {
     /// The value of the field or map entry with this name.
     Field(&'static str),
+    /// The identity of the field with this name. A field and its aliases have the same one.
+    Identity(&'static str),
+    /// A key of a map.
+    Key,
+    /// The value of the map entry with this sample key.
+    Value(String),
     /// The element that follows these sample elements.
     Item(Vec<String>),
     /// The content of the variant with this name.
@@ -70,6 +76,8 @@ pub(super) enum Outcome {
     /// The path does not exist in the type.
     Unreachable,
     Request(Request),
+    /// The answer to [`Segment::Identity`].
+    Identity(String),
     /// The result of deserializing a JSON text at the path, with serde's message on failure.
     Tried(Result<(), String>),
 }
@@ -112,7 +120,9 @@ impl de::Error for Stop {
 
 impl<'de> Prober<'de> {
     fn is_direct(&self, output_type: &str) -> bool {
-        self.field.is_some_and(|field| field.is_empty() || field == output_type)
+        // chrono reads every `DateTime` with a fixed offset, and then converts it itself.
+        let is_chrono = |field: &str| field.starts_with("chrono::") && output_type.starts_with("chrono::");
+        self.field.is_some_and(|field| field.is_empty() || field == output_type || is_chrono(field))
     }
 
     /// Moves to the rest of the path, whose type is not known yet.
@@ -241,8 +251,8 @@ impl<'de> Deserializer<'de> for Prober<'de> {
 
     fn deserialize_map<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Stop> {
         match self.path {
-            [Segment::Field(name), path @ ..] => {
-                visitor.visit_map(Entry { name: Some(name), value: Some(self.descend(path)) })
+            [key @ (Segment::Field(_) | Segment::Identity(_) | Segment::Key | Segment::Value(_)), path @ ..] => {
+                visitor.visit_map(Entry { key: Some(key), prober: Some(self.descend(path)) })
             }
             _ => self.record(Kind::Map, visitor, |json, visitor| json.deserialize_map(visitor)),
         }
@@ -255,7 +265,7 @@ impl<'de> Deserializer<'de> for Prober<'de> {
         visitor: V,
     ) -> Result<V::Value, Stop> {
         match self.path {
-            [Segment::Field(_), ..] => self.deserialize_map(visitor),
+            [Segment::Field(_) | Segment::Identity(_), ..] => self.deserialize_map(visitor),
             _ => self
                 .record(Kind::Struct(fields), visitor, |json, visitor| json.deserialize_struct(name, fields, visitor)),
         }
@@ -293,19 +303,33 @@ impl<'de> SeqAccess<'de> for Items<'de> {
 }
 
 struct Entry<'de> {
-    name: Option<&'static str>,
-    value: Option<Prober<'de>>,
+    key: Option<&'de Segment>,
+    prober: Option<Prober<'de>>,
 }
 
 impl<'de> MapAccess<'de> for Entry<'de> {
     type Error = Stop;
 
     fn next_key_seed<S: DeserializeSeed<'de>>(&mut self, seed: S) -> Result<Option<S::Value>, Stop> {
-        self.name.take().map(|name| seed.deserialize(StrDeserializer::new(name))).transpose()
+        match self.key.take() {
+            Some(Segment::Field(name)) => seed.deserialize(StrDeserializer::new(name)).map(Some),
+            Some(Segment::Identity(name)) => {
+                // A derived `Deserialize` reads a name into an enum that has one variant for each field.
+                let field = seed.deserialize(StrDeserializer::<Stop>::new(name))?;
+                let identity = format!("{:?}", std::mem::discriminant(&field));
+                self.prober.take().ok_or(Stop)?.outcome.replace(Outcome::Identity(identity));
+                Err(Stop)
+            }
+            Some(Segment::Key) => self.prober.take().ok_or(Stop)?.probe_seed(seed).map(Some),
+            Some(Segment::Value(key)) => {
+                seed.deserialize(&mut serde_json::Deserializer::from_str(key)).map(Some).map_err(|_| Stop)
+            }
+            _ => Ok(None),
+        }
     }
 
     fn next_value_seed<S: DeserializeSeed<'de>>(&mut self, seed: S) -> Result<S::Value, Stop> {
-        self.value.take().ok_or(Stop)?.probe_seed(seed)
+        self.prober.take().ok_or(Stop)?.probe_seed(seed)
     }
 }
 

@@ -1,116 +1,140 @@
 //! Stricter validation for operator input, which rejects mistakes that serde would silently accept.
 //!
-//! These are duplicate keys, unknown fields, and an array in place of an object.
+//! These are duplicate keys, unknown fields, an array in place of an object, and digits that a type would drop.
 
-use super::{Fields, JsonShape};
+use super::node::{Node, valid_json};
+use super::{Format, JsonShape, Member};
 use serde::de::{Deserialize, Deserializer, Error, MapAccess, SeqAccess, Visitor};
-use serde_json::{Map, Value};
+use std::collections::BTreeSet;
 use std::fmt;
 
 impl JsonShape {
     /// Describes a likely mistake in hand-written JSON, even if the type would accept it. The message never quotes the
     /// text. `whole` is the name to use for the whole value.
     pub fn mistake(&self, text: &[u8], whole: &str) -> Option<String> {
-        let value = match serde_json::from_slice::<Strict>(text) {
-            Ok(Strict(value)) => value,
+        match serde_json::from_slice::<Strict>(text) {
+            Ok(Strict) => self.find_mistake(valid_json(text)?, whole),
             Err(error) if error.to_string().starts_with(DUPLICATE_KEY) => {
-                return Some(format!("{whole} has a duplicate key at line {} column {}", error.line(), error.column()));
+                Some(format!("{whole} has a duplicate key at line {} column {}", error.line(), error.column()))
             }
-            Err(error) => return Some(format!("{whole} cannot be parsed: {}", crate::payload::unreadable(&error))),
-        };
-        self.find_mistake(&value, whole)
-    }
-
-    fn find_mistake(&self, value: &Value, subject: &str) -> Option<String> {
-        let inner = |name: &str| format!("`{name}` in {subject}");
-        match (self, value) {
-            (JsonShape::Maybe(shape), value) if !value.is_null() => shape.find_mistake(value, subject),
-            (JsonShape::List(shape), Value::Array(list)) => {
-                list.iter().find_map(|item| shape.find_mistake(item, subject))
-            }
-            (JsonShape::Tuple(shapes), Value::Array(list)) => {
-                list.iter().zip(shapes).find_map(|(item, shape)| shape.find_mistake(item, subject))
-            }
-            (JsonShape::Map(shape), Value::Object(map)) => {
-                map.values().find_map(|value| shape.find_mistake(value, subject))
-            }
-            (JsonShape::Object(_), Value::Array(_)) => Some(format!("{subject} must be {self}, not a list")),
-            (JsonShape::Object(Fields { known, .. }), Value::Object(map)) if !known.is_empty() => {
-                if map.keys().any(|name| !known.contains_key(name)) {
-                    let names: Vec<String> = known.keys().map(|name| format!("`{name}`")).collect();
-                    return Some(format!("{subject} has an unknown field: the known fields are {}", names.join(", ")));
-                }
-                map.iter().find_map(|(name, value)| known.get(name)?.find_mistake(value, &inner(name)))
-            }
-            (JsonShape::OneOf(names), Value::Object(map)) => {
-                map.iter().find_map(|(name, value)| names.get(name)?.as_ref()?.find_mistake(value, &inner(name)))
-            }
-            _ => None,
+            Err(error) if error.to_string().starts_with("number out of range") => Some(format!(
+                "{whole} has a number that is too large at line {} column {}",
+                error.line(),
+                error.column()
+            )),
+            Err(error) => Some(format!("{whole} cannot be parsed: {}", crate::payload::unreadable(&error))),
         }
     }
+
+    fn find_mistake(&self, json: &str, subject: &str) -> Option<String> {
+        let (shape, node) = (self.without_null(), Node::parse(json)?);
+        let own = match (shape, &node) {
+            (JsonShape::Formatted(format), node) => format.mistake(node),
+            (JsonShape::Object(_), Node::List(_)) => Some(format!("must be {shape}, not a list")),
+            (JsonShape::Object(members), Node::Object(entries)) if !members.is_empty() => wrong_names(members, entries),
+            _ => None,
+        };
+        if let Some(problem) = own {
+            return Some(format!("{subject} {problem}"));
+        }
+        // The keys of a map are part of the value, so a message must not name them.
+        let has_names = matches!(shape, JsonShape::Object(_) | JsonShape::OneOf(_));
+        shape.children(&node).into_iter().find_map(|(name, shape, json)| {
+            shape.find_mistake(json, &if has_names { format!("`{name}` in {subject}") } else { subject.to_owned() })
+        })
+    }
+
+    /// Returns the JSON with quotes around each number that is given for a decimal. The type would otherwise read such
+    /// a number as an `f64`, and lose digits. Everything else stays as it is.
+    pub fn with_exact_decimals(&self, text: &str) -> String {
+        let mut numbers = Vec::new();
+        valid_json(text.as_bytes()).into_iter().for_each(|json| self.find_decimals(json, &mut numbers));
+        let (mut exact, mut copied) = (String::new(), 0);
+        for number in numbers {
+            let start = number.as_ptr().addr() - text.as_ptr().addr();
+            exact.extend([&text[copied..start], "\"", number, "\""]);
+            copied = start + number.len();
+        }
+        exact + &text[copied..]
+    }
+
+    /// Collects the slices of `json` that are numbers given for decimals, in order.
+    fn find_decimals<'a>(&self, json: &'a str, numbers: &mut Vec<&'a str>) {
+        match (self.without_null(), Node::parse(json)) {
+            (JsonShape::Formatted(Format::Decimal { .. }), Some(Node::Number(number))) => numbers.push(number),
+            (shape, Some(node)) => {
+                shape.children(&node).into_iter().for_each(|(_, shape, json)| shape.find_decimals(json, numbers));
+            }
+            (_, None) => {}
+        }
+    }
+}
+
+fn wrong_names(members: &[Member], entries: &[(String, &str)]) -> Option<String> {
+    if !entries.iter().all(|(name, _)| members.iter().any(|member| member.has_name(name))) {
+        let mut names: Vec<String> = members.iter().flat_map(Member::names).map(|name| format!("`{name}`")).collect();
+        names.sort();
+        return Some(format!("has an unknown field: the known fields are {}", names.join(", ")));
+    }
+    let is_repeated = |member: &&Member| entries.iter().filter(|(name, _)| member.has_name(name)).count() > 1;
+    members.iter().find(is_repeated).map(|member| format!("has the field `{}` under two names", member.name))
 }
 
 const DUPLICATE_KEY: &str = "duplicate key";
 
 /// A JSON value that fails to deserialize if it has a duplicate key.
-struct Strict(Value);
+struct Strict;
 
 impl<'de> Deserialize<'de> for Strict {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Strict, D::Error> {
-        deserializer.deserialize_any(StrictVisitor).map(Strict)
+        deserializer.deserialize_any(Strict)
     }
 }
 
-struct StrictVisitor;
-
-impl<'de> Visitor<'de> for StrictVisitor {
-    type Value = Value;
+impl<'de> Visitor<'de> for Strict {
+    type Value = Strict;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("a JSON value")
     }
 
-    fn visit_bool<E>(self, value: bool) -> Result<Value, E> {
-        Ok(value.into())
+    fn visit_bool<E>(self, _: bool) -> Result<Strict, E> {
+        Ok(Strict)
     }
 
-    fn visit_i64<E>(self, value: i64) -> Result<Value, E> {
-        Ok(value.into())
+    fn visit_i64<E>(self, _: i64) -> Result<Strict, E> {
+        Ok(Strict)
     }
 
-    fn visit_u64<E>(self, value: u64) -> Result<Value, E> {
-        Ok(value.into())
+    fn visit_u64<E>(self, _: u64) -> Result<Strict, E> {
+        Ok(Strict)
     }
 
-    fn visit_f64<E>(self, value: f64) -> Result<Value, E> {
-        Ok(value.into())
+    fn visit_f64<E>(self, _: f64) -> Result<Strict, E> {
+        Ok(Strict)
     }
 
-    fn visit_str<E>(self, value: &str) -> Result<Value, E> {
-        Ok(value.into())
+    fn visit_str<E>(self, _: &str) -> Result<Strict, E> {
+        Ok(Strict)
     }
 
-    fn visit_unit<E>(self) -> Result<Value, E> {
-        Ok(Value::Null)
+    fn visit_unit<E>(self) -> Result<Strict, E> {
+        Ok(Strict)
     }
 
-    fn visit_seq<A: SeqAccess<'de>>(self, mut list: A) -> Result<Value, A::Error> {
-        let mut values = Vec::new();
-        while let Some(Strict(value)) = list.next_element()? {
-            values.push(value);
-        }
-        Ok(values.into())
+    fn visit_seq<A: SeqAccess<'de>>(self, mut list: A) -> Result<Strict, A::Error> {
+        while let Some(Strict) = list.next_element()? {}
+        Ok(Strict)
     }
 
-    fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Value, A::Error> {
-        let mut values = Map::new();
+    fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Strict, A::Error> {
+        let mut names = BTreeSet::new();
         while let Some(name) = map.next_key::<String>()? {
-            if values.contains_key(&name) {
+            if !names.insert(name) {
                 return Err(A::Error::custom(DUPLICATE_KEY));
             }
-            let Strict(value) = map.next_value()?;
-            values.insert(name, value);
+            let Strict = map.next_value()?;
         }
-        Ok(values.into())
+        Ok(Strict)
     }
 }

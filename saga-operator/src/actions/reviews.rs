@@ -43,7 +43,7 @@ impl Operator {
         if action == Action::MarkApplied && self.client.lacks_codec(run).await? {
             return refuse(Refusal::CodecRequired);
         }
-        self.client.check_output(&row, &decision).await??;
+        let decision = self.client.check_output(&row, &decision).await??;
         if action == Action::Abandon {
             attempt.record.detail.push_str(&self.describe_effects_left(run).await?);
         }

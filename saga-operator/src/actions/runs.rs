@@ -46,7 +46,8 @@ impl Operator {
         self.finish(attempt, Change::Post(self.inbox_post(attempt, run, InboxKind::Cancel, command, reason)?)).await
     }
 
-    pub(crate) async fn check_signal(&self, run: RunId, signal: &str, value: &str) -> Checked<()> {
+    /// Checks a signal, and returns the JSON to store.
+    pub(crate) async fn check_signal(&self, run: RunId, signal: &str, value: &str) -> Checked<String> {
         let Some(row) = self.client.store.run(run).await? else { return Ok(Err(Refused::NoSuchRun(run).into())) };
         let values = self.client.values(&row.definition).await?.unwrap_or_default();
         let signals = values.signals.unwrap_or_default();
@@ -72,7 +73,7 @@ impl Operator {
     }
 
     pub(super) async fn send_signal(&self, attempt: &Attempt<'_>, run: RunId, signal: &str, value: &str) -> Step {
-        self.check_signal(run, signal, value).await??;
+        let value = self.check_signal(run, signal, value).await??;
         let command =
             Command::Signal { name: signal.to_owned(), payload: Payload::from_bytes(value.trim().as_bytes()) };
         let kind = InboxKind::Signal { name: signal.to_owned() };

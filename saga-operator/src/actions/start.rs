@@ -97,8 +97,10 @@ impl Operator {
 
     /// Returns the first restart of `run` that used this input, if any. Use it to detect a repeated request.
     pub async fn restarted_with(&self, run: RunId, inputs: &str) -> Result<Option<Restart>, ClientError> {
-        let wanted = Payload::from_bytes(inputs.as_bytes());
         for restart in self.restarts(run).await? {
+            let Some(row) = self.client.store.run(restart.run).await? else { continue };
+            let shape = self.client.values(&row.definition).await?.unwrap_or_default().input;
+            let wanted = Payload::from_bytes(shape.with_exact_decimals(inputs).as_bytes());
             if matches!(self.first_entry(restart.run).await?, Some(Entry::Started { inputs, .. }) if inputs.same_value(&wanted))
             {
                 return Ok(Some(restart));
@@ -122,11 +124,12 @@ impl Operator {
         }))
     }
 
-    /// Validates a request to start a run, except for its key. Returns the definition that the run would use.
-    pub(crate) async fn check_start(&self, start: &NewStart) -> Checked<DefinitionRow> {
+    /// Validates a request to start a run, except for its key. Returns the definition that the run would use, and the
+    /// input to store.
+    pub(crate) async fn check_start(&self, start: &NewStart) -> Checked<(DefinitionRow, String)> {
         let definition = match self.choose_definition(&start.saga, start.version).await? {
             Ok(definition) => definition,
-            refused => return Ok(refused),
+            Err(refusal) => return Ok(Err(refusal)),
         };
         let checked = match self.client.values(&definition).await?.filter(|values| values.started.is_object()) {
             None => Err(Refusal::InvalidState(
@@ -138,11 +141,11 @@ impl Operator {
         let names =
             [("a tenant", Some(&start.tenant).filter(|tenant| !tenant.is_empty())), ("a key", start.key.as_ref())];
         let invalid = names.into_iter().find_map(|(what, name)| limits::name(what, name?).err());
-        Ok(checked.and(invalid.map_or(Ok(definition), |refused| Err(refused.into()))))
+        Ok(checked.and_then(|input| invalid.map_or(Ok((definition, input)), |refused| Err(refused.into()))))
     }
 
     pub(super) async fn start_run(&self, attempt: &mut Attempt<'_>, start: &NewStart) -> Step {
-        let (definition, key) = (self.check_start(start).await??, start.key.as_deref());
+        let ((definition, input), key) = (self.check_start(start).await??, start.key.as_deref());
         attempt.details.version = Some(definition.version);
         attempt.record.detail = format!("v{}", definition.version);
         self.check_key(&start.tenant, key).await??;
@@ -151,7 +154,7 @@ impl Operator {
         let started = self.client.values(&definition).await?.unwrap_or_default().started;
         let deadline = started["deadline"].as_u64().map(Duration::from_micros);
         let owner = self.client.definition(&definition).await?.map(|known| known.owner.clone()).unwrap_or_default();
-        let spec = RunSpec { run, definition, owner, deadline, tenant: start.tenant.clone(), key, input: &start.input };
+        let spec = RunSpec { run, definition, owner, deadline, tenant: start.tenant.clone(), key, input: &input };
         self.create_run(spec, record).await
     }
 
@@ -170,7 +173,7 @@ impl Operator {
             Some(seen) => restart_id(old, self.count_restarts(old, seen).await??),
             None => RunId::fresh(),
         };
-        self.client.check_input(&row.definition, input).await??;
+        let input = &self.client.check_input(&row.definition, input).await??;
         let Some(Entry::Started { deadline, parent, .. }) = self.first_entry(old).await? else {
             return refuse(Refusal::InvalidState("the first entry of its journal cannot be read".to_owned()));
         };

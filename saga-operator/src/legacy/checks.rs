@@ -11,7 +11,7 @@ use saga_model::run::RunId;
 use saga_model::schedule::ScheduleAction;
 use saga_store::DefinitionRow;
 
-fn message(checked: Checked<()>) -> Result<Option<String>, ClientError> {
+fn message<T>(checked: Checked<T>) -> Result<Option<String>, ClientError> {
     Ok(checked?.err().map(|refusal| refusal.to_string()))
 }
 
@@ -19,7 +19,7 @@ impl Operator {
     /// Returns the definition that [`Operator::start`] would use, or the reason why the start is invalid.
     #[deprecated(since = "0.1.2", note = "use `plan`")]
     pub async fn preview_start(&self, start: &NewStart) -> Result<Result<DefinitionRow, String>, ClientError> {
-        Ok(self.check_start(start).await?.map_err(|refusal| refusal.to_string()))
+        Ok(self.check_start(start).await?.map(|(definition, _)| definition).map_err(|refusal| refusal.to_string()))
     }
 
     /// Returns the reason why this signal cannot be sent to the run, if any.

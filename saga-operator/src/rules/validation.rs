@@ -6,6 +6,7 @@ use crate::role::visible;
 use crate::{OperatorClient, Refusal};
 use saga_engine::{ClientError, storage::codec};
 use saga_model::journal::{Decision, Reason};
+use saga_model::payload::Payload;
 use saga_model::run::RunId;
 use saga_model::shape::JsonShape;
 use saga_store::{DefinitionRow, ListedReview, StoredEntry, limits};
@@ -25,7 +26,8 @@ impl OperatorClient {
         Ok(Some((name, shapes.remove(&step).unwrap_or_default())))
     }
 
-    pub(crate) async fn check_input(&self, definition: &DefinitionRow, input: &str) -> Checked<()> {
+    /// Checks the input of a saga, and returns the JSON to store.
+    pub(crate) async fn check_input(&self, definition: &DefinitionRow, input: &str) -> Checked<String> {
         let parsed = serde_json::from_str::<std::collections::BTreeMap<String, serde::de::IgnoredAny>>(input);
         let syntax_error = parsed.err().map(|error| {
             format!("found no JSON object of saga parameters: {}", saga_model::payload::unreadable(&error))
@@ -34,7 +36,7 @@ impl OperatorClient {
         let mismatch = || Some(shape.misfit(input.as_bytes()).err()?.words("the input"));
         let Some(mut message) = syntax_error.or_else(mismatch).or_else(|| shape.mistake(input.as_bytes(), "the input"))
         else {
-            return Ok(Ok(()));
+            return Ok(Ok(shape.with_exact_decimals(input.trim())));
         };
         let example = shape.example().to_string();
         if shape != JsonShape::Any && example.len() <= MAX_EXAMPLE_LENGTH {
@@ -43,16 +45,22 @@ impl OperatorClient {
         Ok(Err(Refusal::InvalidInput(message)))
     }
 
-    /// Checks the output that a decision supplies, if it has one.
-    pub(crate) async fn check_output(&self, row: &ListedReview, decision: &Decision) -> Checked<()> {
-        let Decision::MarkApplied { output } = decision else { return Ok(Ok(())) };
+    /// Checks the output that a decision supplies, if it has one. Returns the decision to store.
+    pub(crate) async fn check_output(&self, row: &ListedReview, decision: &Decision) -> Checked<Decision> {
+        let Decision::MarkApplied { output } = decision else { return Ok(Ok(decision.clone())) };
         let mut output = output.clone();
         // A payload that cannot be decoded here is left for the worker to check.
         drop(self.client.encoding().decode(&mut output));
         let (Ok(text), Some((name, shape))) = (output.plain(), self.output_shape(row).await?) else {
-            return Ok(Ok(()));
+            return Ok(Ok(decision.clone()));
         };
-        Ok(check_value(&shape, text, &name))
+        Ok(check_value(&shape, text, &name).map(|exact| {
+            if exact.as_bytes() == text {
+                decision.clone()
+            } else {
+                Decision::MarkApplied { output: Payload::from_bytes(exact.as_bytes()) }
+            }
+        }))
     }
 
     /// Returns whether a run's payloads are encoded but this client has no codec. The client would then store a new
@@ -89,12 +97,15 @@ pub(crate) fn check_owner(decision: &Decision) -> Result<(), Refusal> {
     }
 }
 
-/// Checks that `text` is JSON of this shape. Messages call the value `name`.
-pub(crate) fn check_value(shape: &JsonShape, text: &[u8], name: &str) -> Result<(), Refusal> {
+/// Checks that `text` is JSON of this shape, and returns the JSON to store. Messages call the value `name`.
+pub(crate) fn check_value(shape: &JsonShape, text: &[u8], name: &str) -> Result<String, Refusal> {
     let message = match (serde_json::from_slice::<serde::de::IgnoredAny>(text), shape) {
         (Err(_), JsonShape::Any) => Some(format!("{name} is not JSON: a string needs quotes, such as `\"...\"`")),
         (Err(_), shape) => Some(format!("{name} is not JSON: it must be {shape}")),
         (Ok(_), shape) => shape.refusal(text, name).or_else(|| shape.mistake(text, name)),
     };
-    message.map_or(Ok(()), |message| Err(Refusal::InvalidInput(message)))
+    match message {
+        Some(message) => Err(Refusal::InvalidInput(message)),
+        None => Ok(shape.with_exact_decimals(&String::from_utf8_lossy(text))),
+    }
 }

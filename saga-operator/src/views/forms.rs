@@ -7,7 +7,7 @@ use saga_model::journal::{CallState, ReviewKind, WaitKind, WaitName};
 use saga_model::run::RunId;
 use saga_model::shape::JsonShape;
 use saga_store::DefinitionRow;
-use serde::Serialize;
+use serde::{Serialize, de::IgnoredAny};
 use std::collections::BTreeMap;
 
 /// A hint about the value that an operator should enter.
@@ -76,13 +76,14 @@ impl Operator {
             return Ok(Some(form));
         };
         let chosen = match self.engine().inspect(run).await?.calls.get(call.0 as usize) {
-            Some(CallState::Wait(wait)) if let WaitKind::Signal { name, .. } = &wait.kind => {
-                WaitName(name).matching(&signal).and_then(|value| serde_json::from_str::<serde_json::Value>(value).ok())
-            }
+            Some(CallState::Wait(wait)) if let WaitKind::Signal { name, .. } = &wait.kind => WaitName(name)
+                .matching(&signal)
+                .filter(|value| serde_json::from_str::<IgnoredAny>(value).is_ok())
+                .map(str::to_owned),
             _ => None,
         };
         Ok(Some(match chosen {
-            Some(value) => form.with_given(field, value),
+            Some(value) => form.with_given(field, &value),
             None => form,
         }))
     }

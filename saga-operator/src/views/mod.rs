@@ -5,6 +5,7 @@ mod audit;
 pub mod details;
 mod effects;
 mod export;
+mod failures;
 mod forms;
 mod history;
 mod lists;
@@ -15,6 +16,7 @@ mod run;
 #[cfg(feature = "schedules")]
 mod schedules;
 mod search;
+mod start_warnings;
 
 pub use amounts::StepFacts;
 pub use audit::AuditVerifier;
@@ -30,3 +32,4 @@ pub(crate) use rewind::{PendingRewind, RewindTarget};
 pub use rewind::{RewindPreview, RewindProposal};
 pub use run::{RunPage, StepPage};
 pub use search::SearchResult;
+pub use start_warnings::StartWarning;

@@ -45,6 +45,7 @@ pub struct RunPage {
     /// The journal entries, oldest first.
     pub moments: Vec<HistoryEntry>,
     /// The audit records about the run, oldest first. After the first 1000 records, refused attempts are omitted.
+    /// A decision or signal that a worker then rejected appears as refused.
     pub deeds: Vec<Recorded>,
 }
 
@@ -124,6 +125,7 @@ impl Operator {
         if let Some(last) = records.get(limits::LONGEST_BATCH as usize - 1).map(|recorded| recorded.number) {
             records.extend(self.client.scan_accepted(of_run, last, usize::MAX).await?);
         }
+        super::failures::mark_failed(&mut records, &entries, encoding);
         let mut reviews = self.reviews(reviews, Page::first(limits::LONGEST_BATCH)).await?;
         for review in &mut reviews {
             self.disable_unsafe_retry(review).await?;

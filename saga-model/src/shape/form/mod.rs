@@ -2,9 +2,13 @@
 //!
 //! The console and the `saga` command show the same form.
 
-use super::{Fields, JsonShape};
+mod controls;
+mod fill;
+
+pub use controls::{Control, MAX_ROWS, Setting};
+
+use super::{Format, JsonShape, Member, Presence, join};
 use serde::Serialize;
-use serde_json::{Map, Value};
 
 /// The fields for one value, such as a signal or the input of a saga.
 #[derive(Debug, Clone, PartialEq, Serialize)]
@@ -16,9 +20,15 @@ pub struct Form {
     pub about: String,
     /// The root field, which represents the whole value.
     pub field: Field,
-    /// The name and value of a top-level field that is already known, and therefore not shown.
+    /// The name and JSON of a top-level field that is already known, and therefore not shown.
     #[serde(skip)]
-    given: Option<(String, Value)>,
+    given: Option<(String, String)>,
+    /// Whether an empty text for a required string is that string, and not a missing value.
+    #[serde(skip)]
+    takes_empty_strings: bool,
+    /// Whether a field that may or may not have a default can be left empty.
+    #[serde(skip)]
+    assumes_defaults: bool,
 }
 
 /// One field of a [`Form`].
@@ -38,6 +48,12 @@ pub struct Field {
     /// Whether an empty field becomes `null`. Otherwise it is omitted, and gets its default.
     #[serde(skip)]
     is_nullable: bool,
+    /// Whether the field is optional only because it is unknown whether it has a default.
+    #[serde(skip)]
+    may_be_required: bool,
+    /// The shape of a value that is not `null`. A unit variant has none.
+    #[serde(skip)]
+    shape: Option<JsonShape>,
 }
 
 /// The kind of input that a [`Field`] accepts.
@@ -59,7 +75,7 @@ pub enum FieldKind {
     Choice(Vec<Field>),
     /// All of these fields.
     Group(Vec<Field>),
-    /// JSON like this example: a list, a map, or a value of unknown shape.
+    /// JSON like this example: a list, a map, or a value of unknown shape. An empty text is an empty list or map.
     Json(String),
 }
 
@@ -77,6 +93,9 @@ pub struct FieldError {
 /// Paths and their doc comments, in declaration order.
 pub(super) type Docs<'a> = &'a [(String, String)];
 
+/// Returns the text that was entered for a path.
+type Input<'a> = &'a dyn Fn(&str) -> Option<String>;
+
 /// Returns the doc comment for a path, if it has one.
 pub(super) fn help<'a>(docs: Docs<'a>, path: &str) -> Option<&'a str> {
     docs.iter().find(|(known, text)| same_path(known, path) && !text.is_empty()).map(|(_, text)| text.as_str())
@@ -93,40 +112,44 @@ impl Form {
     #[doc(hidden)]
     pub fn new(title: &str, shape: &JsonShape, docs: Docs<'_>) -> Form {
         let mut field = Field::new(String::new(), title, Some(shape), docs);
-        Form { title: title.to_owned(), about: std::mem::take(&mut field.help), field, given: None }
+        Form {
+            title: title.to_owned(),
+            about: std::mem::take(&mut field.help),
+            field,
+            given: None,
+            takes_empty_strings: false,
+            assumes_defaults: true,
+        }
     }
 
-    /// Removes a top-level field from the form, and gives it a fixed value.
+    /// Removes a top-level field from the form, and gives it a fixed value, as JSON.
     #[doc(hidden)]
-    pub fn with_given(mut self, name: &str, value: Value) -> Form {
+    pub fn with_given(mut self, name: &str, json: &str) -> Form {
         if let FieldKind::Group(fields) = &mut self.field.kind
             && let Some(index) = fields.iter().position(|field| same_path(&field.name, name))
         {
-            self.given = Some((fields.remove(index).name, value));
+            self.given = Some((fields.remove(index).name, json.to_owned()));
         }
         self
     }
 
-    /// Builds the value as JSON text. `input` returns the text that was entered for a path.
-    ///
-    /// # Errors
-    /// Returns an error for each field that is invalid, or required and empty.
-    pub fn fill(&self, input: impl Fn(&str) -> Option<String>) -> Result<String, Vec<FieldError>> {
-        let mut errors = Vec::new();
-        let mut value = self.field.value(&input, &mut errors);
-        if let (Some(Value::Object(fields)), Some((name, given))) = (&mut value, &self.given) {
-            fields.insert(name.clone(), given.clone());
-        }
-        if errors.is_empty() { Ok(value.unwrap_or_default().to_string()) } else { Err(errors) }
+    /// Reads an empty text for a required string as the empty string. Use it where a field can also be left out.
+    #[doc(hidden)]
+    pub fn with_empty_strings(self) -> Form {
+        Form { takes_empty_strings: true, ..self }
+    }
+
+    /// Requires every field that is not known to be optional.
+    #[doc(hidden)]
+    pub fn without_assumed_defaults(self) -> Form {
+        Form { assumes_defaults: false, ..self }
     }
 }
 
 impl Field {
     fn new(path: String, name: &str, shape: Option<&JsonShape>, docs: Docs<'_>) -> Field {
         let index = |path: &str| docs.iter().position(|(known, _)| same_path(known, path));
-        let inner = |name: &str, shape: Option<&JsonShape>| {
-            Field::new(if path.is_empty() { name.to_owned() } else { format!("{path}.{name}") }, name, shape, docs)
-        };
+        let inner = |name: &str, shape: Option<&JsonShape>| Field::new(join(&path, name), name, shape, docs);
         let in_order = |mut fields: Vec<Field>| {
             fields.sort_by_key(|field| index(&field.path).unwrap_or(usize::MAX));
             fields
@@ -140,23 +163,24 @@ impl Field {
             Some(JsonShape::Number) => FieldKind::Number,
             Some(JsonShape::Integer(min, max)) => FieldKind::Integer(*min, *max),
             Some(JsonShape::Text(example)) => FieldKind::Text(example.clone().filter(|example| example != "...")),
-            Some(JsonShape::OneOf(names)) => {
-                FieldKind::Choice(in_order(names.iter().map(|(name, shape)| inner(name, shape.as_ref())).collect()))
+            Some(JsonShape::Formatted(Format::Nanoseconds)) => FieldKind::Integer(0, 999_999_999),
+            Some(JsonShape::Formatted(format)) if format.is_number() => FieldKind::Number,
+            Some(JsonShape::Formatted(format)) => FieldKind::Text(Some(format.example())),
+            Some(JsonShape::OneOf(variants)) => {
+                FieldKind::Choice(in_order(variants.iter().map(|(name, shape)| inner(name, shape.as_ref())).collect()))
             }
-            Some(JsonShape::Object(Fields { known, required })) => {
-                // An alias does not get a field of its own.
-                let is_alias =
-                    |name: &String| required.iter().any(|names| names.iter().skip(1).any(|alias| alias == name));
-                let field = |(name, shape): (&String, &JsonShape)| {
+            Some(JsonShape::Object(members)) => {
+                let field = |Member { name, shape, presence, .. }: &Member| {
                     let field = inner(name, Some(shape));
-                    Field { optional: field.optional || !required.iter().flatten().any(|known| known == name), ..field }
+                    let may_be_required = *presence == Presence::Unknown && !field.optional;
+                    Field { optional: field.optional || *presence != Presence::Required, may_be_required, ..field }
                 };
-                FieldKind::Group(in_order(known.iter().filter(|(name, _)| !is_alias(name)).map(field).collect()))
+                FieldKind::Group(in_order(members.iter().map(field).collect()))
             }
             Some(other) => FieldKind::Json(other.example().to_string()),
         };
-        let help = index(&path).map(|index| docs[index].1.clone()).unwrap_or_default();
-        Field { path, name: name.to_owned(), help, optional: false, kind, is_nullable: false }
+        let (name, help, shape) = (name.to_owned(), help(docs, &path).unwrap_or_default().to_owned(), shape.cloned());
+        Field { path, name, help, optional: false, kind, is_nullable: false, may_be_required: false, shape }
     }
 
     /// Returns the display name: `Due date` for both `due_date` and `DueDate`.
@@ -178,6 +202,7 @@ impl Field {
     /// Describes the input that the field expects.
     pub fn expected(&self) -> String {
         match &self.kind {
+            _ if let Some(format) = self.format() => format.describe(&format.example()),
             FieldKind::Text(Some(example)) => format!("a string such as {example}"),
             FieldKind::Integer(0, u64::MAX) => "a whole number of 0 or more, without separators".to_owned(),
             FieldKind::Integer(min, max) => format!("a whole number from {min} to {max}, without separators"),
@@ -188,7 +213,7 @@ impl Field {
                 format!("one of {}", names.join(", "))
             }
             FieldKind::Json(example) if example != "null" => format!("JSON such as {example}"),
-            FieldKind::Json(_) => "JSON".to_owned(),
+            FieldKind::Json(_) => r#"JSON, such as 17, "text" or {"name": true}"#.to_owned(),
             _ => "a string".to_owned(),
         }
     }
@@ -200,67 +225,7 @@ impl Field {
         exact.or_else(|| choices.iter().find(|choice| same_path(&choice.name, &text.replace(' ', ""))))
     }
 
-    /// Returns whether the text is valid for this field. Nested fields are not checked.
-    pub fn takes(&self, text: &str) -> bool {
-        self.chosen(text).is_some() || self.parse(text).is_some()
-    }
-
-    fn parse(&self, text: &str) -> Option<Value> {
-        match &self.kind {
-            FieldKind::Text(_) => Some(text.into()),
-            FieldKind::Integer(min, max) => {
-                let range = i128::from(*min)..=i128::from(*max);
-                serde_json::Number::from_i128(text.parse().ok().filter(|number| range.contains(number))?)
-                    .map(Value::Number)
-            }
-            FieldKind::Number => serde_json::Number::from_f64(text.parse().ok()?).map(Value::Number),
-            FieldKind::YesOrNo => match text.to_ascii_lowercase().as_str() {
-                "yes" | "y" | "true" => Some(true.into()),
-                "no" | "n" | "false" => Some(false.into()),
-                _ => None,
-            },
-            FieldKind::Json(_) => serde_json::from_str(text).ok(),
-            _ => None,
-        }
-    }
-
-    fn is_filled(&self, input: &dyn Fn(&str) -> Option<String>) -> bool {
-        match &self.kind {
-            FieldKind::Group(fields) => fields.iter().any(|field| field.is_filled(input)),
-            _ => input(&self.path).is_some_and(|text| !text.trim().is_empty()),
-        }
-    }
-
-    /// Returns the field's value, or `None` if the field is invalid, or optional and empty.
-    fn value(&self, input: &dyn Fn(&str) -> Option<String>, errors: &mut Vec<FieldError>) -> Option<Value> {
-        if self.optional && !self.is_filled(input) {
-            return None;
-        }
-        let text = input(&self.path).unwrap_or_default();
-        let (text, mut problem) = (text.trim(), "must be");
-        let value = match (&self.kind, self.chosen(text)) {
-            (FieldKind::Nothing, _) => Some(Value::Null),
-            (FieldKind::Group(fields), _) => {
-                let member = |field: &Field| {
-                    let value = field.value(input, errors).or_else(|| field.is_nullable.then_some(Value::Null));
-                    Some((field.name.clone(), value?))
-                };
-                Some(Value::Object(fields.iter().filter_map(member).collect()))
-            }
-            (_, Some(Field { name, kind: FieldKind::Nothing, .. })) => Some(name.as_str().into()),
-            (_, Some(choice)) => Some(Value::Object(Map::from_iter([(
-                choice.name.clone(),
-                choice.value(input, errors).unwrap_or_default(),
-            )]))),
-            _ if text.is_empty() => {
-                problem = "is empty, but must be";
-                None
-            }
-            _ => self.parse(text),
-        };
-        if value.is_none() {
-            errors.push(FieldError { path: self.path.clone(), problem: format!("{problem} {}", self.expected()) });
-        }
-        value
+    fn format(&self) -> Option<Format> {
+        if let Some(JsonShape::Formatted(format)) = self.shape { Some(format) } else { None }
     }
 }

@@ -1,0 +1,106 @@
+//! Checks JSON against a shape. It rejects only what the type would reject too.
+
+use super::node::{Node, valid_json};
+use super::{JsonShape, join, quoted};
+
+/// A mismatch between a JSON text and a shape. It never quotes a value.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Misfit {
+    /// The path of the field; empty for the whole value.
+    path: String,
+    problem: Problem,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+enum Problem {
+    Missing,
+    /// The value is not as described here.
+    Value(String),
+    /// A key of the map is not as described here.
+    Key(String),
+}
+
+impl Misfit {
+    /// Returns the error message. `whole` is the name to use for the whole value.
+    pub fn words(&self, whole: &str) -> String {
+        let subject = if self.path.is_empty() { whole.to_owned() } else { format!("`{}`", self.path) };
+        match &self.problem {
+            Problem::Missing => format!("{subject} is missing"),
+            Problem::Value(expected) => format!("{subject} must be {expected}"),
+            Problem::Key(expected) => format!("each key of {subject} must be {expected}"),
+        }
+    }
+}
+
+impl JsonShape {
+    /// Validates a JSON text against the shape.
+    pub fn misfit(&self, text: &[u8]) -> Result<(), Misfit> {
+        // Invalid JSON is left for the caller to reject.
+        valid_json(text).map_or(Ok(()), |json| self.fits(json, ""))
+    }
+
+    /// Returns the message for a mismatch, with a description of the whole value. `whole` is that value's name.
+    pub fn refusal(&self, text: &[u8], whole: &str) -> Option<String> {
+        let misfit = self.misfit(text).err()?;
+        let message = misfit.words(whole);
+        let is_whole = misfit.path.is_empty();
+        Some(if is_whole { message } else { format!("{message} in {whole}, which must be {self}") })
+    }
+
+    fn fits(&self, json: &str, path: &str) -> Result<(), Misfit> {
+        let Some(node) = Node::parse(json) else { return Ok(()) };
+        if !self.fits_outside(&node) {
+            return Err(Misfit { path: path.to_owned(), problem: Problem::Value(self.to_string()) });
+        }
+        match (self.without_null(), &node) {
+            (JsonShape::Object(members), Node::Object(entries)) => {
+                let mut required = members.iter().filter(|member| member.is_required());
+                if let Some(member) = required.find(|member| !entries.iter().any(|(name, _)| member.has_name(name))) {
+                    return Err(Misfit { path: join(path, &member.name), problem: Problem::Missing });
+                }
+            }
+            (JsonShape::Map(key, _), Node::Object(entries)) if !entries.iter().all(|(name, _)| key.fits_key(name)) => {
+                let expected = key.to_string().replace(", without quotes", "");
+                return Err(Misfit { path: path.to_owned(), problem: Problem::Key(expected) });
+            }
+            _ => {}
+        }
+        self.children(&node).into_iter().try_for_each(|(name, shape, json)| shape.fits(json, &join(path, name)))
+    }
+
+    pub(super) fn without_null(&self) -> &JsonShape {
+        if let JsonShape::Maybe(shape) = self { shape.without_null() } else { self }
+    }
+
+    /// Checks a value, but not its elements.
+    fn fits_outside(&self, node: &Node<'_>) -> bool {
+        match (self, node) {
+            (JsonShape::Any, _)
+            | (JsonShape::Null | JsonShape::Maybe(_), Node::Null)
+            | (JsonShape::Bool, Node::Bool)
+            | (JsonShape::Number, Node::Number(_))
+            | (JsonShape::Text(_), Node::Text(_))
+            // serde also accepts an array for a struct.
+            | (JsonShape::List(_) | JsonShape::Prefix(_) | JsonShape::Object(_), Node::List(_))
+            | (JsonShape::Map(..) | JsonShape::Object(_), Node::Object(_)) => true,
+            // serde_json reads `-0` as a float.
+            (JsonShape::Integer(min, max), Node::Number(number)) => {
+                *number != "-0" && number.parse().is_ok_and(|number| (i128::from(*min)..=(*max).into()).contains(&number))
+            }
+            (JsonShape::Formatted(format), node) => format.accepts(node),
+            (JsonShape::Maybe(shape), node) => shape.fits_outside(node),
+            (JsonShape::Tuple(shapes), Node::List(list)) => shapes.len() == list.len(),
+            (JsonShape::OneOf(variants), Node::Text(name)) => {
+                variants.iter().any(|(known, content)| known == name && matches!(content, None | Some(JsonShape::Any)))
+            }
+            (JsonShape::OneOf(_), Node::Object(entries)) => matches!(&entries[..], [(name, _)] if self.entry(name).is_some()),
+            _ => false,
+        }
+    }
+
+    /// Checks the key of a map. serde_json reads numbers and booleans from inside the key's quotes.
+    fn fits_key(&self, key: &str) -> bool {
+        let fits = |json: &str| valid_json(json.as_bytes()) == Some(json) && self.fits(json, "").is_ok();
+        fits(&quoted(key)) || (!key.starts_with(['"', '[', '{', 'n']) && fits(key))
+    }
+}

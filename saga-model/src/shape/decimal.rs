@@ -1,0 +1,50 @@
+//! Decimal numbers as text, so that no digit passes through a float.
+
+/// The most digits after the point that `rust_decimal` can hold.
+const MAX_SCALE: i64 = 28;
+
+/// The parts of a number such as `-12.50e3`.
+pub(super) struct Digits<'a> {
+    is_negative: bool,
+    whole: &'a str,
+    fraction: &'a str,
+    exponent: Option<i32>,
+}
+
+impl<'a> Digits<'a> {
+    /// Parses a number. Unlike JSON, it allows `+1`, `.5`, `5.` and `007`.
+    pub(super) fn parse(text: &'a str) -> Option<Digits<'a>> {
+        let (number, exponent) = match text.split_once(['e', 'E']) {
+            Some((number, exponent)) => (number, Some(exponent.parse().ok()?)),
+            None => (text, None),
+        };
+        let unsigned = number.strip_prefix(['+', '-']).unwrap_or(number);
+        let (whole, fraction) = unsigned.split_once('.').unwrap_or((unsigned, ""));
+        let digits = Digits { is_negative: number.starts_with('-'), whole, fraction, exponent };
+        let is_valid = digits.all().next().is_some() && digits.all().all(|digit| digit.is_ascii_digit());
+        is_valid.then_some(digits)
+    }
+
+    fn all(&self) -> impl Iterator<Item = u8> {
+        self.whole.bytes().chain(self.fraction.bytes())
+    }
+
+    /// Returns the same digits as a JSON number.
+    pub(super) fn json(&self) -> String {
+        let sign = if self.is_negative { "-" } else { "" };
+        let whole = Some(self.whole.trim_start_matches('0')).filter(|whole| !whole.is_empty()).unwrap_or("0");
+        let point = if self.fraction.is_empty() { "" } else { "." };
+        let exponent = self.exponent.map(|exponent| format!("e{exponent}")).unwrap_or_default();
+        format!("{sign}{whole}{point}{}{exponent}", self.fraction)
+    }
+
+    /// Returns whether `rust_decimal` holds the number without rounding: its digits must fit in 96 bits.
+    pub(super) fn fits_decimal(&self) -> bool {
+        let (decimals, exponent) = (self.fraction.len() as i64, i64::from(self.exponent.unwrap_or(0)));
+        if decimals > MAX_SCALE || decimals - exponent > MAX_SCALE || exponent > MAX_SCALE {
+            return false;
+        }
+        let append = |sum: u128, digit: u8| Some(sum * 10 + u128::from(digit - b'0')).filter(|sum| sum >> 96 == 0);
+        self.all().chain((decimals..exponent).map(|_| b'0')).try_fold(0, append).is_some()
+    }
+}
