@@ -77,7 +77,7 @@ async fn check_failures_and_warnings(store: Arc<dyn Store>, saga: Cli) {
         wait_until!(shown().matches("(refused: the saga cannot read").count() == failures, seconds = 20, "{}", shown());
     }
     assert_eq!(enter("answer", "1980-01-31", "C-1").0, 0);
-    let shown = || block_in_place(|| saga.run(&["--payloads", "run", "show", run]).1);
+    let shown = || block_in_place(|| saga.run(&["run", "show", run, "--payloads"]).1);
     wait_until!(shown().contains("fee: 2.50"), seconds = 20, "{}", shown());
     assert_eq!(shown().matches("(refused: ").count(), 4, "{}", shown());
 }

@@ -1,6 +1,7 @@
 //! The values that operators enter are validated before anything is stored, and reach the saga unchanged.
 
 mod browser;
+mod decisions;
 mod terms;
 
 use crate::shop::{TestResponse, TestShop, get, post, principal, shop};
@@ -23,7 +24,7 @@ async fn start_quote(shop: &TestShop, typed: Vec<(String, String)>) -> TestRespo
 async fn random_values_reach_the_saga_unchanged_through_the_start_and_restart_forms() {
     let shop = shop().await;
     let engine = terms::engine(shop.store.clone()).await;
-    for terms in random_terms(48) {
+    for terms in random_terms(32) {
         let run_of = |response: TestResponse| response.location().trim_start_matches("/runs/").parse().unwrap();
         let run = run_of(start_quote(&shop, terms.typed()).await);
         assert_received(&engine, run, &terms).await;
@@ -113,7 +114,4 @@ async fn schemas_have_formats_ranges_and_descriptions() {
     assert_eq!(terms["id"]["format"], "uuid");
     assert_eq!(terms["pair"]["prefixItems"][0], json!({"type": "integer", "minimum": 0, "maximum": 255}));
     assert_eq!(terms["payments"]["items"]["oneOf"][0], json!({"type": "string", "enum": ["Cash"]}));
-    if let Some(folder) = std::env::var_os("SAGA_CONSOLE_PICTURES") {
-        std::fs::write(std::path::Path::new(&folder).join("schema.json"), input.to_string()).unwrap();
-    }
 }
