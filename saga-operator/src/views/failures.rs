@@ -4,6 +4,7 @@ use crate::role::joint_name;
 use saga_engine::storage::codec;
 use saga_engine::storage::encoding::Encoding;
 use saga_model::journal::{Action, Entry, describe};
+use saga_model::run::Timestamp;
 use saga_store::StoredEntry;
 use saga_store::audit::Recorded;
 
@@ -17,17 +18,24 @@ pub(super) fn mark_failed(records: &mut [Recorded], entries: &[StoredEntry], enc
             Ok(Entry::DecisionRefused { review, by, why, .. }) => {
                 earlier.find(|record| is_decision(record, review, &by)).map(|record| (record, why))
             }
+            // A store may read its clock separately for the signal and for its record, so take the closest record.
             Ok(Entry::Dismissed { why, .. }) => earlier
-                .find(|Recorded { deed, at, .. }| {
-                    deed.action == "send" && why == describe::unreadable_signal(&deed.actor.id, &deed.detail, *at)
-                })
-                .map(|record| (record, describe::UNREADABLE_VALUE.to_owned())),
+                .filter_map(|record| Some((sent_at(record, &why)?.0.abs_diff(record.at.0), record)))
+                .min_by_key(|(distance, _)| *distance)
+                .map(|(_, record)| (record, describe::UNREADABLE_VALUE.to_owned())),
             _ => None,
         };
         if let Some((record, why)) = failed {
             record.refused = Some(why);
         }
     }
+}
+
+/// Returns when a discarded signal was sent, if `why` describes one with the record's sender and name. The entry has
+/// no other link to the record.
+fn sent_at(Recorded { deed, .. }: &Recorded, why: &str) -> Option<Timestamp> {
+    let mut times = why.split(' ').filter(|_| deed.action == "send").filter_map(|word| word.parse().ok());
+    times.find(|at| why == describe::unreadable_signal(&deed.actor.id, &deed.detail, *at))
 }
 
 fn is_decision(Recorded { deed, .. }: &Recorded, review: u32, by: &str) -> bool {
