@@ -7,8 +7,12 @@ use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use maud::{DOCTYPE, Markup, html};
 
-const STYLE: &str =
-    concat!(include_str!("assets/console.css"), include_str!("assets/login.css"), include_str!("assets/run.css"));
+const STYLE: &str = concat!(
+    include_str!("assets/console.css"),
+    include_str!("assets/login.css"),
+    include_str!("assets/run.css"),
+    include_str!("assets/value_form.css")
+);
 const SCRIPT: &str = include_str!("assets/console.js");
 const ICON: &str = include_str!("assets/icon.svg");
 

@@ -7,6 +7,7 @@ mod browser_oidc;
 mod browser_proxy;
 mod chromium;
 mod duplicate_forms;
+mod entered_values;
 mod events;
 mod filters;
 mod generated_forms;

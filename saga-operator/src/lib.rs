@@ -34,12 +34,13 @@ pub use client::{Operator, OperatorClient};
 pub use refusal::{Refusal, require_whole_store};
 pub use role::{Identity, Principal, Right, Role, is_joint_name, is_same_person, is_sensitive, open_states};
 pub use saga_engine::client::amounts::{Amounts, Sums, can_have_amounts};
-pub use saga_model::shape::form::{Field, FieldError, FieldKind, Form};
+pub use saga_model::shape::form::{self, Field, FieldError, FieldKind, Form};
 pub use saga_store::Access;
 pub use views::{
     AttemptView, AuditVerifier, Consequences, Effect, EffectDetails, EffectState, Effects, Expected, Export,
     HistoryEntry, KeepReason, MessageDetails, Offer, Overview, PlannedEffect, Proposed, RequestState, ReviewView,
-    RewindPreview, RewindProposal, RunPage, SearchResult, StepFacts, StepPage, UndeliveredPlace, details, ended_before,
+    RewindPreview, RewindProposal, RunPage, SearchResult, StartWarning, StepFacts, StepPage, UndeliveredPlace, details,
+    ended_before,
 };
 #[cfg(feature = "schedules")]
 pub use views::{HoldUp, RequestedRun, ScheduleView};

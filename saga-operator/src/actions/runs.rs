@@ -62,7 +62,8 @@ impl Operator {
         self.finish(attempt, Change::Post(self.inbox_post(attempt, run, InboxKind::Cancel, command, reason)?)).await
     }
 
-    pub(crate) async fn check_signal(&self, run: RunId, signal: &str, value: &str) -> Checked<()> {
+    /// Checks a signal, and returns the JSON to store.
+    pub(crate) async fn check_signal(&self, run: RunId, signal: &str, value: &str) -> Checked<String> {
         let Some(row) = self.client.store.run(run).await? else { return Ok(Err(Refused::NoSuchRun(run).into())) };
         let values = self.client.values(&row.definition).await?.unwrap_or_default();
         let signals = values.signals.unwrap_or_default();
@@ -88,12 +89,12 @@ impl Operator {
     }
 
     pub(super) async fn send_signal(&self, attempt: &Attempt<'_>, run: RunId, signal: &str, value: &str) -> Step {
-        self.check_signal(run, signal, value).await??;
-        self.finish(attempt, Change::Post(self.signal_post(attempt, run, signal, value)?)).await
+        let value = self.check_signal(run, signal, value).await??;
+        self.finish(attempt, Change::Post(self.signal_post(attempt, run, signal, &value)?)).await
     }
 
     pub(super) async fn send_request(&self, attempt: &Attempt<'_>, run: RunId, name: &str, value: &str) -> Step {
-        self.check_signal(run, name, value).await??;
+        let value = self.check_signal(run, name, value).await??;
         if !self.client.values_of(run).await?.signal_notes.get(name).is_some_and(|notes| notes.is_request) {
             return refuse(Refusal::NotFound(format!(
                 "no worker has registered `{name}` as a request: send it as a signal"
@@ -103,7 +104,7 @@ impl Operator {
             return refuse(Refusal::InvalidState("this store cannot look up a request by its ID".to_owned()));
         }
         let request = Uuid::now_v7();
-        let post = InboxPost { once: Some(request_id(request)), ..self.signal_post(attempt, run, name, value)? };
+        let post = InboxPost { once: Some(request_id(request)), ..self.signal_post(attempt, run, name, &value)? };
         let written =
             self.write_decisive(attempt, Change::Post(post), attempt.proceed()?, Accepted::Asked(request)).await?;
         Ok(ActionOutcome::Asked { request, at: written.map_err(Stop::by_store)? })

@@ -6,6 +6,7 @@ pub mod details;
 pub mod diagram;
 mod effects;
 mod export;
+mod failures;
 mod forms;
 mod history;
 #[cfg(feature = "schedules")]
@@ -22,6 +23,7 @@ mod run_view;
 mod schedules;
 mod search;
 mod sentences;
+mod start_warnings;
 #[cfg(feature = "text")]
 mod tables;
 pub mod timeline;
@@ -46,5 +48,6 @@ pub use rewind::{RewindPreview, RewindProposal};
 pub use run::{RunPage, StepPage};
 pub use run_view::RunView;
 pub use search::SearchResult;
+pub use start_warnings::StartWarning;
 #[cfg(feature = "text")]
 pub use tables::{Table, plain_number};
