@@ -63,9 +63,7 @@ async fn an_operator_can_use_every_page_in_a_browser() {
         ("dates", "/runs?saga=party&from=2020-01-01T08:00&until=2999-01-01".to_owned()),
         ("search", "/search?text=Lind".to_owned()),
     ];
-    // The dark theme has the same layout, so it is only visited for screenshots.
-    let colours: &[bool] = if std::env::var_os("SAGA_CONSOLE_PICTURES").is_some() { &[false, true] } else { &[false] };
-    for (width, dark) in [1280, 390].into_iter().flat_map(|width| colours.iter().map(move |dark| (width, *dark))) {
+    for (width, dark) in [(1280, false), (390, true)] {
         browser.set_viewport(width, HEIGHT, dark).await;
         for (name, path) in &pages {
             browser.open(path).await;
@@ -76,6 +74,7 @@ async fn an_operator_can_use_every_page_in_a_browser() {
                 _ => {}
             }
             browser.assert_usable(path).await;
+            browser.assert_accessible(path).await;
             browser.take_screenshot(name, width, dark).await;
         }
     }

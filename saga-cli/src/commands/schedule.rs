@@ -3,7 +3,7 @@
 use super::print_next_page_hint;
 use super::request::{Confirm, Request};
 use crate::arguments::{Arguments, ScheduleArgs, ScheduleCommand};
-use crate::connection::operator;
+use crate::connection::{operator, reader};
 use crate::escape::{one_line, quoted};
 use crate::exit::Exit;
 use crate::screen::Screen;
@@ -14,7 +14,8 @@ use saga_operator::{ScheduleView, text};
 use serde::Serialize;
 
 pub(super) async fn perform(arguments: &Arguments, command: &ScheduleCommand, screen: Screen) -> Result<(), Exit> {
-    let operator = operator(arguments, false).await?;
+    let only_reads = matches!(command, ScheduleCommand::List { .. } | ScheduleCommand::Show { .. });
+    let operator = if only_reads { reader(arguments, false).await? } else { operator(arguments, false).await? };
     let (schedule, action) = match command {
         ScheduleCommand::List { limit, after } => return list(&operator, after, *limit, screen).await,
         ScheduleCommand::Show { name } => {

@@ -89,15 +89,13 @@ pub(crate) async fn list(context: RequestContext) -> PageResult {
 
 fn row(context: &RequestContext, recorded: &Recorded, now: Timestamp) -> Markup {
     let record = &recorded.deed;
+    let action = Some(saga_operator::text::audit_action(record)).filter(|text| !text.is_empty());
+    let action = action.unwrap_or_else(|| display::plain(&record.action));
     html! {
         tr data-row {
             td.age { (display::age(recorded.at, now)) }
             td title=(record.actor.id) { (record.actor.name) small { " " (record.role) } }
-            td.what {
-                b { (display::plain(&record.action)) }
-                @if let Some(saga) = &record.saga { " " (saga) }
-                @if !record.detail.is_empty() { small { " " (record.detail) } }
-            }
+            td.what title=(action) { (action) @if let Some(saga) = &record.saga { small { " " (saga) } } }
             td.long title=(record.why) { (record.why) }
             td { @if let Some(run) = record.run {
                 a href=(context.run_url(run)) { code { (run.to_string().get(..13).unwrap_or_default()) "\u{2026}" } }
@@ -109,7 +107,7 @@ fn row(context: &RequestContext, recorded: &Recorded, now: Timestamp) -> Markup 
 }
 
 fn result(recorded: &Recorded) -> Markup {
-    html! { @match &recorded.refused { Some(reason) => { span.state.review { "refused" } " " (reason) } None => span.state.completed { "done" } } }
+    html! { @match &recorded.refused { Some(reason) => { span.state.review { "refused" } " " (reason) } None => span.state.completed { "accepted" } } }
 }
 
 /// Renders audit records as a compact list, for the page of a run or a review.

@@ -117,7 +117,7 @@ async fn page(context: &RequestContext, form_error: Option<FormError>) -> PageRe
                 thead { tr { th { "Worker" } th { "Sagas" } th title="Without a heartbeat in this time, the worker counts as stopped" { "Heartbeat due in" } th title="The longest time that a due run waited until this worker claimed it" { "Longest wait" } th title="From workers that did not renew their lease in time" { "Runs taken over" } } }
                 tbody { @for worker in &overview.workers { tr {
                     td { code.break { (worker.worker.0) } }
-                    td.wraps data-label="Sagas" { @for (index, definition) in worker.definitions.iter().enumerate() {
+                    td.wrap data-label="Sagas" { @for (index, definition) in worker.definitions.iter().enumerate() {
                         @if index > 0 { ", " } (definition.saga) " v" (definition.version)
                     } }
                     td data-label="Heartbeat due in" { (duration(worker.until.since(now))) }

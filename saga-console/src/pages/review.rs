@@ -114,7 +114,7 @@ fn warnings(
         }
         @if let Some(failed) = failed.filter(|_| is_open) { p.notice.warn { "A decision failed " (display::age(failed.at, now)) " ago: " (failed.words) } }
         @if let Some(by) = closed_by {
-            div.notice.warn { "Your proposal is no longer open. " b { (by.deed.actor.name) } ": " (by.deed.in_words()) " " (components::quote(&by.deed.why)) }
+            div.notice.warn { "Your proposal is no longer open. " b { (by.deed.actor.name) } ": " (saga_operator::text::audit_action(&by.deed)) " " (components::quote(&by.deed.why)) }
         }
     }
 }

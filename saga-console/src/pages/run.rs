@@ -3,13 +3,13 @@
 use super::undo_preview::UndoPreview;
 use super::{amounts, diagram, reviews, rewind, steps, timeline};
 use crate::components::{self, FormError, action_link, disabled_action};
-use crate::context::RequestContext;
+use crate::context::{FormPlan, RequestContext};
 use crate::display;
 use crate::error::PageResult;
 use crate::extractors::RunPath;
 use maud::{Markup, html};
 use saga_core::operator::{HistoryEntry, OperatorAction, RunDetails, RunPage, SeenRewind};
-use saga_core::store::ReviewFilter;
+use saga_core::store::{ListedState, ReviewFilter};
 use saga_core::{CallNumber, RunId, Timestamp};
 use saga_operator::RunView;
 use saga_operator::text::{duration, stall_reason};
@@ -28,11 +28,13 @@ pub(crate) async fn show(context: RequestContext, RunPath(run): RunPath) -> Page
 
 pub(crate) async fn page(context: &RequestContext, run: RunId, form_error: Option<FormError>) -> PageResult {
     let full_values = context.query.get("whole").is_some();
+    // Plan before reading the run, so that a change in between makes the forms stale.
+    let cancel = context.plan(OperatorAction::Cancel { run }).await?;
+    let resume = context.plan(OperatorAction::ResumeRun { run }).await?;
     let RunView { details, diagram, timeline, now, .. } = context.operator.run_view(run, full_values).await?;
     let page = &details.page;
     let status = &page.status;
-    let cancel_refusal = context.refusal(OperatorAction::Cancel { run }).await?;
-    let plan = if cancel_refusal.is_none() { UndoPreview::of(context, run).await } else { UndoPreview::default() };
+    let plan = if cancel.refusal.is_none() { UndoPreview::of(context, run).await } else { UndoPreview::default() };
     let title = format!("{} {}", status.saga, status.key);
     // An ended run does not change, so its page is not polled.
     let is_open = !status.state.is_terminal();
@@ -40,8 +42,7 @@ pub(crate) async fn page(context: &RequestContext, run: RunId, form_error: Optio
     let has_signals = is_open && !operator.signal_forms(run).await?.is_empty();
     // An unreadable journal counts as not paused. The page reports the damage.
     let is_paused = is_open && operator.is_paused(run).await.unwrap_or_default();
-    let toggle_pause = if is_paused { OperatorAction::ResumeRun { run } } else { OperatorAction::PauseRun { run } };
-    let toggle_refusal = if is_open { context.refusal(toggle_pause).await? } else { None };
+    let toggle = if is_paused { resume } else { context.plan(OperatorAction::PauseRun { run }).await? };
     let review_filter = ReviewFilter { run: Some(run), ..ReviewFilter::default() };
     let rewinds = if is_open { operator.rewinds_awaiting_approval(&review_filter).await? } else { Vec::new() };
     let content = html! {
@@ -51,7 +52,8 @@ pub(crate) async fn page(context: &RequestContext, run: RunId, form_error: Optio
         }
         div.title {
             h1 { (status.key) }
-            div #state data-live[is_open] { (display::run_state(status)) @if is_paused { " " span.state.unwinding { "paused" } } }
+            div #state data-live[is_open] { (display::run_state(status))
+                @if is_paused && status.listed_state() != ListedState::Paused { " " (display::state(ListedState::Paused)) } }
         }
         (components::form_error(form_error.as_ref()))
         div #status data-live[is_open] {
@@ -71,10 +73,10 @@ pub(crate) async fn page(context: &RequestContext, run: RunId, form_error: Optio
                 }
             }
             div.run-actions {
-                section #actions data-live[is_open] {
+                section #actions data-live[is_open] data-length=(cancel.token) {
                     h2 { "Actions" }
-                    @if is_open { (open_run_actions(context, page, has_signals, is_paused, toggle_refusal, form_error.as_ref())) }
-                    (general_actions(context, page, &plan, cancel_refusal, form_error.as_ref()))
+                    @if is_open { (open_run_actions(context, page, has_signals, is_paused, &toggle, form_error.as_ref())) }
+                    (general_actions(context, page, &plan, &cancel, form_error.as_ref()))
                 }
                 @if !page.deeds.is_empty() {
                     section #audit-records data-live[is_open] {
@@ -134,7 +136,7 @@ fn open_run_actions(
     page: &RunPage,
     has_signals: bool,
     is_paused: bool,
-    toggle_refusal: Option<String>,
+    toggle: &FormPlan,
     form_error: Option<&FormError>,
 ) -> Markup {
     let run = page.status.run;
@@ -148,12 +150,13 @@ fn open_run_actions(
         form_error.map(|form_error| &form_error.submitted).filter(|submitted| submitted.get("what") == Some(path));
     html! {
         @if has_signals { (action_link(context, &super::signal::empty_action(run), &url("signal"), "Send a signal", "Any signal that the saga can wait for")) }
-        @match toggle_refusal {
-            Some(reason) => (disabled_action(name, &reason)),
+        @match &toggle.refusal {
+            Some(reason) => (disabled_action(name, reason)),
             None => details.offer name="action-form" id=(path) open[submitted.is_some()] {
                 summary { b { (name) } small { (description) } }
                 form method="post" action=(url(path)) {
                     (components::form_key())
+                    (components::plan_field(&toggle.token))
                     input type="hidden" name="what" value=(path);
                     @if !is_paused { p.hint { "The pause also ends if the run is cancelled or reaches its deadline." } }
                     (components::reason_field("Reason", !is_paused, submitted.and_then(|submitted| submitted.get("why"))))
@@ -170,7 +173,7 @@ fn general_actions(
     context: &RequestContext,
     page: &RunPage,
     plan: &UndoPreview,
-    cancel_refusal: Option<String>,
+    cancel_plan: &FormPlan,
     form_error: Option<&FormError>,
 ) -> Markup {
     let status = &page.status;
@@ -182,13 +185,17 @@ fn general_actions(
         (submitted("cancel"), submitted("note").and_then(|submitted| submitted.get("why")).unwrap_or_default());
     html! {
         div.offers {
-            @match cancel_refusal {
-                Some(reason) => (disabled_action("Cancel the run", &reason)),
+            @match &cancel_plan.refusal {
+                Some(reason) => (disabled_action("Cancel the run", reason)),
                 None => details.offer name="action-form" id="cancel" open[cancel.is_some()] {
                     summary { b { "Cancel the run" } small { "The run stops and undoes its effects" } }
                     form method="post" action=(url("cancel")) {
                         (components::form_key())
+                        (components::plan_field(&cancel_plan.token))
                         (plan.in_order())
+                        @if cancel.is_some_and(|form| form.has("anyway") || form.get("plan") != Some(&cancel_plan.token)) {
+                            label.tick { input type="checkbox" name="anyway" value="yes"; span { "Cancel even if this list changes again" } }
+                        }
                         p.hint { (saga_operator::text::LATER_EFFECTS) }
                         input type="hidden" name="what" value="cancel";
                         (components::reason_field("Reason", true, cancel.and_then(|submitted| submitted.get("why"))))

@@ -42,9 +42,9 @@ pub(crate) async fn list(context: RequestContext) -> PageResult<Markup> {
                         tr data-row {
                             td.what { a href=(link(&context, &schedule.name)) { (schedule.name) } }
                             td data-label="Saga" { (schedule.saga) }
-                            td.wraps data-label="When" { (times(schedule)) }
+                            td.wrap data-label="When" { (times(schedule)) }
                             td data-label="Next" { (next(schedule)) }
-                            td.wraps data-label="State" { (state(&context, view)) }
+                            td.wrap data-label="State" { (state(&context, view)) }
                         }
                     } }
                 }
@@ -103,10 +103,17 @@ async fn schedule(context: &RequestContext) -> PageResult<ScheduleStatus> {
 }
 
 pub(crate) async fn show(context: RequestContext) -> PageResult {
-    page(&context, &schedule(&context).await?, None).await
+    page(&context, None).await
 }
 
-async fn page(context: &RequestContext, schedule: &ScheduleStatus, form_error: Option<FormError>) -> PageResult {
+async fn page(context: &RequestContext, form_error: Option<FormError>) -> PageResult {
+    // Plan before reading the schedule, so that a change in between makes the forms stale.
+    let mut tokens = Vec::new();
+    for change in [ScheduleAction::Pause, ScheduleAction::Resume, ScheduleAction::RunNow, ScheduleAction::Delete] {
+        let name = raw_param(context, "name").to_owned();
+        tokens.push((change, context.plan(OperatorAction::ChangeSchedule { name, change }).await?.token));
+    }
+    let schedule = &schedule(context).await?;
     let view = context.operator.schedule_view(schedule.clone()).await?;
     let requested = requested_run(context, schedule).await?;
     let submitted = form_error.as_ref().map(|error| error.submitted.clone()).unwrap_or_default();
@@ -117,7 +124,10 @@ async fn page(context: &RequestContext, schedule: &ScheduleStatus, form_error: O
                 summary { b { (title) } small { (hint) } }
                 @if let Some(refusal) = context.forbidden(&OperatorAction::ChangeSchedule { name: schedule.name.clone(), change: sample }) { p { small { (refusal) } } } @else {
                     form method="post" action=(link(context, &schedule.name)) {
-                        (components::form_key()) (fields) (components::reason_field("Reason", true, submitted.get("why").filter(|_| is_open)))
+                        (components::form_key())
+                        @if let Some((_, token)) = tokens.iter().find(|(change, _)| *change == sample) { (components::plan_field(token)) }
+                        (fields)
+                        (components::reason_field("Reason", true, submitted.get("why").filter(|_| is_open)))
                         button type="submit" name="action" value=(name) { (title) }
                     }
                 }
@@ -126,7 +136,9 @@ async fn page(context: &RequestContext, schedule: &ScheduleStatus, form_error: O
     };
     let period = html! {
         (components::text_field(&submitted, "from", "From, such as 2026-03-01")) (components::text_field(&submitted, "to", "To, inclusive"))
-        @if let Some(times) = submitted.get("times") { (components::confirmation_field(times)) }
+        @if let Some(times) = submitted.get("times") {
+            (components::plan_field(&submitted.text("plan"))) (components::confirmation_field(times))
+        }
     };
     let any_backfill = ScheduleAction::Backfill { from: Timestamp(0), to: Timestamp(0) };
     let content = html! {
@@ -166,7 +178,7 @@ fn facts(context: &RequestContext, schedule: &ScheduleStatus) -> Markup {
 
 pub(crate) async fn change(context: RequestContext, form: Fields) -> PageResult {
     let (operator, schedule, reason) = (&context.operator, schedule(&context).await?, form.text("why"));
-    let reject = |error: FormError| page(&context, &schedule, Some(error));
+    let reject = |error: FormError| page(&context, Some(error));
     let action = match form.get("action") {
         Some("pause") => Ok(ScheduleAction::Pause),
         Some("resume") => Ok(ScheduleAction::Resume),
@@ -180,19 +192,21 @@ pub(crate) async fn change(context: RequestContext, form: Fields) -> PageResult 
         Err(problem) => return reject(FormError::invalid(format!("Nothing was done: {problem}."), form)).await,
     };
     let plan = operator.plan(OperatorAction::ChangeSchedule { name: schedule.name.clone(), change: action }).await?;
+    let is_stale = form.get("plan").is_some_and(|shown| shown != plan.token);
     match (action, plan.check(&reason).map(|()| plan.details.schedule_times.to_string())) {
         (ScheduleAction::Delete, Ok(_)) if !components::is_confirmed(&form, "delete") => {
             return reject(FormError::unconfirmed("delete", form)).await;
         }
-        (ScheduleAction::Backfill { .. }, Ok(times)) if !components::is_confirmed(&form, &times) => {
+        (ScheduleAction::Backfill { .. }, Ok(times)) if is_stale || !components::is_confirmed(&form, &times) => {
             let message =
                 format!("The period has {times} scheduled times. Type this number to start the runs that are missing.");
-            return reject(FormError::invalid(message, form.with("times", Some(&times)))).await;
+            let form = form.with("times", Some(&times)).with("plan", Some(&plan.token));
+            return reject(FormError::invalid(message, form)).await;
         }
         _ => {}
     }
-    let to = match (operator.apply(&plan, &reason).await?, action) {
-        (Err(refusal), _) => return reject(FormError::refused(&context, &refusal, form)).await,
+    let to = match (components::submit(&context, &plan.action, None, &form).await?, action) {
+        (Err(refused), _) => return reject(refused).await,
         (Ok(_), ScheduleAction::Delete) => context.url("/schedules"),
         (Ok(ActionOutcome::Done { at }), ScheduleAction::RunNow) => {
             format!("{}&requested={}", link(&context, &schedule.name), at.0)

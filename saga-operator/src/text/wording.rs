@@ -182,6 +182,9 @@ pub fn stall_reason(status: &Status) -> Option<String> {
 
 /// Like [`AuditRecord::in_words`], but names the step of a rewind without the call numbers that its record stores.
 pub fn audit_action(record: &AuditRecord) -> String {
+    if record.action == "dispute" {
+        return format!("found a difference in {}", record.detail);
+    }
     let text = record.in_words();
     let reworded = text.split_once("back to call ").and_then(|(action, target)| {
         let (step, rest) = target.split_once(" (")?.1.split_once("), of ")?;
