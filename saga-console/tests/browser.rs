@@ -189,7 +189,7 @@ async fn check_forms(browser: &Browser, scene: &Scene) {
     browser.write("[aria-invalid]", "3\n").await;
     browser.wait_for_text("The run received the answer.").await;
     browser.open("/runs/party-haddad").await;
-    browser.wait_for_text(r#"{"Accepted":{"cooks":3,"rents_ovens":true,"remark":null}}"#).await;
+    browser.wait_for_text("Accepted\ncooks\n3\nrents_ovens\ntrue\nremark\nnone").await;
 
     let disable_scripts = async |off: bool| {
         browser.driver.cdp().send_raw("Emulation.setScriptExecutionDisabled", json!({"value": off})).await.unwrap()
@@ -203,7 +203,7 @@ async fn check_forms(browser: &Browser, scene: &Scene) {
     browser.wait_for_text("send Verdict").await;
     disable_scripts(false).await;
     browser.open("/runs/party-lind").await;
-    browser.wait_for_text(r#"{"Declined":"closed in June"}"#).await;
+    browser.wait_for_text("Declined closed in June").await;
 
     browser.open("/questions").await;
     browser.click("[name=agreement]").await;

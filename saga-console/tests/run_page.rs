@@ -71,6 +71,12 @@ async fn texts(browser: &Browser, selector: &str) -> Vec<String> {
     serde_json::from_value(browser.run(&script).await).unwrap()
 }
 
+/// Clicks an element in one step, because a live update may replace it at any time.
+async fn click_live(browser: &Browser, selector: &str) {
+    let click = "dispatchEvent(new MouseEvent('click', { bubbles: true, cancelable: true }))";
+    browser.run(&format!("document.querySelector({}).{click}", json!(selector))).await;
+}
+
 /// Checks a page at both widths, and leaves it open at the larger one.
 async fn visit(browser: &Browser, name: &str, path: &str) {
     let colours: &[bool] = if std::env::var_os("SAGA_CONSOLE_PICTURES").is_some() { &[true, false] } else { &[false] };
@@ -124,7 +130,7 @@ async fn the_run_page_shows_where_the_run_is_and_where_its_time_went() {
     let backoffs = "return [...document.querySelectorAll('.bar.backoff')].map((bar) => bar.getBBox().width)";
     let widths: Vec<f64> = serde_json::from_value(browser.run(backoffs).await).unwrap();
     assert!(widths.len() == 2 && widths[1] > widths[0] * 1.5, "milliseconds keep their scale: {widths:?}");
-    browser.click(".diagram a:has(.child)").await;
+    click_live(&browser, ".diagram a:has(.child)").await;
     browser.wait_for_text("done; can still be undone by its parent").await;
 
     shapes.admin.perform(&OperatorAction::PauseRun { run: travel }, "a test").await.unwrap().unwrap();
@@ -139,13 +145,13 @@ async fn the_run_page_shows_where_the_run_is_and_where_its_time_went() {
         lanes.ends_with(&["paused by adam", "cancelled by adam", "review of book"].map(str::to_owned)),
         "{lanes:?}"
     );
-    browser.click("#entries > summary").await;
+    click_live(&browser, "#entries > summary").await;
     assert!(texts(&browser, ".journal").await[0].contains("a review opens for tests"));
 
     visit_run(&browser, "position-race", raced).await;
     visit_run(&browser, "position-long", long).await;
     assert_eq!(texts(&browser, ".lane").await.len(), 30);
-    browser.click(".timeline summary").await;
+    click_live(&browser, ".timeline summary").await;
     assert_eq!(texts(&browser, ".lane").await.len(), 201);
 }
 
@@ -173,7 +179,7 @@ async fn values_appear_as_fields_and_a_blocked_schedule_names_its_run() {
         visit(&browser, name, &path).await;
         assert_eq!(texts(&browser, ".facts .structured > .fields").await, [expected.as_str()]);
         assert!(!browser.driver.source().await.unwrap().contains("SECRET"));
-        browser.click(".facts .raw > summary").await;
+        click_live(&browser, ".facts .raw > summary").await;
         browser.wait_for_text(r#"{"customer":"C-17","terms":{"zone":"#).await;
     }
 
@@ -196,6 +202,6 @@ async fn values_appear_as_fields_and_a_blocked_schedule_names_its_run() {
     }
     browser.open("/schedules").await;
     browser.wait_for_text("At 02:30").await;
-    browser.click("[data-label=State] a").await;
+    click_live(&browser, "[data-label=State] a").await;
     browser.wait_for_text("Why it is not moving").await;
 }
