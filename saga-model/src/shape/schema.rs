@@ -175,7 +175,7 @@ impl Format {
             Format::Temporal(Temporal::DateTime, Dialect::Time) => pattern(&format!("{DATE} {TIME}{FRACTION}")),
             Format::Temporal(Temporal::DateTime, _) => pattern(&format!("{DATE}T{TIME}{FRACTION}?")),
             Format::Temporal(Temporal::Timestamp, Dialect::Time) => {
-                pattern(&format!("{DATE} {TIME}{FRACTION} {OFFSET}(:[0-5][0-9])?"))
+                pattern(&format!("{DATE} {TIME}{FRACTION} {OFFSET}:[0-5][0-9]"))
             }
             Format::Temporal(Temporal::Timestamp, _) => return named("date-time"),
             // No pattern can say which offset belongs to which zone.

@@ -151,7 +151,7 @@ impl<'a> Scanner<'a> {
         let mut seconds = pair(self, if self.is(Dialect::Time) { 25 } else { 23 })? * 3600;
         if self.is(Dialect::Time) {
             for unit in [60, 1] {
-                seconds += if self.take(&[':']).is_some() { pair(self, 59)? * unit } else { 0 };
+                seconds += self.number_after(':', 59)? * unit;
             }
             return Some(sign * seconds);
         }
