@@ -1,4 +1,5 @@
 //! The parameters that operators see of a saga that redacts a value.
+#![allow(clippy::too_many_arguments, reason = "each parameter of `routes` takes another route")]
 
 use crate::shapes::{Failed, Go, NoTrip, settings, shapes};
 use crate::shop::{FakeRemote, RemoteError, principal};
@@ -69,7 +70,15 @@ pub async fn routes(
     }
     verify(cx, &for_part).await?;
     child(cx, verification(for_child, whole.clone(), 0)).await?;
-    join!(cx, { Ok(check_pin(cx, "a", &in_branch).await?.into_inner()) }, { Ok(()) },).await?;
+    join!(
+        cx,
+        {
+            check_pin(cx, "a", &in_branch).await?;
+            Ok(())
+        },
+        { Ok(()) },
+    )
+    .await?;
     if compared == whole {
         signal::<Go>(cx).forever().await;
     }

@@ -75,8 +75,12 @@ pub async fn arms(cx: &mut Saga, left: bool) -> Result<(), Failed> {
 #[saga(version = 1, owner = "tests")]
 pub async fn fallback(cx: &mut Saga) -> Result<(), Failed> {
     match price(cx).await {
-        Ok(_) => drop(echo(cx, 1).await?),
-        Err(_) => drop(echo(cx, 2).await?),
+        Ok(_) => {
+            echo(cx, 1).await?;
+        }
+        Err(_) => {
+            echo(cx, 2).await?;
+        }
     }
     Ok(())
 }
