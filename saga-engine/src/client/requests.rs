@@ -234,6 +234,9 @@ impl RequestTracker {
                 }
                 RequestResult::Unanswered("the run was rewound to a step before it received the request: send it again")
             }
+            Entry::SignalDiscarded { item, .. } if item == self.number => {
+                RequestResult::Unanswered("the saga cannot read the request, and has discarded it")
+            }
             Entry::BranchesLost { lost, .. } if self.received.is_some_and(|wait| lost.contains(&wait)) => {
                 RequestResult::Unanswered("the branch that received it has lost a race, and is undone")
             }

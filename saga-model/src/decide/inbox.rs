@@ -6,7 +6,6 @@ use super::{Command, Item, Next, Situation, answers, effect_reports, pauses};
 use crate::exchange::StepErrorRecord;
 use crate::journal::{
     Action, By, Cause, Decision, End, Entry, PauseCause, Review, ReviewKind, Run, WaitKind, WaitName, WaitState,
-    describe,
 };
 use crate::run::CallNumber;
 
@@ -62,7 +61,7 @@ fn take_directive(at: &Situation<'_>, item: u64, directive: Option<Directive>) -
         Some(Directive::Continued { version }) => dismissed(format!("version {version} continues the run")),
         Some(Directive::Wake) => dismissed("is next in the queue for its key".to_owned()),
         Some(Directive::PermitGranted) => dismissed("is next in the queue at its limit".to_owned()),
-        Some(Directive::DiscardSignal { signal, by, at }) => dismissed(describe::unreadable_signal(&by, &signal, at)),
+        Some(Directive::DiscardSignal { signal, by, at }) => Entry::SignalDiscarded { item, signal, by, sent: at },
         None => dismissed("a newer version of the library wrote a request that this worker cannot read".to_owned()),
     }])
 }

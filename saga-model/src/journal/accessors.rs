@@ -55,6 +55,7 @@ impl Entry {
             Entry::Resumed { .. } => "resumed",
             Entry::WentBack { .. } => "went_back",
             Entry::Dismissed { .. } => "dismissed",
+            Entry::SignalDiscarded { .. } => "signal_discarded",
             Entry::PausedWithFamily { .. } => "paused_with_family",
             Entry::PauseEnded { .. } => "pause_ended",
             Entry::FailureIdentified { .. } => "failure_identified",
@@ -118,6 +119,7 @@ impl Entry {
             | Entry::PausedWithFamily { item, .. }
             | Entry::WentBack { item, .. }
             | Entry::Dismissed { item, .. }
+            | Entry::SignalDiscarded { item, .. }
             | Entry::CancelTaken { request: item, .. }
             | Entry::Released { request: item }
             | Entry::ReviewSettled { request: item, .. }

@@ -5,7 +5,6 @@ use super::{
 };
 use crate::exchange::{FailureReport, StepErrorRecord};
 use crate::payload::PayloadError;
-use crate::run::Timestamp;
 
 /// The text between the operator's name and the review number in the description of `DecisionRefused`.
 pub const DECIDED_ABOUT: &str = " decided about question ";
@@ -19,11 +18,6 @@ pub fn rejected_value(error: &PayloadError) -> String {
         PayloadError::Decode { what, .. } => format!("{UNREADABLE_VALUE}: the type `{what}` rejects it"),
         other => other.to_string(),
     }
-}
-
-/// Describes an operator's signal that the saga could not deserialize. `at` is the time when it was sent.
-pub fn unreadable_signal(by: &str, signal: &str, at: Timestamp) -> String {
-    format!("the signal {signal} that {by} sent at {at} was discarded: {UNREADABLE_VALUE}")
 }
 
 /// Describes the result of a check.
@@ -130,6 +124,9 @@ pub fn entry(entry: &Entry) -> String {
         Entry::DeadlineSet { until, .. } => format!("newer code sets the deadline to {until}"),
         Entry::WentBack { to, by, why, .. } => format!("{by} takes the run back to call {to}: {why}"),
         Entry::Dismissed { why, .. } => why.clone(),
+        Entry::SignalDiscarded { signal, by, sent, .. } => {
+            format!("the signal {signal} that {by} sent at {sent} was discarded: {UNREADABLE_VALUE}")
+        }
         Entry::StateShown { .. } => "shows its state".to_owned(),
         Entry::FirstTurn { run, .. } => format!("the first turn was run {run}"),
         Entry::StateCarriedOver { .. } => "shows the state of the previous turn".to_owned(),

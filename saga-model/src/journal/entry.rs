@@ -450,6 +450,18 @@ pub enum Entry {
         /// A description of the item, and of why it had no effect.
         why: String,
     },
+    /// An operator's signal was discarded, because the body cannot deserialize it. Since journal format 6.
+    #[non_exhaustive]
+    SignalDiscarded {
+        /// The number of the item in the run's inbox.
+        item: u64,
+        /// The name of the signal.
+        signal: String,
+        /// The operator who sent it.
+        by: String,
+        /// The time when it was sent.
+        sent: Timestamp,
+    },
     /// The run is paused for a cause that it shares with its family. Since journal format 4.
     #[non_exhaustive]
     PausedWithFamily {

@@ -123,6 +123,7 @@ impl Run {
                 | Entry::PauseEnded { .. }
                 | Entry::FailureIdentified { .. }
                 | Entry::Dismissed { .. }
+                | Entry::SignalDiscarded { .. }
                 | Entry::UsesBlobs { .. }
         );
         if !allowed_in_review && self.open_review().is_some() {
@@ -353,9 +354,9 @@ impl Run {
             Entry::ReviewSettled { review, request, decision, .. } => {
                 self.settle_review(*review, *request, decision)?
             }
-            Entry::DecisionRefused { request: item, .. } | Entry::Dismissed { item, .. } => {
-                self.inbox_taken.push(*item)
-            }
+            Entry::DecisionRefused { request: item, .. }
+            | Entry::Dismissed { item, .. }
+            | Entry::SignalDiscarded { item, .. } => self.inbox_taken.push(*item),
             Entry::Ended { end } => {
                 let legal = match end {
                     End::Completed { .. } => forward,

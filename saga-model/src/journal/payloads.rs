@@ -58,6 +58,7 @@ impl Entry {
             | Entry::DeadlineSet { .. }
             | Entry::WentBack { .. }
             | Entry::Dismissed { .. }
+            | Entry::SignalDiscarded { .. }
             | Entry::ChildRecalled { .. }
             | Entry::Released { .. }
             | Entry::WaitStarted { .. }
