@@ -7,9 +7,12 @@ use crate::context::{Context, Message};
 use crate::record::{Sent, Topic};
 use crate::runs::{RunSnapshot, Runs, signal_waits};
 use saga_engine::ClientError;
+use saga_engine::storage::codec;
+use saga_model::decide::Command;
 use saga_model::journal::{Reason, WaitName};
+use saga_model::payload::Payload;
 use saga_model::run::{CallNumber, RunId, Timestamp};
-use saga_store::ReviewRow;
+use saga_store::{InboxKind, InboxPost, ReviewRow};
 use std::time::Duration;
 
 fn awaited(run: &RunSnapshot) -> impl Iterator<Item = (CallNumber, &str)> {
@@ -45,6 +48,7 @@ pub(super) fn options(context: &Context, runs: &Runs, run: &RunSnapshot, reviews
     if run.is_open() && context.record().messages.iter().any(|sent| sent.run == run.id && !sent.is_dropped) {
         events.push(run.event(Kind::Resend));
     }
+    events.extend(awaited(run).next().map(|(call, _)| run.event(Kind::UnreadableSignal).at(call)));
     // A late answer needs all workers to be down until the timer expires. They can be down only if they hold no run.
     let can_be_down = !context.is_scheduled && runs.iter().all(|run| run.row.worker.is_none());
     if can_be_down && first_timer(run).is_some() && !context.record().may_delay_runs() {
@@ -118,6 +122,21 @@ pub(super) async fn resend(context: &Context, run: &RunSnapshot) -> Result<(), C
         let violation = format!("another message under the deduplication ID of `{name}` was accepted and dropped");
         context.chooser.report_violation(violation);
     }
+    Ok(())
+}
+
+/// Posts an operator's signal that no type can deserialize. It bypasses the operator API, which rejects all but the
+/// values that only a custom `Deserialize` rejects.
+pub(super) async fn send_unreadable(context: &Context, run: &RunSnapshot, call: CallNumber) -> Result<(), ClientError> {
+    let signals = context.declarations(run).map(|declared| declared.definition.signals()).unwrap_or_default();
+    let wait = awaited(run).find(|(open, _)| *open == call);
+    let Some(name) = wait.and_then(|(_, wait)| signals.into_iter().find(|name| WaitName(wait).is_for(name))) else {
+        return Ok(());
+    };
+    let command = Command::Signal { name: name.to_owned(), payload: Payload::from_bytes(b"{".as_slice()) };
+    let kind = InboxKind::Signal { name: name.to_owned() };
+    let post = codec::inbox_post(run.id, kind, command, "anna", &context.encoding)?;
+    context.post(InboxPost { note: "simulated".to_owned(), ..post }).await;
     Ok(())
 }
 

@@ -145,6 +145,7 @@ async fn dispatch(context: &Context, runs: &Runs, event: Event) -> Result<(), Cl
         Kind::Correct => reviews::correct(context, runs, run, event.call()).await,
         Kind::Answer | Kind::AnswerLate => messages::answer(context, run, event).await,
         Kind::Resend => messages::resend(context, run).await,
+        Kind::UnreadableSignal => messages::send_unreadable(context, run, event.call()).await,
         Kind::Archive => archive::perform(context, runs).await,
         _ => reports::perform(context, run, event).await,
     }

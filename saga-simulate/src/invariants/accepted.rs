@@ -1,11 +1,12 @@
 //! Accepted input is never dropped silently: each action is consumed, and each request gets its answer or `Unanswered`.
 
+use crate::choice::event::Kind;
 use crate::context::Context;
-use crate::runs::{RunSnapshot, Runs};
+use crate::runs::{RunSnapshot, Runs, signal_waits};
 use saga_engine::storage::codec;
 use saga_model::decide::{Command, State};
 use saga_model::definition::{ANSWERS, NodeKind};
-use saga_model::journal::Entry;
+use saga_model::journal::{Entry, WaitName};
 use saga_model::run::CallNumber;
 use std::time::Duration;
 
@@ -59,7 +60,18 @@ pub(super) async fn check_inboxes(context: &Context, runs: &Runs) -> Option<Stri
         };
         let unread = context.store.inbox(id, item - 1, 1).await.ok()?;
         let is_unread = unread.first().is_some_and(|first| first.number == item && is_action(first));
-        if is_unread && !may_wait {
+        // A run that waits for a signal has looked at every signal of that name.
+        let is_awaited = |stored| {
+            let item = codec::decode_item(stored, &context.encoding);
+            item.is_ok_and(|item| {
+                item.signal().is_some_and(|(name, _)| signal_waits(run).any(|(_, wait)| WaitName(wait).is_for(name)))
+            })
+        };
+        let must_be_discarded =
+            event == Kind::UnreadableSignal.event().name() && run.is_forward() && run.paused().is_none();
+        let is_ignored =
+            must_be_discarded && unread.first().is_some_and(|first| first.number == item && is_awaited(first));
+        if (is_unread || is_ignored) && !may_wait {
             return Some(format!("`{event}` was accepted, but `{}` never processed it", run.saga));
         }
     }

@@ -50,3 +50,22 @@ pub async fn two_signals(cx: &mut Saga) -> Result<(), PlainFailure> {
 fn a_different_signal_with_a_used_id_is_not_silently_dropped() {
     assert_simulated(&explore(two_signals).signal(Paid).signal(Packed).everything().faults(0).prove(), &["resend"]);
 }
+
+#[saga(version = 1, owner = "shop")]
+pub async fn waiting_child(cx: &mut Saga) -> Result<(), PlainFailure> {
+    signal::<Paid>(cx).forever().await;
+    Ok(())
+}
+
+#[saga(version = 1, owner = "shop")]
+pub async fn waiting_turns(cx: &mut Saga) -> Result<(), PlainFailure> {
+    child(cx, waiting_child()).await?;
+    signal::<Packed>(cx).forever().await;
+    saga_core::again(cx, waiting_turns()).await
+}
+
+#[test]
+fn an_unreadable_signal_is_discarded_in_a_child_and_in_a_later_turn() {
+    let setup = explore(waiting_turns).child::<waiting_child>().signal(Paid).signal(Packed);
+    assert_simulated(&setup.everything().faults(0).prove(), &["unreadable-signal"]);
+}
