@@ -65,7 +65,11 @@ impl JsonShape {
             }
             _ => {}
         }
-        self.children(&node).into_iter().try_for_each(|(name, shape, json)| shape.fits(json, &join(path, name)))
+        // The path reaches the audit log, so it names an entry of a map by its position. The key is the user's data.
+        let is_map = matches!(self.without_null(), JsonShape::Map(..));
+        self.children(&node).into_iter().enumerate().try_for_each(|(position, (name, shape, json))| {
+            shape.fits(json, &if is_map { join(path, position.to_string()) } else { join(path, name) })
+        })
     }
 
     pub(super) fn without_null(&self) -> &JsonShape {
