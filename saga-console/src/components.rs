@@ -41,6 +41,9 @@ impl FormError {
                 };
                 format!("Nothing was done: {who} ({}, {}).", crate::display::plain(what), crate::display::instant(*at))
             }
+            Refusal::AlreadyProposed { by, decision, .. } => {
+                format!("Nothing was done: {by} has proposed: {decision}.")
+            }
             refusal => format!("Nothing was done: {refusal}."),
         };
         FormError { status, message, submitted }

@@ -72,12 +72,7 @@ impl RequestContext {
         }
     }
 
-    /// Returns the reason why a button for this action is disabled, if it is.
-    pub(crate) async fn refusal(&self, action: OperatorAction) -> Result<Option<String>, ClientError> {
-        Ok(self.plan(action).await?.refusal)
-    }
-
-    /// Like [`RequestContext::refusal`], but checks only the role. Use it when a form's values are not known yet.
+    /// Returns the reason why the role forbids an action. Use it when a form's values are not known yet.
     pub(crate) fn forbidden(&self, action: &OperatorAction) -> Option<String> {
         self.operator.authorize(action).err().map(|refusal| refusal.to_string())
     }

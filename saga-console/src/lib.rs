@@ -49,5 +49,5 @@ pub use routes::Console;
 pub use serve::Oidc;
 pub use serve::{
     LoginConfigError, NotAProxy, NotPeople, People, PeopleFile, PeopleFileError, Person, Proxy, ProxyLogin, Served,
-    fresh_token,
+    client_address, fresh_token,
 };

@@ -41,7 +41,7 @@ async fn pages_show_amounts_and_remote_links() {
             "12.50 EUR",
         ),
         ("/search?text=Lind", &[&held_page, "12.50 EUR"], "7.00 EUR"),
-        ("/runs.csv?tenant=north", &["\"12.50 EUR\",\"\",\"\"\r\n", "\"\",\"7.00 EUR\",\"\"\r\n"], "south"),
+        ("/runs.csv?tenant=north", &["\"12.50 EUR\",\"\",\"\",", "\"EUR\",0.00,7.00,0.00,"], "south"),
     ];
     for (page, has, lacks) in pages {
         let text = get(&shop.app, "anna operator", page).await.text;

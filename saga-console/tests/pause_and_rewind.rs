@@ -35,7 +35,7 @@ async fn a_rewind_of_a_small_amount_follows_its_preview() {
     shop.open_review(run).await;
     let to = format!("/runs/{run}/back");
     let preview = get(&shop.app, "anna operator", &format!("{to}?to=0")).await;
-    let plan = "<li><b>take_deposit</b> is undone: 5.00 EUR</li><li><b>book_room</b> is undone</li>";
+    let plan = "<li><b>take_deposit</b>, 5.00 EUR, is undone</li><li><b>book_room</b> is undone</li>";
     assert!(preview.text.contains(plan) && !preview.text.contains("second person"), "{}", preview.text);
     let nowhere = get(&shop.app, "anna operator", &format!("{to}?to=99")).await.text;
     assert!(nowhere.contains("cannot be rewound") && !nowhere.contains("name=\"confirm\""), "{nowhere}");

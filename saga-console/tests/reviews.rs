@@ -102,7 +102,10 @@ async fn a_review_shows_that_the_last_decision_failed() {
     client.decide(review.run, review.review, decision, "a program", "the list").await.unwrap();
     wait_until!(shop.open_review(review.run).await.length != review.length);
     let page = get(&shop.app, "anna operator", &path(&review, "")).await.text;
-    assert!(page.contains("A decision failed") && page.contains("what a program decided about question 1"), "{page}");
+    assert!(
+        page.contains("A decision failed") && page.contains("the decision of a program was not carried out"),
+        "{page}"
+    );
 }
 
 #[tokio::test]

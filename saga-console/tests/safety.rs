@@ -389,11 +389,7 @@ async fn an_undelivered_message_is_listed_and_can_be_skipped() {
     let dead = AfterFailure::Dead { holds_key: true };
     shop.store.undelivered(taken.delivery(), "nobody eats soup".to_owned(), dead).await.unwrap();
     let page = get(&shop.app, "anna operator", "/messages").await;
-    assert!(
-        page.text.contains("nobody eats soup") && page.text.contains("blocks later messages with its key"),
-        "{}",
-        page.text
-    );
+    assert!(page.text.contains("nobody eats soup") && page.text.contains("later messages for"), "{}", page.text);
     assert!(page.text.contains("&lt;b&gt;7") && !page.text.contains("<b>7"), "{}", page.text);
     let message = taken.id.to_string();
     let skip = |why: &'static str| vec![("message", message.as_str()), ("action", "skip"), ("why", why)];

@@ -50,6 +50,9 @@ impl Answer {
 impl From<Refusal> for Answer {
     fn from(refusal: Refusal) -> Answer {
         match refusal {
+            Refusal::AlreadyProposed { by, at, decision } => {
+                Answer::Already { by, at, what: format!("a proposal: {decision}") }
+            }
             Refusal::AlreadyDone { by, at, what } => Answer::Already { by, at, what },
             refusal => Answer::Refused { why: refusal.to_string() },
         }

@@ -27,7 +27,7 @@ mod views;
 
 pub use actions::{
     ActionOutcome, ActionPlan, BatchAction, Conditions, IdempotencyKey, NewStart, OperatorAction, PlanDetails,
-    Progress, Report, Restart, SeenRewind,
+    Progress, Replay, Report, Restart, SeenRewind,
 };
 pub use answer::{Answer, CarriedOut, Reported};
 pub use client::{Operator, OperatorClient};

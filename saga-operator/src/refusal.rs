@@ -2,7 +2,7 @@
 
 use crate::{Access, Right, Role};
 use saga_engine::ClientError;
-use saga_model::run::Timestamp;
+use saga_model::run::{RunId, Timestamp};
 use saga_store::Refused;
 
 /// The result of an operation that can be refused, or can fail because of the store.
@@ -66,6 +66,26 @@ pub enum Refusal {
         at: Timestamp,
         /// A short name of their action, such as `retry`.
         what: String,
+    },
+    /// Another person's proposal is open.
+    #[error("already: a proposal: {decision} by {by} at {at}")]
+    #[non_exhaustive]
+    AlreadyProposed {
+        /// The ID of the proposer.
+        by: String,
+        /// The time of the proposal.
+        at: Timestamp,
+        /// The name of the proposed decision, such as `mark applied`.
+        decision: String,
+    },
+    /// The key of a new run belongs to another run.
+    #[error("{message}")]
+    #[non_exhaustive]
+    KeyTaken {
+        /// That run, unless it is outside the principal's access.
+        run: Option<RunId>,
+        /// A description of the conflict.
+        message: String,
     },
     /// An earlier `apply` has used up this plan. If that call failed, the action may or may not have taken effect.
     #[error("this plan has been applied already: check the audit log before you plan the action again")]

@@ -36,7 +36,11 @@ pub(super) async fn perform(arguments: &Arguments, command: &AuditCommand, scree
                 Ok(entries) => entries,
                 Err(answer) => return print_answer(screen, &answer),
             };
-            let rows: Vec<Recorded> = entries.into_iter().map(|entry| entry.recorded).collect();
+            let mut rows: Vec<Recorded> = entries.into_iter().map(|entry| entry.recorded).collect();
+            // Programs get the records as they are stored.
+            if !screen.format.is_json() {
+                operator.mark_failed_actions(&mut rows).await?;
+            }
             let names = ["#", "AT", "WHO", "WHAT", "RUN", "REASON", "REFUSED BECAUSE"];
             screen.list(&rows, &names, "no audit records match", |row| cells(row, screen))?;
             print_next_page_hint(rows.len(), *limit, rows.last().map(|last| last.number));

@@ -169,7 +169,7 @@ impl BatchSummary {
 
 async fn print_batch(operator: &Operator, screen: Screen, row: &BatchRow) -> Result<(), Exit> {
     // An accepted action may not have taken effect yet, so show the current states of the runs too.
-    let states = operator.batch_states(row).await?.unwrap_or_default();
+    let states = operator.batch_listed_states(row).await?;
     let states: Vec<String> = states.iter().map(|(state, count)| format!("{count} {state}")).collect();
     let now = if states.is_empty() { String::new() } else { format!("\ncurrent run states: {}", states.join(", ")) };
     let row = BatchSummary::of(row);

@@ -120,13 +120,16 @@ pub(super) async fn decide(
     screen: Screen,
 ) -> Result<(), Exit> {
     let (run, review, action) = (view.run, view.review, decision.action());
+    let leaves_access = matches!(&decision, Decision::Escalate { owner } if !operator.access().allows_owner(owner));
+    // Plan before reading what the prompt shows, so that a change in between makes the plan stale.
+    let decide = OperatorAction::Decide { run, review, decision, seen: Some(view.length) };
+    let mut request = Request::new(operator, decide, reason, String::new()).await?;
     let (plan, plan_text) = consequences(operator, view, action).await?;
     let status = status_of(operator, run).await?;
     let cancelled = cancelled(&status);
-    let leaves_access = matches!(&decision, Decision::Escalate { owner } if !operator.access().allows_owner(owner));
     let (name, key, wording) = (action.name().replace('_', " "), &view.key, text::decision(view, action, &status));
     let step = view.step.as_ref().map_or_else(String::new, |step| format!(" about `{step}`"));
-    let intent = Intent::new(
+    request.intent = Intent::new(
         format!("decide {} of run {run} ({key}){step}: {}", text::review_name(review), wording.label.to_lowercase()),
         format!("{name} question {review} of run {run} ({key})"),
     );
@@ -138,10 +141,7 @@ pub(super) async fn decide(
         action if is_sensitive(action) => Confirm::Typed(key.clone()),
         _ => Confirm::Yes,
     };
-    let decide = OperatorAction::Decide { run, review, decision, seen: Some(view.length) };
-    let request = Request::new(operator, decide, reason, intent)
-        .await?
-        .confirmed(confirm, Vec::from_iter(notes.into_iter().flatten()).join("\n"));
+    let request = request.confirmed(confirm, Vec::from_iter(notes.into_iter().flatten()).join("\n"));
     match request.submit(screen, DryRunDetails { two_people, preview: plan }).await {
         // Scripts written for 0.1.0 match on this text.
         Err(Exit::Refused(message)) if matches!(request.plan.refusal, Some(Refusal::InvalidInput(_))) => {
@@ -165,7 +165,7 @@ pub(super) async fn print_outcome(
         return print_answer(screen, answer);
     }
     let started = std::time::Instant::now();
-    let carried_out = operator.wait_until_carried_out(view, WORKER_TIMEOUT).await?;
+    let carried_out = operator.wait_until_carried_out(view.run, view.review, view.length, WORKER_TIMEOUT).await?;
     let message = match &carried_out {
         CarriedOut::Yes { action } => {
             let name = text::decision_name(view, *action).replace('_', " ");

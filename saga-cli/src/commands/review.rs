@@ -61,7 +61,13 @@ pub(super) async fn perform(arguments: &Arguments, command: &ReviewCommand, scre
                 None => operator.query_reviews(filter, Page { skip: *skip, limit: *limit }).await?,
             };
             if screen.format == Format::Csv {
-                print_table(operator.review_table(&rows, &FIRST_COLUMNS).await?)?;
+                let mut table = operator.review_table(&rows, &FIRST_COLUMNS).await?;
+                // In the command's earlier releases, `decided` is a sentence. In the console's, it is a time.
+                let decided = table.header.iter().position(|name| *name == "decided").unwrap_or_default();
+                for (cells, row) in table.rows.iter_mut().zip(&rows) {
+                    cells[decided] = row.decided.as_ref().map(ToString::to_string).unwrap_or_default();
+                }
+                print_table(table)?;
             } else {
                 let names = ["RUN", "#", "KEY", "STEP", "REASON", "AGE", "OWNER", "ASSIGNED TO", "MESSAGE"];
                 screen.list(&rows, &names, "no reviews match", |row| table_cells(row, now))?;
@@ -139,6 +145,9 @@ pub(super) async fn perform(arguments: &Arguments, command: &ReviewCommand, scre
                 ),
                 format!("{action}{output}: question {review} of run {run}, as {by} proposed: {proposal_reason}"),
             );
+            let approve =
+                OperatorAction::Approve { run, review, proposed_at: proposed.at, seen: Some(length), output: entered };
+            let request = Request::new(&operator, approve, &reason.text, intent).await?;
             // Show the approver everything that the proposer saw.
             let (_, mut effects) = consequences(&operator, &view, proposed.action).await?;
             if let Some(cancelled) = cancelled(&status_of(&operator, run).await?) {
@@ -147,11 +156,7 @@ pub(super) async fn perform(arguments: &Arguments, command: &ReviewCommand, scre
             for note in operator.notes(&view).await? {
                 effects = format!("{}\n{}", effects.trim_end(), note_text(&note));
             }
-            let approve =
-                OperatorAction::Approve { run, review, proposed_at: proposed.at, seen: Some(length), output: entered };
-            let request = Request::new(&operator, approve, &reason.text, intent)
-                .await?
-                .confirmed(Confirm::Typed(view.key.clone()), effects);
+            let request = request.confirmed(Confirm::Typed(view.key.clone()), effects);
             print_outcome(&operator, &view, request.submit(screen, ()).await?, screen).await
         }
         ReviewCommand::Withdraw { selector, reason } => {

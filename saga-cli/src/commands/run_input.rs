@@ -139,9 +139,10 @@ async fn send(
 
 async fn start(operator: &Operator, args: &Start, screen: Screen) -> Result<(), Exit> {
     let form = operator.start_form(&args.saga, args.version).await?.ok();
+    let tenant = operator.only_tenant().filter(|_| args.tenant.is_empty()).unwrap_or(&args.tenant);
     let new_start = |input: &str| {
         let mut start = NewStart::new(&args.saga, input);
-        (start.version, start.tenant, start.key) = (args.version, args.tenant.clone(), args.key.clone());
+        (start.version, start.tenant, start.key) = (args.version, tenant.to_owned(), args.key.clone());
         start
     };
     let action = |input: &str| OperatorAction::Start(new_start(input));
@@ -156,7 +157,7 @@ async fn start(operator: &Operator, args: &Start, screen: Screen) -> Result<(), 
     let mut request = request.confirmed(Confirm::Yes, warnings.join("\n"));
     let version =
         request.plan.details.version.or(args.version).map_or_else(String::new, |version| format!(" v{version}"));
-    let tenant = if args.tenant.is_empty() { String::new() } else { format!(" for the tenant `{}`", args.tenant) };
+    let tenant = if tenant.is_empty() { String::new() } else { format!(" for the tenant `{tenant}`") };
     request.intent = format!("start a run of {}{version}{tenant} with {value}", args.saga).into();
     let details = DryRunDetails { value: &value, two_people: false };
     request.run_with(screen, StartDetails { details, warnings }).await

@@ -5,7 +5,7 @@ use super::{Intent, dry_run, maintenance_refusal};
 use crate::arguments::{Arguments, StoreCommand};
 use crate::connection::{StoreAddress, client, operator, reader};
 use crate::exit::Exit;
-use crate::screen::Screen;
+use crate::screen::{Screen, print_message};
 use saga_core::operator::{ActionOutcome, Operator, OperatorAction, Overview};
 use saga_core::store::audit::AuditRecord;
 use saga_core::store::limits::LONGEST_BATCH;
@@ -83,11 +83,11 @@ async fn backup(arguments: &Arguments, file: &Path, screen: Screen) -> Result<()
         let change = refused.clone().map_or(Change::Record, Change::Refuse);
         client(arguments).await?.store().act(change, record).await?.map_err(|refused| Exit::Failed(refused.to_string()))
     };
-    let is_audited = audited.await.is_ok();
+    let audited = audited.await;
     refuse(refused)?;
     saga_sqlite::backup(store, file)?;
-    if !is_audited {
-        eprintln!("the backup is not in the audit log, because this release cannot write to the store");
+    if let Err(Exit::Failed(error) | Exit::Refused(error) | Exit::Usage(error)) = audited {
+        print_message(&format!("warning: the backup is not in the audit log: {error}"));
     }
     screen.one(&BackedUp { file }, || format!("{store} is backed up to {}", file.display()))
 }

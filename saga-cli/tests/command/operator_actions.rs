@@ -160,7 +160,11 @@ async fn a_rewind_shows_its_undos_and_large_amounts_need_approval() {
     shop.sell("small", 10_000).await;
     shop.sell("large", 10_001).await;
     saga.expect_output(3, "run back small --to ship --reason x --yes", &["no step `ship`", "0 charge"]);
-    saga.expect_output(2, "run back small --to charge --reason x", &["0 charge: is undone", "under new keys", "--yes"]);
+    saga.expect_output(
+        2,
+        "run back small --to charge --reason x",
+        &["0 charge, 100.00 EUR, is undone", "under new keys", "--yes"],
+    );
     assert_eq!(saga.json_line("run back small --to 0 --reason x --dry-run")["two_people"], false);
     assert_eq!(saga.json_line("run back small --to charge --reason card --yes")["answer"], "done");
     wait_until!(bank.made("charge") == 3);
@@ -282,7 +286,11 @@ async fn run_commands_that_take_a_reason_refuse_a_viewer() {
 async fn the_cancel_prompt_mentions_later_effects() {
     let shop = Shop::open().await;
     shop.sell("a", 500).await;
-    shop.saga.expect_output(2, "run cancel a --reason x", &["0 charge: is undone", "in the meantime are undone too"]);
+    shop.saga.expect_output(
+        2,
+        "run cancel a --reason x",
+        &["0 charge, 5.00 EUR, is undone", "in the meantime are undone too"],
+    );
 }
 
 #[tokio::test(flavor = "multi_thread")]

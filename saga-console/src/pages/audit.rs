@@ -34,7 +34,12 @@ async fn parse_filter(
     let filter = match (query.finish(filter), run) {
         (Ok(filter), Some(run)) => match context.operator.resolve_run(&run).await? {
             Some(run) => AuditFilter { run: Some(run), ..filter },
-            None => return Ok(Err(InvalidFilter(format!("No run has the ID or key \u{201c}{run}\u{201d}.")))),
+            None => {
+                let runs = context.operator.runs_with_key(&run).await?;
+                let names = Vec::from_iter(runs.iter().map(|run| format!("{}/{}", run.tenant, run.key))).join(" or ");
+                let hint = if names.is_empty() { names } else { format!(" Did you mean {names}?") };
+                return Ok(Err(InvalidFilter(format!("No run has the ID or key \u{201c}{run}\u{201d}.{hint}"))));
+            }
         },
         (Ok(filter), _) => filter,
         (Err(invalid), _) => return Ok(Err(invalid)),
@@ -65,19 +70,23 @@ pub(crate) async fn list(context: RequestContext) -> PageResult {
     let has_older = entries.len() > components::PAGE_SIZE as usize;
     entries.truncate(components::PAGE_SIZE as usize);
     let older = entries.last().map(|last| last.recorded.number).filter(|_| has_older);
+    let mut records = Vec::from_iter(entries.into_iter().map(|entry| entry.recorded));
+    context.operator.mark_failed_actions(&mut records).await?;
     let url = context.url("/record");
     Ok(layout::page(&context, "Audit records", &html! {
         div.title {
             h1 { "Audit records" }
-            p { "Every operator action, including refused attempts. Records are never removed. "
+            p { @if context.operator.access().is_limited() { "The actions on your runs, and your own. " }
+                @else { "Every operator action, including refused attempts. " }
+                "Records are never removed. "
                 a href={ (context.url("/record.jsonl")) (query.with("before", None).query_string()) } download="record.jsonl" { "Download as JSON lines" } }
         }
         (components::collapsible_filter(query, &filter_form(query)))
         section #record data-live {
-            @if entries.is_empty() { p.empty { "No audit records match this filter." } }
+            @if records.is_empty() { p.empty { "No audit records match this filter." } }
             @else { table.lines {
                 thead { tr { th { "When" } th { "Who" } th { "Action" } th { "Reason" } th { "Run" } th { "From" } th { "Result" } } }
-                tbody { @for entry in &entries { (row(&context, &entry.recorded, now)) } }
+                tbody { @for record in &records { (row(&context, record, now)) } }
             } }
             nav.pagination aria-label="Pagination" {
                 @if before > 0 { a href={ (url) (query.with("before", None).query_string()) } { "Newest" } }

@@ -14,6 +14,7 @@ use crate::{display, layout};
 use maud::{Markup, html};
 use saga_core::decide::State;
 use saga_core::operator::{ActionOutcome, BatchAction, OperatorAction, Refusal};
+use saga_core::store::ListedState;
 use saga_core::store::audit::AuditFilter;
 use saga_core::store::{BatchRow, RunQuery};
 use saga_core::{RunId, Status, Timestamp};
@@ -340,9 +341,9 @@ async fn batch_page(context: &RequestContext, batch: Uuid, form_error: Option<Fo
 
 /// Summarizes the current states of the batch's runs, since an accepted request may not have taken effect yet.
 async fn summarize_states(context: &RequestContext, batch: &BatchRow) -> PageResult<Option<String>> {
-    let states = context.operator.batch_states(batch).await?.unwrap_or_default();
-    let describe = |(state, count): &(State, usize)| match state {
-        State::Review => format!("{count} waiting for a decision"),
+    let states = context.operator.batch_listed_states(batch).await?;
+    let describe = |(state, count): &(ListedState, usize)| match state {
+        ListedState::Stored(State::Review) => format!("{count} waiting for a decision"),
         state => format!("{count} {}", state.name()),
     };
     Ok((!states.is_empty()).then(|| states.iter().map(describe).collect::<Vec<_>>().join(", ")))

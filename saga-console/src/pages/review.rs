@@ -34,7 +34,7 @@ pub(crate) async fn page(
     let Some(view) = run_page.questions.iter().find(|view| view.review == review) else {
         return Err(PageError::not_found("review"));
     };
-    let plan = UndoPreview::of(context, run).await;
+    let plan = UndoPreview::of(context, run).await?;
     let now = context.operator.client().now().await?;
     let carried_out = match context.query.number("seen") {
         Some(seen) => Some(context.operator.carried_out(run, review, seen).await?),
@@ -44,10 +44,12 @@ pub(crate) async fn page(
     let step = view.call.and_then(|call| run_page.steps.iter().find(|step| step.view.call == call));
     let facts = view.call.and_then(|call| step_facts.remove(&call)).unwrap_or_default();
     let run_amounts = Some(amounts).filter(|amounts| !amounts.is_empty());
-    let failed = context.operator.last_failed_decision(&run_page, review).await?;
+    let failed = context.operator.describe_failed_decision(&run_page, review).await?;
     let cancelled = run_page.status.cancel_requested && !run_page.status.state.is_terminal();
     let own_answer = (context.operator.principal().actor.id.clone(), run, review);
-    let failed_answer = failed.and_then(|_| context.state.submissions.answer(&own_answer));
+    let failed_answer = failed.as_ref().and_then(|_| context.state.submissions.answer(&own_answer));
+    // The status of the user's own decision already reports its failure.
+    let failed = failed.as_ref().filter(|_| !matches!(carried_out, Some(CarriedOut::No { .. })));
     let submitted =
         form_error.as_ref().map(|form_error| form_error.submitted.clone()).or(failed_answer).unwrap_or_default();
     let output = context.operator.expected_output(run, review).await?;

@@ -52,7 +52,7 @@ async fn page(
     let preview = match to {
         Some(to) => {
             let plan = operator.plan(OperatorAction::Rewind { run, to, seen: SeenRewind::default() }).await?;
-            Some((operator.preview_rewind(run, to).await?, plan, UndoPreview::of(context, run).await))
+            Some((operator.preview_rewind(run, to).await?, plan, UndoPreview::of(context, run).await?))
         }
         None => None,
     };

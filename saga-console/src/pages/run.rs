@@ -34,7 +34,7 @@ pub(crate) async fn page(context: &RequestContext, run: RunId, form_error: Optio
     let RunView { details, diagram, timeline, now, .. } = context.operator.run_view(run, full_values).await?;
     let page = &details.page;
     let status = &page.status;
-    let plan = if cancel.refusal.is_none() { UndoPreview::of(context, run).await } else { UndoPreview::default() };
+    let plan = if cancel.refusal.is_none() { UndoPreview::of(context, run).await? } else { UndoPreview::default() };
     let title = format!("{} {}", status.saga, status.key);
     // An ended run does not change, so its page is not polled.
     let is_open = !status.state.is_terminal();

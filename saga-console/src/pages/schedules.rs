@@ -71,7 +71,7 @@ fn state(context: &RequestContext, view: &ScheduleView) -> Markup {
 
 fn cause(context: &RequestContext, held_up: &HoldUp) -> Markup {
     let Some(run) = held_up.run else { return html! { (held_up) } };
-    html! { "held up by " a.in-text href=(context.run_url(run)) { "run " (run) } ", which " (held_up.reason) }
+    html! { "held up by " a href=(context.run_url(run)) { "run " (run) } ", which " (held_up.reason) }
 }
 
 /// Renders the state of the run that the user has just requested with "Run now", if any.
@@ -79,7 +79,7 @@ async fn requested_run(context: &RequestContext, schedule: &ScheduleStatus) -> P
     let Some(at) = context.query.get("requested").and_then(|at| at.parse().ok()) else { return Ok(html! {}) };
     Ok(match context.operator.requested_run(schedule, Timestamp(at)).await? {
         RequestedRun::Started(run) => {
-            html! { p.notice.good role="status" { a.in-text href=(context.run_url(run)) { "The run" } " has started." } }
+            html! { p.notice.good role="status" { a href=(context.run_url(run)) { "The run" } " has started." } }
         }
         RequestedRun::Queued(_) if schedule.backlog == 0 => html! {},
         RequestedRun::Queued(Some(held_up)) => {
@@ -164,7 +164,7 @@ fn facts(context: &RequestContext, schedule: &ScheduleStatus) -> Markup {
     let runs = context.url(format!("/runs?state=all&text={}", encode_segment(&format!("{}@", schedule.name))));
     html! {
         dl.facts {
-            dt { "Saga" } dd { (schedule.saga) ", " a.in-text href=(runs) { "the runs of this schedule" } }
+            dt { "Saga" } dd { (schedule.saga) ", " a href=(runs) { "the runs of this schedule" } }
             @if !schedule.tenant.is_empty() { dt { "Tenant" } dd { (schedule.tenant) } }
             @if schedule.cron.is_some() { dt { "When" } dd { (times(schedule)) } }
             dt { "Missed times" } dd { (text::missed(schedule.missed)) }

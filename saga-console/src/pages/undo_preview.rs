@@ -2,9 +2,9 @@
 
 use crate::context::RequestContext;
 use maud::{Markup, html};
-use saga_core::RunId;
 use saga_core::decide::{Plan, Planned};
 use saga_core::operator::PlannedEffect;
+use saga_core::{ClientError, RunId};
 use saga_operator::text;
 
 /// What undoing a whole run would do.
@@ -12,19 +12,26 @@ use saga_operator::text;
 pub(crate) struct UndoPreview {
     pub(crate) plan: Vec<Planned>,
     effects: Vec<PlannedEffect>,
+    /// The error, if a journal cannot be read.
+    unknown: Option<String>,
 }
 
 impl UndoPreview {
-    /// An unreadable journal has an empty preview. The page reports the damage elsewhere.
-    pub(crate) async fn of(context: &RequestContext, run: RunId) -> UndoPreview {
-        let plan = context.operator.preview(run).await.unwrap_or_default();
-        UndoPreview { plan, effects: context.operator.effect_tree(run).await.unwrap_or_default() }
+    pub(crate) async fn of(context: &RequestContext, run: RunId) -> Result<UndoPreview, ClientError> {
+        let read = async { Ok((context.operator.preview(run).await?, context.operator.effect_tree(run).await?)) };
+        match read.await {
+            Ok((plan, effects)) => Ok(UndoPreview { plan, effects, unknown: None }),
+            Err(error @ ClientError::Store(_)) => Err(error),
+            // A run with an unreadable journal can still be cancelled or abandoned.
+            Err(error) => Ok(UndoPreview { unknown: Some(error.to_string()), ..UndoPreview::default() }),
+        }
     }
 
     /// Renders the plan for unwinding the whole run.
     pub(crate) fn in_order(&self) -> Markup {
         html! {
-            @if self.plan.is_empty() { p.hint { "There is nothing to undo." } }
+            @if let Some(error) = &self.unknown { p.notice.warn { "The effects to undo are unknown: " (error) } }
+            @else if self.plan.is_empty() { p.hint { "There is nothing to undo." } }
             @else { p.hint { "The run's effects are undone in this order:" } (self.list(&self.plan, text::undo)) }
         }
     }
@@ -32,7 +39,8 @@ impl UndoPreview {
     /// Renders the effects that remain if the run is abandoned.
     pub(crate) fn remaining(&self) -> Markup {
         html! {
-            @if self.plan.is_empty() { p.hint { "No effects remain." } }
+            @if let Some(error) = &self.unknown { p.notice.warn { "Effects may remain, but they are unknown: " (error) } }
+            @else if self.plan.is_empty() { p.hint { "No effects remain." } }
             @else {
                 p.hint { "These effects, certain or possible, remain and will not be undone:" }
                 (self.list(&self.plan, |_| "remains".to_owned()))

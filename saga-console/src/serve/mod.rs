@@ -19,7 +19,7 @@ pub use mapping::LoginConfigError;
 pub use oidc::Oidc;
 pub use people::{NotPeople, People, Person, fresh_token};
 pub use people_file::{PeopleFile, PeopleFileError};
-pub use proxy::{NotAProxy, Proxy};
+pub use proxy::{NotAProxy, Proxy, client_address};
 pub use proxy_login::ProxyLogin;
 
 use crate::Console;

@@ -75,7 +75,8 @@ pub(super) fn is_trusted_peer(request: &Parts, proxies: &[Proxy]) -> bool {
 
 /// Returns the client's address. Starts at the peer and walks `X-Forwarded-For` from right to left, until it reaches an
 /// address that is not a trusted proxy. Entries further left could be forged.
-pub(super) fn client_address(request: &Parts, proxies: &[Proxy]) -> Option<IpAddr> {
+#[doc(hidden)]
+pub fn client_address(request: &Parts, proxies: &[Proxy]) -> Option<IpAddr> {
     let is_proxy = |address: IpAddr| proxies.iter().any(|proxy| proxy.contains(address));
     let ConnectInfo(peer) = request.extensions.get::<ConnectInfo<SocketAddr>>()?;
     let mut client = peer.ip();

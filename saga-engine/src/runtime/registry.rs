@@ -288,6 +288,7 @@ impl Registry {
                     remind: form.remind,
                     two_people: form.two_people,
                     is_request: form.is_request,
+                    is_asked: form.ask.is_some(),
                     matching,
                     docs,
                 },

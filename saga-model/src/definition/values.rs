@@ -76,6 +76,9 @@ pub struct SignalNotes {
     /// Whether the run answers the signal. Definitions of earlier releases do not say.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub is_request: bool,
+    /// Whether a review asks a person for the signal. Definitions of earlier releases do not say.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub is_asked: bool,
     /// The field that waits match on.
     pub matching: Option<String>,
     /// The doc comments of the type, its variants and its fields, in declaration order, with their dotted paths.

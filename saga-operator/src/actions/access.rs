@@ -3,12 +3,15 @@
 //! A run that the principal cannot see gets the same refusal as one that does not exist. After this check, the action
 //! uses the whole store, because it must see the run's whole family to be safe.
 
-use super::action::OperatorAction;
-use super::attempt::{Step, refuse};
+use super::action::{BatchAction, OperatorAction};
+use super::attempt::{Step, Stop, refuse};
 use crate::{Operator, Refusal, require_whole_store};
+use saga_engine::ClientError;
 use saga_model::journal::Reason;
 use saga_model::run::RunId;
-use saga_store::{Refused, ReviewFilter, RunRow, rules};
+use saga_store::audit::AuditRecord;
+use saga_store::{BatchRow, Refused, ReviewFilter, RunRow, rules};
+use std::pin::Pin;
 
 impl Operator {
     /// Returns the refusal for an operation that the principal's access does not cover.
@@ -98,7 +101,7 @@ impl Operator {
                 Ok(())
             }
             A::StopBatch { batch } => match self.batch(*batch).await? {
-                Some(_) => Ok(()),
+                Some(row) => self.check_batch_access(&row).await,
                 None => refuse(rules::no_such_batch(*batch)),
             },
             A::Archive { runs, .. } => {
@@ -111,6 +114,57 @@ impl Operator {
             A::Export { .. } => Ok(()),
             A::PauseSaga { .. } | A::ResumeSaga { .. } | A::Purge { .. } => Ok(self.check_store_wide(action)?),
         }
+    }
+
+    /// Checks that the principal has created a batch, or may act on all of its remaining items. Otherwise it could stop
+    /// another team's batch, or use it up: an item that is refused counts as handled.
+    pub(super) async fn check_batch_access(&self, batch: &BatchRow) -> Step<()> {
+        let Some(action) = BatchAction::of(batch).filter(|_| self.access().owners().is_some() && batch.by != self.id())
+        else {
+            return Ok(());
+        };
+        let handled = self.unrestricted().handled_runs(batch.frozen.batch).await?;
+        let remaining = batch.frozen.items.iter().filter(|(run, _)| !handled.contains(run));
+        for item in Vec::from_iter(remaining.filter_map(|(run, review)| action.for_item(*run, *review))) {
+            self.check_boxed(&item).await?;
+        }
+        Ok(())
+    }
+
+    fn check_boxed<'a>(&'a self, action: &'a OperatorAction) -> Pin<Box<dyn Future<Output = Step<()>> + Send + 'a>> {
+        Box::pin(self.check_access(action))
+    }
+
+    /// Removes the details of a run that the principal cannot see from the refusal of a start.
+    pub(super) async fn hide_key_holder(&self, mut started: Step) -> Step {
+        if let Err(Stop::Refused(refusal) | Stop::Final(refusal)) = &mut started
+            && let Refusal::KeyTaken { run: Some(run), .. } = *refusal
+            && self.access().is_limited()
+            && self.client.store.run(run).await?.is_none()
+        {
+            let message = "the key belongs to a run of another owner: choose another key".to_owned();
+            *refusal = Refusal::KeyTaken { run: None, message };
+        }
+        started
+    }
+
+    /// Detaches the record of a refusal from a run or a batch that the principal cannot see. Otherwise its name and its
+    /// reason would appear on another tenant's page.
+    pub(super) async fn detach_record(&self, mut record: AuditRecord) -> Result<AuditRecord, ClientError> {
+        if !self.access().is_limited() {
+            return Ok(record);
+        }
+        // The items of a batch stay attached, because their records mark them as handled.
+        match (record.run, record.batch) {
+            (Some(run), None) if self.client.store.run(run).await?.is_none() => {
+                (record.run, record.review, record.detail) = (None, None, format!("run {run}"));
+            }
+            (None, Some(batch)) if self.batch(batch).await?.is_none() => {
+                (record.batch, record.detail) = (None, format!("batch {batch}"));
+            }
+            _ => {}
+        }
+        Ok(record)
     }
 
     async fn require_visible(&self, run: RunId) -> Step<RunRow> {

@@ -64,7 +64,7 @@ impl Operator {
     /// Carries out a plan, and audits the action or its refusal. If the action marks an effect as applied, not applied
     /// or undone, `reason` serves as the evidence.
     ///
-    /// All checks run again. If they pass but the plan's details have changed, the result is [`Refusal::Stale`]. A plan
+    /// All checks run again. If they pass but the plan has changed, the result is [`Refusal::Stale`]. A plan
     /// that has a refusal is never carried out, so applying it only audits the attempt.
     ///
     /// The first call that passes the checks uses up the plan, even if its write then fails: the write may have reached
@@ -73,7 +73,11 @@ impl Operator {
     /// # Errors
     /// Fails like [`Operator::plan`]. An action with several writes, such as pausing a family, may then be partly done.
     pub async fn apply(&self, plan: &ActionPlan, reason: &str) -> Result<Result<ActionOutcome, Refusal>, ClientError> {
-        self.execute(&plan.action, self.attempt(Mode::Apply(plan), &plan.action, reason)).await
+        let mut attempt = self.attempt(Mode::Apply(plan), &plan.action, reason);
+        // A cancel also undoes the effects that the run makes after it was planned.
+        attempt.shown_token =
+            Some(plan.token.as_str()).filter(|_| !matches!(plan.action, OperatorAction::Cancel { .. }));
+        self.execute(&plan.action, attempt).await
     }
 
     /// Plans and applies an action in one pass, for callers that show no plan.
@@ -92,26 +96,27 @@ impl Operator {
     /// or an HTTP client.
     ///
     /// # Errors
-    /// Fails like [`Operator::apply`], or if there is a key and the store cannot keep operator state.
+    /// Fails like [`Operator::apply`].
     pub async fn perform_if(
         &self,
         action: &OperatorAction,
         reason: &str,
         conditions: &Conditions,
     ) -> Result<Result<ActionOutcome, Refusal>, ClientError> {
+        let scoped = conditions.key.as_ref().map(|key| self.scoped(key));
         let mut attempt = self.attempt(Mode::Perform, action, reason);
-        (attempt.shown_token, attempt.key) = (conditions.plan.as_deref(), conditions.key.as_ref());
-        let Some(key) = attempt.key else { return self.execute(action, attempt).await };
+        (attempt.shown_token, attempt.key) = (conditions.plan.as_deref(), scoped.as_ref());
+        let Some(key) = &conditions.key else { return self.execute(action, attempt).await };
         if !action.takes_key() {
             return Ok(Err(Refusal::InvalidInput("this action cannot have an idempotency key".to_owned())));
         }
         if let Some(first) = self.replay(key).await? {
-            return Ok(first);
+            return Ok(first.map(|first| first.outcome));
         }
         self.expire_receipts(key).await;
         Ok(match self.execute(action, attempt).await? {
             // A concurrent request with the same key may have caused the refusal.
-            Err(refusal) => self.replay(key).await?.unwrap_or(Err(refusal)),
+            Err(refusal) => self.replay(key).await?.unwrap_or(Err(refusal)).map(|first| first.outcome),
             accepted => accepted,
         })
     }

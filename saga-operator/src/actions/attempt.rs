@@ -81,7 +81,8 @@ impl<'a> Attempt<'a> {
     }
 
     pub(super) fn token(&self) -> String {
-        let details = serde_json::to_vec(&self.details).unwrap_or_default();
+        // The cutoff of a purge is part of the plan, and is not a state that could change.
+        let details = serde_json::to_vec(&PlanDetails { cutoff: None, ..self.details.clone() }).unwrap_or_default();
         hex(&self.shown.clone().chain_update(details).finalize()[..16])
     }
 
@@ -95,14 +96,11 @@ impl<'a> Attempt<'a> {
             || AuditRecord { seen: self.record.seen.or(self.details.journal_length), ..self.record.clone() };
         match self.mode {
             Mode::Plan => limits::deed(&self.record).map_or_else(refuse, |()| Err(Stop::Planned)),
+            _ if self.shown_token.is_some_and(|shown| shown != self.token()) => refuse(stale()),
             Mode::Apply(plan) if plan.refusal.is_some() || plan.details != self.details => refuse(stale()),
             Mode::Apply(plan) if !plan.use_up() => refuse(Refusal::AlreadyApplied),
-            Mode::Apply(_) => Ok(as_planned()),
-            Mode::Perform => match self.shown_token {
-                Some(shown) if shown != self.token() => refuse(stale()),
-                Some(_) => Ok(as_planned()),
-                None => Ok(self.record.clone()),
-            },
+            Mode::Perform if self.shown_token.is_none() => Ok(self.record.clone()),
+            Mode::Apply(_) | Mode::Perform => Ok(as_planned()),
         }
     }
 
@@ -215,6 +213,7 @@ impl Operator {
 
     /// Audits a refusal and returns it. If the store rejects the audit record, returns the store's refusal instead.
     pub(super) async fn record_refusal(&self, record: AuditRecord, refusal: Refusal) -> Result<Refusal, ClientError> {
+        let record = self.detach_record(record).await?;
         let recorded = self.client.unrestricted().store.act(Change::Refuse(refusal.to_string()), record).await?;
         Ok(recorded.err().map_or(refusal, Refusal::Store))
     }

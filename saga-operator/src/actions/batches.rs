@@ -4,7 +4,7 @@
 //! record.
 
 use super::action::BatchAction;
-use super::attempt::{Attempt, Step, refuse};
+use super::attempt::{Attempt, Step, Stop, refuse};
 use super::plan::ActionOutcome;
 use crate::rules::validation::check_owner;
 use crate::{Answer, Operator, Refusal};
@@ -14,8 +14,8 @@ use saga_model::journal::Action;
 use saga_model::run::{RunId, Timestamp};
 use saga_store::audit::{AuditFilter, AuditRecord};
 use saga_store::{
-    BatchRow, Change, ListedReview, NewBatch, Page, Refused, ReviewFilter, ReviewRow, RunFilter, RunPages, RunQuery,
-    RunRow, limits,
+    BatchRow, Change, ListedReview, ListedState, NewBatch, Page, Refused, ReviewFilter, ReviewRow, RunFilter, RunPages,
+    RunQuery, RunRow, limits,
 };
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -70,7 +70,7 @@ impl Operator {
         loop {
             let rows = walk.next(&*self.client.store).await?;
             let is_last = rows.is_empty();
-            items.extend(rows.into_iter().filter(can_be_cancelled).map(|row| (row.run, None)));
+            items.extend(rows.into_iter().filter(|row| self.can_cancel(row)).map(|row| (row.run, None)));
             if is_last || items.len() >= MAX_RUNS {
                 items.truncate(MAX_RUNS);
                 return Ok(items);
@@ -84,11 +84,13 @@ impl Operator {
         for run in BTreeSet::from_iter(runs) {
             let Some(row) = self.client.store.run(*run).await? else { continue };
             match action.offered() {
-                None => items.extend(can_be_cancelled(&row).then_some((*run, None))),
+                None => items.extend(self.can_cancel(&row).then_some((*run, None))),
                 Some(action) => {
                     let open = ReviewFilter { run: Some(*run), ..ReviewFilter::default() };
                     let reviews = self.client.review_rows(open).await?;
-                    let offering = reviews.iter().find(|review| offers(review, action));
+                    let offering = reviews
+                        .iter()
+                        .find(|review| offers(review, action) && self.access().allows_owner(&review.owner));
                     items.extend(offering.map(|review| (*run, Some(review.review))));
                 }
             }
@@ -179,10 +181,16 @@ impl Operator {
         Ok(action)
     }
 
-    /// Like [`Operator::authorize_batch`], but audits a refusal. Call it before running a batch in the background.
+    /// Like [`Operator::authorize_batch`], but also checks the access, and audits a refusal. Call it before running a
+    /// batch in the background.
     #[doc(hidden)]
     pub async fn admit_batch(&self, batch: &BatchRow) -> Result<Result<BatchAction, Refusal>, ClientError> {
-        match self.authorize_batch(batch) {
+        let checked = match self.check_batch_access(batch).await {
+            Err(Stop::Refused(refusal) | Stop::Final(refusal)) => Err(refusal),
+            Err(Stop::Failed(error)) => return Err(error),
+            Ok(()) | Err(Stop::Planned) => self.authorize_batch(batch),
+        };
+        match checked {
             Ok(action) => Ok(Ok(action)),
             Err(refusal) => {
                 let record = self.principal.audit_record("work_off", None, "");
@@ -240,19 +248,35 @@ impl Operator {
     /// Counts the runs of a batch by their current state, which shows whether accepted actions have taken effect.
     /// Returns `None` for more than 200 runs, because each is read individually.
     pub async fn batch_states(&self, batch: &BatchRow) -> Result<Option<Vec<(State, usize)>>, ClientError> {
-        let items = &batch.frozen.items;
-        if items.len() > MAX_COUNTED_RUNS {
-            return Ok(None);
-        }
-        let mut states = Vec::new();
-        for (run, _) in items {
-            states.extend(self.client.store.run(*run).await?.map(|row| row.state));
-        }
-        let count = |state| (state, states.iter().filter(|other| **other == state).count());
-        Ok(Some(State::ALL.map(count).into_iter().filter(|(_, count)| *count > 0).collect()))
+        self.count_items(batch, State::ALL, |row| row.state).await
     }
 
-    async fn handled_runs(&self, batch: Uuid) -> Result<BTreeSet<RunId>, ClientError> {
+    /// Like [`Operator::batch_states`], but counts quarantined and paused runs separately.
+    #[doc(hidden)]
+    pub async fn batch_listed_states(&self, batch: &BatchRow) -> Result<Vec<(ListedState, usize)>, ClientError> {
+        Ok(self.count_items(batch, ListedState::all().collect::<Vec<_>>(), ListedState::of).await?.unwrap_or_default())
+    }
+
+    async fn count_items<S: PartialEq + Copy>(
+        &self,
+        batch: &BatchRow,
+        states: impl IntoIterator<Item = S>,
+        state_of: fn(&RunRow) -> S,
+    ) -> Result<Option<Vec<(S, usize)>>, ClientError> {
+        if batch.frozen.items.len() > MAX_COUNTED_RUNS {
+            return Ok(None);
+        }
+        let rows = self.client.store.runs_by_id(batch.frozen.items.iter().map(|(run, _)| *run).collect()).await?;
+        let count = |state| (state, rows.iter().filter(|row| state_of(row) == state).count());
+        Ok(Some(states.into_iter().map(count).filter(|(_, count)| *count > 0).collect()))
+    }
+
+    fn can_cancel(&self, row: &RunRow) -> bool {
+        let is_open = !row.state.is_terminal() && row.state != State::Unwinding;
+        is_open && !row.past_pivot && !row.cancel_requested && self.access().allows_owner(&row.owner)
+    }
+
+    pub(super) async fn handled_runs(&self, batch: Uuid) -> Result<BTreeSet<RunId>, ClientError> {
         let (mut runs, mut after) = (BTreeSet::new(), 0);
         loop {
             let filter = AuditFilter { batch: Some(batch), ..AuditFilter::default() };
@@ -268,9 +292,4 @@ impl Operator {
 
 fn offers(review: &ReviewRow, action: Action) -> bool {
     review.requested.is_none() && review.actions.contains(&action)
-}
-
-fn can_be_cancelled(row: &RunRow) -> bool {
-    let is_open = !row.state.is_terminal() && row.state != State::Unwinding;
-    is_open && !row.past_pivot && !row.cancel_requested
 }

@@ -1,7 +1,8 @@
 //! Everything that operators change.
 //!
-//! To add an action, add a variant to `OperatorAction`, and define its permission (`Right`), its access and its audit record. Then
-//! call a new function from `dispatch`. That function runs its checks, calls `Attempt::proceed`, and then writes.
+//! To add an action, add a variant to `OperatorAction`, and define its permission (`Right`), its access and its audit
+//! record. Then call a new function from `dispatch`. That function runs its checks, calls `Attempt::proceed`, and then
+//! writes.
 
 mod access;
 mod action;
@@ -32,7 +33,7 @@ pub use action::{BatchAction, NewStart, OperatorAction, SeenRewind};
 pub use apply::Conditions;
 pub use batches::Progress;
 pub use plan::{ActionOutcome, ActionPlan, PlanDetails};
-pub use receipts::IdempotencyKey;
+pub use receipts::{IdempotencyKey, Replay};
 pub use reports::Report;
 pub use start::Restart;
 
@@ -70,9 +71,10 @@ impl Operator {
                 A::Signal { run, signal, value } => whole.send_signal(attempt, *run, signal, value).await,
                 A::Ask { run, request, value } => whole.send_request(attempt, *run, request, value).await,
                 A::Note { run, .. } => whole.add_note(attempt, *run).await,
-                A::Start(start) => whole.start_run(attempt, start).await,
+                A::Start(start) => self.hide_key_holder(whole.start_run(attempt, start).await).await,
                 A::Restart { run, input, key, seen_restarts } => {
-                    whole.restart_run(attempt, *run, input, key.as_deref(), *seen_restarts).await
+                    self.hide_key_holder(whole.restart_run(attempt, *run, input, key.as_deref(), *seen_restarts).await)
+                        .await
                 }
                 A::Decide { run, review, decision, .. } => {
                     whole.decide_review(attempt, *run, *review, decision.clone()).await

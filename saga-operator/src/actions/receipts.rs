@@ -62,6 +62,22 @@ pub(super) enum Accepted {
     Proposed,
     Started(RunId),
     Asked(Uuid),
+    /// A decision is in the run's inbox. `seen` is the length of the journal at that time.
+    Decided {
+        run: RunId,
+        review: u32,
+        seen: u64,
+    },
+}
+
+/// The result of the request that first used an idempotency key.
+#[doc(hidden)]
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Replay {
+    pub outcome: ActionOutcome,
+    /// For a decision that a worker carries out: the arguments of [`Operator::carried_out`].
+    pub decision: Option<(RunId, u32, u64)>,
 }
 
 impl Operator {
@@ -74,6 +90,13 @@ impl Operator {
         digest(&self.principal.actor.id, key.key.as_bytes())
     }
 
+    /// Adds the principal's tenants to the request, because they decide where a run starts. Two tenants' users with the
+    /// same ID then get a refusal instead of each other's results.
+    pub(super) fn scoped(&self, key: &IdempotencyKey) -> IdempotencyKey {
+        let tenants = serde_json::to_vec(&self.access().tenants()).unwrap_or_default();
+        IdempotencyKey { key: key.key.clone(), request: digest(&key.request, &tenants) }
+    }
+
     /// Returns the change that stores a receipt. The store refuses it if the key already has one.
     pub(super) async fn receipt(&self, key: &IdempotencyKey, outcome: Accepted) -> Result<StateChange, ClientError> {
         let receipt = Receipt { request: key.request.clone(), at: self.client.now().await?, outcome };
@@ -82,16 +105,21 @@ impl Operator {
 
     /// Returns the outcome of the request that has used this key, if one has.
     #[doc(hidden)]
-    pub async fn replay(&self, key: &IdempotencyKey) -> Result<Option<Result<ActionOutcome, Refusal>>, ClientError> {
-        let Some(stored) = self.receipts()?.get::<Receipt>(&self.receipt_id(key)).await? else { return Ok(None) };
+    pub async fn replay(&self, key: &IdempotencyKey) -> Result<Option<Result<Replay, Refusal>>, ClientError> {
+        let Ok(receipts) = self.receipts() else {
+            return Ok(Some(Err(Refusal::InvalidInput("this store does not support idempotency keys".to_owned()))));
+        };
+        let Some(stored) = receipts.get::<Receipt>(&self.receipt_id(key)).await? else { return Ok(None) };
         let Receipt { request, at, outcome } = stored.value;
-        Ok(Some(match outcome {
-            _ if request != key.request => Err(Refusal::KeyReused),
-            Accepted::Done => Ok(ActionOutcome::Done { at }),
-            Accepted::Proposed => Ok(ActionOutcome::Proposed { at }),
-            Accepted::Started(run) => Ok(ActionOutcome::Started { run, at }),
-            Accepted::Asked(request) => Ok(ActionOutcome::Asked { request, at }),
-        }))
+        let (outcome, decision) = match outcome {
+            _ if request != self.scoped(key).request => return Ok(Some(Err(Refusal::KeyReused))),
+            Accepted::Done => (ActionOutcome::Done { at }, None),
+            Accepted::Decided { run, review, seen } => (ActionOutcome::Done { at }, Some((run, review, seen))),
+            Accepted::Proposed => (ActionOutcome::Proposed { at }, None),
+            Accepted::Started(run) => (ActionOutcome::Started { run, at }, None),
+            Accepted::Asked(request) => (ActionOutcome::Asked { request, at }, None),
+        };
+        Ok(Some(Ok(Replay { outcome, decision })))
     }
 
     /// Deletes the expired receipts among the few that follow this key's, which is a random position. A failure is only

@@ -1,7 +1,7 @@
 //! Deciding and assigning reviews, and the proposals of decisions that need two people.
 
 use super::action::{decision_detail, decision_name};
-use super::attempt::{Attempt, Step, Stop, refuse};
+use super::attempt::{Attempt, Mode, Step, Stop, refuse};
 use super::plan::ActionOutcome;
 use super::receipts::Accepted;
 use crate::client::if_readable;
@@ -83,7 +83,13 @@ impl Operator {
     }
 
     /// Checks that the approver has seen the proposed output, or has entered the same one.
-    async fn confirm_output(&self, row: &ListedReview, proposed: &Payload, entered: Option<&str>) -> Step<()> {
+    async fn confirm_output(
+        &self,
+        attempt: &Attempt<'_>,
+        row: &ListedReview,
+        proposed: &Payload,
+        entered: Option<&str>,
+    ) -> Step<()> {
         if !self.principal.payloads {
             return refuse(Refusal::PayloadAccessRequired);
         }
@@ -94,13 +100,16 @@ impl Operator {
             ));
         }
         let definition = self.client.definition(&row.definition).await?;
-        match entered.map(|text| Payload::from_bytes(text.trim().as_bytes())) {
-            Some(entered) if entered.same_value(&proposed) => Ok(()),
-            Some(_) => {
-                refuse(Refusal::InvalidInput("the result that you entered differs from the proposed one".to_owned()))
-            }
-            None if shows_proposed_output(definition.as_deref(), row.review.step.as_deref()) => Ok(()),
-            None => refuse(Refusal::OutputRequired),
+        let Some(entered) = entered else {
+            let is_shown = shows_proposed_output(definition.as_deref(), row.review.step.as_deref());
+            return if is_shown { Ok(()) } else { refuse(Refusal::OutputRequired) };
+        };
+        let entered = Decision::MarkApplied { output: Payload::from_bytes(entered.trim().as_bytes()) };
+        match self.client.check_output(row, &entered).await?? {
+            // A plan is not audited, so it must not tell whether a guess is right.
+            _ if matches!(attempt.mode, Mode::Plan) => Ok(()),
+            Decision::MarkApplied { output } if output.same_value(&proposed) => Ok(()),
+            _ => refuse(Refusal::InvalidInput("the result that you entered differs from the proposed one".to_owned())),
         }
     }
 
@@ -112,8 +121,8 @@ impl Operator {
             return refuse(Refusal::InvalidState(message));
         }
         if let Some(Proposal { by, at, action, .. }) = row.proposal.clone() {
-            let what = format!("a proposal: {}", decision_name(review, action).replace('_', " "));
-            return refuse(Refusal::AlreadyDone { by, at, what });
+            let decision = decision_name(review, action).replace('_', " ");
+            return refuse(Refusal::AlreadyProposed { by, at, decision });
         }
         let record = AuditRecord { action: "propose".to_owned(), ..attempt.proceed()? };
         let mut command = Command::Decide { review, decision, by: self.id(), note: record.why.clone() };
@@ -127,7 +136,7 @@ impl Operator {
 
     pub(super) async fn answer_review(&self, attempt: &mut Attempt<'_>, run: RunId, review: u32, value: &str) -> Step {
         if ReviewKind::of(review).wait().is_none() {
-            return refuse(Refusal::InvalidInput(format!("review {review} asks for a decision, not for a signal")));
+            return refuse(Refusal::InvalidInput("the review asks for a decision, not for a signal".to_owned()));
         }
         let output = Payload::from_bytes(value.trim().as_bytes());
         self.decide_review(attempt, run, review, Decision::MarkApplied { output }).await
@@ -161,7 +170,7 @@ impl Operator {
         };
         self.cover_review(attempt, row, decision.action()).await?;
         if let Decision::MarkApplied { output } = &decision {
-            self.confirm_output(row, output, entered).await?;
+            self.confirm_output(attempt, row, output, entered).await?;
         }
         // An earlier version of this library may have stored the proposal without this check.
         if let Err(invalid) = self.client.check_output(row, &decision).await? {
@@ -263,7 +272,10 @@ impl Operator {
             let command =
                 Command::Decide { review, decision: decision.clone(), by: by.to_owned(), note: note.to_owned() };
             let post = Change::Post(self.inbox_post(attempt, run, kind, command, note)?);
-            match self.write_decisive(attempt, post, record.clone(), Accepted::Done).await? {
+            match self
+                .write_decisive(attempt, post, record.clone(), Accepted::Decided { run, review, seen: row.length })
+                .await?
+            {
                 // The quarantined run received an inbox item while the decision was being prepared. Prepare it again.
                 Err(Refused::InboxMoved { .. }) if tries < MAX_TRIES => tries += 1,
                 written => {

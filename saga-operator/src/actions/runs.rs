@@ -12,6 +12,7 @@ use saga_engine::ClientError;
 use saga_model::decide::{Command, State};
 use saga_model::payload::Payload;
 use saga_model::run::RunId;
+use saga_store::audit::ActorKind;
 use saga_store::{Change, InboxKind, InboxPost, Refused, RunRow};
 use uuid::Uuid;
 
@@ -119,7 +120,10 @@ impl Operator {
     ) -> Result<InboxPost, ClientError> {
         let command =
             Command::Signal { name: signal.to_owned(), payload: Payload::from_bytes(value.trim().as_bytes()) };
-        self.inbox_post(attempt, run, InboxKind::Signal { name: signal.to_owned() }, command, attempt.reason())
+        // A worker discards an unreadable signal only if it has a note. A program's signal must stay in the inbox,
+        // because nobody would see the discard, and newer code may be able to read it.
+        let note = if self.principal.actor.kind == ActorKind::Person { attempt.reason() } else { "" };
+        self.inbox_post(attempt, run, InboxKind::Signal { name: signal.to_owned() }, command, note)
     }
 
     pub(super) async fn add_note(&self, attempt: &Attempt<'_>, run: RunId) -> Step {

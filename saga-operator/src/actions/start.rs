@@ -248,10 +248,11 @@ impl Operator {
         let origin = self.restart_links(run).await?.into_iter().find(|(link, ..)| matches!(link, RestartLink::From(_)));
         let by = origin.map_or_else(String::new, |(_, by, _)| format!(" by {by}"));
         let at = self.client.store.run(run).await?.map_or_else(String::new, |row| format!(" at {}", row.created));
-        Ok(Refusal::InvalidState(format!(
+        let message = format!(
             "the key `{key}` belongs to run {run}, which was started{by}{at}: if you are retrying that start, it \
              already succeeded; for a second run, choose another key"
-        )))
+        );
+        Ok(Refusal::KeyTaken { run: Some(run), message })
     }
 
     async fn first_entry(&self, run: RunId) -> Result<Option<Entry>, ClientError> {

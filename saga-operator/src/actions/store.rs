@@ -72,8 +72,10 @@ impl Operator {
     }
 
     pub(super) async fn settle_message(&self, attempt: &mut Attempt<'_>, message: Uuid, action: MessageAction) -> Step {
+        attempt.record.run =
+            self.client.store.message_contents(vec![message], 0).await?.pop().and_then(|found| found.run);
         // Only a plan needs this lookup, to predict the refusal. The store makes the same check when it writes.
-        if !matches!(attempt.mode, Mode::Perform) || attempt.needs_token() {
+        if attempt.needs_token() {
             let Some(row) = self.client.store.undelivered_message(message).await? else {
                 return refuse(saga_store::rules::no_such_message(message));
             };

@@ -13,20 +13,19 @@ use std::collections::{BTreeSet, HashSet};
 use uuid::Uuid;
 
 impl LimitedStore {
-    /// A batch is visible if some of its runs still exist, and all of those are allowed. Its creator keeps seeing it
-    /// after it has escalated reviews to other owners.
+    /// A batch is visible if all of its runs exist and are allowed. The tenant of a purged run is unknown. Its creator
+    /// keeps seeing it after a purge, or after it has escalated reviews to other owners.
     async fn allows_batch(&self, batch: &BatchRow) -> Result<bool, StoreError> {
-        let mut has_runs = false;
+        let (is_own, mut found) = (batch.by == self.actor, 0);
         for items in batch.frozen.items.chunks(LONGEST_BATCH as usize) {
             for row in self.whole.runs_by_id(items.iter().map(|(run, _)| *run).collect()).await? {
-                let is_own = batch.by == self.actor && self.access.allows_tenant(&row.tenant);
-                if !is_own && !self.allows(&row).await? {
+                if !(self.access.allows_tenant(&row.tenant) && (is_own || self.allows(&row).await?)) {
                     return Ok(false);
                 }
-                has_runs = true;
+                found += 1;
             }
         }
-        Ok(has_runs)
+        Ok(found > 0 && (is_own || found == batch.frozen.items.len()))
     }
 
     async fn retain_batches(&self, batches: Vec<BatchRow>) -> Result<Vec<BatchRow>, StoreError> {
@@ -39,7 +38,8 @@ impl LimitedStore {
         Ok(allowed)
     }
 
-    /// Keeps the records about a visible run or batch. The tenant of a purged run is unknown, so its records are hidden.
+    /// Keeps the records about a visible run or batch, and the principal's own records about anything else. The tenant
+    /// of a purged run is unknown, so its records are hidden.
     async fn retain_records(&self, mut entries: Vec<AuditEntry>) -> Result<Vec<AuditEntry>, StoreError> {
         let records = || entries.iter().map(|entry| &entry.recorded.deed);
         let runs = self.visible(records().filter_map(|record| record.run).collect()).await?;
@@ -51,7 +51,8 @@ impl LimitedStore {
         }
         entries.retain(|entry| match (entry.recorded.deed.run, entry.recorded.deed.batch) {
             (Some(run), _) => runs.contains(&run),
-            (None, batch) => batch.is_some_and(|batch| batches.contains(&batch)),
+            (None, Some(batch)) => batches.contains(&batch),
+            (None, None) => entry.recorded.deed.actor.id == self.actor,
         });
         Ok(entries)
     }

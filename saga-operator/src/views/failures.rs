@@ -1,17 +1,55 @@
 //! Finds the actions that the store accepted, but that a worker then could not carry out.
 
+use super::journal::journal;
+use crate::Operator;
 use crate::role::joint_name;
+use saga_engine::ClientError;
 use saga_engine::storage::codec;
 use saga_engine::storage::encoding::Encoding;
 use saga_model::journal::{Action, Entry, describe};
-use saga_model::run::Timestamp;
 use saga_store::StoredEntry;
-use saga_store::audit::Recorded;
+use saga_store::audit::{AuditFilter, Recorded};
+use std::collections::BTreeSet;
+
+impl Operator {
+    /// Marks the decisions and signals among `records` that a worker could not carry out as refused.
+    #[doc(hidden)]
+    pub async fn mark_failed_actions(&self, records: &mut [Recorded]) -> Result<(), ClientError> {
+        let can_fail = |record: &&Recorded| {
+            let action = record.deed.action.as_str();
+            let is_for_worker =
+                matches!(action, "send" | "ask" | "answer" | "approve") || Action::named(action).is_some();
+            is_for_worker && record.refused.is_none()
+        };
+        for run in BTreeSet::from_iter(records.iter().filter(can_fail).filter_map(|record| record.deed.run)) {
+            let entries = match journal(&*self.client.store, run).await {
+                Err(ClientError::Refused(_)) => continue,
+                entries => entries?,
+            };
+            if entries.iter().any(is_failure) {
+                let of_run = AuditFilter { run: Some(run), ..AuditFilter::default() };
+                let mut all = self.client.scan_accepted(of_run, 0, usize::MAX).await?;
+                mark_failed(&mut all, &entries, self.encoding());
+                for failed in all.into_iter().filter(|record| record.refused.is_some()) {
+                    records
+                        .iter_mut()
+                        .filter(|shown| shown.number == failed.number)
+                        .for_each(|shown| *shown = failed.clone());
+                }
+            }
+        }
+        Ok(())
+    }
+}
+
+fn is_failure(stored: &StoredEntry) -> bool {
+    matches!(stored.kind.as_str(), "decision_refused" | "signal_discarded")
+}
 
 /// Marks the records of a run's failed decisions and unreadable signals as refused. The audit log cannot say so itself:
 /// its records never change, and they are written before a worker sees the action.
 pub(super) fn mark_failed(records: &mut [Recorded], entries: &[StoredEntry], encoding: &Encoding) {
-    for stored in entries.iter().filter(|stored| matches!(stored.kind.as_str(), "decision_refused" | "dismissed")) {
+    for stored in entries.iter().filter(|stored| is_failure(stored)) {
         let mut earlier = records.iter_mut().rev().filter(|record| record.refused.is_none() && record.at <= stored.at);
         let failed = match codec::decode(stored, encoding) {
             // A review has at most one pending decision, so the latest one is the one that failed.
@@ -19,10 +57,10 @@ pub(super) fn mark_failed(records: &mut [Recorded], entries: &[StoredEntry], enc
                 earlier.find(|record| is_decision(record, review, &by)).map(|record| (record, why))
             }
             // A store may read its clock separately for the signal and for its record, so take the closest record.
-            Ok(Entry::Dismissed { why, .. }) => earlier
-                .filter_map(|record| Some((sent_at(record, &why)?.0.abs_diff(record.at.0), record)))
-                .min_by_key(|(distance, _)| *distance)
-                .map(|(_, record)| (record, describe::UNREADABLE_VALUE.to_owned())),
+            Ok(Entry::SignalDiscarded { signal, by, sent, .. }) => earlier
+                .filter(|record| is_signal(record, &signal, &by))
+                .min_by_key(|record| sent.0.abs_diff(record.at.0))
+                .map(|record| (record, describe::UNREADABLE_VALUE.to_owned())),
             _ => None,
         };
         if let Some((record, why)) = failed {
@@ -31,11 +69,8 @@ pub(super) fn mark_failed(records: &mut [Recorded], entries: &[StoredEntry], enc
     }
 }
 
-/// Returns when a discarded signal was sent, if `why` describes one with the record's sender and name. The entry has
-/// no other link to the record.
-fn sent_at(Recorded { deed, .. }: &Recorded, why: &str) -> Option<Timestamp> {
-    let mut times = why.split(' ').filter(|_| deed.action == "send").filter_map(|word| word.parse().ok());
-    times.find(|at| why == describe::unreadable_signal(&deed.actor.id, &deed.detail, *at))
+fn is_signal(Recorded { deed, .. }: &Recorded, signal: &str, by: &str) -> bool {
+    matches!(deed.action.as_str(), "send" | "ask") && deed.detail == signal && deed.actor.id == by
 }
 
 fn is_decision(Recorded { deed, .. }: &Recorded, review: u32, by: &str) -> bool {

@@ -1,6 +1,6 @@
 //! The reason that a schedule's runs do not start, or do not progress.
 
-use super::run::journal;
+use super::journal::journal;
 use crate::Operator;
 use saga_engine::client::schedules::ScheduleStatus;
 use saga_engine::storage::codec;

@@ -41,7 +41,11 @@ impl Operator {
             let mut possible =
                 definitions.iter().filter(|(known, _)| stored.is_none_or(|run| run.definition == known.definition));
             let body = match content {
-                _ if possible.any(|(_, known)| known.as_ref().is_none_or(|known| known.redacts)) => MASK.to_owned(),
+                _ if (stored.is_some() && possible.clone().next().is_none())
+                    || possible.any(|(_, known)| known.as_ref().is_none_or(|known| known.redacts)) =>
+                {
+                    MASK.to_owned()
+                }
                 Some(content) if (content.body.len() as u64) < row.size => {
                     format!("{}\u{2026} ({} bytes)", as_text(&content.body), row.size)
                 }

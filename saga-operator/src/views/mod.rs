@@ -11,6 +11,7 @@ mod forms;
 mod history;
 #[cfg(feature = "schedules")]
 mod hold_up;
+mod journal;
 mod lists;
 mod messages;
 mod overview;

@@ -1,11 +1,13 @@
 //! Waiting for the end of a run, for its answer to a request, and for a worker to carry out a decision.
 
 use super::history::{PayloadFilter, readable};
-use crate::{CarriedOut, Operator, ReviewView};
+use crate::{CarriedOut, Operator};
 use saga_engine::client::step_view::MASK;
 use saga_engine::{ClientError, Status};
+use saga_model::definition::SignalNotes;
 use saga_model::run::RunId;
 use saga_store::{DefinitionRow, Refused};
+use std::collections::BTreeMap;
 use std::time::Duration;
 use tokio::time::Instant;
 use uuid::Uuid;
@@ -28,15 +30,17 @@ pub(crate) fn request_id(request: Uuid) -> String {
 }
 
 impl Operator {
-    /// Waits up to `timeout` for a worker to carry out a decision. `review` must have been read before the decision.
+    /// Like [`Operator::carried_out`], but waits up to `timeout` for a worker.
     pub async fn wait_until_carried_out(
         &self,
-        review: &ReviewView,
+        run: RunId,
+        review: u32,
+        seen: u64,
         timeout: Duration,
     ) -> Result<CarriedOut, ClientError> {
         let (deadline, mut interval) = (Instant::now() + timeout, Duration::from_millis(10));
         loop {
-            let carried_out = self.carried_out(review.run, review.review, review.length).await?;
+            let carried_out = self.carried_out(run, review, seen).await?;
             if carried_out != CarriedOut::NotYet || Instant::now() >= deadline {
                 return Ok(carried_out);
             }
@@ -45,11 +49,10 @@ impl Operator {
         }
     }
 
-    /// Returns the names of the signals of a saga that are requests.
+    /// Returns what the signals of a saga declare, by name.
     #[doc(hidden)]
-    pub async fn request_names(&self, definition: &DefinitionRow) -> Result<Vec<String>, ClientError> {
-        let notes = self.client.values(definition).await?.unwrap_or_default().signal_notes;
-        Ok(notes.into_iter().filter(|(_, notes)| notes.is_request).map(|(name, _)| name).collect())
+    pub async fn signal_notes(&self, definition: &DefinitionRow) -> Result<BTreeMap<String, SignalNotes>, ClientError> {
+        Ok(self.client.values(definition).await?.unwrap_or_default().signal_notes)
     }
 
     /// Returns the newest turn of the endless saga that `run` is a turn of. Any other run is returned as it is.
@@ -68,11 +71,11 @@ impl Operator {
             // Check the access before waiting on the whole store.
             let row = self.client.store.run(run).await?.ok_or(Refused::NoSuchRun(run))?;
             if row.state.is_terminal() {
-                let latest = self.client.latest_turn(run).await?.unwrap_or(row);
-                if latest.state.is_terminal() {
-                    return Status::of(&*self.client.store, latest).await;
+                // If the latest turn is outside the access, the next pass fails. This turn's end is not the outcome.
+                match self.client.unrestricted().latest_turn(run).await? {
+                    Some(latest) if latest.run != run => run = latest.run,
+                    _ => return Status::of(&*self.client.store, row).await,
                 }
-                run = latest.run;
             } else if !self.client.unrestricted().client.ends_before(run, deadline).await? {
                 return Status::of(&*self.client.store, self.client.store.run(run).await?.unwrap_or(row)).await;
             }

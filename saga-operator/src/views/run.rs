@@ -1,6 +1,7 @@
 //! The full view of one run. If its journal is damaged, the view has the parts that can be read.
 
 use super::history::{AttemptView, HistoryEntry, PREVIEW_BYTES, PayloadFilter, attempts, history, readable};
+use super::journal::journal;
 use super::reviews::ReviewView;
 use crate::Operator;
 use saga_engine::client::step_view::{self, MASK, StepView};
@@ -11,7 +12,7 @@ use saga_model::journal::{End, Entry, Phase, Run};
 use saga_model::key::{KeyForm, KeyTarget};
 use saga_model::run::{RunId, Timestamp};
 use saga_store::audit::{AuditFilter, Recorded};
-use saga_store::{Page, Refused, ReviewFilter, Store, StoredEntry, limits};
+use saga_store::{Page, Refused, ReviewFilter, StoredEntry, limits};
 use serde::Serialize;
 use std::sync::Arc;
 
@@ -192,17 +193,4 @@ fn steps(run: &Run, entries: &[StoredEntry], encoding: &Encoding, filter: Payloa
         }
     };
     step_view::steps(run, filter.definition).into_iter().map(page).collect()
-}
-
-pub(super) async fn journal(store: &dyn Store, run: RunId) -> Result<Vec<StoredEntry>, ClientError> {
-    let mut entries: Vec<StoredEntry> = Vec::new();
-    loop {
-        let after = entries.last().map_or(0, |last| last.sequence);
-        let page = store.journal(run, after, limits::LONGEST_BATCH).await?;
-        let is_last = page.len() < limits::LONGEST_BATCH as usize;
-        entries.extend(page);
-        if is_last {
-            return Ok(entries);
-        }
-    }
 }

@@ -3,7 +3,8 @@
 use super::details::RunDetails;
 use super::diagram::Diagram;
 use super::history::HistoryEntry;
-use super::run::journal;
+use super::journal::journal;
+use super::run::RunPage;
 use super::sentences::reword;
 use super::timeline::{Row, rows};
 use crate::Operator;
@@ -56,6 +57,17 @@ impl Operator {
         let (mut page, folded, entries) = self.load_run(run, true).await?;
         reword(&mut page.moments, &entries, folded.as_ref(), self.encoding());
         Ok(page.moments)
+    }
+
+    /// Like [`Operator::last_failed_decision`], worded for people.
+    #[doc(hidden)]
+    pub async fn describe_failed_decision(
+        &self,
+        page: &RunPage,
+        review: u32,
+    ) -> Result<Option<HistoryEntry>, ClientError> {
+        let Some(failed) = self.last_failed_decision(page, review).await? else { return Ok(None) };
+        Ok(self.readable_history(page.status.run).await?.into_iter().find(|entry| entry.sequence == failed.sequence))
     }
 
     async fn diagram(

@@ -50,7 +50,7 @@ impl Operator {
         let filter = RunFilter { tenant: Some(start.tenant.clone()), ..RunFilter::default() };
         // A tenant that the operator's access names is not mistyped.
         if !start.tenant.is_empty()
-            && self.access.tenants().is_none()
+            && self.access().tenants().is_none()
             && self.runs(filter, Page::first(1)).await?.is_empty()
         {
             warnings.push(StartWarning::NewTenant(start.tenant.clone()));

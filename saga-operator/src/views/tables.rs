@@ -40,7 +40,7 @@ const RUN_COLUMNS: [&str; 21] = [
     "amount",
 ];
 
-const REVIEW_COLUMNS: [&str; 21] = [
+const REVIEW_COLUMNS: [&str; 22] = [
     "run",
     "review",
     "tenant",
@@ -62,6 +62,7 @@ const REVIEW_COLUMNS: [&str; 21] = [
     "value",
     "number",
     "assigned_to",
+    "decided_at",
 ];
 
 impl Table {
@@ -121,7 +122,7 @@ fn run_cells(run: &Status, amounts: &Amounts, labels: String) -> [String; 21] {
     ]
 }
 
-fn review_cells(review: &ReviewView, amount: Option<&Amount>) -> [String; 21] {
+fn review_cells(review: &ReviewView, amount: Option<&Amount>) -> [String; 22] {
     let (decision, by, at) = match &review.decided {
         Some(Answer::Already { by, at, what }) => (what.clone(), by.clone(), at.to_string()),
         _ => Default::default(),
@@ -143,11 +144,12 @@ fn review_cells(review: &ReviewView, amount: Option<&Amount>) -> [String; 21] {
         review.proposed.as_ref().map(|proposed| proposed.by.clone()).unwrap_or_default(),
         decision,
         by,
-        at,
+        at.clone(),
         amount.map(|amount| amount.currency.to_string()).unwrap_or_default(),
         amount.map(plain_number).unwrap_or_default(),
         review.review.to_string(),
         review.assignee.clone().unwrap_or_default(),
+        at,
     ]
 }
 
