@@ -1,5 +1,6 @@
 //! Command-line arguments. The doc comments in this module and its children are the `--help` texts.
 
+mod api;
 mod console;
 mod dates;
 mod outbox;
@@ -9,6 +10,7 @@ mod run_control;
 mod schedule;
 mod selectors;
 
+pub(crate) use api::Api;
 pub(crate) use console::{Console, Token};
 pub(crate) use outbox::OutboxCommand;
 pub(crate) use reconcile::Reconcile;
@@ -95,10 +97,21 @@ pub(crate) struct Arguments {
 impl Arguments {
     /// Parses a command line, whose first argument is the program name.
     pub(crate) fn from_line(line: Vec<OsString>) -> Result<Arguments, clap::Error> {
-        let matches = Arguments::command().try_get_matches_from(line)?;
+        let matches = Arguments::command().try_get_matches_from(&line)?;
         let arguments =
             Arguments::from_arg_matches(&matches).map_err(|error| error.format(&mut Arguments::command()))?;
-        Ok(Arguments { has_role: matches.value_source("role") != Some(ValueSource::DefaultValue), ..arguments })
+        // clap keeps only the last group of a global flag that occurs both before and after a subcommand.
+        for (flag, kept) in [("--only-tenant", &arguments.only_tenant), ("--only-owner", &arguments.only_owner)] {
+            let words = line.iter().map(|word| word.to_string_lossy()).take_while(|word| word != "--");
+            if words.filter(|word| word.split('=').next() == Some(flag)).count() > kept.len() {
+                let message = format!("expected every `{flag}` on the same side of the subcommand");
+                return Err(Arguments::command().error(clap::error::ErrorKind::ArgumentConflict, message));
+            }
+        }
+        // An admin who has SAGA_ROLE in their shell must not pass that role on by accident.
+        let source = matches.value_source("role");
+        let is_inherited = source == Some(ValueSource::EnvVariable) && arguments.role == Role::Admin;
+        Ok(Arguments { has_role: source != Some(ValueSource::DefaultValue) && !is_inherited, ..arguments })
     }
 
     /// Returns the limits of `--only-tenant` and `--only-owner`.
@@ -147,6 +160,8 @@ pub(crate) enum Command {
     Store(StoreCommand),
     /// Serves the web console until you stop it
     Console(Console),
+    /// Serves the HTTP API until you stop it
+    Api(Api),
     /// Creates a token for the person in `--as` with the role in `--role`, which is required here. `--only-tenant` and
     /// `--only-owner` limit the token
     Token(Token),

@@ -5,7 +5,7 @@ use crate::escape::key;
 use crate::exit::Exit;
 use saga_core::RunId;
 use saga_core::journal::Action;
-use saga_core::operator::{Operator, OperatorClient, Principal, ReviewView};
+use saga_core::operator::{Identity, Operator, OperatorClient, Principal, ReviewView};
 use saga_core::shards::{ShardTable, ShardedStore};
 use saga_core::store::OperatorStore;
 use saga_core::store::audit::{Actor, ActorKind};
@@ -141,13 +141,15 @@ fn account_name() -> Option<String> {
 /// Opens the store as the person who runs this command. `payloads` grants the permission to read inputs and results.
 pub(crate) async fn operator(arguments: &Arguments, payloads: bool) -> Result<Operator, Exit> {
     let principal = principal(arguments, payloads)?;
-    Ok(client(arguments).await?.operator(principal))
+    Ok(client(arguments).await?.operator_for(Identity::new(principal, arguments.access())))
 }
 
 /// Like [`operator`], for read-only commands, which do not require a name.
 pub(crate) async fn reader(arguments: &Arguments, payloads: bool) -> Result<Operator, Exit> {
     let name = actor_name(arguments).unwrap_or_else(|_| "unknown".to_owned());
-    Ok(client(arguments).await?.operator(principal_named(arguments, name, payloads)))
+    Ok(client(arguments)
+        .await?
+        .operator_for(Identity::new(principal_named(arguments, name, payloads), arguments.access())))
 }
 
 /// Returns the person who runs this command, without opening the store.

@@ -79,6 +79,7 @@
 //! | `object-store` | `blobs::ObjectBlobs`, for large payloads in S3, Google Cloud Storage, Azure or a folder |
 //! | `testing` | the `testing` module, for unit tests and contract tests; `simulate` enables it too |
 //! | `simulate` | the `simulate` module, which tests a saga with faults and operator actions |
+//! | `api` | the `api` module, an HTTP API for scripts and services in other languages |
 //! | `console` | the `console` module, a web console for operators |
 //! | `console-oidc` | `console`, and login to it with OpenID Connect |
 //! | `webhook` | the `webhook` module, which announces reviews and receives providers' reports |
@@ -116,6 +117,9 @@ pub use saga_core::{
 #[doc(inline)]
 pub use saga_core::{EngineHealth, HealthProblem};
 
+#[cfg(feature = "api")]
+#[doc(inline)]
+pub use saga_api as api;
 #[cfg(feature = "console")]
 #[doc(inline)]
 pub use saga_console as console;

@@ -25,6 +25,7 @@ const PACKAGES: &[&str] = &[
     "saga-webhook",
     "saga-reconcile",
     "saga-console",
+    "saga-api",
     "saga-cli",
     "typed-sagas",
 ];

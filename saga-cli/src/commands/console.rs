@@ -54,13 +54,7 @@ pub(super) async fn serve(arguments: &Arguments, command: &Console, screen: Scre
         let description = describe(&person, &access);
         eprintln!("{description} Log in with this token, which is valid until you stop this command: {token}");
     }
-    let stop = async {
-        // If the signal handler cannot be installed, serve until the process is killed.
-        if tokio::signal::ctrl_c().await.is_err() {
-            std::future::pending::<()>().await;
-        }
-    };
-    Ok(served.behind(command.proxy.iter().copied()).serve(listener, stop).await?)
+    Ok(served.behind(command.proxy.iter().copied()).serve(listener, super::until_interrupted()).await?)
 }
 
 fn read_config<T>(path: &Path, read: impl FnOnce(&str) -> Result<T, LoginConfigError>) -> Result<T, Exit> {

@@ -1,5 +1,6 @@
 //! The subcommands. Each one calls [`saga_core::operator`] and prints the result.
 
+mod api;
 mod approvals;
 mod archive;
 mod audit;
@@ -43,6 +44,7 @@ pub(crate) async fn perform(arguments: Arguments) -> Result<(), Exit> {
         Command::Schedule(command) => schedule::perform(&arguments, command, screen).await,
         Command::Store(command) => store::perform(&arguments, command, screen).await,
         Command::Console(command) => console::serve(&arguments, command, screen).await,
+        Command::Api(command) => api::serve(&arguments, command, screen).await,
         Command::Token(command) => console::token(&arguments, command, screen),
         Command::Completions { shell } => {
             let mut text = Vec::new();
@@ -81,6 +83,13 @@ fn print_answer(screen: Screen, answer: &Answer) -> Result<(), Exit> {
 /// Returns the reason why the user may not perform an operation on a whole store, if they may not.
 fn maintenance_refusal(arguments: &Arguments, operation: &str) -> Option<String> {
     arguments.role.authorize_maintenance(&arguments.access(), operation).err().map(|refusal| refusal.to_string())
+}
+
+/// Completes when Ctrl-C is pressed. If the signal handler cannot be installed, it never does.
+async fn until_interrupted() {
+    if tokio::signal::ctrl_c().await.is_err() {
+        std::future::pending::<()>().await;
+    }
 }
 
 /// The JSON output of `--dry-run`.

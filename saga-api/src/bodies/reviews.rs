@@ -1,0 +1,126 @@
+//! Responses about reviews.
+
+use super::runs::{Money, Payload};
+use super::scalars::{Cursor, Id, ReviewReason, Time};
+use saga_core::journal::Amount;
+use saga_core::operator::{Answer, ReviewView};
+use schemars::JsonSchema;
+use serde::Serialize;
+
+/// A request for a person's decision or answer.
+#[derive(Serialize, JsonSchema)]
+pub(crate) struct Review {
+    run: Id,
+    /// The number of the review within its run.
+    review: u32,
+    tenant: String,
+    key: String,
+    saga: String,
+    /// The step under review or, for `answer_wanted`, the signal that the review asks for.
+    step: Option<String>,
+    reason: ReviewReason,
+    /// The most recent failure, or the question.
+    message: String,
+    /// The remote service's reference for the call.
+    reference: Option<String>,
+    /// The value of the effect under review.
+    amount: Option<Money>,
+    owner: String,
+    assignee: Option<String>,
+    opened: Time,
+    settled: bool,
+    /// The accepted decision, even if no worker has carried it out yet.
+    decided: Option<Decided>,
+    /// The decision that waits for a second person.
+    proposal: Option<Proposal>,
+    /// The possible decisions.
+    offers: Vec<Offer>,
+}
+
+/// A decision that was accepted.
+#[derive(Serialize, JsonSchema)]
+struct Decided {
+    decision: String,
+    by: String,
+    at: Time,
+}
+
+/// A decision that waits for a second person.
+#[derive(Serialize, JsonSchema)]
+struct Proposal {
+    decision: &'static str,
+    by: String,
+    /// Identifies the proposal. Pass it as `proposed_at` to approve or withdraw it.
+    at: Time,
+    reason: String,
+    /// The proposed output or answer.
+    output: Option<Payload>,
+}
+
+/// A decision that a review offers.
+#[derive(Serialize, JsonSchema)]
+struct Offer {
+    /// The last segment of the path that makes this decision.
+    decision: &'static str,
+    /// Whether a second person must approve.
+    two_people: bool,
+    /// The reason why the caller cannot make this decision now.
+    refused: Option<String>,
+}
+
+impl Review {
+    pub(crate) fn of(view: ReviewView, amount: Option<&Amount>) -> Review {
+        let decided = match view.decided {
+            Some(Answer::Already { by, at, what }) => Some(Decided { decision: what, by, at: Time(at) }),
+            _ => None,
+        };
+        let proposal = view.proposed.map(|proposed| Proposal {
+            decision: proposed.action.name(),
+            by: proposed.by,
+            at: Time(proposed.at),
+            reason: proposed.why,
+            output: proposed.output.map(Payload::of),
+        });
+        let offer = |offer: saga_core::operator::Offer| Offer {
+            decision: offer.action.name(),
+            two_people: offer.two_people,
+            refused: offer.refused,
+        };
+        Review {
+            run: view.run.into(),
+            review: view.review,
+            tenant: view.tenant,
+            key: view.key,
+            saga: view.saga,
+            step: view.step,
+            reason: ReviewReason(view.reason),
+            message: view.last.message,
+            reference: view.last.reference,
+            amount: amount.map(Money::from),
+            owner: view.owner,
+            assignee: view.assignee,
+            opened: Time(view.opened),
+            settled: view.offers.is_empty(),
+            decided,
+            proposal,
+            offers: view.offers.into_iter().map(offer).collect(),
+        }
+    }
+}
+
+/// A review, with the result of earlier decisions.
+#[derive(Serialize, JsonSchema)]
+pub(crate) struct ReviewDetails {
+    #[serde(flatten)]
+    pub(crate) review: Review,
+    /// The latest decision that a worker could not carry out, and why.
+    pub(crate) failed_decision: Option<String>,
+}
+
+/// A page of reviews, oldest first.
+#[derive(Serialize, JsonSchema)]
+pub(crate) struct ReviewList {
+    pub(crate) reviews: Vec<Review>,
+    /// The cursor of the next page, or `null` on the last page.
+    pub(crate) next: Option<Cursor>,
+}

@@ -1,0 +1,183 @@
+//! Reading and deciding reviews.
+
+use super::perform::{add_effects, perform, performed, replay, wait_or_default};
+use crate::bodies::actions::{
+    ActionResult, Answer, Approve, Common, Decide, Escalate, MarkApplied, Progress, Withdraw,
+};
+use crate::bodies::queries::{NoParameters, ReviewParameters};
+use crate::bodies::reviews::{Review, ReviewDetails, ReviewList};
+use crate::bodies::scalars::{Cursor, PageSize, PlainDecision};
+use crate::call::Call;
+use crate::problem::{Kind, Problem};
+use saga_core::journal::{Action, Decision, Reason};
+use saga_core::operator::{CarriedOut, Consequences, OperatorAction, PlannedEffect, ReviewView};
+use saga_core::store::limits::LONGEST_BATCH;
+use saga_core::store::{Page, Refused, ReviewFilter, ReviewQuery};
+use saga_core::{Payload, RunId};
+use saga_operator::text;
+use std::time::Duration;
+
+pub(super) async fn list(call: Call, parameters: ReviewParameters) -> Result<ReviewList, Problem> {
+    let ReviewParameters { settled, saga, tenant, owner, assignee, reason, limit, cursor } = parameters;
+    let (settled, reason) = (settled.unwrap_or_default(), reason.map(|reason| reason.0));
+    let filter = ReviewFilter { settled, run: None, saga, owner, reason, assignee };
+    let mut query = tenant.into_iter().fold(filter.into(), ReviewQuery::tenant);
+    query.after = cursor.map(|cursor| cursor.0);
+    let limit = PageSize::or_default(limit);
+    let mut views = call.operator.query_reviews(query, Page::first(limit + 1)).await?;
+    let has_more = views.drain(views.len().min(limit as usize)..).next().is_some();
+    let next = views.last().filter(|_| has_more).map(|last| Cursor((last.opened, last.run, last.review)));
+    let amounts = call.operator.amounts_in_review(&views).await?;
+    let review = |view: ReviewView| {
+        let amount = amounts.get(&(view.run, view.review));
+        Review::of(view, amount)
+    };
+    Ok(ReviewList { reviews: views.into_iter().map(review).collect(), next })
+}
+
+pub(super) async fn show(call: Call, _: NoParameters) -> Result<ReviewDetails, Problem> {
+    let (page, number) = (call.operator.run(call.run()?, false).await?, call.number("review")?);
+    let view = page.questions.iter().find(|view| view.review == number).ok_or_else(no_such_review)?;
+    let amount = call.operator.amounts_in_review(std::slice::from_ref(view)).await?.into_values().next();
+    let failed = call.operator.describe_failed_decision(&page, number).await?;
+    Ok(ReviewDetails {
+        review: Review::of(view.clone(), amount.as_ref()),
+        failed_decision: failed.map(|entry| entry.words),
+    })
+}
+
+pub(super) async fn answer(call: Call, body: Answer) -> Result<ActionResult, Problem> {
+    let run = if body.review.is_some() { call.run()? } else { call.latest_turn().await? };
+    let mut asking = reviews_of(&call, run).await?;
+    // After the first request, the review may be settled, or another one may ask for the same signal.
+    if let Some(result) = replay_decision(&call, run, &body.common(), wait_or_default(body.wait.as_ref())).await? {
+        return Ok(result);
+    }
+    asking.retain(|view| view.reason == Reason::AnswerWanted && view.step.as_deref() == Some(call.text("signal")));
+    asking.retain(|view| body.review.map_or(!view.offers.is_empty(), |number| number == view.review));
+    let view = match (asking.pop(), asking.is_empty()) {
+        (Some(view), true) => view,
+        (Some(_), false) => {
+            return Err(Problem::new(Kind::REFUSED, "several reviews ask for this signal: set `review`"));
+        }
+        (None, _) => return Err(Problem::new(Kind::NOT_FOUND, "the run has no such review that asks for this signal")),
+    };
+    let action = OperatorAction::Answer { run, review: view.review, value: body.value.0.get().to_owned() };
+    settle(&call, &view, action, Some(Action::MarkApplied), body.common(), wait_or_default(body.wait.as_ref())).await
+}
+
+pub(super) async fn decide(call: Call, body: Decide) -> Result<ActionResult, Problem> {
+    let unknown = || Problem::new(Kind::NOT_FOUND, "there is no such decision: see the review's `offers`");
+    let PlainDecision(decision) = PlainDecision::named(call.text("decision")).ok_or_else(unknown)?;
+    make(&call, decision, body.common(), wait_or_default(body.wait.as_ref())).await
+}
+
+pub(super) async fn mark_applied(call: Call, body: MarkApplied) -> Result<ActionResult, Problem> {
+    let decision = Decision::MarkApplied { output: Payload::from_bytes(body.output.0.get().as_bytes()) };
+    make(&call, decision, body.common(), wait_or_default(body.wait.as_ref())).await
+}
+
+/// It does not wait for a worker, because the review may leave the caller's access.
+pub(super) async fn escalate(call: Call, body: Escalate) -> Result<ActionResult, Problem> {
+    let (run, decision) = (call.run()?, Decision::Escalate { owner: body.owner.0.clone() });
+    let action = OperatorAction::Decide { run, review: call.number("review")?, decision, seen: None };
+    Ok(perform(&call, Some(run), action, body.common()).await?.0)
+}
+
+pub(super) async fn approve(call: Call, body: Approve) -> Result<ActionResult, Problem> {
+    let (view, output) = (find(&call).await?, body.output.as_ref().map(|output| output.0.get().to_owned()));
+    let action = OperatorAction::Approve {
+        run: view.run,
+        review: view.review,
+        proposed_at: body.proposed_at.0,
+        seen: None,
+        output,
+    };
+    let proposed = view.proposed.as_ref().map(|proposed| proposed.action);
+    settle(&call, &view, action, proposed, body.common(), wait_or_default(body.wait.as_ref())).await
+}
+
+pub(super) async fn withdraw(call: Call, body: Withdraw) -> Result<ActionResult, Problem> {
+    let ReviewView { run, review, .. } = find(&call).await?;
+    let action = OperatorAction::Withdraw { run, review, seen_proposal: Some(body.proposed_at.0) };
+    Ok(perform(&call, Some(run), action, body.common()).await?.0)
+}
+
+async fn make(call: &Call, decision: Decision, common: Common, wait: Duration) -> Result<ActionResult, Problem> {
+    let (view, kind) = (find(call).await?, decision.action());
+    let action = OperatorAction::Decide { run: view.run, review: view.review, decision, seen: None };
+    settle(call, &view, action, Some(kind), common, wait).await
+}
+
+/// Performs an action that would settle a review with the decision `kind`, and waits for a worker to carry it out.
+async fn settle(
+    call: &Call,
+    view: &ReviewView,
+    action: OperatorAction,
+    kind: Option<Action>,
+    common: Common,
+    wait: Duration,
+) -> Result<ActionResult, Problem> {
+    if let Some(result) = replay_decision(call, view.run, &common, wait).await? {
+        return Ok(result);
+    }
+    let (mut result, _) = perform(call, Some(view.run), action, common).await?;
+    let fate = |effect: &PlannedEffect| {
+        let is_under_review = !effect.is_in_child && Some(effect.under) == view.call;
+        match view.consequences(kind?, Vec::new()) {
+            Consequences::Undoes(_) => Some(text::undo(effect.planned.plan)),
+            Consequences::MayUndo(_) if !is_under_review => {
+                Some(format!("{} if the saga gives up", text::undo(effect.planned.plan)))
+            }
+            Consequences::Leaves(_) => Some("remains".to_owned()),
+            _ => None,
+        }
+    };
+    add_effects(call, view.run, &mut result, fate).await?;
+    if result.result == Progress::Accepted {
+        result.result = wait_for_worker(call, (view.run, view.review, view.length), wait).await?;
+    }
+    Ok(result)
+}
+
+/// Repeats the response to the first request with this call's key, including a worker's rejection.
+async fn replay_decision(
+    call: &Call,
+    run: RunId,
+    common: &Common,
+    wait: Duration,
+) -> Result<Option<ActionResult>, Problem> {
+    let Some(first) = replay(call, common).await? else { return Ok(None) };
+    let (mut result, _) = performed(Some(first.decision.map_or(run, |(run, ..)| run)), first.outcome, true);
+    if let Some(decision) = first.decision {
+        result.result = wait_for_worker(call, decision, wait).await?;
+    }
+    Ok(Some(result))
+}
+
+async fn wait_for_worker(
+    call: &Call,
+    (run, review, seen): (RunId, u32, u64),
+    wait: Duration,
+) -> Result<Progress, Problem> {
+    match call.operator.wait_until_carried_out(run, review, seen, wait).await? {
+        CarriedOut::Yes { .. } => Ok(Progress::CarriedOut),
+        CarriedOut::No { why } => Err(Problem::new(Kind::NOT_CARRIED_OUT, format!("a worker rejected it: {why}"))),
+        CarriedOut::NotYet => Ok(Progress::Accepted),
+    }
+}
+
+async fn reviews_of(call: &Call, run: RunId) -> Result<Vec<ReviewView>, Problem> {
+    call.operator.client().store().run(run).await?.ok_or(Refused::NoSuchRun(run))?;
+    let filter = ReviewFilter { settled: true, run: Some(run), ..ReviewFilter::default() };
+    Ok(call.operator.reviews(filter, Page::first(LONGEST_BATCH)).await?)
+}
+
+async fn find(call: &Call) -> Result<ReviewView, Problem> {
+    let number = call.number("review")?;
+    reviews_of(call, call.run()?).await?.into_iter().find(|view| view.review == number).ok_or_else(no_such_review)
+}
+
+fn no_such_review() -> Problem {
+    Problem::new(Kind::NOT_FOUND, "the run has no review with this number")
+}

@@ -1,0 +1,70 @@
+//! Starting and cancelling runs, and sending them signals and requests.
+
+use super::perform::{add_effects, perform, wait_or_default};
+use crate::bodies::actions::{ActionResult, Ask, Cancel, Reply, ReplyState, Signal, Start};
+use crate::bodies::queries::WaitParameters;
+use crate::bodies::runs::Payload;
+use crate::bodies::scalars::Id;
+use crate::call::Call;
+use crate::problem::{Kind, Problem};
+use saga_core::RunId;
+use saga_core::operator::{ActionOutcome, NewStart, OperatorAction, RequestState};
+use saga_operator::text;
+use std::time::Duration;
+use uuid::Uuid;
+
+pub(super) async fn start(call: Call, body: Start) -> Result<ActionResult, Problem> {
+    let (common, mut start) = (body.common(), NewStart::new(call.text("saga"), body.input.0.get()));
+    start.version = call.path.contains_key("version").then(|| call.number("version")).transpose()?;
+    start.tenant =
+        body.tenant.map_or_else(|| call.operator.only_tenant().unwrap_or_default().to_owned(), |name| name.0);
+    start.key = body.key.map(|key| key.0);
+    let (mut result, _) = perform(&call, None, OperatorAction::Start(start.clone()), common).await?;
+    if let Some(plan) = &mut result.plan {
+        plan.warnings = call.operator.start_warnings(&start).await?.iter().map(ToString::to_string).collect();
+    }
+    Ok(result)
+}
+
+pub(super) async fn cancel(call: Call, body: Cancel) -> Result<ActionResult, Problem> {
+    let run = call.latest_turn().await?;
+    let (mut result, _) = perform(&call, Some(run), OperatorAction::Cancel { run }, body.common()).await?;
+    add_effects(&call, run, &mut result, |effect| Some(text::undo(effect.planned.plan))).await?;
+    Ok(result)
+}
+
+pub(super) async fn signal(call: Call, body: Signal) -> Result<ActionResult, Problem> {
+    let (run, signal) = (call.latest_turn().await?, call.text("signal").to_owned());
+    let action = OperatorAction::Signal { run, signal, value: body.value.0.get().to_owned() };
+    Ok(perform(&call, Some(run), action, body.common()).await?.0)
+}
+
+pub(super) async fn ask(call: Call, body: Ask) -> Result<ActionResult, Problem> {
+    let (run, request) = (call.latest_turn().await?, call.text("signal").to_owned());
+    let action = OperatorAction::Ask { run, request, value: body.value.0.get().to_owned() };
+    let (mut result, outcome) = perform(&call, Some(run), action, body.common()).await?;
+    if let Some(ActionOutcome::Asked { request, .. }) = outcome {
+        let reply = wait_for_reply(&call, run, request, wait_or_default(body.wait.as_ref())).await?;
+        let reason = Some("the run no longer has the request, for example because it was rewound".to_owned());
+        result.reply =
+            reply.or(Some(Reply { request: Id(request), state: ReplyState::Unanswered, answer: None, reason }));
+    }
+    Ok(result)
+}
+
+pub(super) async fn reply(call: Call, query: WaitParameters) -> Result<Reply, Problem> {
+    let wait = query.wait.map(|wait| wait.0).unwrap_or_default();
+    let reply = wait_for_reply(&call, call.latest_turn().await?, call.id("request")?, wait).await?;
+    reply.ok_or_else(|| Problem::new(Kind::NOT_FOUND, "the run has no request with this ID"))
+}
+
+async fn wait_for_reply(call: &Call, run: RunId, request: Uuid, wait: Duration) -> Result<Option<Reply>, Problem> {
+    Ok(call.operator.wait_for_answer(run, request, wait).await?.map(|state| {
+        let (state, answer, reason) = match state {
+            RequestState::Answered(answer) => (ReplyState::Answered, Some(Payload::of(answer)), None),
+            RequestState::Unanswered(reason) => (ReplyState::Unanswered, None, Some(reason)),
+            _ => (ReplyState::Pending, None, None),
+        };
+        Reply { request: Id(request), state, answer, reason }
+    }))
+}
