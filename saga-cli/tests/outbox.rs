@@ -38,10 +38,7 @@ async fn a_dead_letter_is_listed_retried_skipped_and_audited() {
     };
     let first = dead_letter_next().await;
     let (_, listed, _) = saga(&["outbox", "list"]);
-    assert!(
-        listed.contains("blocks later messages with its key") && listed.contains("takes at most 1 MiB"),
-        "{listed}"
-    );
+    assert!(listed.contains("later messages for order 7 wait") && listed.contains("takes at most 1 MiB"), "{listed}");
     assert!(!listed.contains('\u{1b}'), "{listed}");
     let (_, listed, _) = saga(&["outbox", "list", "--output", "json"]);
     let listed: Value = serde_json::from_str(&listed).unwrap();

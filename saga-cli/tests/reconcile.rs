@@ -197,6 +197,8 @@ async fn opening_reviews_needs_permission_and_confirmation_and_is_idempotent() {
     assert_eq!(shop.open_reviews().await, 5);
     let (_, review, stderr) = shop.saga(&["review", "show", "short", "--tenant", "north"]);
     assert!(review.contains("29.99 EUR") && review.contains("statement.csv, line 3"), "{review} {stderr}");
+    let (_, in_doubt, _) = shop.saga(&["review", "show", "doubt", "--tenant", "north"]);
+    assert_eq!(in_doubt.matches("statement.csv, line 7").count(), 1, "{in_doubt}");
 
     let (code, _, stderr) = shop
         .saga(&["review", "resolve", "short", "--tenant", "north", "--with", "undone", "--reason", "paid", "--yes"]);

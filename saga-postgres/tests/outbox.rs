@@ -234,3 +234,27 @@ async fn outbox_passes_the_conformance_suite() {
     let keys = query_number(&cluster.url(), "SELECT count(*) FROM saga.saga_outbox_keys").await;
     assert_eq!(keys, 0, "no key is kept without messages");
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_undelivered_message_belongs_to_the_tenant_of_its_run() {
+    use saga_core::operator::{Access, Identity, OperatorClient, Role};
+    let cluster = Cluster::start().unwrap();
+    let store = PgStore::open(&cluster.url()).await.unwrap();
+    let engine = engine(&store).await;
+    let mut runs = Vec::new();
+    for tenant in ["acme", "globex"] {
+        let run = engine.start(order(tenant.to_owned(), false)).tenant(tenant).await.unwrap();
+        run.outcome().await.unwrap();
+        runs.push(run.run());
+    }
+    for message in store.take("", 9, Duration::from_secs(600)).await.unwrap() {
+        let dead = saga_core::outbox::AfterFailure::Dead { holds_key: true };
+        store.undelivered(message.delivery(), "refused".to_owned(), dead).await.unwrap();
+    }
+    let sam = Identity::new(saga_faults::person("sam", Role::Operator), Access::all().with_tenants(["acme"]));
+    let sam = OperatorClient::new(Arc::new(store.clone())).operator_for(sam);
+    let rows = sam.undelivered(saga_core::store::Page::first(9)).await.unwrap();
+    let [message] = &sam.message_details(rows).await.unwrap()[..] else { panic!("expected one message") };
+    assert_eq!((message.run, message.tenant.as_deref()), (Some(runs[0]), Some("acme")));
+    assert!(message.body.contains(&format!("{} cook", runs[0])), "{}", message.body);
+}

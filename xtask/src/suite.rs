@@ -121,6 +121,14 @@ const STORM: Stage = Stage {
     run: storm,
 };
 
+const OPENAPI: Stage = Stage {
+    name: "openapi",
+    description: "schemathesis finds no fault in the HTTP API, and a generated Python client completes an order",
+    remedy: "run `cargo test -p saga-cli api::python -- --ignored`",
+    overlap: Overlap::None,
+    run: openapi,
+};
+
 const POSTGRES_VERSIONS: Stage = Stage {
     name: "postgres versions",
     description: "the conformance suite and the tests that depend on the version pass on PostgreSQL 14 and 18",
@@ -228,8 +236,19 @@ pub(crate) enum Scope {
 const DEFAULT: &[Stage] = &[FORMAT, DEPENDENCIES, BUILD, TESTS, COMPAT, DOCTESTS, EXAMPLE, BOOK];
 
 /// Stages that take long, or that rebuild the library with other features or flags.
-const FULL_ONLY: &[Stage] =
-    &[STORM, POSTGRES_VERSIONS, UPGRADE, DEFAULT_FEATURES, WITHOUT_TLS, INSTALL, FUZZ, MUTANTS, BODIES, METAMORPHIC];
+const FULL_ONLY: &[Stage] = &[
+    STORM,
+    OPENAPI,
+    POSTGRES_VERSIONS,
+    UPGRADE,
+    DEFAULT_FEATURES,
+    WITHOUT_TLS,
+    INSTALL,
+    FUZZ,
+    MUTANTS,
+    BODIES,
+    METAMORPHIC,
+];
 
 /// Runs the check.
 pub(crate) fn run(mut workspace: Workspace, scope: &Scope) -> Result<()> {
@@ -325,6 +344,14 @@ fn storm(workspace: &Workspace) -> Result<Count, Failed> {
     let mut command = nextest(workspace)?;
     command.args(["--all-features", "--workspace", "-E", "package(saga-crash) & test(/^storm::/)"]);
     command.env("SAGA_CRASH_SECONDS", "45");
+    run_nextest(&workspace.target, command)
+}
+
+fn openapi(workspace: &Workspace) -> Result<Count, Failed> {
+    tools::openapi(workspace)?;
+    let mut command = nextest(workspace)?;
+    command.args(["--all-features", "--workspace", "--run-ignored", "only"]);
+    command.args(["-E", "package(saga-cli) & test(/^api::python::/)"]);
     run_nextest(&workspace.target, command)
 }
 

@@ -113,7 +113,15 @@ pub(crate) fn programs(workspace: &Workspace) -> Result<()> {
     if is_checked("saga-console") || is_checked("saga-cli") {
         npm_packages(workspace)?;
     }
-    if is_checked("saga-testing") { localstripe(workspace) } else { Ok(()) }
+    if is_checked("saga-testing") {
+        python_packages(workspace, "localstripe", "saga-testing/tests/all/localstripe", "localstripe")?;
+    }
+    Ok(())
+}
+
+/// Installs schemathesis and a client generator, which check the HTTP API against its OpenAPI document.
+pub(crate) fn openapi(workspace: &Workspace) -> Result<()> {
+    python_packages(workspace, "openapi", "saga-cli/tests/api/python", "schemathesis")
 }
 
 /// Installs the OpenID provider and axe-core from npm, where the browser tests look for them.
@@ -142,13 +150,14 @@ fn npm_packages(workspace: &Workspace) -> Result<()> {
     run_command(npm)
 }
 
-/// Installs localstripe from PyPI into a virtual environment, where the tests of `saga-testing` look for it.
-fn localstripe(workspace: &Workspace) -> Result<()> {
-    let requirements = workspace.root.join("saga-testing/tests/all/localstripe/requirements.txt");
-    let (venv, wanted) = (workspace.tools().join("localstripe"), read(&requirements)?);
+/// Installs the `requirements.txt` of a folder from PyPI into the virtual environment `name`, where the tests look for
+/// it. `module` is one of the modules that it provides.
+fn python_packages(workspace: &Workspace, name: &str, folder: &str, module: &str) -> Result<()> {
+    let requirements = workspace.root.join(folder).join("requirements.txt");
+    let (venv, wanted) = (workspace.tools().join(name), read(&requirements)?);
     let (python, installed) = (venv.join("bin/python"), venv.join("requirements.txt"));
     // The import fails if the interpreter that created the environment has been removed or upgraded.
-    if read(&installed).is_ok_and(|installed| installed == wanted) && can_import(&python, "localstripe") {
+    if read(&installed).is_ok_and(|installed| installed == wanted) && can_import(&python, module) {
         return Ok(());
     }
     // Debian's `python3` lacks `ensurepip`, without which a new environment has no pip.
