@@ -81,6 +81,7 @@ async fn a_cancel_undoes_only_what_it_listed(company: &Company, browser: &Browse
     browser.wait_for_text("Nothing was done").await;
     assert_eq!(accepted(company, "cancel").await, 0);
     assert!(text(browser, "#cancel .plan").await.contains("charge, 5000.00 EUR, is undone"));
+    assert!(text(browser, ".facts.across").await.contains("5000.00 EUR"));
     browser.check_page("stale-cancel").await;
     browser.click("#cancel [name=anyway]").await;
     browser.write("#cancel [name=confirm]", "cancel\n").await;

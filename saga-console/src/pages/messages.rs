@@ -66,7 +66,7 @@ fn row(context: &RequestContext, details: &MessageDetails, plans: &(FormPlan, Fo
         tr data-row {
             td.age data-label="Written" { (display::age(message.written, now)) }
             td.what title=(message.message) { (message.topic) }
-            td data-label="Message key" { (message.key) }
+            td.wrap data-label="Message key" { (message.key) }
             td.run data-label="Run" {
                 @match (details.run, &details.run_key) {
                     (Some(run), Some(key)) => a href=(context.run_url(run)) { (key) },

@@ -8,7 +8,7 @@ use crate::display;
 use crate::error::PageResult;
 use crate::extractors::RunPath;
 use maud::{Markup, html};
-use saga_core::operator::{HistoryEntry, OperatorAction, RunDetails, RunPage, SeenRewind};
+use saga_core::operator::{Amounts, HistoryEntry, OperatorAction, RunDetails, RunPage, SeenRewind};
 use saga_core::store::{ListedState, ReviewFilter};
 use saga_core::{CallNumber, RunId, Timestamp};
 use saga_operator::RunView;
@@ -45,6 +45,8 @@ pub(crate) async fn page(context: &RequestContext, run: RunId, form_error: Optio
     let toggle = if is_paused { resume } else { context.plan(OperatorAction::PauseRun { run }).await? };
     let review_filter = ReviewFilter { run: Some(run), ..ReviewFilter::default() };
     let rewinds = if is_open { operator.rewinds_awaiting_approval(&review_filter).await? } else { Vec::new() };
+    let has_children = is_open && timeline.iter().any(|row| row.child.is_some());
+    let in_children = if has_children { operator.amounts_of_children(run).await? } else { Amounts::default() };
     let content = html! {
         p.crumbs {
             a href=(context.url("/runs")) { "Runs" } " / "
@@ -58,7 +60,7 @@ pub(crate) async fn page(context: &RequestContext, run: RunId, form_error: Optio
         (components::form_error(form_error.as_ref()))
         div #status data-live[is_open] {
             @for (_, preview) in &rewinds { (rewind::notice(context, preview, "this run")) }
-            (overview(context, &details, now))
+            (overview(context, &details, &in_children, now))
         }
         section #reviews data-live[is_open] {
             @if !page.questions.is_empty() { h2 { "Reviews" } (reviews::table(context, &page.questions, &BTreeMap::new(), now)) }
@@ -98,7 +100,7 @@ pub(crate) async fn page(context: &RequestContext, run: RunId, form_error: Optio
     Ok(components::form_page(context, &title, &content, form_error))
 }
 
-fn overview(context: &RequestContext, details: &RunDetails, now: Timestamp) -> Markup {
+fn overview(context: &RequestContext, details: &RunDetails, in_children: &Amounts, now: Timestamp) -> Markup {
     let RunDetails { page, amounts: totals, related, trace_id, .. } = details;
     let status = &page.status;
     html! {
@@ -110,6 +112,7 @@ fn overview(context: &RequestContext, details: &RunDetails, now: Timestamp) -> M
             div { dt { "Started" } dd { (display::time(status.created)) ", " (display::age(status.created, now)) " ago" } }
             div { dt { "Updated" } dd { (display::age(status.updated, now)) " ago" } }
             @if !totals.is_empty() { div { dt { "Amounts" } dd { (amounts::nonzero_sums(totals)) } } }
+            @if !in_children.is_empty() { div { dt { "Amounts of child runs" } dd { (amounts::nonzero_sums(in_children)) } } }
             @if let Some(step) = &status.step { div { dt { "At step" } dd { (step) } } }
             @if let Some(error) = &status.error { div { dt { "Last error" } dd.value { (error) } } }
             @if let Some(deadline) = page.deadline.filter(|_| !status.state.is_terminal()) { div { dt { "Deadline" } dd { (display::time(deadline)) } } }

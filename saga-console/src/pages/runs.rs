@@ -130,14 +130,14 @@ fn cells(context: &RequestContext, run: &Status, now: Timestamp) -> Markup {
     let reason = stall_or_error(run);
     html! {
         td.age data-label="Started" { (display::age(run.created, now)) }
-        td.what { a href=(context.run_url(run.run)) title=(run.key) { (run.key) } }
+        td.what.folded { a href=(context.run_url(run.run)) title=(run.key) { (run.key) } }
         td.saga {
             (run.saga) small { " v" (run.version) }
             (display::tenant(&run.tenant))
         }
         td { (display::run_state(run)) @if run.cancel_requested && !run.state.is_terminal() { small { " cancelling" } } }
         td data-label="At step" { (run.step.as_deref().unwrap_or_default()) }
-        td.long title=[&reason] { (reason.as_deref().unwrap_or_default()) }
+        td.long title=[&reason] { @if let Some(reason) = &reason { span.two-lines { (reason) } } }
         td.age data-label="Updated" { (display::age(run.updated, now)) }
     }
 }

@@ -72,6 +72,18 @@ impl Operator {
         Ok(found)
     }
 
+    /// Sums the amounts of a run's descendants. Lists leave them out, so that a total counts each effect once.
+    #[doc(hidden)]
+    pub async fn amounts_of_children(&self, run: RunId) -> Result<Amounts, ClientError> {
+        let mut amounts = Amounts::default();
+        if let Some(folded) = if_readable(self.engine().inspect(run).await)?
+            && let Some(descendants) = if_readable(self.client.descendants(&folded, |_| true).await)?
+        {
+            descendants.members.iter().for_each(|(_, member)| amounts.add(&member.run));
+        }
+        Ok(amounts)
+    }
+
     /// Returns the labels of the given runs, each as `name=value`. Runs without labels may be omitted.
     #[doc(hidden)]
     pub async fn labels_of(&self, runs: &[Status]) -> Result<BTreeMap<RunId, Vec<String>>, ClientError> {
