@@ -36,6 +36,7 @@ kinds! {
     KEY_TAKEN: CONFLICT, "run-key-taken", "A run has this key already";
     KEY_REUSED: CONFLICT, "idempotency-key-reused", "The idempotency key belongs to a different request";
     OUTPUT_REQUIRED: CONFLICT, "output-required", "The approver must enter the redacted output";
+    OUTPUT_MISMATCH: CONFLICT, "output-mismatch", "The output does not fit the review's step or proposal";
     NOT_CARRIED_OUT: CONFLICT, "not-carried-out", "A worker rejected the decision";
     TOO_LARGE: PAYLOAD_TOO_LARGE, "too-large", "The request is too large";
     QUERY_TOO_LONG: URI_TOO_LONG, "query-too-long", "The query string is too long";
@@ -73,6 +74,11 @@ pub(crate) struct Problem {
 impl Problem {
     pub(crate) fn new(kind: Kind, detail: impl ToString) -> Problem {
         Problem { uri: kind.uri(), title: kind.2, status: kind.0.as_u16(), detail: detail.to_string(), run: None }
+    }
+
+    /// Whether an output is valid depends on the review, and not on the request alone. So an invalid one is a conflict.
+    pub(crate) fn about_output(self) -> Problem {
+        if self.uri == Kind::INVALID.uri() { Problem::new(Kind::OUTPUT_MISMATCH, self.detail) } else { self }
     }
 }
 

@@ -52,7 +52,7 @@ impl Api {
     /// `identify` returns the caller of a request, with its role and its access. If it returns `None`, the response is
     /// a 401. It is called for every request, so revoking a token takes effect immediately.
     pub fn new(client: OperatorClient, identify: impl Fn(&Parts) -> Option<Identity> + Send + Sync + 'static) -> Api {
-        Api { client, identify: Arc::new(identify), rate: DEFAULT_RATE }
+        Api { client: client.with_schema_integers(), identify: Arc::new(identify), rate: DEFAULT_RATE }
     }
 
     /// Sets the number of requests per second that each principal may send to this router. Twice as many may arrive at

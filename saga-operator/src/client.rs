@@ -28,6 +28,8 @@ pub struct OperatorClient {
     access: Arc<Access>,
     /// The client of the whole store, if `store` shows only a part.
     whole: Option<Arc<OperatorClient>>,
+    /// See [`OperatorClient::with_schema_integers`].
+    pub(crate) has_schema_integers: bool,
 }
 
 impl fmt::Debug for OperatorClient {
@@ -58,7 +60,14 @@ impl OperatorClient {
     /// Creates an operator client for this store. Call it within a tokio runtime.
     pub fn new(store: Arc<dyn OperatorStore>) -> OperatorClient {
         let client = Client::new(store.clone() as Arc<dyn Store>).lenient();
-        OperatorClient { store, client, definitions: Arc::default(), access: Arc::default(), whole: None }
+        OperatorClient {
+            store,
+            client,
+            definitions: Arc::default(),
+            access: Arc::default(),
+            whole: None,
+            has_schema_integers: false,
+        }
     }
 
     /// Sets the payload codec, which must be the one that the store's engines use. Without it, encoded payloads are not
@@ -70,6 +79,15 @@ impl OperatorClient {
             Arc::new(OperatorClient { client: client.reading_from(whole.store.clone()), ..(*whole).clone() })
         });
         OperatorClient { client, whole, ..self }
+    }
+
+    /// Accepts `5.0` for an integer, as JSON Schema does. By default it is refused, because a person who types `12.00`
+    /// for a number of cents has probably made a mistake.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_schema_integers(self) -> OperatorClient {
+        let whole = self.whole.map(|whole| Arc::new((*whole).clone().with_schema_integers()));
+        OperatorClient { whole, has_schema_integers: true, ..self }
     }
 
     /// Returns the underlying store. Its methods check no roles. For the client of an operator with limited access, it
@@ -97,6 +115,7 @@ impl OperatorClient {
             definitions: self.definitions.clone(),
             access: Arc::new(access),
             whole: Some(Arc::new(whole.clone())),
+            has_schema_integers: self.has_schema_integers,
         };
         Operator { client, principal }
     }

@@ -1,7 +1,7 @@
 //! The bodies of actions, and their common response.
 
 use super::runs::{Money, Payload};
-use super::scalars::{Explanation, Id, Json, Name, Time, Wait};
+use super::scalars::{Explanation, Id, Json, Name, ReviewNumber, Time, Wait};
 use schemars::JsonSchema;
 use serde::{Deserialize, Deserializer, Serialize};
 
@@ -61,7 +61,7 @@ action! {
     Ask, reason: Option<Explanation>,
     /// The request.
     value: Json,
-    /// The number of seconds to wait for the answer. The default is 10.
+    /// The number of seconds to wait for the answer. The default is 5.
     wait: Option<Wait>,
 }
 
@@ -74,15 +74,14 @@ action! {
     /// The answer.
     value: Json,
     /// The number of the review. It is needed only if several open reviews ask for this signal.
-    #[schemars(range(max = u32::MAX))]
-    review: Option<u32>,
-    /// The number of seconds to wait for a worker to carry it out. The default is 10.
+    review: Option<ReviewNumber>,
+    /// The number of seconds to wait for a worker to carry it out. The default is 5.
     wait: Option<Wait>,
 }
 
 action! {
     Decide, reason: Explanation,
-    /// The number of seconds to wait for a worker to carry it out. The default is 10.
+    /// The number of seconds to wait for a worker to carry it out. The default is 5.
     wait: Option<Wait>,
 }
 
@@ -90,7 +89,7 @@ action! {
     MarkApplied, reason: Explanation,
     /// The value that the step returned.
     output: Json,
-    /// The number of seconds to wait for a worker to carry it out. The default is 10.
+    /// The number of seconds to wait for a worker to carry it out. The default is 5.
     wait: Option<Wait>,
 }
 
@@ -107,7 +106,7 @@ action! {
     /// If the proposed output is redacted: the output that the approver has verified. The two must be equal.
     #[serde(default, deserialize_with = "even_if_null", skip_serializing_if = "Option::is_none")]
     output: Option<Json>,
-    /// The number of seconds to wait for a worker to carry it out. The default is 10.
+    /// The number of seconds to wait for a worker to carry it out. The default is 5.
     wait: Option<Wait>,
 }
 

@@ -88,9 +88,13 @@ scalar!(
 
 scalar!(
     Wait(Duration), { "type": "integer", "minimum": 0, "maximum": MAX_WAIT },
-    from |seconds: u32| (seconds <= MAX_WAIT).then(|| Duration::from_secs(seconds.into())), expected format!("0 to {MAX_WAIT} seconds")
+    from |seconds: f64| integer(seconds, MAX_WAIT).map(|seconds| Duration::from_secs(seconds.into())), expected format!("0 to {MAX_WAIT} seconds")
 );
 
+scalar!(
+    ReviewNumber(u32), { "type": "integer", "minimum": 0, "maximum": u32::MAX },
+    from |number: f64| integer(number, u32::MAX), expected "the number of a review"
+);
 scalar!(
     Cursor((Timestamp, RunId, u32)), { "type": "string", "pattern": "^[0-9a-f]{56}$", "minLength": 56, "maxLength": 56 },
     from |text: String| cursor(&text), expected "the value of `next` from the previous page",
@@ -144,6 +148,11 @@ impl PageSize {
     pub(crate) fn or_default(size: Option<PageSize>) -> u32 {
         size.map_or(DEFAULT_PAGE, |size| size.0)
     }
+}
+
+/// JSON Schema counts `5.0` as an integer.
+fn integer(number: f64, max: u32) -> Option<u32> {
+    (number.fract() == 0.0 && (0.0..=f64::from(max)).contains(&number)).then_some(number as u32)
 }
 
 fn one_of(names: impl Iterator<Item = &'static str>) -> String {

@@ -10,7 +10,7 @@ use saga_core::{ClientError, RunId};
 use saga_operator::Replay;
 use std::time::Duration;
 
-const DEFAULT_WAIT: Duration = Duration::from_secs(10);
+const DEFAULT_WAIT: Duration = Duration::from_secs(5);
 
 pub(super) fn wait_or_default(wait: Option<&Wait>) -> Duration {
     wait.map_or(DEFAULT_WAIT, |wait| wait.0)

@@ -54,7 +54,7 @@ pub(super) async fn answer(call: Call, body: Answer) -> Result<ActionResult, Pro
         return Ok(result);
     }
     asking.retain(|view| view.reason == Reason::AnswerWanted && view.step.as_deref() == Some(call.text("signal")));
-    asking.retain(|view| body.review.map_or(!view.offers.is_empty(), |number| number == view.review));
+    asking.retain(|view| body.review.as_ref().map_or(!view.offers.is_empty(), |number| number.0 == view.review));
     let view = match (asking.pop(), asking.is_empty()) {
         (Some(view), true) => view,
         (Some(_), false) => {
@@ -74,7 +74,7 @@ pub(super) async fn decide(call: Call, body: Decide) -> Result<ActionResult, Pro
 
 pub(super) async fn mark_applied(call: Call, body: MarkApplied) -> Result<ActionResult, Problem> {
     let decision = Decision::MarkApplied { output: Payload::from_bytes(body.output.0.get().as_bytes()) };
-    make(&call, decision, body.common(), wait_or_default(body.wait.as_ref())).await
+    make(&call, decision, body.common(), wait_or_default(body.wait.as_ref())).await.map_err(Problem::about_output)
 }
 
 /// It does not wait for a worker, because the review may leave the caller's access.
@@ -94,7 +94,9 @@ pub(super) async fn approve(call: Call, body: Approve) -> Result<ActionResult, P
         output,
     };
     let proposed = view.proposed.as_ref().map(|proposed| proposed.action);
-    settle(&call, &view, action, proposed, body.common(), wait_or_default(body.wait.as_ref())).await
+    settle(&call, &view, action, proposed, body.common(), wait_or_default(body.wait.as_ref()))
+        .await
+        .map_err(Problem::about_output)
 }
 
 pub(super) async fn withdraw(call: Call, body: Withdraw) -> Result<ActionResult, Problem> {

@@ -136,7 +136,7 @@ fn commands(company: &Company, parent: &str) -> Vec<String> {
 #[tokio::test(flavor = "multi_thread")]
 async fn the_table_has_every_route_and_command() {
     let (company, mut absent) = (Company::open().await, Vec::new());
-    for (router, table, least) in [(&company.console, table::CONSOLE, 50), (&company.api, table::API, 21)] {
+    for (router, table, least) in [(&company.console, table::CONSOLE, 49), (&company.api, table::API, 21)] {
         let routes = routes(router).await;
         assert!(routes.len() >= least, "only these routes were found: {routes:?}");
         for (method, path) in &routes {

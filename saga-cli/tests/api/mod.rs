@@ -64,7 +64,7 @@ async fn a_service_starts_an_order_answers_its_review_and_reads_the_outcome() {
 async fn a_request_is_answered_and_a_plain_signal_cannot_be_asked() {
     let company = Company::open().await;
     let run = ok(&company, SHOP, r#"POST /v1/sagas/tab/runs {"input":{}}"#).await["run"].as_str().unwrap().to_owned();
-    let add = |wait: u32| format!(r#"POST /v1/runs/{run}/requests/Add {{"value":{{"cents":250}},"wait":{wait}}}"#);
+    let add = |wait: u32| format!(r#"POST /v1/runs/{run}/requests/Add {{"value":{{"cents":2.50e2}},"wait":{wait}.0}}"#);
     assert_eq!(ok(&company, SHOP, &add(30)).await["reply"]["answer"]["value"], 250);
 
     let admin = company.operator(ADMIN);
@@ -119,7 +119,7 @@ async fn a_second_person_must_enter_a_redacted_output() {
     let approve = |output: &str| format!(r#"POST {path}/approval {{"proposed_at":{}{output}}}"#, proposal["at"]);
     assert_problem(&company.call(ADMIN, &approve(r#","output":4111"#)).await, 403, "forbidden");
     assert_problem(&company.call("carl/approver//", &approve("")).await, 409, "output-required");
-    assert_problem(&company.call("carl/approver//", &approve(r#","output":4112"#)).await, 422, "invalid");
+    assert_problem(&company.call("carl/approver//", &approve(r#","output":4112"#)).await, 409, "output-mismatch");
     let guess = ok(&company, "carl/approver//", &approve(r#","output":4112,"dry_run":true"#)).await;
     assert_eq!(guess["result"], "planned", "a dry run is not audited, so it must not test a guess");
     let blind = company.command("carl/approver//", &format!("review approve {} --yes", handle.run()));

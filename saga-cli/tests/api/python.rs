@@ -72,6 +72,8 @@ async fn schemathesis_finds_nothing() {
     let company = Company::open().await;
     company.tenant("acme").await;
     let server = serve(&company);
+    // Long waits are correct, but would only make the test slow.
+    std::fs::write(company.path("schemathesis.toml"), "[parameters]\nwait = 0\n\"body.wait\" = 0\n").unwrap();
     let mut schemathesis = Command::new(tool("schemathesis"));
     schemathesis.args(["run", &format!("{}/v1/openapi.json", server.url), "--checks", "all", "--max-examples", "30"]);
     println!("{}", run(&company, schemathesis.args(["--header", &format!("Authorization: Bearer {}", server.token)])));

@@ -38,6 +38,18 @@ impl<'a> Digits<'a> {
         format!("{sign}{whole}{point}{}{exponent}", self.fraction)
     }
 
+    /// Returns the number without a point or an exponent, if it is an integer of at most 128 bits.
+    pub(super) fn integer(&self) -> Option<String> {
+        let digits = String::from_iter(self.all().map(char::from));
+        let significant = digits.trim_end_matches('0');
+        if significant.is_empty() {
+            return Some("0".to_owned());
+        }
+        let zeros = i64::from(self.exponent.unwrap_or(0)) + self.whole.len() as i64 - significant.len() as i64;
+        let value = significant.parse::<u128>().ok()?.checked_mul(10_u128.checked_pow(zeros.try_into().ok()?)?)?;
+        Some(format!("{}{value}", if self.is_negative { "-" } else { "" }))
+    }
+
     /// Returns whether `rust_decimal` holds the number without rounding: its digits must fit in 96 bits.
     pub(super) fn fits_decimal(&self) -> bool {
         let (decimals, exponent) = (self.fraction.len() as i64, i64::from(self.exponent.unwrap_or(0)));

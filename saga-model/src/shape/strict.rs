@@ -2,6 +2,7 @@
 //!
 //! These are duplicate keys, unknown fields, an array in place of an object, and digits that a type would drop.
 
+use super::decimal::Digits;
 use super::node::{Node, valid_json};
 use super::{Format, JsonShape, Member};
 use serde::de::{Deserialize, Deserializer, Error, MapAccess, SeqAccess, Visitor};
@@ -47,28 +48,46 @@ impl JsonShape {
     /// Returns the JSON with quotes around each number that is given for a decimal. The type would otherwise read such
     /// a number as an `f64`, and lose digits. Everything else stays as it is.
     pub fn with_exact_decimals(&self, text: &str) -> String {
-        let mut numbers = Vec::new();
-        valid_json(text.as_bytes()).into_iter().for_each(|json| self.find_decimals(json, &mut numbers));
-        let (mut exact, mut copied) = (String::new(), 0);
-        for number in numbers {
-            let start = number.as_ptr().addr() - text.as_ptr().addr();
-            exact.extend([&text[copied..start], "\"", number, "\""]);
-            copied = start + number.len();
-        }
-        exact + &text[copied..]
+        let is_decimal = |shape: &JsonShape| matches!(shape, JsonShape::Formatted(Format::Decimal { .. }));
+        self.with_numbers(text, &|shape, number| is_decimal(shape).then(|| format!("\"{number}\"")))
     }
 
-    /// Collects the slices of `json` that are numbers given for decimals, in order.
-    fn find_decimals<'a>(&self, json: &'a str, numbers: &mut Vec<&'a str>) {
+    /// Returns the JSON with `5` in place of each `5.0` or `0.5e1` that is given for an integer. JSON Schema counts those
+    /// as integers, and serde does not.
+    pub fn with_plain_integers(&self, text: &str) -> String {
+        let is_integer = |shape: &JsonShape| {
+            matches!(shape, JsonShape::Integer(..) | JsonShape::Formatted(Format::Whole { .. } | Format::Nanoseconds))
+        };
+        self.with_numbers(text, &|shape, number| Digits::parse(number).filter(|_| is_integer(shape))?.integer())
+    }
+
+    /// Replaces each number for which `replace` returns a text.
+    fn with_numbers(&self, text: &str, replace: Replace<'_>) -> String {
+        let mut numbers = Vec::new();
+        valid_json(text.as_bytes()).into_iter().for_each(|json| self.find_numbers(json, replace, &mut numbers));
+        let (mut changed, mut copied) = (String::new(), 0);
+        for (number, replacement) in numbers {
+            let start = number.as_ptr().addr() - text.as_ptr().addr();
+            changed.extend([&text[copied..start], &replacement]);
+            copied = start + number.len();
+        }
+        changed + &text[copied..]
+    }
+
+    /// Collects the slices of `json` that are numbers to replace, in order and with their replacements.
+    fn find_numbers<'a>(&self, json: &'a str, replace: Replace<'_>, found: &mut Vec<(&'a str, String)>) {
         match (self.without_null(), Node::parse(json)) {
-            (JsonShape::Formatted(Format::Decimal { .. }), Some(Node::Number(number))) => numbers.push(number),
+            (shape, Some(Node::Number(number))) => found.extend(replace(shape, number).map(|text| (number, text))),
             (shape, Some(node)) => {
-                shape.children(&node).into_iter().for_each(|(_, shape, json)| shape.find_decimals(json, numbers));
+                shape.children(&node).into_iter().for_each(|(_, shape, json)| shape.find_numbers(json, replace, found));
             }
             (_, None) => {}
         }
     }
 }
+
+/// Returns the replacement for a number that is given for a shape, if it needs one.
+type Replace<'a> = &'a dyn Fn(&JsonShape, &str) -> Option<String>;
 
 fn wrong_names(members: &[Member], entries: &[(String, &str)]) -> Option<String> {
     if !entries.iter().all(|(name, _)| members.iter().any(|member| member.has_name(name))) {

@@ -5,7 +5,6 @@ use super::plan::ActionOutcome;
 use super::receipts::Accepted;
 use crate::client::if_readable;
 use crate::refusal::Checked;
-use crate::rules::validation::check_value;
 use crate::views::request_id;
 use crate::{Operator, Refusal};
 use saga_engine::ClientError;
@@ -85,7 +84,7 @@ impl Operator {
         } else if self.client.lacks_codec(run).await? {
             Err(Refusal::CodecRequired)
         } else {
-            check_value(shape, value.as_bytes(), "the signal")
+            self.client.check_value(shape, value.as_bytes(), "the signal")
         })
     }
 
